@@ -101,10 +101,11 @@ class Cluster:
 
     @property
     def settled(self) -> bool:
-        """Whether all nodes are healthy and equally far."""
+        """Whether all nodes are healthy and equally far, with the newest format switched on."""
         statuses = [node.status for node in self.nodes]
         indexes = {(s.applied_index, s.commit_index) for s in statuses if s is not None}
-        return self.healthy and len(indexes) == 1
+        formats = {s.roster.format for s in statuses if s is not None}
+        return self.healthy and len(indexes) == 1 and formats == {FORMAT}
 
     @property
     def may_lose_a_disk(self) -> bool:

@@ -55,13 +55,19 @@ class Operator:
             self._begin(self._move(self._injector.any_node()))
 
     def update(self) -> None:
-        """Stop a node with an older program, and start it with the newer one."""
+        """Stop a node with an older program, and start it with the newer one.
+
+        For a moment it may be called and can't call: the others speak first, knowing no better.
+        """
         old = [node for node in self._cluster.machines if node.reads < FORMAT]
         if old:
             node = self._dice.choice(old)
             self._injector.note(node, "is updated")
             node.reads = FORMAT
             node.crash(Ending.KILLED)
+            if self._dice.random() < 0.5:
+                ways = [(node.name, other.name) for other in self._cluster.nodes]
+                NetworkFaults(self._injector).cut(ways, self._dice.uniform(2.0, 6.0))
 
     def hurry(self) -> None:
         """Let a second operator press whoever leads for changes, while the leader is cut off."""

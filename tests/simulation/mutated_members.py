@@ -47,6 +47,17 @@ def format_unasked() -> Generator[None]:
         yield
 
 
+@mutation("who says that it is up to date is greeted so, however it was last heard")
+def greeted_as_last_heard() -> Generator[None]:
+    really = Membership.hello
+
+    def hello(self: Any, peer: str, **_told: bool) -> Any:
+        return really(self, peer)
+
+    with patch.object(Membership, "hello", hello):
+        yield
+
+
 @mutation("a change must leave a majority that works")
 def change_without_majority() -> Generator[None]:
     with patch.object(Changes, "_works", always(value=True)):

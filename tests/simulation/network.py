@@ -51,7 +51,7 @@ class SimNetwork:
     ) -> None:
         self.life = life
         self.address = address
-        self._reads = reads
+        self.up_to_date = reads > UNTOLD
         self._wires = wires
         self._wanted: dict[str, tuple[str, ...]] = {}
         self._dialled: set[str] = set()
@@ -105,7 +105,7 @@ class SimNetwork:
             return
         self._newest[peer] = connection.serial
         message = cast(Message, codec.decode(data))
-        if self._reads == UNTOLD and (what := _too_new(message)):
+        if not self.up_to_date and (what := _too_new(message)):
             raise AssertionError(f"an older program was sent {what}")
         self._events.received(peer, message)
 
@@ -134,7 +134,6 @@ class SimNetwork:
 
     async def _dial(self, peer: str) -> Connection | None:
         wires, own = self._wires, self.life.name
-        hello = _over_the_wire(self._greeter.hello(peer))
         await asyncio.sleep(wires.delay())
         answerer = wires.reach(own, peer)
         if answerer is None or answerer.address not in self._wanted.get(peer, ()):
@@ -142,6 +141,7 @@ class SimNetwork:
                 return None  # the machine is up and refuses
             await asyncio.sleep(wires.dice.uniform(*DIAL_TIMEOUT_S))
             return None
+        hello = _over_the_wire(self._greeter.hello(peer, up_to_date=answerer.up_to_date))
         answered: asyncio.Future[Answer] = wires.loop.create_future()
         wires.loop.call_soon(answerer.answer, self, hello, answered, context=answerer.life.context)
         try:
@@ -165,7 +165,7 @@ class SimNetwork:
 
     def answer(self, dialler: End, hello: Hello, answered: asyncio.Future[Answer]) -> None:
         """Answer a caller, in this process."""
-        if self._stopped or (self._reads == UNTOLD and hello.format):
+        if self._stopped or (not self.up_to_date and hello.format):
             return  # an older program hangs up on a greeting that it does not know
         answer = _over_the_wire(self._greeter.greet(hello))
         if self._wires.reach(self.life.name, dialler.life.name) is None:

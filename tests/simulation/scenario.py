@@ -17,6 +17,7 @@ from quorate_replication import replica
 from quorate_replication.errors import FailStop
 from quorate_replication.raft import proposals
 from quorate_replication.raft.copying import replicator, streams
+from quorate_replication.roster import FORMAT
 from quorate_replication.state import snapshot
 from quorate_replication.storage import snapshot_format
 from simulation.checker import check
@@ -75,6 +76,7 @@ def _run(seed: int, size: int, began: float, *, keep_trace: bool) -> Verdict:
         violations.append(str(flaw))
     violations += cluster.incidents
     violations += check(history, cluster.applied, cluster.finals())
+    violations += _update_stalled(cluster)
     violations += _burnt_terms(cluster.applied.leaders)
     cluster.close()
     cluster.loop.close()
@@ -89,6 +91,15 @@ def _run(seed: int, size: int, began: float, *, keep_trace: bool) -> Verdict:
         counts=_counts(cluster, history),
         trace=cluster.trace.lines() if keep_trace or violations else [],
     )
+
+
+def _update_stalled(cluster: Cluster) -> list[str]:
+    """In the calm all programs are updated: then the newest format is switched on by itself."""
+    return [
+        f"{node.name} writes format {status.roster.format}, though all read {FORMAT}"
+        for node in cluster.nodes
+        if (status := node.status) is not None and status.roster.format < FORMAT
+    ]
 
 
 def _burnt_terms(leaders: Collection[int]) -> list[str]:

@@ -11,6 +11,8 @@ import pytest
 
 from simulation import nemesis
 from simulation.injector import Injector
+from simulation.members import Operator
+from simulation.mutation import always
 from simulation.mutations import MUTATIONS
 from simulation.network_faults import NetworkFaults
 from simulation.old_copies import OldCopies
@@ -88,6 +90,27 @@ def test_an_older_copy_of_a_disk_does_harm_without_its_guard_alone(
     assert all(verdict.ok for verdict in verdicts(jobs, 1, None, keep=False))
     found = verdicts(jobs, 1, "older-copy-accepted", keep=False)
     assert any(not verdict.ok for verdict in found)
+
+
+@pytest.mark.long
+def test_an_update_node_by_node_ends_in_the_new_format_whoever_calls_first(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    """Nodes are updated, and nothing else happens: any later start would mend what went wrong."""
+
+    def updates(injector: Injector, _: Restarts) -> list[Callable[[], None]]:
+        def in_turn() -> None:
+            if injector.cluster.healthy and not injector.cluster.wires.is_cut:
+                Operator(injector).update()
+
+        return [in_turn] * 12
+
+    monkeypatch.setattr(nemesis, "kinds", updates)
+    monkeypatch.setattr(nemesis, "member_changes", always([]))
+    jobs = [(seed, 3) for seed in (1, 14, 16)]  # which begin with the older program
+    assert all(verdict.ok for verdict in verdicts(jobs, 1, None, keep=False))
+    found = verdicts(jobs, 1, "greeted-as-last-heard", keep=False)
+    assert any("though all read" in flaw for verdict in found for flaw in verdict.violations)
 
 
 @pytest.mark.long

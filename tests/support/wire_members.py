@@ -64,9 +64,11 @@ class FakeGreeter:
         self.refusal: Refusal | None = None
         self.knows_dialled = True
         self.greeted: list[str] = []
+        self.up_to_date: dict[str, bool] = {}
+        """What each that was dialled has said of its program."""
 
-    def hello(self, peer: str) -> Hello:
-        del peer
+    def hello(self, peer: str, *, up_to_date: bool) -> Hello:
+        self.up_to_date[peer] = up_to_date
         return hello(self.name)
 
     def greet(self, hello: Hello) -> Welcome | TurnedAway:

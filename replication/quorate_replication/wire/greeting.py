@@ -8,8 +8,11 @@ from quorate_replication.wire.messages import Hello, TurnedAway, Welcome
 class Greeter(Protocol):
     """Decides about callers; remembers, durably, whom it has met."""
 
-    def hello(self, peer: str) -> Hello:
-        """Return what this member says when it dials that peer."""
+    def hello(self, peer: str, *, up_to_date: bool) -> Hello:
+        """Return what this member says to a peer that it has dialled.
+
+        `up_to_date`: the program that has answered says that it knows our version of the protocol.
+        """
         ...
 
     def greet(self, hello: Hello) -> Welcome | TurnedAway:

@@ -5,7 +5,8 @@ PROTOCOL_VERSION = 3
 
 2: a `Hello` tells the start, and members ask one another beside Raft. 3: it tells the format that
 its program reads, the roster, the log's end and an address. Who greets as an older version is
-greeted as that one from then on, so a cluster can be updated node by node.
+greeted as that one, so a cluster can be updated node by node, until its TLS handshake says that it
+knows this one (`tcp.tls`).
 """
 MAX_FRAME_BYTES = 2 << 20
 """A frame without the four bytes of its length."""

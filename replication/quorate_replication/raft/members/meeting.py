@@ -46,9 +46,9 @@ class Meeting:
         self._stale = True
         self._promised: dict[str, int] = {}
 
-    def hello(self, peer: str) -> Hello:
+    def hello(self, peer: str, *, up_to_date: bool) -> Hello:
         """Return what this member says when it dials that peer."""
-        hello = self._membership.hello(peer)
+        hello = self._membership.hello(peer, up_to_date=up_to_date)
         if not hello.format or self._reads == UNTOLD:  # in the words of an older program
             return replace(hello, format=0)
         return replace(

@@ -211,9 +211,9 @@ class Driver:
 
     # ------------------------------------------------------------------ what the network asks
 
-    def hello(self, peer: str) -> Hello:
+    def hello(self, peer: str, *, up_to_date: bool) -> Hello:
         """Return what this member says when it dials that peer."""
-        return self._member.meeting.hello(peer)
+        return self._member.meeting.hello(peer, up_to_date=up_to_date)
 
     def greet(self, hello: Hello) -> Welcome | TurnedAway:
         """Answer a caller; what is learned of it is durable before this returns."""

@@ -168,11 +168,15 @@ class Membership:
         """Whether this member has ever spoken with another: then it has a journal."""
         return bool(self._member.known)
 
-    def hello(self, peer: str = "") -> Hello:
-        """Return what this member says when it dials that peer, in words that it knows."""
+    def hello(self, peer: str = "", *, up_to_date: bool = False) -> Hello:
+        """Return what this member says when it dials that peer, in words that it knows.
+
+        Those that it was last heard in, unless it says that it is `up_to_date`: an updated peer
+        that was greeted in old words would answer in kind, and neither would ever learn better.
+        """
         member = self._member
         hello = Hello(member.cluster_id, member.name, member.incarnation, member.standing)
-        reads = self._reads.get(peer, FORMAT)
+        reads = FORMAT if up_to_date else self._reads.get(peer, FORMAT)
         if reads >= _STARTS:
             hello = changed(hello, starts=member.starts, run=self._run)
         return (

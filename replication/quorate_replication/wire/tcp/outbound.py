@@ -11,17 +11,11 @@ import socket
 
 from quorate_replication.wire.encoding.codec import encode
 from quorate_replication.wire.encoding.framing import framed
-from quorate_replication.wire.messages import (
-    Greeting,
-    Hello,
-    Message,
-    Refusal,
-    TurnedAway,
-    Welcome,
-)
+from quorate_replication.wire.messages import Greeting, Message, Refusal, TurnedAway, Welcome
 from quorate_replication.wire.refusals import IN_SHORT, is_for_good
 from quorate_replication.wire.tcp.connection import Connection, Local, reason
 from quorate_replication.wire.tcp.outgoing import Outgoing
+from quorate_replication.wire.tcp.tls import is_up_to_date
 
 log = logging.getLogger(__name__)
 
@@ -67,7 +61,7 @@ class Called(Connection):
         if name != self._peer:
             self.hang_up(f"its certificate is of {name or 'no member'}")
             return
-        self._write(self._local.greeter.hello(self._peer))
+        self._greet()
         loop = asyncio.get_running_loop()
         limit_s = self._local.patience.greeting_s
         self._deadline = loop.call_later(limit_s, self.hang_up, "no answer to the greeting")
@@ -110,8 +104,10 @@ class Called(Connection):
 
     # ------------------------------------------------------------------ greeting
 
-    def _write(self, hello: Hello) -> None:
+    def _greet(self) -> None:
         if self.transport is not None:
+            up_to_date = is_up_to_date(self.transport.get_extra_info("ssl_object"))
+            hello = self._local.greeter.hello(self._peer, up_to_date=up_to_date)
             self.transport.write(framed(encode(hello)))
 
     def _answered(self) -> None:

@@ -2,6 +2,10 @@
 
 Who that is, a URI in the certificate says: `urn:quorate:node:NAME`. Host names are not looked at,
 since a member may be reached under any address.
+
+The handshake also settles whether both know this version of the protocol (ALPN, RFC 7301): who
+dials speaks first, and an older program hangs up on a greeting that it does not know. Such a one
+names no protocol, and is not refused for that.
 """
 
 import logging
@@ -14,10 +18,12 @@ from cryptography import x509
 
 from quorate_replication.errors import EngineStartError
 from quorate_replication.runtime.options import PeerTls
+from quorate_replication.wire.limits import PROTOCOL_VERSION
 
 log = logging.getLogger(__name__)
 
 _NODE = "urn:quorate:node:"
+_PROTOCOL = f"quorate-peer/{PROTOCOL_VERSION}"
 
 
 class PeerContexts:
@@ -90,12 +96,18 @@ def peer_name(certificate: Mapping[str, Any] | None) -> str | None:
     return names[0] if len(names) == 1 and names[0] else None
 
 
+def is_up_to_date(tls: ssl.SSLObject) -> bool:
+    """Tell whether the other side of a handshake has said that it knows our protocol's version."""
+    return tls.selected_alpn_protocol() == _PROTOCOL
+
+
 def _load(context: ssl.SSLContext, files: PeerTls) -> ssl.SSLContext:
     """Trust the cluster's CA alone: a bare context has no CA of the system in it."""
     context.minimum_version = ssl.TLSVersion.TLSv1_3
     context.check_hostname = False
     context.verify_mode = ssl.CERT_REQUIRED
     context.options |= ssl.OP_NO_TICKET
+    context.set_alpn_protocols([_PROTOCOL])
     for file in (files.ca, files.certificate, files.key):
         _check_readable(file)
     try:

@@ -429,6 +429,15 @@ def test_who_greets_as_an_older_program_does_is_greeted_like_that(folder: Path) 
     assert (own.hello("n2").starts, own.answers("n2")) == (1, True)
 
 
+def test_who_was_updated_is_greeted_in_new_words_though_it_has_not_called_yet(folder: Path) -> None:
+    """Or it would take us for an older program, and no format would ever be switched on."""
+    own = member(folder)
+    own.begin(OWN)
+    greet(own, hello("n2", starts=1))
+    assert own.hello("n2", up_to_date=False).format == 0
+    assert own.hello("n2", up_to_date=True).format == FORMAT
+
+
 # ------------------------------------------------------------------ coming to count
 
 
