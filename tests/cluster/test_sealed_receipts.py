@@ -14,6 +14,7 @@ from quorate_client.sealed.keeping import keep_new
 from quorate_client.sealed.outcomes import CastSealedBallotOutcome
 from quorate_proto.v1 import sealed_pb2, sealed_pb2_grpc
 from quorate_record.papers import messages
+from quorate_record.papers.receipts import Receipt
 from quorate_record.voters.ballot_file import BallotFile
 from support.cluster import LocalCluster, eventually
 from support.sealed.on_nodes import Announced, announce
@@ -23,6 +24,14 @@ pytestmark = pytest.mark.cluster
 VOTERS = [f"voter {number}" for number in range(24)]
 AT_ONCE = 4
 HOUR_S = 3600
+NEVER_ASKED = """
+from quorate_node.sealed.gathering import Gathering
+
+async def answer(self, question):
+    raise LookupError("this node signs nothing when it is asked")
+
+Gathering._answer = answer
+"""
 
 
 class Held(NamedTuple):
@@ -42,17 +51,32 @@ def held(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Held]:
         yield Held(cluster, client, announce(client, "Board", VOTERS, seconds=HOUR_S))
 
 
-def _seal(held: Held, name: str, choice: int, folder: Path) -> Path:
-    """Write a voter's ballot file, without asking the nodes."""
+def _ballot(held: Held, name: str, choice: int) -> BallotFile:
+    """Seal and sign a voter's ballot, without asking the nodes."""
     key = held.said.voters[name].ballot_key
     assert key is not None
     seed, number = choice.to_bytes(32), held.said.numbers[name]
     own = key.public_key().public_bytes_raw()
     file = BallotFile(held.said.definition, number, 1, own, ([choice],), seed, bytes(64))
     message = messages.ballot(held.said.definition.e, own, file.sealed().cast)
+    return replace(file, signature=key.sign(message))
+
+
+def _seal(held: Held, name: str, choice: int, folder: Path) -> Path:
+    """Write a voter's ballot file."""
     path = folder / f"{name} {choice}.ballot"
-    keep_new(path, replace(file, signature=key.sign(message)))
+    keep_new(path, _ballot(held, name, choice))
     return path
+
+
+def _request(file: BallotFile) -> sealed_pb2.CastSealedBallotRequest:
+    return sealed_pb2.CastSealedBallotRequest(
+        election=file.definition.e,
+        number=file.number,
+        key=file.key,
+        ballot=file.sealed().cast,
+        signature=file.signature,
+    )
 
 
 async def _cast_all(held: Held, files: list[Path]) -> list[SealedCast]:
@@ -109,6 +133,27 @@ def test_who_has_voted_is_told_so_and_nobody_else(held: Held, tmp_path: Path) ->
         ]
     invalid = sealed_pb2.CAST_SEALED_BALLOT_OUTCOME_SIGNATURE_INVALID
     assert told == [sealed_pb2.CastSealedBallotResponse(outcome=invalid)] * 2
+
+
+@pytest.mark.long
+def test_nodes_sign_for_a_new_ballot_without_being_asked(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """Asking gets the same receipts, more slowly: so here no node answers that question."""
+    (tmp_path / "sitecustomize.py").write_text(NEVER_ASKED)
+    monkeypatch.setenv("PYTHONPATH", str(tmp_path))
+    with LocalCluster(tmp_path / "cluster") as cluster, Client(cluster.folder) as client:
+        held = Held(cluster, client, announce(client, "Board", VOTERS, seconds=HOUR_S))
+        with cluster.channel("n1") as channel:
+            cast = sealed_pb2_grpc.SealedBallotServiceStub(channel).CastSealedBallot
+
+            def signers(name: str) -> int:
+                told = cast(_request(_ballot(held, name, 0)), timeout=30).receipt
+                return len(Receipt.from_bytes(told).signers(held.said.definition)) if told else 0
+
+            assert any(signers(name) == 2 for name in VOTERS[1:])  # the first ones wake the nodes
+            signers(VOTERS[0])
+            assert signers(VOTERS[0]) == 1  # sent again, it is asked for: in vain
 
 
 @pytest.mark.long
