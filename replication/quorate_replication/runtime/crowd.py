@@ -6,14 +6,14 @@ many there are is guessed from the last round: as many as were here at one time 
 Rule 1: who is alone never waits, unless there were others a moment ago.
 Rule 2: while a round is under way the next waits for it, but at most twice as long as the last:
 none that is lost on its way holds up the others.
-Rule 3: while none is, it waits for the rest for half of that, and `LINGER_S` at most.
+Rule 3: while none is, it waits for the rest as long as the last took, and `LINGER_S` at most.
 """
 
 import asyncio
 from collections.abc import Callable
 
 BEHIND_S = 0.05
-LINGER_S = 0.01
+LINGER_S = 0.025
 
 
 class Crowd:
@@ -46,7 +46,7 @@ class Crowd:
         is_behind = waiting < self._present
         if self._timer is None or (self._was_behind and not is_behind):
             self._stop_timer()
-            wait_s = min(2 * self.took_s, BEHIND_S) if is_behind else min(self.took_s / 2, LINGER_S)
+            wait_s = min(2 * self.took_s, BEHIND_S) if is_behind else min(self.took_s, LINGER_S)
             self._timer = asyncio.get_running_loop().call_later(wait_s, self._waited)
             self._was_behind = is_behind
         return False
