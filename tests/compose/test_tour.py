@@ -39,8 +39,9 @@ def test_the_documents_tour_works_when_it_is_pasted(
         mine = tour.replace(
             "COMPOSE_PROJECT_NAME=quorate\n", f"COMPOSE_PROJECT_NAME={project.name}\n"
         )
-        # Nobody waits five minutes. Three commands must fit in: as long as the seven before took on
+        # Nobody waits five minutes. Three commands must fit in: as long as the five before took on
         # this machine, with whatever else it does, and a margin.
+        mine = mine.replace("quorate status --wait\n", "quorate status --wait\nSECONDS=0\n")
         mine = mine.replace("--for 5m", '--for "$((SECONDS + 45))s"')
         for voter, choice in (
             ("ada", "Barbara"),

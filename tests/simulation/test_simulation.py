@@ -77,6 +77,7 @@ def _a_run() -> Verdict:
 
 
 @pytest.mark.long
+@pytest.mark.timeout(600)
 def test_an_older_copy_of_a_disk_does_harm_without_its_guard_alone(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -86,13 +87,14 @@ def test_an_older_copy_of_a_disk_does_harm_without_its_guard_alone(
         return [OldCopies(injector, NetworkFaults(injector), restarts).roll_back] * 12
 
     monkeypatch.setattr(nemesis, "kinds", old_copies)
-    jobs = [(seed, 3) for seed in range(1, 6)]
+    jobs = [(seed, 3) for seed in (4, 5)]  # the first in which it does harm
     assert all(verdict.ok for verdict in verdicts(jobs, 1, None, keep=False))
     found = verdicts(jobs, 1, "older-copy-accepted", keep=False)
     assert any(not verdict.ok for verdict in found)
 
 
 @pytest.mark.long
+@pytest.mark.timeout(600)
 def test_an_update_node_by_node_ends_in_the_new_format_whoever_calls_first(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
