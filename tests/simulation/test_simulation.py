@@ -3,7 +3,7 @@
 import os
 import subprocess
 import sys
-from collections.abc import Callable
+from collections.abc import Callable, Iterable, Iterator
 from functools import cache
 from pathlib import Path
 
@@ -23,6 +23,8 @@ from simulation.scenario import Verdict, run_seed
 SEEDS = int(os.environ.get("QUORATE_SIM_SEEDS", "8"))
 """Of `make test-all`. `make simulate` runs more."""
 A_FEW = 3
+WITH_OLD_PROGRAMS = (1, 14, 16)
+"""Seeds whose three nodes begin with the older program."""
 WORKERS = min(4, os.cpu_count() or 1)
 
 
@@ -76,43 +78,62 @@ def _a_run() -> Verdict:
     return run_seed(3, 3)
 
 
-@pytest.mark.long
-@pytest.mark.timeout(600)
-def test_an_older_copy_of_a_disk_does_harm_without_its_guard_alone(
-    monkeypatch: pytest.MonkeyPatch,
-) -> None:
+@pytest.fixture
+def old_copies(monkeypatch: pytest.MonkeyPatch) -> None:
     """With all kinds of trouble it takes many seeds: here old copies are put back, and no more."""
 
-    def old_copies(injector: Injector, restarts: Restarts) -> list[Callable[[], None]]:
+    def kinds(injector: Injector, restarts: Restarts) -> list[Callable[[], None]]:
         return [OldCopies(injector, NetworkFaults(injector), restarts).roll_back] * 12
 
-    monkeypatch.setattr(nemesis, "kinds", old_copies)
-    jobs = [(seed, 3) for seed in (4, 5)]  # the first in which it does harm
-    assert all(verdict.ok for verdict in verdicts(jobs, 1, None, keep=False))
-    found = verdicts(jobs, 1, "older-copy-accepted", keep=False)
-    assert any(not verdict.ok for verdict in found)
+    monkeypatch.setattr(nemesis, "kinds", kinds)
 
 
-@pytest.mark.long
-@pytest.mark.timeout(600)
-def test_an_update_node_by_node_ends_in_the_new_format_whoever_calls_first(
-    monkeypatch: pytest.MonkeyPatch,
-) -> None:
+@pytest.fixture
+def updates(monkeypatch: pytest.MonkeyPatch) -> None:
     """Nodes are updated, and nothing else happens: any later start would mend what went wrong."""
 
-    def updates(injector: Injector, _: Restarts) -> list[Callable[[], None]]:
+    def kinds(injector: Injector, _: Restarts) -> list[Callable[[], None]]:
         def in_turn() -> None:
             if injector.cluster.healthy and not injector.cluster.wires.is_cut:
                 Operator(injector).update()
 
         return [in_turn] * 12
 
-    monkeypatch.setattr(nemesis, "kinds", updates)
+    monkeypatch.setattr(nemesis, "kinds", kinds)
     monkeypatch.setattr(nemesis, "member_changes", always([]))
-    jobs = [(seed, 3) for seed in (1, 14, 16)]  # which begin with the older program
-    assert all(verdict.ok for verdict in verdicts(jobs, 1, None, keep=False))
-    found = verdicts(jobs, 1, "greeted-as-last-heard", keep=False)
-    assert any("though all read" in flaw for verdict in found for flaw in verdict.violations)
+
+
+def _violations(seeds: Iterable[int], mutation: str | None = None) -> Iterator[str]:
+    """Run three nodes in this process, where the fixtures have chosen the trouble."""
+    for verdict in verdicts([(seed, 3) for seed in seeds], 1, mutation, keep=False):
+        yield from verdict.violations
+
+
+@pytest.mark.long
+@pytest.mark.usefixtures("old_copies")
+@pytest.mark.parametrize("seed", range(1, 6))
+def test_an_older_copy_of_a_disk_does_no_harm(seed: int) -> None:
+    assert list(_violations([seed])) == []
+
+
+@pytest.mark.long
+@pytest.mark.usefixtures("old_copies")
+def test_an_older_copy_of_a_disk_does_harm_without_its_guard() -> None:
+    assert any(_violations(range(5, 0, -1), "older-copy-accepted"))  # the likeliest first
+
+
+@pytest.mark.long
+@pytest.mark.usefixtures("updates")
+@pytest.mark.parametrize("seed", WITH_OLD_PROGRAMS)
+def test_an_update_node_by_node_ends_in_the_new_format_whoever_calls_first(seed: int) -> None:
+    assert list(_violations([seed])) == []
+
+
+@pytest.mark.long
+@pytest.mark.usefixtures("updates")
+def test_an_update_stalls_without_its_guard() -> None:
+    found = _violations(WITH_OLD_PROGRAMS, "greeted-as-last-heard")
+    assert any("though all read" in flaw for flaw in found)
 
 
 @pytest.mark.long
