@@ -1,11 +1,9 @@
 """A cluster of containers with a project, ports and volumes of its own."""
 
-import io
 import json
 import os
 import secrets
 import subprocess
-import tarfile
 import tomllib
 from collections.abc import Generator, Mapping, Sequence
 from contextlib import contextmanager, suppress
@@ -154,8 +152,7 @@ class Project:
             check=True,
             stdout=subprocess.PIPE,
         ).stdout
-        with tarfile.open(fileobj=io.BytesIO(packed)) as tar:
-            tar.extractall(self._folder, filter="data")
+        subprocess.run(("tar", "-x", "--no-same-owner"), input=packed, cwd=self._folder, check=True)
         file = self._folder / "cluster/cluster.toml"
         settings = tomllib.loads(file.read_text())
         for node in settings["nodes"]:

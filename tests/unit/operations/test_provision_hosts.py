@@ -2,6 +2,7 @@
 
 import io
 import json
+import subprocess
 import tarfile
 import tomllib
 from pathlib import Path
@@ -141,8 +142,9 @@ def test_an_archive_has_all_that_its_node_needs_wherever_it_is_unpacked_and_noth
         assert packed.stat().st_mode & 0o777 == 0o600
         with tarfile.open(packed) as archive:
             modes = {entry.name: entry.mode for entry in archive}
-            archive.extractall(tmp_path / "else where", filter="data")
         folder = tmp_path / "else where" / name
+        folder.parent.mkdir(exist_ok=True)
+        subprocess.run(["tar", "-xzf", packed], cwd=folder.parent, check=True)  # as the guide does
         assert modes == {
             name: 0o700,
             f"{name}/ca.pem": 0o644,
