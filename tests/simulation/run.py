@@ -11,12 +11,13 @@ import os
 import sys
 import time
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import ProcessPoolExecutor
 from contextlib import nullcontext
 from functools import partial
 from itertools import cycle
 from pathlib import Path
+from typing import TypeVar
 
 from rich.console import Console
 from rich.progress import BarColumn, MofNCompleteColumn, Progress, TextColumn, TimeRemainingColumn
@@ -34,6 +35,9 @@ _SOURCES = (
 EVERY_S = 30.0
 """Between two lines of progress where there is no terminal."""
 TRACE_LINES = 80
+JOBS_PER_PROCESS = 200
+J = TypeVar("J")
+T = TypeVar("T")
 
 
 def judge(job: tuple[int, int], mutation: str | None = None, *, keep: bool = False) -> Verdict:
@@ -50,13 +54,22 @@ def verdicts(
     work = partial(judge, mutation=mutation, keep=keep)
     if workers == 1 or len(jobs) == 1:
         yield from map(work, jobs)
-        return
-    context = multiprocessing.get_context("spawn")
-    pool = ProcessPoolExecutor(workers, mp_context=context, max_tasks_per_child=200)
-    try:
-        yield from pool.map(work, jobs)
-    finally:
-        pool.shutdown(cancel_futures=True)
+    else:
+        yield from in_processes(work, jobs, workers)
+
+
+def in_processes(work: Callable[[J], T], jobs: Sequence[J], workers: int) -> Iterator[T]:
+    """Yield what comes of each job, in order. New processes take over now and then.
+
+    Not by `max_tasks_per_child`: that pool hangs once its first processes have ended.
+    """
+    shift = workers * JOBS_PER_PROCESS
+    for first in range(0, len(jobs), shift):
+        pool = ProcessPoolExecutor(workers, mp_context=multiprocessing.get_context("spawn"))
+        try:
+            yield from pool.map(work, jobs[first : first + shift])
+        finally:
+            pool.shutdown(cancel_futures=True)
 
 
 def main() -> None:

@@ -17,7 +17,7 @@ from simulation.mutations import MUTATIONS
 from simulation.network_faults import NetworkFaults
 from simulation.old_copies import OldCopies
 from simulation.restarts import Restarts
-from simulation.run import verdicts
+from simulation.run import JOBS_PER_PROCESS, in_processes, verdicts
 from simulation.scenario import Verdict, run_seed
 
 SEEDS = int(os.environ.get("QUORATE_SIM_SEEDS", "8"))
@@ -48,6 +48,11 @@ def test_nothing_acknowledged_is_lost_doubled_or_reordered_whatever_fails(
         f"make simulate SEED={verdict.seed} NODES={nodes}: {verdict.violations[:3]}"
         for verdict in found
     )
+
+
+def test_more_seeds_than_its_first_processes_take_all_come_to_an_end() -> None:
+    seeds = range(2 * JOBS_PER_PROCESS + 1)
+    assert list(in_processes(str, seeds, workers=2)) == list(map(str, seeds))
 
 
 @pytest.mark.long
