@@ -21,14 +21,15 @@ class GrowingCluster(LocalCluster):
         with Client(profile, timeout_s=CALL_S) as client:
             yield Members(self.folder, profile, client)
 
-    def add(self, name: str, *, votes: bool = True) -> None:
-        """Add a member, start its node, and wait until it `votes`."""
+    def add(self, name: str, *, votes: bool = True, started: bool = True) -> None:
+        """Add a member, have its node `started`, and wait until it `votes`."""
         first = free_ports(3)
         officer = "" if self.lab else f",officer=127.0.0.1:{first + 1}"
         address = f"127.0.0.1:{first}{officer},peer=127.0.0.1:{first + 2}"
         with self.members() as members:
             self._note(name, members.put("add", name, address))
-        self.start(name)
+        if started:
+            self.start(name)
         if votes:
             self.wait_counted(name)
 

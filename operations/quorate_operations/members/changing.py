@@ -9,6 +9,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
+from quorate_client.errors import LocalError
 from quorate_client.fields.answers import PutMember
 from quorate_client.fields.outcomes import PutMemberOutcome, RemoveMemberOutcome
 from quorate_client.methods.members import Purpose
@@ -67,6 +68,8 @@ class Members:
         node = self._planned(before, name, address, anew=anew)
         settings = settings_of(self._directory, name) if purpose == "move" else None
         check_writable(self._directory)
+        if anew and not (known is not None and known.reachable):  # that, the cluster refuses
+            _check_unused(self._directory / "nodes" / name)
         answer = self._client.put_member(
             name,
             purpose,
@@ -136,6 +139,13 @@ class Members:
         settings = joiner.folder / "node.toml"
         up_runs = holder_of(self._directory / LOCK_FILE) is not None
         return Changed(answer.outcome, answer.members, settings=settings, up_runs=up_runs)
+
+
+def _check_unused(folder: Path) -> None:
+    """Raise LocalError if a node has a folder that is to be put aside: a frozen one, say."""
+    for lock in folder.glob("*/lock"):  # whatever its data folder is called
+        if pid := holder_of(lock):
+            raise LocalError(f"{folder} is in use by a node that is silent: end process {pid}")
 
 
 def _find(members: Sequence[Member], name: str) -> Member | None:

@@ -26,8 +26,9 @@ _FOR_GOOD = {
         " --replace"
     ),
     Refusal.REMOVED: (
-        "{name} was removed from the cluster, as {peer} says: its data are of no use to it any"
-        " more. To have it back, take them away and add it again: quorate member add {name}"
+        "{name} was removed from the cluster, or its disk replaced, as {peer} says: its data are of"
+        " no use any more. Unless `quorate member list` shows another {name}, you can take them"
+        " away and add it again: quorate member add {name}"
     ),
     Refusal.TOO_OLD: (
         "the cluster of {peer} writes what this program can't read: install on {name} the version"

@@ -47,8 +47,9 @@ def recognise(  # noqa: PLR0913 - what `open` was given
         )
     if member.standing is Standing.REMOVED:
         raise RemovedError(
-            f"{name} was removed from the cluster: its data in {disk.path} are of no use to it any"
-            f" more. To have it back, take them away and add it again: quorate member add {name}"
+            f"{name} was removed from the cluster, or its disk replaced: its data in {disk.path}"
+            f" are of no use any more. Unless `quorate member list` shows another {name}, you can"
+            f" take them away and add it again: quorate member add {name}"
         )
     if member.standing is Standing.OUTDATED:
         raise EngineStartError(outdated(disk.path))

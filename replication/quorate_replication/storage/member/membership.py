@@ -18,6 +18,8 @@ Rule 4: what this member learns is on disk before anything depends on it; its ow
 counted there before it speaks. One that crashes in between has used up a number, and no more.
 Rule 5: who the members are, the log says, and until it does, this folder. Settings only help to
 find them: two lists could have two majorities, each with a leader and ballots of its own.
+Rule 6: a disk that counts has its seat for good. If the log gives that name a new one, it is for
+another disk: this one was taken for lost, and ends, though it never had to greet anybody again.
 """
 
 from dataclasses import replace as changed
@@ -36,6 +38,7 @@ from quorate_replication.storage.member.folder import (
 from quorate_replication.storage.member.member_file import Known, Member, MemberFileError
 from quorate_replication.wire.limits import MAX_FORMER
 from quorate_replication.wire.messages import Hello, Refusal, Standing, TurnedAway, Welcome
+from quorate_replication.wire.refusals import ending
 
 
 class Membership:
@@ -135,9 +138,18 @@ class Membership:
         return self._member.roster
 
     def settle(self, roster: Roster) -> None:
-        """Keep the roster that is committed now. Raises DiskFailure."""
-        if roster != self._member.roster:
-            self._save(changed(self._member, roster=roster))
+        """Keep a roster that is committed, unless a later one is: a start applies them again.
+
+        Raises DiskFailure, and Removed (rule 6).
+        """
+        kept, name = self._member.roster, self._member.name
+        if roster == kept or roster.number < kept.number:
+            return
+        ours, now = kept.get(name), roster.get(name)
+        if self.counts and ours is not None and now is not None and now.since > ours.since:
+            self.turned_away(Refusal.REMOVED)
+            raise ending(Refusal.REMOVED, "the log", name, self._disk.path)
+        self._save(changed(self._member, roster=roster))
 
     def allow(self, newest: int) -> None:
         """Keep, before the log is synced, which format is in it. Raises DiskFailure."""

@@ -4,7 +4,10 @@ import json
 from dataclasses import replace
 from typing import Any
 
+import pytest
+
 from quorate_replication.engine import Committed, Refused, Settled
+from quorate_replication.errors import Removed, RemovedError
 from quorate_replication.raft.members.rosters import ROSTER
 from quorate_replication.roster import FORMAT, Roster, Seat, unpack
 from quorate_replication.wire.messages import (
@@ -224,6 +227,35 @@ def test_a_roster_that_is_dropped_from_the_log_was_never_in_effect(lone: MakeLon
     assert members(member) == ["n1", "n2", "n3"]
     member.reopen()
     assert members(member) == ["n1", "n2", "n3"]
+
+
+def _replacement_of_n1(after: Entry) -> AppendEntries:
+    """Return how a leader sends, and commits, the first roster and one with a new seat for n1."""
+    first = Roster((Seat("n1"), Seat("n2"), Seat("n3")), 1, FORMAT)
+    rosters = enumerate((first, first.put(Seat("n1", since=2))), after.index + 1)
+    entries = tuple(Entry(ROSTER + roster.pack(), index, 1) for index, roster in rosters)
+    return AppendEntries(1, entries[-1].index, after.index, after.term, entries)
+
+
+def test_a_disk_that_hears_of_its_own_replacement_ends_for_good(lone: MakeLone) -> None:
+    member = lone(0, 1, term=1)
+    with pytest.raises(Removed, match="its disk replaced"):
+        member.receive("n2", _replacement_of_n1(member.log[-1]))
+    with pytest.raises(RemovedError):
+        member.reopen()
+
+
+def test_the_disk_that_replaces_another_keeps_its_seat_whenever_it_starts_again(
+    lone: MakeLone,
+) -> None:
+    member = lone(standing=Standing.REPLACING)
+    sent = _replacement_of_n1(member.log[-1])
+    member.receive("n2", sent)
+    member.membership.caught_up()
+    member.reopen()  # it applies both rosters once more
+    member.receive("n2", sent)
+    assert member.member.status.applied_index == sent.commit_index
+    assert member.member.status.votes
 
 
 def test_a_learner_does_not_stand_and_grants(lone: MakeLone) -> None:
