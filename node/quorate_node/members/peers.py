@@ -4,7 +4,7 @@ The questions go over the connections between the members (`raft.running.inquiri
 the voters' port: whoever holds all places there must not keep a node from knowing the time.
 
 A member whose clock is away from the members' median says so, is not ready and serves no ballots
-until it is mended.
+until it is mended. Learners are asked like the others, but their clocks count for nothing.
 """
 
 import asyncio
@@ -87,6 +87,13 @@ class Peers:
         return list(self._known.values())
 
     @property
+    def _voters(self) -> list[_Peer]:
+        """Those of the other members that make majorities."""
+        peers = self._peers
+        voting = {seat.name for seat in self._others() if seat.votes}
+        return [peer for name, peer in zip(self._known, peers, strict=True) if name in voting]
+
+    @property
     def offset_us(self) -> int:
         """How far this clock is from the members' median, at this moment."""
         return self._offset_of(self._clock_us() - _monotonic_us())
@@ -126,7 +133,7 @@ class Peers:
         member that does not answer counts as it was: else a mad clock would pass for sane as soon
         as nobody could be asked.
         """
-        told = (peer.beyond_us for peer in self._peers)
+        told = (peer.beyond_us for peer in self._voters)
         return own_offset_us(theirs_us - own_us for theirs_us in told if theirs_us is not None)
 
     async def run(self) -> None:
@@ -169,12 +176,13 @@ class Peers:
         Of two clocks that differ nobody can tell which is right: the third may be about to say it.
         """
         own_us = self._clock_us() - _monotonic_us()
-        told = [peer.beyond_us for peer in self._peers if peer.beyond_us is not None]
-        if 2 * (len(told) + 1) <= len(self._peers) + 1:
+        voters = self._voters
+        told = [peer.beyond_us for peer in voters if peer.beyond_us is not None]
+        if 2 * (len(told) + 1) <= len(voters) + 1:
             return False
         agreed = all(abs(theirs_us - own_us) <= self._limit_us for theirs_us in told)
         self._disputed_until_us = self._disputed_until_us or _monotonic_us() + DISPUTE_US
-        all_told = len(told) == len(self._peers)
+        all_told = len(told) == len(voters)
         return agreed or all_told or _monotonic_us() >= self._disputed_until_us
 
     def _mention_clock(self) -> None:

@@ -1,8 +1,10 @@
 """Which clock is mad: a minority of mad ones never makes a good one insane, nor passes for sane."""
 
 import asyncio
+from dataclasses import replace
 from time import time_ns
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -90,6 +92,27 @@ class Clocks:
         status = pb.NodeStatus(reachable=True)
         status.clock.FromMicroseconds(time_ns() // 1000)
         return status.SerializeToString() if self.reachable else None
+
+
+@pytest.mark.parametrize("learners_clock_us", [None, 90_000_000], ids=["never started", "mad"])
+async def test_learners_keep_no_member_from_trusting_its_clock(
+    learners_clock_us: int | None,
+) -> None:
+    async def ask(name: str, _question: bytes, _within_s: float) -> bytes | None:
+        if learners_clock_us is None:
+            return None
+        status = pb.NodeStatus(name=name, reachable=True)
+        status.clock.FromMicroseconds(time_ns() // 1000 + learners_clock_us)
+        return status.SerializeToString()
+
+    learners = [replace(seat, votes=False) for seat in OTHERS]
+    peers = Peers(lambda: learners, ask, lambda: time_ns() // 1000, limit_us=2_000_000)
+    running = asyncio.create_task(peers.run())
+    async with asyncio.timeout(30):
+        while not peers.clock_is_known:  # noqa: ASYNC110 - there is no event to wait for
+            await asyncio.sleep(0.01)
+    assert peers.clock_is_sane()
+    running.cancel()
 
 
 async def test_a_clock_that_jumps_is_found_out_before_anybody_is_asked_again() -> None:
