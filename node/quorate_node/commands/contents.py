@@ -18,6 +18,7 @@ from quorate_node.errors import SetupError
 from quorate_node.settings.data_folder import open_data_folder
 from quorate_replication.errors import EngineStartError
 from quorate_replication.raft.running.remains import remains_of
+from quorate_replication.roster import NOBODY
 from quorate_replication.state import snapshot
 from quorate_replication.state.clock import NEVER_US
 from quorate_replication.state.election import Election
@@ -80,6 +81,7 @@ def _remains(data: Path, target: Path | None) -> dict[str, object]:
         "index": found.index,
         "term": found.term,
         "damage": found.damage,
+        "addresses": {seat.name: seat.client for seat in (found.state.roster or NOBODY).seats},
         **_summary(found.state),
     }
 

@@ -1,35 +1,31 @@
 """What is left of a cluster's disks, and which of them to begin anew from.
 
 Rule 1: a majority that is there needs no recovery: its nodes go on by themselves, and lose nothing.
-A node that still answers has not lost its disk, wherever it is.
+A node that still answers has not lost its disk, wherever it is. Who the members are, and
+where, the disks say: the cluster's folder may be a copy from before they came or moved.
 Rule 2: the best disk is the one that would win an election: the newest last term, then the longest
 log. Of what the disks that are left have, it has all that was acknowledged.
 Rule 3: what was acknowledged is on a majority of the disks. So if fewer than a majority are lost,
 it is on one that is left, and nothing acknowledged is lost.
 """
 
-import socket
 import tomllib
 from collections.abc import Iterable, Mapping
-from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, replace
-from functools import partial
 from pathlib import Path
 from typing import Any
 
-from quorate_client.errors import LocalError, QuorateError
-from quorate_client.fields.endpoints import host_and_port
+from quorate_client.errors import LocalError
 from quorate_client.files.reading import read_file
 from quorate_client.profile import Node, Profile
-from quorate_client.sync import Client
 from quorate_operations.processes import contents_command, quorate_command
 from quorate_operations.recovery.contents import Contents, contents_of, run_node_command
+from quorate_operations.recovery.silence import check_silence
 
 NODES, ASIDE = "nodes", ".before-"
 """The nodes' folders, and what their name ends with once a recovery has put them aside."""
 SETTINGS = "node.toml"
 DATA = "data"
-ANSWER_S = 2.0
 MEMBER = "member.json"
 """What every data folder has that a node was ever started on."""
 
@@ -49,6 +45,8 @@ class Disk:
     damage: str = ""
     """What keeps the rest of its log from being read."""
     contents: Contents | None = None
+    knows: tuple[Node, ...] = ()
+    """The members and their addresses, as its log has them."""
 
     @property
     def is_whole(self) -> bool:
@@ -63,8 +61,8 @@ class Survey:
     cluster_id: str
     disks: tuple[Disk, ...]
     best: Disk
-    members: int
-    """How many the cluster had, as the best disk says."""
+    members: tuple[str, ...]
+    """Those who voted in the cluster, as the best disk says."""
 
     @property
     def lost(self) -> tuple[Disk, ...]:
@@ -74,7 +72,23 @@ class Survey:
     @property
     def may_lack(self) -> bool:
         """Whether something acknowledged may be on none of the disks that are left (rule 3)."""
-        return self.members - _whole(self.disks) >= _majority(self.members)
+        return len(self.members) - self.whole >= self.majority
+
+    @property
+    def unlisted(self) -> tuple[str, ...]:
+        """Members of which the cluster's folder knows nothing: they are taken for lost."""
+        listed = {disk.name for disk in self.disks}
+        return tuple(name for name in self.members if name not in listed)
+
+    @property
+    def whole(self) -> int:
+        """How many of the members' disks a node could go on with."""
+        return sum(disk.is_whole and disk.name in self.members for disk in self.disks)
+
+    @property
+    def majority(self) -> int:
+        """How many of them it takes."""
+        return len(self.members) // 2 + 1
 
 
 def survey(directory: Path) -> Survey:
@@ -84,7 +98,7 @@ def survey(directory: Path) -> Survey:
     """
     profile = Profile.load(directory)
     names = [node.name for node in profile.nodes]
-    _check_silence(profile)
+    check_silence(profile, profile.nodes)
     if not (directory / NODES).exists() and (aside := sorted(directory.glob(f"{NODES}{ASIDE}*"))):
         raise LocalError(f"{directory}: a recovery was cut off: mv {aside[-1]} {directory / NODES}")
     ids = {name: _cluster_of(directory / NODES / name) for name in names}
@@ -98,40 +112,26 @@ def survey(directory: Path) -> Survey:
     if not left:
         why = "; ".join(f"{disk.name}: {disk.lost}" for disk in disks)
         raise LocalError(f"{directory}: no node's data is left ({why}); restore a backup")
+    check_silence(profile, _elsewhere(profile, left))
     best = max(left, key=lambda disk: (disk.term, disk.index))
     told = () if best.contents is None else best.contents.members
-    members = len(told or names)
-    if _whole(disks) >= _majority(members):
+    found = Survey(ids[names[0]], disks, best, told or tuple(names))
+    if found.whole >= found.majority:
         missing = [disk.name for disk in disks if not disk.is_whole]
         flags = [word for name in missing[:1] for word in ("--replace", name)]
         raise LocalError(
             f"{directory}: a majority of the disks is there, so nothing is lost, and nothing to"
             f" recover: start it: {quorate_command('up', directory, *flags)}"
         )
-    return Survey(ids[names[0]], disks, best, members)
+    return found
 
 
-def _check_silence(profile: Profile) -> None:
-    """Raise LocalError if a node of this cluster still answers, here or on another machine."""
-    with ThreadPoolExecutor(len(profile.nodes)) as pool:
-        answering = list(pool.map(partial(_answers, profile), profile.nodes))
-    for node, answers in zip(profile.nodes, answering, strict=True):
-        if answers:
-            raise LocalError(
-                f"{node.name} answers at {node.client}: it is not lost. If too few others are left,"
-                " end it, and bring its folder here"
-            )
-
-
-def _answers(profile: Profile, node: Node) -> bool:
-    try:
-        with socket.create_connection(host_and_port(node.client), ANSWER_S):
-            pass
-        with Client(replace(profile, nodes=(node,)), timeout_s=ANSWER_S) as client:
-            client.cluster_status()
-    except (OSError, QuorateError):  # nobody is there, or somebody else is
-        return False
-    return True
+def _elsewhere(profile: Profile, disks: Iterable[Disk]) -> list[Node]:
+    """Return where the disks know of members, and the cluster's folder does not."""
+    listed = {node.client for node in profile.nodes}
+    return list(
+        dict.fromkeys(node for disk in disks for node in disk.knows if node.client not in listed)
+    )
 
 
 def _cluster_of(folder: Path) -> str:
@@ -184,12 +184,5 @@ def _look_at(folder: Path, name: str, cluster_id: str) -> Disk:
         term=told["term"],
         damage=told["damage"],
         contents=contents_of(told),
+        knows=tuple(Node(name, client) for name, client in told["addresses"].items() if client),
     )
-
-
-def _majority(members: int) -> int:
-    return members // 2 + 1
-
-
-def _whole(disks: Iterable[Disk]) -> int:
-    return sum(disk.is_whole for disk in disks)

@@ -15,6 +15,7 @@ from quorate_client.errors import NotDone
 from quorate_operations.recovery import Disk, Recovered, Survey, begin_anew, survey
 
 YES = "yes"
+_UNLISTED = "has no folder here, and is left out"
 
 
 def recover(
@@ -53,7 +54,7 @@ def recover(
         "cluster_id": done.cluster_id,
         "former_cluster_id": found.cluster_id,
         "from": found.best.name,
-        "lost": [disk.name for disk in found.lost],
+        "lost": [*(disk.name for disk in found.lost), *found.unlisted],
         "may_lack": found.may_lack,
         "aside": str(done.aside),
         "officers": [str(path) for path in done.officers],
@@ -82,6 +83,7 @@ def _for_officers(done: Recovered) -> list[str]:
 
 def _found(found: Survey) -> list[str]:
     rows = [(disk.name, *_row(disk)) for disk in found.disks]
+    rows += [(name, "-", "-", "-", f"lost: {_UNLISTED}") for name in found.unlisted]
     lines = laid_out(("node", "last entry", "last written", "ballots", "state"), rows)
     if found.may_lack:
         newest = found.best.contents.newest_time if found.best.contents else None
