@@ -1,4 +1,4 @@
-"""A door for monitoring: plain HTTP, one GET to a connection, and little to hold.
+"""A door for monitoring: plain HTTP, one GET or HEAD to a connection, and little to hold.
 
 Rule 1. Whoever sends nothing, or takes nothing, is gone after a few seconds.
 Rule 2. When there are too many, the oldest gives way: an honest question is answered in a moment.
@@ -87,22 +87,27 @@ class WebDoor:
         try:
             with suppress(OSError, TimeoutError, asyncio.IncompleteReadError):
                 async with asyncio.timeout(PATIENCE_S):
-                    writer.write(_encoded(await self._answer(reader)))
+                    writer.write(await self._answer(reader))
                     writer.close()
                     await writer.wait_closed()  # it has been taken
         finally:
             writer.transport.abort()
 
-    async def _answer(self, reader: asyncio.StreamReader) -> Page:
+    async def _answer(self, reader: asyncio.StreamReader) -> bytes:
         try:
             head = await reader.readuntil(b"\r\n\r\n")
         except asyncio.LimitOverrunError:
-            return line("the request is too long", HTTPStatus.REQUEST_HEADER_FIELDS_TOO_LARGE)
+            too_long = line("the request is too long", HTTPStatus.REQUEST_HEADER_FIELDS_TOO_LARGE)
+            return _head(too_long) + too_long.body
         method, target, version = [*head.split(b"\r\n")[0].split(b" "), b"", b""][:3]
+        page = await self._asked_for(method, target, version)
+        return _head(page) + (b"" if method == b"HEAD" else page.body)
+
+    async def _asked_for(self, method: bytes, target: bytes, version: bytes) -> Page:
         if not version.startswith(b"HTTP/1."):
             return line("this is no HTTP/1.1 request", HTTPStatus.BAD_REQUEST)
-        if method != b"GET":
-            return line("only GET is answered here", HTTPStatus.METHOD_NOT_ALLOWED)
+        if method not in (b"GET", b"HEAD"):
+            return line("only GET and HEAD are answered", HTTPStatus.METHOD_NOT_ALLOWED)
         try:
             return await self._page(target.partition(b"?")[0].decode("latin-1"))
         except Exception:
@@ -110,11 +115,11 @@ class WebDoor:
             return line("internal error: see the log", HTTPStatus.INTERNAL_SERVER_ERROR)
 
 
-def _encoded(page: Page) -> bytes:
-    allow = "Allow: GET\r\n" if page.status is HTTPStatus.METHOD_NOT_ALLOWED else ""
+def _head(page: Page) -> bytes:
+    allow = "Allow: GET, HEAD\r\n" if page.status is HTTPStatus.METHOD_NOT_ALLOWED else ""
     head = (
         f"HTTP/1.1 {page.status.value} {page.status.phrase}\r\n"
         f"Content-Type: {page.kind}\r\nContent-Length: {len(page.body)}\r\n{allow}"
         "Cache-Control: no-store\r\nConnection: close\r\n\r\n"
     )
-    return head.encode() + page.body
+    return head.encode()

@@ -49,7 +49,12 @@ async def ask(port: int, request: bytes) -> tuple[str, str]:
     ("request_bytes", "status", "body"),
     [
         (b"GET /a?b=c HTTP/1.1\r\nHost: x\r\n\r\n", "200 OK", "at /a"),
-        (b"POST /a HTTP/1.1\r\n\r\n", "405 Method Not Allowed", "only GET is answered here"),
+        (b"HEAD /a HTTP/1.1\r\n\r\n", "200 OK", ""),  # as many monitors ask
+        (
+            b"PUT /a HTTP/1.1\r\n\r\n",
+            "405 Method Not Allowed",
+            "only GET and HEAD are answered",
+        ),
         (b"\x16\x03\x01 hello\r\n\r\n", "400 Bad Request", "this is no HTTP/1.1 request"),
         (b"\r\n\r\n", "400 Bad Request", "this is no HTTP/1.1 request"),
         (b"GET /x HTTP/1.0\r\n\r\n", "500 Internal Server Error", "internal error: see the log"),
