@@ -120,7 +120,7 @@ async def _run(
     authorities = (None,) if config.lab else certificates.current.authorities
     identity = Identity(secrets, config.cluster_id, *authorities)
     own.secret_fingerprint = lambda: identity.fingerprint(clock_us())
-    own.certificates = certificates.report
+    own.certificates, own.certificate_flaw = certificates.report, certificates.flaw
 
     application = Application(
         replica,

@@ -25,6 +25,7 @@ from quorate_client import (
     QuorateError,
     VoterKey,
 )
+from quorate_node.commands import health
 from quorate_operations.certificates.issuing import issue_officer
 from quorate_operations.certificates.listing import list_certificates
 from quorate_operations.certificates.new_authority import change_authority
@@ -32,6 +33,7 @@ from quorate_operations.certificates.places import Places
 from quorate_operations.certificates.renewing import renew
 from quorate_operations.certificates.revoking import revoke
 from support.cluster import LocalCluster, eventually
+from support.monitoring import get
 
 pytestmark = pytest.mark.cluster
 
@@ -132,6 +134,7 @@ def is_cut_off(cluster: LocalCluster, name: str) -> bool:
 def test_who_was_revoked_is_refused_by_nodes_that_run(cluster: LocalCluster) -> None:
     folder = issue_officer(cluster.folder, "operator", "Ada Lovelace", now())
     with Client(folder) as hers, Client(cluster.folder) as client:
+        client.register_voter("grace", group="staff", key=Ed25519PrivateKey.generate().public_key())
         assert hers.cluster_status().nodes[0].version
         assert hers.list_voters()
         revoke(cluster.folder, ["Ada Lovelace"], now())
@@ -166,7 +169,7 @@ def test_a_new_ca_comes_by_whoever_is_an_officer_still(cluster: LocalCluster) ->
 
 @pytest.mark.long
 def test_a_certificate_that_has_expired_is_said_to_have_and_is_renewed_without_a_restart(
-    tmp_path: Path,
+    tmp_path: Path, capfd: pytest.CaptureFixture[str]
 ) -> None:
     cluster = LocalCluster(tmp_path / "cluster")
     life = dt.timedelta(seconds=25)
@@ -188,6 +191,11 @@ def test_a_certificate_that_has_expired_is_said_to_have_and_is_renewed_without_a
         said = eventually(complaint, "nobody can connect any more", patience_s=60)
         assert f"its certificate has expired, on {end:%Y-%m-%d}" in said
         assert "quorate certificate renew" in said
+        eventually(lambda: get(cluster, "n1", "/readyz")[0] == 503, "it is not ready")
+        assert "its certificate has expired" in get(cluster, "n1", "/readyz")[1]
+        eventually(lambda: "has expired" in cluster.log("n1").read_text(), "its log says so")
+        assert health.main(["--config", str(cluster.folder / "nodes/n1/node.toml")]) == 1
+        assert "its certificate has expired" in capfd.readouterr().out
         renew(cluster.folder, cluster.names, now())
         eventually(lambda: not complaint(), "they are renewed")
         cluster.wait_ready()

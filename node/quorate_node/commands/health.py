@@ -29,7 +29,7 @@ _DIRECT = (  # never through a proxy of the environment: http_proxy..., GRPC_ADD
 
 _EPILOG = """\
 exit status:
-  0  ready: it votes, knows a leader, has caught up, and its clock is right
+  0  ready: it votes, knows a leader, has caught up, and its clock and certificate are right
   1  not ready, or it does not answer
   6  its settings, certificates or key can't be read
 """
@@ -110,6 +110,8 @@ def _ask(door: _Door) -> tuple[bool, str]:
 
 
 def _reason(flaw: grpc.RpcError) -> str:
+    if "certificate has expired" in (flaw.details() or ""):  # gRPC has no code for it
+        return "its certificate has expired; renew it: quorate certificate renew DIR"
     return str(flaw.code().name)
 
 

@@ -4,7 +4,7 @@ Rule 1: files are taken together and checked, or not at all. What cannot be used
 and the node goes on with what it has.
 Rule 2: calls under way are finished; the next connections see the new certificate.
 Rule 3: a revoked certificate is refused at the next call, or by members within a second.
-Rule 4: weeks before an end the log says so, at the start and once a day.
+Rule 4: weeks before an end the log says so, at the start and once a day; of the end itself at once.
 """
 
 import asyncio
@@ -47,6 +47,7 @@ class Certificates:
         self._tls = tls
         self._node = node
         self.current = credentials
+        self._warned, self._warned_at = "", 0.0
         self.renewals = 0
         """How often the files have changed since the start."""
 
@@ -54,6 +55,12 @@ class Certificates:
     def ends_at(self) -> datetime:
         """When this node's certificate ends, or its CA's if that is sooner."""
         return min(self.current.ends_at, self.current.ca_ends_at)
+
+    def flaw(self) -> str:
+        """Return why nobody can connect to this node any more; empty if they can."""
+        if self.current.is_revoked:
+            return "its certificate was revoked"
+        return "its certificate has expired" if self.ends_at <= datetime.now(UTC) else ""
 
     def warning(self) -> str:
         """Return what ends soon, or has ended, and what to do; empty if nothing does."""
@@ -107,11 +114,8 @@ class Certificates:
         """
         seen: Contents | None = None  # they may have changed since they were read for the start
         flaw = said = ""
-        warned_at = -SAY_AGAIN_S
         while True:
-            if (warning := self.warning()) and time.monotonic() - warned_at >= SAY_AGAIN_S:
-                log.warning("%s", warning)
-                warned_at = time.monotonic()
+            self._warn()
             await next_beat(LOOK_S)
             contents = await asyncio.to_thread(self._contents)
             if contents == seen:
@@ -121,7 +125,7 @@ class Certificates:
             if not flaw:
                 seen, said = contents, ""
             if self.current is not known:
-                warned_at = -SAY_AGAIN_S
+                self._warned = ""
                 await renewed(known)
                 log.info(
                     "new certificates: this node's is valid until %s, %d are revoked",
@@ -131,6 +135,13 @@ class Certificates:
             elif flaw == former != said:  # not at once: they may be half-way through their change
                 log.error("%s; the certificates known so far stay in use", flaw)
                 said = flaw
+
+    def _warn(self) -> None:
+        """Rule 4: the words change with each day that is left."""
+        warning, now = self.warning(), time.monotonic()
+        if warning and (warning != self._warned or now - self._warned_at >= SAY_AGAIN_S):
+            log.warning("%s", warning)
+            self._warned, self._warned_at = warning, now
 
     def _take(self) -> str:
         """Take what is in the files now; return what is wrong with it, if anything is."""

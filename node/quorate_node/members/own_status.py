@@ -53,6 +53,8 @@ class OwnStatus:
         """Tells which cluster secret is in use here."""
         self.certificates: Callable[[], pb.NodeCertificates] = pb.NodeCertificates
         """Tells until when this node's certificates are good, and whom it trusts."""
+        self.certificate_flaw: Callable[[], str] = str
+        """Tells why they are good no more."""
 
     @property
     def name(self) -> str:
@@ -96,6 +98,9 @@ class OwnStatus:
         status = self.replica.status
         if not status.leader:
             self._current = False
+        off = self._peers.clock_is_known and not self._peers.clock_is_sane()
+        if not off and (flaw := self.certificate_flaw()):  # by a mad clock all have expired
+            return flaw
         if not status.votes:
             return _WITHOUT_VOTE.get(status.standing, _NEW_DISK)
         if not status.leader:
@@ -104,7 +109,7 @@ class OwnStatus:
             return "it is catching up"
         if not self._peers.clock_is_known:
             return "it has not compared its clock with the other members' yet"
-        if not self._peers.clock_is_sane():
+        if off:
             return f"its clock is {self._peers.offset_us / 1e6:+.1f} s off the members' median"
         return ""
 
