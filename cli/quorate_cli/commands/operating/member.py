@@ -14,6 +14,8 @@ from quorate_cli.showing.outcomes import Interruption, Rejected, Repeatable
 from quorate_cli.showing.shell import command_line, with_names
 from quorate_client.errors import Unknown
 from quorate_client.methods.members import Purpose
+from quorate_client.second_opinion import best_view
+from quorate_client.sync import Client
 from quorate_operations.members import Changed, Members
 
 app = typer.Typer(help="Show, add, remove, move and replace the members of the cluster.")
@@ -68,7 +70,8 @@ def list_(settings: Settings) -> None:
     Example: quorate member list
     """
     with settings.client() as client:
-        shown.show(client.list_members(), as_json=settings.json)
+        members = best_view(settings.profile(), client.list_members(), Client.list_members, tuple)
+    shown.show(members, as_json=settings.json)
 
 
 @app.command()

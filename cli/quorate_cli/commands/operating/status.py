@@ -12,6 +12,8 @@ from quorate_cli.asking.options import Settings, with_settings
 from quorate_cli.showing import output
 from quorate_cli.showing.operating.certificates import officers_warnings
 from quorate_client.errors import NotDone
+from quorate_client.second_opinion import best_view
+from quorate_client.sync import Client
 from quorate_proto.signing.writing import to_base64
 from quorate_proto.v1.cluster_pb2 import GetClusterStatusResponse, NodeStatus, Role
 
@@ -34,15 +36,19 @@ def status(
         ),
     ] = False,
 ) -> None:
-    """Show the nodes as any one of them sees them.
+    """Show the nodes as one of them sees them that is not cut off.
 
     Exits with 0 if a majority is ready, else with 4.
 
     Example: quorate status --wait
     """
     deadline = time.monotonic() + settings.timeout_s
+
+    def ask(client: Client) -> GetClusterStatusResponse:
+        return client.cluster_status(include_digest=digest)
+
     with settings.client() as client:
-        cluster = client.cluster_status(include_digest=digest)
+        cluster = best_view(settings.profile(), ask(client), ask, _voters)
         majority_since = math.inf
         while wait:
             now = time.monotonic()
@@ -51,7 +57,7 @@ def status(
             if settled or now >= min(deadline, majority_since + STRAGGLERS_S):
                 break
             time.sleep(LOOK_AGAIN_S)
-            cluster = client.cluster_status(include_digest=digest)
+            cluster = best_view(settings.profile(), ask(client), ask, _voters)
     majority = _majority_ready(cluster)
     leader = next((n.name for n in cluster.nodes if n.reachable and n.role == Role.ROLE_LEADER), "")
     for warning in () if settings.json else officers_warnings(settings.profile()):

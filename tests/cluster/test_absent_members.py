@@ -1,0 +1,91 @@
+"""Members that seem to be gone, and are not: frozen, cut off, or unknown to a folder."""
+
+import json
+import shutil
+import signal
+from dataclasses import replace
+from datetime import UTC, datetime
+from pathlib import Path
+
+import pytest
+
+from quorate_cli.main import main
+from quorate_client import Client, LocalError, Profile
+from quorate_client.second_opinion import best_view
+from quorate_operations.certificates.revoking import revoke
+from quorate_operations.recovery import survey
+from support.cluster import LocalCluster, eventually
+from support.growing import GrowingCluster
+
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
+
+EXIT_REMOVED = 72
+
+
+def test_a_frozen_node_that_was_replaced_ends_when_it_wakes(tmp_path: Path) -> None:
+    with GrowingCluster(tmp_path / "c", nodes=3) as cluster:
+        frozen = next(name for name in cluster.names if name != cluster.leader())
+        cluster.wait_counted(frozen)
+        desk = Path(shutil.copytree(cluster.folder, tmp_path / "desk"))  # as on another machine
+        cluster.signal(frozen, signal.SIGSTOP)
+        with cluster.members() as members, pytest.raises(LocalError, match="is in use"):
+            members.put("replace", frozen, None)
+        cluster.signal(frozen, signal.SIGCONT)
+        cluster.wait_counted(frozen)
+        cluster.signal(frozen, signal.SIGSTOP)
+        assert main(["--cluster", str(desk), "member", "replace", frozen]) == 0
+        cluster.signal(frozen, signal.SIGCONT)
+        assert cluster.wait_exit(frozen) == EXIT_REMOVED
+
+
+def test_a_learner_that_never_came_keeps_nobody_from_voting(tmp_path: Path) -> None:
+    with GrowingCluster(tmp_path / "c", nodes=1) as cluster:
+        cluster.add("n2", votes=False, started=False)
+        cluster.kill("n1")
+        cluster.start("n1")
+        cluster.wait_ready()
+
+
+@pytest.mark.parametrize("lab", [False, True], ids=["tls", "lab"])
+def test_nothing_is_recovered_beside_members_that_only_a_disk_knows_of(
+    tmp_path: Path, lab: bool, capsys: pytest.CaptureFixture[str]
+) -> None:
+    cluster = GrowingCluster(tmp_path / "c", nodes=1, lab=lab)
+    kept = Path(shutil.copytree(cluster.folder, tmp_path / "kept"))
+    with cluster:
+        cluster.add("n2")
+        cluster.add("n3")
+        cluster.same_digest()
+        cluster.kill("n1")
+        shutil.rmtree(kept / "nodes/n1/data")
+        shutil.copytree(cluster.data("n1"), kept / "nodes/n1/data")
+        with pytest.raises(LocalError, match="n2 answers at"):
+            survey(kept)
+        cluster.kill("n2")
+        cluster.signal("n3", signal.SIGSTOP)
+        with pytest.raises(LocalError, match="n3 may be frozen"):
+            survey(kept)
+    assert main(["recover", str(kept), "--yes", "--json"]) == 0
+    told = json.loads(capsys.readouterr().out)
+    assert (told["lost"], told["may_lack"]) == (["n2", "n3"], True)
+
+
+def test_a_node_that_is_cut_off_is_not_believed_that_all_others_are_down(tmp_path: Path) -> None:
+    with LocalCluster(tmp_path / "c") as cluster:
+        profile = Profile.load(cluster.folder)
+        revoke(cluster.folder, ["n1"], datetime.now(UTC))
+
+        def reached() -> list[bool]:
+            with Client(replace(profile, nodes=profile.nodes[:1])) as client:
+                return [node.reachable for node in client.cluster_status().nodes]
+
+        eventually(lambda: reached() == [True, False, False], "the others hang up on n1")
+        with Client(replace(profile, nodes=profile.nodes[:1])) as client:
+            first = client.cluster_status()
+        assert "revoked" in first.nodes[0].not_ready_reason
+
+        def second() -> list[bool]:
+            best = best_view(profile, first, Client.cluster_status, lambda told: told.nodes)
+            return [node.reachable for node in best.nodes]
+
+        eventually(lambda: second() == [False, True, True], "one of the majority is asked")
