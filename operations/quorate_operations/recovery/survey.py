@@ -117,7 +117,7 @@ def survey(directory: Path) -> Survey:
     told = () if best.contents is None else best.contents.members
     found = Survey(ids[names[0]], disks, best, told or tuple(names))
     if found.whole >= found.majority:
-        missing = [disk.name for disk in disks if not disk.is_whole]
+        missing = [disk.name for disk in disks if disk.name in found.members and not disk.is_whole]
         flags = [word for name in missing[:1] for word in ("--replace", name)]
         raise LocalError(
             f"{directory}: a majority of the disks is there, so nothing is lost, and nothing to"

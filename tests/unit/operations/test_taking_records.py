@@ -22,6 +22,6 @@ def test_what_one_disk_lacks_or_has_spoilt_comes_from_another(tmp_path: Path) ->
     assert {put(best, b"a board"), put(other, b"an account"), put(other, b"a list")} >= {spoilt}
     (best.data / "records" / "1-2.begun").write_bytes(b"half a file")
     (best.data / "records" / "board-00.note").write_bytes(b"which it is")
-    take_records(Survey("c", tuple(disks), best, 3), tmp_path / "new")
+    take_records(Survey("c", tuple(disks), best, members=()), tmp_path / "new")
     taken = {file.read_bytes() for file in (tmp_path / "new").iterdir()}
     assert taken == {b"a board", b"an account", b"a list", b"which it is"}
