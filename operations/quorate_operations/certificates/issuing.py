@@ -17,7 +17,7 @@ from quorate_operations.certificates.places import NODE, NODE_FILE, Places, cert
 from quorate_operations.certificates.renewing import check_time, pair
 from quorate_operations.certificates.revoking import REVOKED, remembered, revoked_numbers
 from quorate_operations.certificates.signers import CA, load_signers
-from quorate_operations.provision.certificates import COMMON_NAME_CHARACTERS
+from quorate_operations.provision.certificates import COMMON_NAME_BYTES
 from quorate_operations.provision.folder import PRIVATE_FOLDER
 from quorate_operations.provision.plan import checked_host
 from quorate_operations.provision.replacing import NewContent, replace_files
@@ -102,14 +102,15 @@ def issue_node(
 
 
 def _check_name(name: str) -> None:
-    if (
-        not 1 <= len(name) <= COMMON_NAME_CHARACTERS
-        or not name.isprintable()
-        or name.strip() != name
-    ):
+    if not name or not name.isprintable() or name.strip() != name:
         raise UsageError(
-            f"{name!r} is no name for an officer: 1 to {COMMON_NAME_CHARACTERS} characters that "
-            "can be printed, without blanks around them"
+            f"{name!r} is no name for an officer: give characters that can be printed, without "
+            "blanks around them"
+        )
+    if (size := len(name.encode())) > COMMON_NAME_BYTES:
+        raise UsageError(
+            f"{name!r} is too long for a certificate: {size} bytes in UTF-8, where "
+            f"{COMMON_NAME_BYTES} fit; shorten it"
         )
 
 

@@ -24,7 +24,7 @@ from quorate_operations.provision.plan import address_of
 AUTHORITY_LIFE = dt.timedelta(days=3650)
 LEAF_LIFE = dt.timedelta(days=825)  # the longest that common TLS stacks accept
 OFFICER_NAME = "urn:quorate:officer-name:"  # and then UTF-8, percent-encoded
-COMMON_NAME_CHARACTERS = 64  # RFC 5280, appendix A.1
+COMMON_NAME_BYTES = 64  # RFC 5280, appendix A.1, has characters; `cryptography` counts UTF-8
 CLOCK_SKEW = dt.timedelta(days=1)  # a machine whose clock is behind can still use them
 _SERVER = ExtendedKeyUsageOID.SERVER_AUTH
 _CLIENT = ExtendedKeyUsageOID.CLIENT_AUTH
@@ -86,7 +86,7 @@ class Authority:
         uris = [f"urn:quorate:officer:{role}"]
         uris += [] if name is None else [f"{OFFICER_NAME}{quote(name, safe='')}"]
         names = [x509.UniformResourceIdentifier(uri) for uri in uris]
-        return self._leaf((name or role)[:COMMON_NAME_CHARACTERS], names, [_CLIENT])
+        return self._leaf(name or role, names, [_CLIENT])
 
     def renewed(self, old: x509.Certificate) -> Identity:
         """Sign a certificate like that one, for a new key."""

@@ -234,6 +234,14 @@ def test_an_officer_gets_a_folder_of_her_own_in_which_her_roles_add_up(folder: P
     assert own_number(hers / "registrar.pem") in node(folder).revoked.by
 
 
+@pytest.mark.parametrize(("letter", "fit"), [("e", 64), ("é", 32), ("李", 21)])
+def test_an_officer_s_name_is_as_long_as_its_bytes(folder: Path, letter: str, fit: int) -> None:
+    with pytest.raises(UsageError, match="where 64 fit; shorten it"):
+        issue_officer(folder, "operator", letter * (fit + 1), NOW)
+    issue_officer(folder, "operator", letter * fit, NOW)
+    assert renew(folder, [letter * fit], LATER).renewed == ((letter * fit, "operator"),)
+
+
 def own_number(file: Path) -> int:
     return certificates(file)[0].serial_number
 
