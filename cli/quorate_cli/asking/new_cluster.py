@@ -7,7 +7,7 @@ import typer
 
 from quorate_cli.asking.usage import only_arguments
 from quorate_operations.provision import Plan, Ports, plan_cluster, plan_machines
-from quorate_operations.provision.plan import LOOPBACK
+from quorate_operations.provision.spellings import LOOPBACK
 
 NodesOption = Annotated[
     int | None,

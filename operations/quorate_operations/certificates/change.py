@@ -5,7 +5,6 @@ import os
 from collections.abc import Generator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
-from ipaddress import ip_address
 from pathlib import Path
 from typing import Self
 
@@ -13,6 +12,7 @@ from quorate_client.errors import LocalError
 from quorate_client.fields.endpoints import host_and_port
 from quorate_operations.certificates.places import Places
 from quorate_operations.provision.replacing import NewContent
+from quorate_operations.provision.spellings import is_loopback
 
 
 @dataclass(frozen=True, slots=True)
@@ -32,7 +32,7 @@ class Change:
         below = {
             node.name: places.directory / "nodes" / node.name
             for node in places.profile.nodes
-            if not _is_here(node.client)
+            if not is_loopback(host_and_port(node.client)[0])
         }
         for holding in places.holdings:  # what is mounted elsewhere is where the node runs
             if any(file.parent != below.get(holding.name) for file in holding.files):
@@ -57,11 +57,3 @@ def changing(directory: Path) -> Generator[None]:
         yield
     finally:
         os.close(descriptor)
-
-
-def _is_here(endpoint: str) -> bool:
-    host, _ = host_and_port(endpoint)
-    try:
-        return ip_address(host).is_loopback
-    except ValueError:
-        return host == "localhost"

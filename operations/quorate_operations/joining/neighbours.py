@@ -11,13 +11,9 @@ from quorate_client.errors import LocalError
 from quorate_client.fields.endpoints import host_and_port
 from quorate_client.files.reading import read_file
 from quorate_client.profile import Profile
-from quorate_operations.provision.hosts import (
-    Ports,
-    check_together,
-    is_loopback,
-    plan_machine,
-)
-from quorate_operations.provision.plan import LOOPBACK, PEER_HOSTS, NodePlan, Plan
+from quorate_operations.provision.hosts import Ports, check_together, plan_machine
+from quorate_operations.provision.plan import PEER_HOSTS, NodePlan, Plan
+from quorate_operations.provision.spellings import LOOPBACK, is_loopback, is_same
 
 METRICS_FROM_CLIENT = 300  # as in `plan_cluster`
 MAX_MEMBERS = 15  # that a cluster can grow to
@@ -74,9 +70,7 @@ def plan_joiner(
         node = plan_machine(f"{name}={address}", Ports(first.client_port, officer, peer), lab=lab)
         node = replace(
             node,
-            own_machine=not is_loopback(node.host)
-            if not others
-            else any(other.host != node.host for other in others),
+            own_machine=not is_loopback(node.host) if not others else not all_at(others, node.host),
             peer_host=node.peer_host or _inner_host(others, node.host),
         )
     check_together([*others, node])
@@ -84,9 +78,14 @@ def plan_joiner(
     return node
 
 
+def all_at(nodes: Sequence[NodePlan], host: str) -> bool:
+    """Tell whether there are nodes, and `host` is that of each."""
+    return bool(nodes) and all(is_same(node.host, host) for node in nodes)
+
+
 def _next_here(others: Sequence[NodePlan], name: str) -> NodePlan:
     host = others[0].host
-    if any(node.host != host for node in others):
+    if not all_at(others, host):
         raise LocalError(f"{name} needs an address: the nodes are on machines of their own")
     clients = [node.client_port for node in others]
     officers = [node.officer_port for node in others if node.officer_port is not None]
@@ -114,7 +113,7 @@ def _inner_host(others: Sequence[NodePlan], host: str) -> str | None:
     """Return an address of its own for the other nodes, where each has one: see `plan_cluster`."""
     taken = {node.peer_host for node in others}
     inner = [PEER_HOSTS.format(number) for number in range(1, MAX_MEMBERS + 1)]
-    if host != LOOPBACK or taken.isdisjoint(inner):
+    if not is_same(host, LOOPBACK) or taken.isdisjoint(inner):
         return None
     return next(each for each in inner if each not in taken)
 

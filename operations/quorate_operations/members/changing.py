@@ -19,7 +19,7 @@ from quorate_operations.certificates.places import Places
 from quorate_operations.certificates.renewing import check_time
 from quorate_operations.certificates.signers import load_signers
 from quorate_operations.joining import add_node, check_makeable
-from quorate_operations.joining.neighbours import known_nodes, plan_joiner
+from quorate_operations.joining.neighbours import all_at, known_nodes, plan_joiner
 from quorate_operations.members.following import as_settings, follow, move_folder, settings_of
 from quorate_operations.processes.process_table import holder_of
 from quorate_operations.provision.folder import check_writable
@@ -122,7 +122,7 @@ class Members:
         known = _find(members, name)
         if address is None and known is not None:
             address = _spelled(known)
-        elif former is None and {node.host for node in others} == {address}:
+        elif former is None and address is not None and all_at(others, address):
             address = None  # the one host that all have: ports of its own
         node = plan_joiner(others, name, address, lab=self._profile.lab, former=former)
         if anew:

@@ -15,14 +15,12 @@ from dataclasses import dataclass
 from quorate_client.errors import LocalError
 from quorate_operations.provision.plan import (
     LAST_PORT,
-    LOCALHOST,
-    LOOPBACK,
     MAX_NODES,
     NodePlan,
     Plan,
-    address_of,
     checked_host,
 )
+from quorate_operations.provision.spellings import LOOPBACK, address_of, is_loopback
 
 CLIENT_PORT, OFFICER_PORT, PEER_PORT, METRICS_PORT = 7400, 7500, 7600, 7700  # of each container
 EVERY_ADDRESS = "0.0.0.0"  # noqa: S104 - of the containers' own network: it is not published
@@ -145,12 +143,6 @@ def check_together(nodes: Sequence[NodePlan]) -> None:
                 f"{inner[0]} is at {hosts[inner[0]]} for {whom}, where only its own machine finds"
                 " it: give it an address that the others can dial"
             )
-
-
-def is_loopback(host: str) -> bool:
-    """Tell whether each machine understands itself by `host`."""
-    address = address_of(host)
-    return host == LOCALHOST if address is None else address.is_loopback
 
 
 def _host_and_port(given: str, name: str) -> tuple[str, int | None]:

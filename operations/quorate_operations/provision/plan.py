@@ -2,24 +2,23 @@
 
 Rule 1: pure. No file, socket, clock or random number is touched here.
 Rule 2: a plan that exists is a plan that can be carried out: names are unique, addresses are
-valid and no two listeners share a port.
+valid and no two listeners share a port, however their hosts are spelled.
 """
 
-import ipaddress
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass
 
 from quorate_client.errors import LocalError
+from quorate_operations.provision.spellings import LOOPBACK, address_of, is_loopback, meant_by
 
 MAX_NODES = 9
 LAST_PORT = 65535
 METRICS = "metrics"
 FREE = 1024  # the first port that needs no rights
 _LABEL = re.compile(r"(?!-)[A-Za-z0-9-]{1,63}(?<!-)", re.ASCII)
+_NUMBER = re.compile(r"[0-9]+|0[xX][0-9A-Fa-f]*", re.ASCII)  # resolvers read 0x7f000001, too
 _MAX_HOST = 253  # characters of a DNS name, RFC 1035 section 2.3.4
-LOOPBACK = "127.0.0.1"
-LOCALHOST = "localhost"
 _EVERY_ADDRESS = {4: "0.0.0.0", 6: "::"}  # noqa: S104 - meant; nodes take either for both kinds
 PEER_HOSTS = "127.0.1.{}"  # of the nodes on LOOPBACK; Linux answers on all of 127.0.0.0/8
 
@@ -103,7 +102,7 @@ class Plan:
                     raise LocalError(f"{kind} port {port} of {node.name} is not in 1..{LAST_PORT}")
                 mine = f"the {kind} port of {node.name}"
                 found = node.host if kind == METRICS else host  # that one is its machine's alone
-                for where in dict.fromkeys((node.host.lower(), found.lower())):
+                for where in dict.fromkeys((*meant_by(node.host), *meant_by(found))):
                     other = taken.setdefault((where, port), mine)
                     if other != mine:
                         raise LocalError(f"port {port} would be {other} and also {mine} at {where}")
@@ -184,19 +183,9 @@ def checked_host(host: str) -> str:
         return str(address)
     labels = host.removesuffix(".").split(".")
     named = len(host) <= _MAX_HOST and all(_LABEL.fullmatch(label) for label in labels)
-    if not named or labels[-1].isdigit():  # "127.0.0.256" is no name (RFC 1123 section 2.1)
+    if not named or _NUMBER.fullmatch(labels[-1]):  # "127.0.0.256" is no name (RFC 1123, 2.1)
         raise LocalError(f"{host!r} is neither an IP address nor a DNS name")
     return host.removesuffix(".")
-
-
-def address_of(host: str) -> ipaddress.IPv4Address | ipaddress.IPv6Address | None:
-    """Read `host` as an IP address without a zone; None if it is none."""
-    if "%" in host:  # a zone index means something on this machine only
-        return None
-    try:
-        return ipaddress.ip_address(host)
-    except ValueError:
-        return None
 
 
 def endpoint(host: str, port: int) -> str:
@@ -221,5 +210,5 @@ def _listened(host: str) -> str:
     """
     address = address_of(host)
     if address is None:
-        return host if host == LOCALHOST else _EVERY_ADDRESS[4]
+        return host if is_loopback(host) else _EVERY_ADDRESS[4]
     return _EVERY_ADDRESS[address.version] if address.is_global else host

@@ -167,6 +167,28 @@ def test_a_certificate_stays_good_for_every_name_that_a_node_was_given(
         assert names <= apart.hosts("n2")
 
 
+def together(folder: Path) -> tuple[Members, Agreeing]:
+    provision(folder, plan_cluster(nodes=3, client_port=7401))
+    cluster = Agreeing(folder)
+    return Members(folder, Profile.load(folder), cast(Client, cluster)), cluster
+
+
+@pytest.mark.parametrize(("purpose", "name"), [("add", "n4"), ("move", "n2"), ("replace", "n2")])
+def test_nobody_gets_another_s_address_in_another_spelling(
+    tmp_path: Path, purpose: Purpose, name: str
+) -> None:
+    changing, cluster = together(tmp_path / "c")
+    with pytest.raises(LocalError, match="port 7403 would be the client port of n3 and also"):
+        changing.put(purpose, name, "localhost:7403")
+    assert cluster.asked == []
+
+
+def test_the_one_host_of_all_stays_that_in_another_spelling(tmp_path: Path) -> None:
+    changing, _ = together(tmp_path / "c")
+    assert changing.put("add", "n4", "localhost:7404").settings, "no archive: it runs here"
+    assert changing.put("add", "n5", "localhost").members[-1].client_endpoint == "127.0.0.1:7405"
+
+
 def without_secret(folder: Path) -> None:
     shutil.move(folder / "nodes", folder.parent / "elsewhere")
 

@@ -16,7 +16,7 @@ from quorate_node.errors import RemovedNodeError, SetupError
 from quorate_node.identity.credentials import load_credentials
 from quorate_node.settings.config import load_config
 from quorate_operations.provision import Ports, plan_machines, provision
-from quorate_operations.provision.hosts import is_loopback
+from quorate_operations.provision.spellings import is_loopback
 
 ROOT = Path(__file__).parents[3]
 THREE = ["n1=vote1.example.org", "n2=203.0.113.2,peer=10.0.0.2", "n3=[2001:db8::3]:8401"]
@@ -69,6 +69,8 @@ def test_it_listens_where_it_is_found_if_that_is_certainly_its_own(
         ("n_1=a", "no name for a node"),
         ("n1=a_b", "neither an IP address nor a DNS name"),
         ("n1=256.1.1.1", "neither an IP address nor a DNS name"),
+        ("n1=0x7f000001", "neither an IP address nor a DNS name"),
+        ("n1=[::ffff:0.0.0.0]", "not an address that clients can dial"),
         ("n1=0.0.0.0", "not an address that clients can dial"),
         ("n1=a:0", "a port from 1 to 65535"),
         ("n1=a:65536", "a port from 1 to 65535"),
@@ -101,6 +103,27 @@ def test_refuses_what_is_no_node(given: str, words: str) -> None:
 def test_refuses_nodes_that_do_not_fit_together(given: list[str], words: str) -> None:
     with pytest.raises(LocalError, match=words):
         plan_machines(given, Ports())
+
+
+@pytest.mark.parametrize(
+    ("one", "other"),
+    [
+        ("127.0.0.1", "localhost"),
+        ("127.0.0.1", "LocalHost."),
+        ("127.0.0.1", "vote.localhost"),
+        ("127.0.0.1", "localhost.localdomain"),
+        ("127.0.0.1", "[::ffff:127.0.0.1]"),
+        ("[::1]", "localhost"),
+        ("[::1]", "ip6-localhost"),
+        ("10.0.0.1", "[::FFFF:a00:1]"),
+        ("[2001:db8::a]", "[2001:0DB8:0:0:0:0:0:A]"),
+        ("vote.example.org", "Vote.Example.ORG."),
+    ],
+)
+def test_a_host_is_one_however_it_is_spelled(one: str, other: str) -> None:
+    with pytest.raises(LocalError, match="port 7401 would be the client port of n1 and also"):
+        plan_machines([f"n1={one}", f"n2={other}"], Ports())
+    assert plan_machines([f"n1={one}", f"n2={other}:7402"], Ports())
 
 
 def test_a_lab_has_no_officers_there_either() -> None:
