@@ -29,6 +29,8 @@ class Listed:
     """In hexadecimal."""
     revoked: bool
     files: tuple[Path, ...]
+    removed: bool = False
+    """It is of a node that is no member any more."""
 
     def days_left(self, now: dt.datetime) -> int:
         """Whole days; below 0 it has expired."""
@@ -36,7 +38,7 @@ class Listed:
 
     def needs_renewal(self, now: dt.datetime) -> bool:
         """Tell whether it ends soon, or has ended."""
-        return not self.revoked and self.end - now <= SOON
+        return not (self.revoked or self.removed) and self.end - now <= SOON
 
 
 def list_certificates(places: Places) -> list[Listed]:
@@ -69,6 +71,7 @@ def _holders(places: Places) -> Iterator[Listed]:
             number=_number(each.certificate),
             revoked=each.certificate.serial_number in gone,
             files=each.files,
+            removed=places.is_removed(each),
         )
 
 

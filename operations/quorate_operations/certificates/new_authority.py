@@ -27,7 +27,7 @@ from quorate_operations.certificates.places import NODE, Places, certificates
 from quorate_operations.certificates.renewing import reissued
 from quorate_operations.certificates.revoking import (
     REVOKED,
-    not_revoked,
+    in_use,
     remembered,
     revocation_lists,
 )
@@ -100,7 +100,7 @@ def _sign_by_next(places: Places, signers: Signers, now: dt.datetime) -> Change:
     if signers.next is None:
         raise AssertionError
     after = Signers(signers.trusted, signers.next, None, signers.current)
-    holdings = not_revoked(places)
+    holdings = in_use(places)
     former = [certificates(file)[0] for each in holdings for file in each.files]
     past = dict.fromkeys((*authorities_in(places.profile.former_cas), signers.current.certificate))
     files = [NewContent(folder / FORMER_CAS, pem(past)) for folder in places.clients]

@@ -3,6 +3,8 @@
 Rule 1: who holds a certificate is what it says, not what its file is called.
 Rule 2: who holds one in several places (a container's volume, and the vault that it was filled
 from) gets the same in each.
+Rule 3: a node that was laid out, and that the profile does not name, was removed. Its folder stays,
+and what it holds can be revoked; it gets nothing new.
 """
 
 import tomllib
@@ -87,13 +89,30 @@ class Places:
         """Return what a node holds, if it is here."""
         return next((e for e in self.holdings if (e.name, e.role) == (name, NODE)), None)
 
+    def is_removed(self, holding: Holding) -> bool:
+        """Tell whether it is a node's that is no member any more.
+
+        A certificate without settings beside it is of a node that is yet to come.
+        """
+        return (
+            holding.role == NODE
+            and all(node.name != holding.name for node in self.profile.nodes)
+            and any(file.with_name(SETTINGS).exists() for file in holding.files)
+        )
+
     def chosen(self, names: Sequence[str]) -> tuple[Holding, ...]:
-        """Return what the named hold. Raises UsageError for a stranger."""
+        """Return what the named hold. Raises UsageError for a stranger, or who was removed."""
         known = {holding.name for holding in self.holdings}
         if strangers := [name for name in names if name not in known]:
             some = ", ".join(dict.fromkeys(holding.name for holding in self.holdings))
             raise UsageError(f"nobody here is called {strangers[0]!r}; there are {some}")
-        return tuple(each for each in self.holdings if each.name in names)
+        chosen = tuple(each for each in self.holdings if each.name in names)
+        if removed := [each.name for each in chosen if self.is_removed(each)]:
+            raise UsageError(
+                f"{removed[0]} is no member, as {FILE_NAME} has it; to have it back: quorate member"
+                f" add {removed[0]}"
+            )
+        return chosen
 
 
 def certificates(path: Path) -> list[x509.Certificate]:

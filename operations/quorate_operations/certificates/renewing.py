@@ -10,7 +10,7 @@ from cryptography import x509
 from quorate_client.errors import LocalError
 from quorate_operations.certificates.change import Change, changing
 from quorate_operations.certificates.places import NODE, Holding, Places, certificates
-from quorate_operations.certificates.revoking import not_revoked, remembered
+from quorate_operations.certificates.revoking import in_use, remembered
 from quorate_operations.certificates.signers import Signers, load_signers
 from quorate_operations.provision.certificates import LEAF_LIFE, Identity
 from quorate_operations.provision.replacing import NewContent, replace_files
@@ -32,14 +32,14 @@ def renew(
 ) -> Renewal:
     """Give the named, or all, new certificates and keys.
 
-    The old ones stay good until they end or are revoked. Who was revoked is left out unless named.
-    Raises LocalError; then it can be done again.
+    The old ones stay good until they end or are revoked. Who was revoked is left out unless named;
+    a member that was removed always is. Raises LocalError; then it can be done again.
     """
     with changing(directory):
         places = Places.of(directory, also)
         signers = load_signers(places, now)
         check_time(signers.current.certificate, now)
-        chosen = places.chosen(names) if names else not_revoked(places)
+        chosen = places.chosen(names) if names else in_use(places)
         if not chosen:
             raise LocalError(f"{directory}: nobody's certificate is here; do this where they are")
         files = reissued(signers, chosen)

@@ -66,10 +66,11 @@ def revoked_numbers(places: Places) -> set[int]:
     return {entry.serial_number for each in _lists(places) for entry in each}
 
 
-def not_revoked(places: Places) -> tuple[Holding, ...]:
-    """Return what is held and was not taken back."""
+def in_use(places: Places) -> tuple[Holding, ...]:
+    """Return what members and officers hold, and was not taken back."""
     gone = revoked_numbers(places)
-    return tuple(each for each in places.holdings if each.certificate.serial_number not in gone)
+    held = (each for each in places.holdings if not places.is_removed(each))
+    return tuple(each for each in held if each.certificate.serial_number not in gone)
 
 
 def revocation_lists(

@@ -60,7 +60,8 @@ def _found(patient: Patient) -> tuple[list[x509.Certificate], list[Holding], set
     """Return the authorities, who holds a certificate, and the numbers of those taken back."""
     if patient.whole:
         places = Places.of(patient.folder)
-        return certificates(patient.folder / CA), list(places.holdings), revoked_numbers(places)
+        held = [each for each in places.holdings if not places.is_removed(each)]
+        return certificates(patient.folder / CA), held, revoked_numbers(places)
     node = patient.nodes[0]
     file = node.tls_file("certificate", NODE_FILE)
     own = Holding(node.name, NODE, certificates(file)[0], (file,))

@@ -26,7 +26,7 @@ from quorate_operations.certificates.revoking import revoke
 from quorate_operations.compose import Volumes
 from quorate_operations.joining import add_node
 from quorate_operations.joining.neighbours import known_nodes
-from quorate_operations.members.following import move_folder, settings_of
+from quorate_operations.members.following import follow, move_folder, settings_of
 from quorate_operations.provision import plan_cluster, plan_hosts, provision
 from quorate_operations.provision.certificates import Authority
 from quorate_operations.provision.folder import write_cluster
@@ -335,3 +335,41 @@ def test_a_thief_of_an_old_copy_is_kept_out_and_its_node_is_not(folder: Path) ->
     revoke(folder, ["n1"], LATER)
     assert node(folder).is_revoked
     assert "was revoked" not in str(found)
+
+
+def remove_n3(folder: Path) -> None:
+    """Do to the folder what `quorate member remove n3` does."""
+    follow(folder, [Member(name="n1"), Member(name="n2")])
+
+
+def test_a_member_that_was_removed_gets_no_new_key_and_can_be_revoked(
+    folder: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(nodes, "ASK_S", 0.1)  # nobody answers
+    remove_n3(folder)
+    issue_node(folder, "n4", ["10.0.0.4"], NOW)  # it is yet to come
+    last = own(folder, "n3")
+    renewed = {name for name, _ in renew(folder, [], LATER).renewed}
+    assert renewed == {"n1", "n2", "n4", "operator", "registrar"}
+    with pytest.raises(UsageError, match=r"n3 is no member.*quorate member add n3"):
+        renew(folder, ["n3"], LATER)
+    for _ in range(2):
+        change_authority(folder, LATER, stopped=True)
+    assert own(folder, "n3") == last
+    revoke(folder, ["n3"], LATER)
+    assert last in node(folder).revoked
+
+
+def test_the_list_tells_who_was_removed_and_does_not_warn_of_its_end(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    folder, plan = tmp_path / "c", plan_cluster(nodes=3, client_port=7401)
+    write_cluster(folder, lay_out(plan, NOW - dt.timedelta(days=800)))
+    remove_n3(folder)
+    assert main(["certificate", "list", str(folder)]) == 0
+    out, err = capsys.readouterr()
+    assert ["n3", "removed"] in [line.split()[:2] for line in out.splitlines()]
+    assert "what n1, n2, operator, registrar holds" in err
+    assert main(["certificate", "list", str(folder), "--json"]) == 0
+    found = json.loads(capsys.readouterr().out)["certificates"]
+    assert [each["name"] for each in found if each["removed"]] == ["n3"]

@@ -15,10 +15,12 @@ from quorate_client.errors import LocalError
 from quorate_operations.doctor import CHECKS, Finding, Level, examine
 from quorate_operations.doctor.patient import admit
 from quorate_operations.joining import add_node
+from quorate_operations.members.following import follow
 from quorate_operations.provision import Ports, plan_cluster, plan_machines, provision
 from quorate_operations.provision.certificates import LEAF_LIFE, Authority
 from quorate_operations.provision.folder import write_cluster
 from quorate_operations.provision.layout import lay_out
+from quorate_proto.v1.members_pb2 import Member
 from support.cluster import free_ports
 from support.terminal import shell
 
@@ -140,6 +142,14 @@ def test_certificates_that_end_are_named_in_time(
     write_cluster(tmp_path / "c", lay_out(plan_cluster(nodes=1, client_port=7401), made_at))
     for folder in (tmp_path / "c", tmp_path / "c/nodes/n1"):
         assert set(found("certificates", folder)) == ({code} if code else set())
+
+
+def test_nobody_minds_the_certificate_of_a_member_that_was_removed(tmp_path: Path) -> None:
+    made_at = dt.datetime.now(dt.UTC) - dt.timedelta(days=900)
+    write_cluster(tmp_path / "c", lay_out(plan_cluster(nodes=2, client_port=7401), made_at))
+    follow(tmp_path / "c", [Member(name="n1")])
+    named = {each.where for each in CHECKS["certificates"](admit(tmp_path / "c"))}
+    assert named & {"n1", "n2"} == {"n1"}
 
 
 def test_the_certificate_of_the_pages_is_looked_at_if_they_have_one(folder: Path) -> None:

@@ -28,7 +28,8 @@ _NEXT = {
 def row(each: Listed, now: datetime) -> list[str]:
     """Return a certificate's line."""
     days = "revoked" if each.revoked else "expired" if each.end <= now else str(each.days_left(now))
-    return [each.name, each.role, f"{each.end:%Y-%m-%d}", days, " ".join(each.hosts)]
+    role = "removed" if each.removed else each.role
+    return [each.name, role, f"{each.end:%Y-%m-%d}", days, " ".join(each.hosts)]
 
 
 def document(
@@ -44,6 +45,7 @@ def document(
             "days_left": each.days_left(now),
             "needs_renewal": each.needs_renewal(now),
             "revoked": each.revoked,
+            "removed": each.removed,
             "number": each.number,
             "files": [str(file) for file in each.files],
         }
