@@ -1,5 +1,6 @@
 """`quorate doctor` beside a cluster that runs: nothing is wrong with it, until something is."""
 
+import datetime as dt
 import shutil
 import tomllib
 from collections.abc import Iterator
@@ -9,6 +10,8 @@ from signal import SIGCONT, SIGSTOP
 import pytest
 import tomli_w
 
+from quorate_operations.certificates.issuing import issue_officer
+from quorate_operations.certificates.revoking import revoke
 from quorate_operations.doctor import Finding, Level, examine
 from quorate_operations.doctor.cluster.members import check_cluster
 from quorate_operations.doctor.patient import admit
@@ -104,6 +107,18 @@ def test_a_secret_that_one_node_has_alone_is_seen_from_elsewhere(
     finally:
         secret.write_text(former)
         eventually(lambda: not found(desk), "the former one is in use again")
+
+
+def test_an_officer_who_took_her_folder_away_hears_from_the_nodes_that_she_was_revoked(
+    cluster: LocalCluster, tmp_path: Path
+) -> None:
+    now, hers = dt.datetime.now(dt.UTC), tmp_path / "hers"
+    shutil.copytree(issue_officer(cluster.folder, "registrar", "Ada Lovelace", now), hers)
+    assert not found(hers)
+    revoke(cluster.folder, ["Ada Lovelace"], now)
+    told = {("certificate-revoked", "officer Ada Lovelace")}
+    eventually(lambda: set(found(hers)) == told, "she is told")
+    assert examine(cluster.folder).well
 
 
 def test_a_member_that_was_added_and_never_came_is_named_and_nobody_else(

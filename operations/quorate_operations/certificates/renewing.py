@@ -10,7 +10,7 @@ from cryptography import x509
 from quorate_client.errors import LocalError
 from quorate_operations.certificates.change import Change, changing
 from quorate_operations.certificates.places import NODE, Holding, Places, certificates
-from quorate_operations.certificates.revoking import in_use, remembered
+from quorate_operations.certificates.revoking import in_use, remembered, revoked_numbers
 from quorate_operations.certificates.signers import Signers, load_signers
 from quorate_operations.provision.certificates import LEAF_LIFE, Identity
 from quorate_operations.provision.replacing import NewContent, replace_files
@@ -25,6 +25,8 @@ class Renewal:
     end: dt.datetime
     authority_end: dt.datetime
     change: Change
+    let_in_again: tuple[tuple[str, str], ...]
+    """Those of them who had been revoked."""
 
 
 def renew(
@@ -42,6 +44,7 @@ def renew(
         chosen = places.chosen(names) if names else in_use(places)
         if not chosen:
             raise LocalError(f"{directory}: nobody's certificate is here; do this where they are")
+        gone = revoked_numbers(places)
         files = reissued(signers, chosen)
         former = (certificates(file)[0] for each in chosen for file in each.files)
         replace_files([remembered(places, former, now), *files])
@@ -51,6 +54,7 @@ def renew(
         min(now + LEAF_LIFE, authority_end),
         authority_end,
         Change.of(places, files),
+        tuple((each.name, each.role) for each in chosen if each.certificate.serial_number in gone),
     )
 
 

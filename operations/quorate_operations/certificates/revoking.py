@@ -63,7 +63,13 @@ def revoke(
 
 def revoked_numbers(places: Places) -> set[int]:
     """Return the number of every certificate that is revoked in any of the folders."""
-    return {entry.serial_number for each in _lists(places) for entry in each}
+    files = [folder / REVOKED for folder in (places.directory, *places.nodes)]
+    return revoked_in(files, certificates(places.directory / "ca.pem"))
+
+
+def revoked_in(files: Sequence[Path], trusted: Sequence[x509.Certificate]) -> set[int]:
+    """Return the numbers in those of the files that are there, if a trusted one has signed them."""
+    return {entry.serial_number for each in _lists(files, trusted) for entry in each}
 
 
 def in_use(places: Places) -> tuple[Holding, ...]:
@@ -107,11 +113,11 @@ def _called(certificate: x509.Certificate) -> tuple[str, str]:
     return holder(certificate)[0], f"{certificate.serial_number:x}"
 
 
-def _lists(places: Places) -> list[x509.CertificateRevocationList]:
+def _lists(
+    files: Sequence[Path], trusted: Sequence[x509.Certificate]
+) -> list[x509.CertificateRevocationList]:
     found: list[x509.CertificateRevocationList] = []
-    trusted = certificates(places.directory / "ca.pem")
-    for folder in (places.directory, *places.nodes):
-        path = folder / REVOKED
+    for path in files:
         if not path.exists():
             continue
         try:

@@ -2,16 +2,19 @@
 
 import tomllib
 from collections.abc import Iterator
+from contextlib import suppress
 from datetime import UTC, datetime
+from pathlib import Path
 
 from cryptography import x509
 
 from quorate_client.errors import LocalError
 from quorate_client.fields.endpoints import host_and_port
 from quorate_client.files.reading import read_file
+from quorate_client.transport.credentials import credentials
 from quorate_operations.certificates.listing import SOON
 from quorate_operations.certificates.places import NODE, NODE_FILE, Holding, Places, certificates
-from quorate_operations.certificates.revoking import revoked_numbers
+from quorate_operations.certificates.revoking import REVOKED, revoked_in, revoked_numbers
 from quorate_operations.certificates.signers import CA
 from quorate_operations.doctor.findings import Finding, command, fact, problem, warning
 from quorate_operations.doctor.patient import Patient
@@ -32,12 +35,43 @@ def check_certificates(patient: Patient) -> Iterator[Finding]:
         yield from _end("the CA", each, f"{renew} --ca")
     for holding in holdings:
         who = holding.name if holding.role == NODE else f"officer {holding.name}"
-        if holding.certificate.serial_number in revoked:
-            yield problem("certificate-revoked", who, "its certificate was revoked", renew)
-        else:
+        if holding.certificate.serial_number not in revoked:
             yield from _end(who, holding.certificate, renew)
+        elif holding.role == NODE:
+            yield problem("certificate-revoked", who, "its certificate was revoked", renew)
+        elif _is_own(patient, holding):
+            yield _revoked_officer(holding)
+        else:
+            yield fact("officer-revoked", who, "her certificate was revoked")
         if holding.role == NODE:
             yield from _addresses(patient, holding)
+
+
+def turned_away(patient: Patient) -> Iterator[Finding]:
+    """Say why nodes answer as to a stranger, if this is an officer's own folder.
+
+    She has no list of what is revoked. But a certificate that can be used, and was let in by TLS,
+    is turned away for no other reason.
+    """
+    officers = patient.profile.officers
+    if (shown := officers.get("operator") or officers.get("registrar")) is not None:
+        with suppress(LocalError):
+            credentials(patient.profile, shown)
+            for each in Places.of(patient.folder).holdings:
+                if shown.certificate.absolute() in map(Path.absolute, each.files) and _is_own(
+                    patient, each
+                ):
+                    yield _revoked_officer(each)
+
+
+def _is_own(patient: Patient, officer: Holding) -> bool:
+    """Tell whether the folder is hers; the cluster's has its officers below `officers/`."""
+    return any(file.parent == patient.folder for file in officer.files)
+
+
+def _revoked_officer(officer: Holding) -> Finding:
+    what, todo = "her certificate was revoked", "ask whoever keeps ca.key for a new one"
+    return problem("certificate-revoked", f"officer {officer.name}", what, todo)
 
 
 def check_pages(patient: Patient) -> Iterator[Finding]:
@@ -61,7 +95,11 @@ def _found(patient: Patient) -> tuple[list[x509.Certificate], list[Holding], set
     if patient.whole:
         places = Places.of(patient.folder)
         held = [each for each in places.holdings if not places.is_removed(each)]
-        return certificates(patient.folder / CA), held, revoked_numbers(places)
+        trusted = certificates(patient.folder / CA)
+        revoked = revoked_numbers(places)
+        if (above := patient.folder.resolve().parent).name == "officers":  # hers, in the cluster's
+            revoked |= revoked_in([above.parent / REVOKED], trusted)
+        return trusted, held, revoked
     node = patient.nodes[0]
     file = node.tls_file("certificate", NODE_FILE)
     own = Holding(node.name, NODE, certificates(file)[0], (file,))

@@ -373,3 +373,18 @@ def test_the_list_tells_who_was_removed_and_does_not_warn_of_its_end(
     assert main(["certificate", "list", str(folder), "--json"]) == 0
     found = json.loads(capsys.readouterr().out)["certificates"]
     assert [each["name"] for each in found if each["removed"]] == ["n3"]
+
+
+def test_who_renews_a_revoked_officer_is_told_that_she_has_access_again(
+    folder: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    issue_officer(folder, "operator", "Ada Lovelace", NOW)
+    revoke(folder, ["Ada Lovelace"], NOW)
+    line = ["certificate", "renew", str(folder), "Ada Lovelace", "n1"]
+    assert main([*line, "--json"]) == 0
+    out, err = capsys.readouterr()
+    assert err.startswith("warning: Ada Lovelace had been revoked, and has access again")
+    assert err.endswith(f"quorate certificate revoke {folder} 'Ada Lovelace'\n")
+    assert json.loads(out)["let_in_again"] == [{"name": "Ada Lovelace", "role": "operator"}]
+    assert main(line) == 0
+    assert capsys.readouterr().err == ""

@@ -12,6 +12,8 @@ from pathlib import Path
 import pytest
 
 from quorate_client.errors import LocalError
+from quorate_operations.certificates.issuing import issue_officer
+from quorate_operations.certificates.revoking import revoke
 from quorate_operations.doctor import CHECKS, Finding, Level, examine
 from quorate_operations.doctor.patient import admit
 from quorate_operations.joining import add_node
@@ -150,6 +152,16 @@ def test_nobody_minds_the_certificate_of_a_member_that_was_removed(tmp_path: Pat
     follow(tmp_path / "c", [Member(name="n1")])
     named = {each.where for each in CHECKS["certificates"](admit(tmp_path / "c"))}
     assert named & {"n1", "n2"} == {"n1"}
+
+
+def test_a_revoked_officer_is_a_problem_in_her_own_folder_alone(folder: Path) -> None:
+    now = dt.datetime.now(dt.UTC)
+    hers = issue_officer(folder, "operator", "Ada Lovelace", now)
+    assert not found("certificates", hers)
+    revoke(folder, ["Ada Lovelace", "operator", "registrar"], now)
+    assert not found("certificates", folder)
+    flaw = found("certificates", hers)["certificate-revoked"]
+    assert (flaw.level, flaw.where) == (Level.PROBLEM, "officer Ada Lovelace")
 
 
 def test_the_certificate_of_the_pages_is_looked_at_if_they_have_one(folder: Path) -> None:

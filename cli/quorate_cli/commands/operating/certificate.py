@@ -84,7 +84,8 @@ def renew(  # noqa: PLR0913  one argument per option
     """Give nodes and officers new certificates and keys.
 
     Nodes that run take them within a second; nobody is interrupted. The old ones stay good until
-    they end: see `quorate certificate revoke --replaced`.
+    they end: see `quorate certificate revoke --replaced`. Who was revoked is left out, unless
+    named: that gives access again.
 
     Example: quorate certificate renew cluster
     """
@@ -102,6 +103,8 @@ def renew(  # noqa: PLR0913  one argument per option
         renewal = renew_certificates(directory, names or (), now, also=also or ())
         document = showing.renewal_document(renewal)
         output.tell(document, *showing.renewal_lines(renewal), as_json=in_json)
+        for warning in showing.renewal_warnings(renewal, directory):
+            output.note(f"warning: {warning}")
         change = renewal.change
     if not in_json:
         _warn(change.elsewhere)

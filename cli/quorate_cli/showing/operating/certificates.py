@@ -4,7 +4,7 @@ from collections.abc import Iterator, Sequence
 from datetime import UTC, datetime
 from pathlib import Path
 
-from quorate_cli.showing.shell import command_line
+from quorate_cli.showing.shell import command_line, with_names
 from quorate_client.errors import LocalError
 from quorate_client.profile import Profile
 from quorate_operations.certificates.change import Change
@@ -98,7 +98,22 @@ def renewal_document(renewal: Renewal) -> dict[str, object]:
     """Return the same for programs."""
     renewed = [{"name": name, "role": role} for name, role in renewal.renewed]
     end = renewal.end.isoformat()
-    return {"renewed": renewed, "end": end, **change_document(renewal.change)}
+    again = [{"name": name, "role": role} for name, role in renewal.let_in_again]
+    return {
+        "renewed": renewed,
+        "let_in_again": again,
+        "end": end,
+        **change_document(renewal.change),
+    }
+
+
+def renewal_warnings(renewal: Renewal, directory: Path) -> Iterator[str]:
+    """Say who had been revoked, and is let in again."""
+    for name in dict.fromkeys(name for name, _ in renewal.let_in_again):
+        undo = command_line(
+            "quorate", "certificate", "revoke", *with_names((), str(directory), name)
+        )
+        yield f"{name} had been revoked, and has access again with the new key; to undo it: {undo}"
 
 
 def step_lines(step: Step, directory: Path) -> Iterator[str]:

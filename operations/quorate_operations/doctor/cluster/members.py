@@ -8,6 +8,7 @@ from http.client import HTTPConnection, HTTPException
 from importlib.metadata import version
 
 from quorate_client.fields.endpoints import host_and_port
+from quorate_operations.doctor.certificates import turned_away
 from quorate_operations.doctor.cluster.asking import ANSWER_S, Heard, ask_nodes
 from quorate_operations.doctor.cluster.silence import silent
 from quorate_operations.doctor.findings import Finding, command, fact, note, problem, warning
@@ -171,6 +172,13 @@ def _certificates(cluster: Cluster) -> Iterator[Finding]:
             yield warning("certificate-ends", node.name, node.certificates.warning)
 
 
+def _as_a_stranger(cluster: Cluster) -> Iterator[Finding]:
+    """Find nodes that keep from an officer what they tell officers, such as their version."""
+    closed = {door.node for door in cluster.heard.doors if door.flaw}
+    if any(not _own(view).version for n, view in cluster.heard.views.items() if n not in closed):
+        yield from turned_away(cluster.patient)
+
+
 def _listed(cluster: Cluster) -> Iterator[Finding]:
     """Compare the members with those that clients are told of."""
     patient, members = cluster.patient, cluster.members
@@ -200,6 +208,7 @@ _LOOKS: tuple[Callable[[Cluster], Iterator[Finding]], ...] = (
     _secrets,
     _trust,
     _certificates,
+    _as_a_stranger,
     _listed,
     _number,
     _facts,
