@@ -11,6 +11,7 @@ import pytest
 import tomli_w
 
 from quorate_operations.certificates.issuing import issue_officer
+from quorate_operations.certificates.renewing import renew
 from quorate_operations.certificates.revoking import revoke
 from quorate_operations.doctor import Finding, Level, examine
 from quorate_operations.doctor.cluster.members import check_cluster
@@ -119,6 +120,24 @@ def test_an_officer_who_took_her_folder_away_hears_from_the_nodes_that_she_was_r
     told = {("certificate-revoked", "officer Ada Lovelace")}
     eventually(lambda: set(found(hers)) == told, "she is told")
     assert examine(cluster.folder).well
+
+
+def test_a_revoked_member_comes_first_and_no_firewall_is_blamed(
+    cluster: LocalCluster, tmp_path: Path
+) -> None:
+    desk = tmp_path / "desk"  # which has no list of what is revoked
+    shutil.copytree(cluster.folder, desk, ignore=shutil.ignore_patterns("nodes"))
+    victim = next(name for name in cluster.names if name != cluster.leader())
+    revoke(cluster.folder, [victim], dt.datetime.now(dt.UTC))
+    try:
+        eventually(lambda: not cluster.is_ready(victim), "the others hang up on it")
+        for folder in (cluster.folder, cluster.folder / "nodes" / victim, desk):
+            flaws = examine(folder).findings
+            assert (flaws[0].code, flaws[0].where) == ("certificate-revoked", victim)
+            assert not [flaw for flaw in flaws if "firewall" in flaw.todo]
+    finally:
+        renew(cluster.folder, [victim], dt.datetime.now(dt.UTC))
+        eventually(lambda: not found(cluster.folder), "it is back")
 
 
 def test_a_member_that_was_added_and_never_came_is_named_and_nobody_else(

@@ -9,6 +9,7 @@ Rule 3: the nodes that are left must be a majority.
 import datetime as dt
 import re
 from collections.abc import Iterable, Sequence
+from dataclasses import dataclass
 from pathlib import Path
 
 from cryptography import x509
@@ -31,6 +32,14 @@ REVOKED, REPLACED = "revoked.pem", "replaced.pem"
 _LIST = re.compile(rb"-----BEGIN X509 CRL-----.*?-----END X509 CRL-----", re.DOTALL)
 
 
+@dataclass(frozen=True, slots=True)
+class Revocation:
+    """What is left to do, and which members have lost the key that they work with."""
+
+    change: Change
+    cut_off: tuple[str, ...]
+
+
 def revoke(
     directory: Path,
     names: Sequence[str],
@@ -38,7 +47,7 @@ def revoke(
     *,
     replaced_only: bool = False,
     also: Sequence[Path] = (),
-) -> Change:
+) -> Revocation:
     """Take back what the named hold and held; or only what was replaced by something newer.
 
     A name may be a certificate's number, too, in hexadecimal. Raises LocalError; then nothing was
@@ -58,7 +67,7 @@ def revoke(
         _check_majority(places, revoked_numbers(places) | numbers)
         files = revocation_lists(places, signers, numbers)
         replace_files(files)
-    return Change.of(places, files)
+    return Revocation(Change.of(places, files), _members_among(places, numbers))
 
 
 def revoked_numbers(places: Places) -> set[int]:
@@ -135,11 +144,14 @@ def _signed(authority: x509.Certificate, revoked: x509.CertificateRevocationList
         return False
 
 
-def _check_majority(places: Places, revoked: set[int]) -> None:
+def _members_among(places: Places, revoked: set[int]) -> tuple[str, ...]:
     nodes = {each.name: each.certificate for each in places.holdings if each.role == NODE}
-    gone = [name for name, each in nodes.items() if each.serial_number in revoked]
     members = {node.name for node in places.profile.nodes}
-    gone, count = [name for name in gone if name in members], len(members)
+    return tuple(n for n, each in nodes.items() if n in members and each.serial_number in revoked)
+
+
+def _check_majority(places: Places, revoked: set[int]) -> None:
+    gone, count = _members_among(places, revoked), len(places.profile.nodes)
     if gone and count - len(gone) <= count // 2:
         raise LocalError(
             f"without {', '.join(gone)} no majority of the {count} nodes is left; renew their "

@@ -36,6 +36,14 @@ CHECKS: Mapping[str, Callable[[Patient], Iterator[Finding]]] = {
     "limits": check_descriptors,
     "clock": check_clock,
 }
+_FIRST = (
+    # What it comes to; then what keeps nodes apart, which much else only follows from.
+    "no-answer",
+    "no-majority",
+    "certificate-revoked",
+    "certificate-expired",
+    "ca-differs",
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -53,6 +61,10 @@ class Report:
 
 def _done(check: Callable[[Patient], Iterator[Finding]], patient: Patient) -> list[Finding]:
     return list(check(patient))
+
+
+def _rank(finding: Finding) -> tuple[Level, int]:
+    return finding.level, _FIRST.index(finding.code) if finding.code in _FIRST else len(_FIRST)
 
 
 def examine(folder: Path) -> Report:
@@ -79,4 +91,4 @@ def examine(folder: Path) -> Report:
             findings.setdefault((each.code, each.where), each)
         if all(each.level == Level.FACT for each in found):
             fine.append(name)
-    return Report(tuple(sorted(findings.values(), key=lambda each: each.level)), tuple(fine))
+    return Report(tuple(sorted(findings.values(), key=_rank)), tuple(fine))

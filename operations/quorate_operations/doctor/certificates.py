@@ -17,7 +17,7 @@ from quorate_operations.certificates.places import NODE, NODE_FILE, Holding, Pla
 from quorate_operations.certificates.revoking import REVOKED, revoked_in, revoked_numbers
 from quorate_operations.certificates.signers import CA
 from quorate_operations.doctor.findings import Finding, command, fact, problem, warning
-from quorate_operations.doctor.patient import Patient
+from quorate_operations.doctor.patient import NODES, Patient
 from quorate_operations.processes.entrances import WEB_SETTINGS
 
 _UNCHANGED = "; nothing was changed"
@@ -38,13 +38,30 @@ def check_certificates(patient: Patient) -> Iterator[Finding]:
         if holding.certificate.serial_number not in revoked:
             yield from _end(who, holding.certificate, renew)
         elif holding.role == NODE:
-            yield problem("certificate-revoked", who, "its certificate was revoked", renew)
+            yield revoked_node(patient, holding.name)
         elif _is_own(patient, holding):
             yield _revoked_officer(holding)
         else:
             yield fact("officer-revoked", who, "her certificate was revoked")
         if holding.role == NODE:
             yield from _addresses(patient, holding)
+
+
+def revoked_node(patient: Patient, name: str) -> Finding:
+    """Say that a member was revoked. It is renewed only if it is named."""
+    keeps_key = patient.whole and (patient.folder / NODES).is_dir()
+    renew = command("certificate", "renew", patient.folder if keeps_key else "cluster", name)
+    what = "its certificate was revoked: the others hang up on it; if it was stolen, replace it"
+    return problem("certificate-revoked", name, what, renew)
+
+
+def revoked_nodes(patient: Patient) -> set[str]:
+    """Return the nodes whose certificates are revoked, as far as the folder tells."""
+    with suppress(LocalError):
+        _, holdings, revoked = _found(patient)
+        nodes = (each for each in holdings if each.role == NODE)
+        return {each.name for each in nodes if each.certificate.serial_number in revoked}
+    return set()
 
 
 def turned_away(patient: Patient) -> Iterator[Finding]:
@@ -103,7 +120,8 @@ def _found(patient: Patient) -> tuple[list[x509.Certificate], list[Holding], set
     node = patient.nodes[0]
     file = node.tls_file("certificate", NODE_FILE)
     own = Holding(node.name, NODE, certificates(file)[0], (file,))
-    return certificates(node.tls_file("ca", CA)), [own], set()
+    trusted = certificates(node.tls_file("ca", CA))
+    return trusted, [own], revoked_in([node.tls_file("revoked", REVOKED)], trusted)
 
 
 def _end(who: str, certificate: x509.Certificate, renew: str) -> Iterator[Finding]:

@@ -388,3 +388,19 @@ def test_who_renews_a_revoked_officer_is_told_that_she_has_access_again(
     assert json.loads(out)["let_in_again"] == [{"name": "Ada Lovelace", "role": "operator"}]
     assert main(line) == 0
     assert capsys.readouterr().err == ""
+
+
+def test_who_revokes_the_key_that_a_member_works_with_is_told_what_follows_and_the_way_out(
+    folder: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    assert main(["certificate", "revoke", str(folder), "n1", "--json"]) == 0
+    out, err = capsys.readouterr()
+    assert "the key that n1 works with: the others hang up on it" in err
+    assert f"quorate certificate renew {folder} n1\n" in err
+    assert f"quorate --cluster {folder} member replace n1\n" in err
+    assert json.loads(out)["cut_off"] == ["n1"]
+    renew(folder, ["n1"], LATER)
+    remove_n3(folder)
+    for harmless in (["n1", "--replaced"], ["operator"], ["n3"]):
+        assert main(["certificate", "revoke", str(folder), *harmless]) == 0
+        assert capsys.readouterr().err == ""

@@ -164,6 +164,13 @@ def test_a_revoked_officer_is_a_problem_in_her_own_folder_alone(folder: Path) ->
     assert (flaw.level, flaw.where) == (Level.PROBLEM, "officer Ada Lovelace")
 
 
+def test_a_revoked_node_is_named_with_the_command_that_renews_it(folder: Path) -> None:
+    revoke(folder, ["n1"], dt.datetime.now(dt.UTC))
+    assert found("certificates", folder / "nodes/n1")["certificate-revoked"].where == "n1"
+    assert shell(found("certificates", folder)["certificate-revoked"].todo).returncode == 0
+    assert not found("certificates", folder)
+
+
 def test_the_certificate_of_the_pages_is_looked_at_if_they_have_one(folder: Path) -> None:
     assert not found("pages", folder)
     with (folder / "web.toml").open("a") as settings:

@@ -193,12 +193,15 @@ def revoke(  # noqa: PLR0913  one argument per option
     Example: quorate certificate revoke cluster "Ada Lovelace"
     """
     now, in_json = datetime.now(UTC), wants_json(ctx, as_json)
-    change = revoke_certificates(directory, names, now, replaced_only=replaced, also=also or ())
-    document = {"revoked": names, **showing.change_document(change)}
+    done = revoke_certificates(directory, names, now, replaced_only=replaced, also=also or ())
+    document = {"revoked": names, "cut_off": done.cut_off, **showing.change_document(done.change)}
     told = f"revoked: {', '.join(names)}"
-    output.tell(document, told, *showing.change_lines(change), as_json=in_json)
+    output.tell(document, told, *showing.change_lines(done.change), as_json=in_json)
+    for name in done.cut_off:
+        for line in showing.cut_off_lines(name, directory):
+            output.note(line)
     if not in_json:
-        _warn(change.elsewhere)
+        _warn(done.change.elsewhere)
 
 
 def _warn(elsewhere: tuple[str, ...]) -> None:

@@ -116,6 +116,18 @@ def renewal_warnings(renewal: Renewal, directory: Path) -> Iterator[str]:
         yield f"{name} had been revoked, and has access again with the new key; to undo it: {undo}"
 
 
+def cut_off_lines(name: str, directory: Path) -> Iterator[str]:
+    """Say what follows for a member whose present key was revoked, and the ways out."""
+    yield (
+        f"warning: that was the key that {name} works with: the others hang up on it, and the "
+        "cluster has one member less to lose"
+    )
+    renew = command_line("quorate", "certificate", "renew", str(directory), name)
+    yield f"if its machine is still yours, give it a new key: {renew}"
+    replace = command_line("quorate", "--cluster", str(directory), "member", "replace", name)
+    yield f"if it was stolen: {replace}"
+
+
 def step_lines(step: Step, directory: Path) -> Iterator[str]:
     """Say how far the new CA is, and what comes next."""
     yield f"step {step.number} of {STEPS}: {_DONE[step.number]}"

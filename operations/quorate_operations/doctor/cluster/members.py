@@ -8,7 +8,7 @@ from http.client import HTTPConnection, HTTPException
 from importlib.metadata import version
 
 from quorate_client.fields.endpoints import host_and_port
-from quorate_operations.doctor.certificates import turned_away
+from quorate_operations.doctor.certificates import revoked_node, revoked_nodes, turned_away
 from quorate_operations.doctor.cluster.asking import ANSWER_S, Heard, ask_nodes
 from quorate_operations.doctor.cluster.silence import silent
 from quorate_operations.doctor.findings import Finding, command, fact, note, problem, warning
@@ -20,6 +20,7 @@ from quorate_proto.v1.members_pb2 import Member
 FAR_BEHIND = 5000  # entries, as the alert has it
 CLOCK_OFF_S = 0.5  # at 2 s a node takes no ballots
 _LONGEST_REASON = 500  # bytes
+_REVOKED = "was revoked"  # in what a node warns officers of
 
 
 @dataclass(frozen=True, slots=True)
@@ -109,11 +110,16 @@ def _told_to_monitoring(node: NodeFolder | None) -> str:
 
 
 def _cut_links(cluster: Cluster) -> Iterator[Finding]:
-    """Find members that answer us, but not one another."""
-    views = cluster.heard.views
+    """Find members that answer us, but not one another; who was revoked is hung up on anyway."""
+    views, revoked = cluster.heard.views, revoked_nodes(cluster.patient)
+    revoked |= {n for n, each in cluster.members.items() if _REVOKED in each.certificates.warning}
     for name, view in views.items():
         for other in view.nodes:
-            if not other.reachable and other.name in views:
+            if (
+                not other.reachable
+                and other.name in views
+                and revoked.isdisjoint((name, other.name))
+            ):
                 what = f"it does not reach {other.name}, which runs"
                 todo = "see whether a firewall lets the nodes' ports through"
                 yield problem("link-cut", name, what, todo)
@@ -168,7 +174,9 @@ def _trust(cluster: Cluster) -> Iterator[Finding]:
 def _certificates(cluster: Cluster) -> Iterator[Finding]:
     here = {node.name for node in cluster.patient.nodes}  # they have been looked at
     for node in cluster.members.values():
-        if node.certificates.warning and node.name not in here:
+        if _REVOKED in node.certificates.warning:
+            yield revoked_node(cluster.patient, node.name)
+        elif node.certificates.warning and node.name not in here:
             yield warning("certificate-ends", node.name, node.certificates.warning)
 
 
