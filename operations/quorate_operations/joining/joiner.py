@@ -9,8 +9,6 @@ Rule 3: nothing is made that the cluster would not believe: the CA's key must be
 
 import datetime as dt
 import os
-import shutil
-import tempfile
 import tomllib
 from collections.abc import Sequence
 from dataclasses import dataclass
@@ -40,6 +38,7 @@ from quorate_operations.provision.layout import (
 )
 from quorate_operations.provision.plan import NodePlan
 from quorate_operations.provision.replacing import NewContent, replace_files
+from quorate_operations.provision.scratch import scratch
 
 
 @dataclass(frozen=True, slots=True)
@@ -163,24 +162,22 @@ def _write(directory: Path, name: str, files: list[NewFile]) -> None:
     """Put a node's folder in place by one rename, after its archive. Raises LocalError."""
     archive, folder = directory / archive_of(name), directory / "nodes" / name
     try:
-        staging = Path(tempfile.mkdtemp(prefix=f".{name}.", dir=directory))
-        try:
-            fill(staging, files)
-            if os.geteuid() == 0:
-                _give(staging, directory)
-            if (packed := staging / archive_of(name)).exists():
-                archive.parent.mkdir(0o700, exist_ok=True)
-                packed.replace(archive)
-                sync_folder(archive.parent)
-            folder.parent.mkdir(0o700, exist_ok=True)
-            _put_aside(directory, folder)
-            (staging / "nodes" / name).rename(folder)
-            sync_folder(folder.parent)
-        except BaseException:
-            archive.unlink(missing_ok=True)
-            raise
-        finally:
-            shutil.rmtree(staging, ignore_errors=True)
+        with scratch(directory, name) as staging:
+            try:
+                fill(staging, files)
+                if os.geteuid() == 0:
+                    _give(staging, directory)
+                if (packed := staging / archive_of(name)).exists():
+                    archive.parent.mkdir(0o700, exist_ok=True)
+                    packed.replace(archive)
+                    sync_folder(archive.parent)
+                folder.parent.mkdir(0o700, exist_ok=True)
+                _put_aside(directory, folder)
+                (staging / "nodes" / name).rename(folder)
+                sync_folder(folder.parent)
+            except BaseException:
+                archive.unlink(missing_ok=True)
+                raise
     except OSError as error:
         raise LocalError(f"{folder}: cannot be written: {error.strerror}") from error
 

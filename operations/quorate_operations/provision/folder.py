@@ -4,18 +4,19 @@ Rule 1: everything is first written where nobody looks: a hidden folder beside t
 inside it if the target exists already (an empty folder may be a mount point, which cannot be
 renamed onto).
 Rule 2: it is then put in place by renames, the profile last: whoever sees it sees the rest.
-Rule 3: whatever goes wrong, Ctrl-C included, what was written is removed again.
+Rule 3: whatever goes wrong, Ctrl-C included, what was written is removed again; after a kill, by
+the next attempt.
 Rule 4: it is on the disk before it is put in place: a power cut leaves no empty file behind.
 """
 
 import os
 import shutil
-import tempfile
 from collections.abc import Iterable
 from pathlib import Path
 
 from quorate_client.errors import LocalError
 from quorate_operations.provision.layout import PROFILE, NewCluster, NewFile
+from quorate_operations.provision.scratch import remove_abandoned, scratch
 
 PRIVATE_FOLDER = 0o700
 _PRIVATE_FILE = 0o600
@@ -32,6 +33,7 @@ def check_target(directory: Path) -> None:
         if directory.exists():
             if not directory.is_dir():
                 raise LocalError(f"{directory} exists and is not a folder")
+            remove_abandoned(directory)
             if any(directory.iterdir()):
                 raise LocalError(f"{directory} is not empty: nothing was changed")
     except OSError as error:
@@ -41,7 +43,7 @@ def check_target(directory: Path) -> None:
 def check_writable(directory: Path) -> None:
     """Raise LocalError if nothing can be made in a folder that is there."""
     try:
-        with tempfile.TemporaryDirectory(prefix=".new.", dir=directory):
+        with scratch(directory):
             pass
     except OSError as error:
         raise LocalError(f"{directory} cannot be written: {error.strerror}") from error
@@ -55,7 +57,8 @@ def write_cluster(directory: Path, cluster: NewCluster) -> None:
     check_target(directory)
     try:
         if directory.exists():
-            _write_into(directory, cluster)
+            with scratch(directory) as staging:
+                _write_into(directory, staging, cluster)
         else:
             _write_beside(directory, cluster)
     except OSError as error:
@@ -63,18 +66,13 @@ def write_cluster(directory: Path, cluster: NewCluster) -> None:
 
 
 def _write_beside(directory: Path, cluster: NewCluster) -> None:
-    staging = Path(tempfile.mkdtemp(prefix=f".{directory.name}.", dir=directory.parent))
-    try:
+    with scratch(directory.parent, directory.name) as staging:
         fill(staging, cluster.files)
         staging.rename(directory)
         sync_folder(directory.parent)
-    except BaseException:
-        shutil.rmtree(staging, ignore_errors=True)
-        raise
 
 
-def _write_into(directory: Path, cluster: NewCluster) -> None:
-    staging = Path(tempfile.mkdtemp(prefix=".new.", dir=directory))
+def _write_into(directory: Path, staging: Path, cluster: NewCluster) -> None:
     moved: list[Path] = []
     try:
         fill(staging, cluster.files)
@@ -86,7 +84,7 @@ def _write_into(directory: Path, cluster: NewCluster) -> None:
         directory.chmod(PRIVATE_FOLDER)
         sync_folder(directory)
     except BaseException:
-        for path in (*moved, staging):
+        for path in moved:
             if path.is_dir():
                 shutil.rmtree(path, ignore_errors=True)
             else:

@@ -5,16 +5,16 @@ some old files beside new ones; to do it again mends that.
 """
 
 import os
-import tempfile
 from collections.abc import Sequence
-from contextlib import suppress
+from contextlib import ExitStack
 from dataclasses import dataclass
 from pathlib import Path
 
 from quorate_client.errors import LocalError
 from quorate_operations.provision.folder import sync_folder
+from quorate_operations.provision.scratch import scratch
 
-_PUBLIC = 0o644
+_PRIVATE, _PUBLIC = 0o600, 0o644
 
 
 @dataclass(frozen=True, slots=True)
@@ -35,38 +35,35 @@ def replace_files(files: Sequence[NewContent]) -> None:
     Raises LocalError.
     """
     staged: list[tuple[Path, Path]] = []
+    beside: dict[Path, Path] = {}
     path = Path()
     try:
-        for file in files:
-            path = file.path
-            staged.append((_stage(file), path))
-        for new, path in staged:
-            new.replace(path)
-        for folder in {path.parent for _, path in staged}:
+        with ExitStack() as stack:
+            for number, file in enumerate(files):
+                path = file.path
+                if path.parent not in beside:
+                    beside[path.parent] = stack.enter_context(scratch(path.parent))
+                new = beside[path.parent] / str(number)
+                _stage(file, new)
+                staged.append((new, path))
+            for new, path in staged:
+                new.replace(path)
+        for folder in beside:
             sync_folder(folder)
     except OSError as error:
         raise LocalError(f"{path}: cannot be written: {error.strerror}; do it again") from error
-    finally:
-        for new, _ in staged:
-            with suppress(OSError):
-                new.unlink(missing_ok=True)
 
 
-def _stage(file: NewContent) -> Path:
-    """Write a file beside its place."""
+def _stage(file: NewContent, new: Path) -> None:
+    """Write a file where it waits for its place."""
     path = file.path
-    descriptor, name = tempfile.mkstemp(prefix=f".{path.name}.", dir=path.parent)  # mode 0600
-    try:
-        with open(descriptor, "wb") as stream:  # noqa: PTH123  a descriptor, not a path
-            owner = (path if path.exists() else path.parent).stat()
-            if os.geteuid() == 0:
-                os.fchown(descriptor, owner.st_uid, owner.st_gid)
-            if not file.secret:
-                os.fchmod(descriptor, _PUBLIC)
-            stream.write(file.content)
-            stream.flush()
-            os.fsync(descriptor)
-    except BaseException:
-        Path(name).unlink(missing_ok=True)
-        raise
-    return Path(name)
+    descriptor = os.open(new, os.O_WRONLY | os.O_CREAT | os.O_EXCL, _PRIVATE)
+    with open(descriptor, "wb") as stream:  # noqa: PTH123  a descriptor, not a path
+        owner = (path if path.exists() else path.parent).stat()
+        if os.geteuid() == 0:
+            os.fchown(descriptor, owner.st_uid, owner.st_gid)
+        if not file.secret:
+            os.fchmod(descriptor, _PUBLIC)
+        stream.write(file.content)
+        stream.flush()
+        os.fsync(descriptor)
