@@ -11,6 +11,7 @@ from pathlib import Path
 
 import pytest
 
+from quorate_client import Client, QuorateError
 from quorate_replication.roster import FORMAT, UNTOLD
 from support.ballots import CALLERS, Ballots
 from support.cluster import LocalCluster, eventually
@@ -82,8 +83,12 @@ def test_a_cluster_is_updated_node_by_node_under_load_and_loses_no_ballot(
         ballots.prepare()
         upgrade = Upgrade(cluster, former, ballots)
         assert upgrade.versions() == [former.version] * 3
+        with Client(cluster.folder) as client, pytest.raises(QuorateError, match="an older node"):
+            client.list_members()
 
         upgrade.change("n1")
+        with Client(cluster.folder) as client:
+            eventually(lambda: all(each.counts for each in client.list_members()), "all count")
         upgrade.change("n1", back=True)  # the way back is open
         for name in cluster.names:
             assert upgrade.formats() <= {0, UNTOLD}

@@ -35,8 +35,11 @@ _WORDS = {
     grpc.StatusCode.DEADLINE_EXCEEDED: "no answer in time",
     grpc.StatusCode.RESOURCE_EXHAUSTED: "it is overloaded",
     grpc.StatusCode.UNAVAILABLE: "the connection broke",
-    grpc.StatusCode.UNIMPLEMENTED: "it does not know this call: an older node, or another service",
+    grpc.StatusCode.UNIMPLEMENTED: (
+        "it does not know this call: an older node, to be updated first, or another service"
+    ),
 }
+_NO_SUCH_METHOD = "this node has no such method"  # as nodes say it, since version 0.1
 # How gRPC says that a message is too large, and on whose side; there is no code for it.
 _REQUEST_TOO_LARGE = re.compile("SERVER: .* larger than max")
 _ANSWER_TOO_LARGE = re.compile("CLIENT: .* larger than max")
@@ -63,7 +66,7 @@ def meaning_of(error: aio.AioRpcError, trailing: Mapping[str, str]) -> Failure:
     why = " ".join((error.details() or code.name).split())
     if (refusal := _REFUSALS.get(code)) and said != INDEFINITE:
         raise refusal(why) from error
-    if said is not None:
+    if said is not None and why != _NO_SUCH_METHOD:
         return Failure(said == DEFINITE, why, reached=True)
     if _REQUEST_TOO_LARGE.search(why):  # it will not shrink
         raise InvalidRequest("the request is larger than a node takes") from error

@@ -10,6 +10,7 @@ from quorate_node.members import wishes
 from quorate_node.members.own_status import OwnStatus
 from quorate_node.members.peers import Peers
 from quorate_proto.v1 import members_pb2 as pb
+from quorate_proto.v1.cluster_pb2 import NodeStatus
 from quorate_replication import NotCommitted
 from quorate_replication.roster import Roster, Seat
 
@@ -46,7 +47,7 @@ class MemberOffice:
                 peer_endpoint=seat.peer,
                 learner=not seat.votes,
                 reachable=seat.name in told and told[seat.name].reachable,
-                counts=seat.votes and seat.name in told and told[seat.name].counts,
+                counts=seat.votes and seat.name in told and _counts(told[seat.name]),
             )
             for seat in (roster or self._replica.status.roster).seats
         ]
@@ -114,6 +115,11 @@ class MemberOffice:
                 f"{name} runs, and its disk with it: there is nothing to replace; stop it first if"
                 " it is to begin anew",
             )
+
+
+def _counts(told: NodeStatus) -> bool:
+    """Version 0.1 does not say it; but whoever is ready does."""
+    return told.counts or told.ready
 
 
 async def _check_reachable(address: str) -> None:
