@@ -23,6 +23,7 @@ from quorate_operations.joining.neighbours import all_at, known_nodes, plan_join
 from quorate_operations.members.following import as_settings, follow, move_folder, settings_of
 from quorate_operations.processes.process_table import holder_of
 from quorate_operations.provision.folder import check_writable
+from quorate_operations.provision.layout import FORMER
 from quorate_operations.provision.plan import NodePlan
 from quorate_operations.up.lock import LOCK_FILE
 from quorate_proto.v1.members_pb2 import Member
@@ -67,7 +68,7 @@ class Members:
         anew = known is None or purpose == "replace"
         node = self._planned(before, name, address, anew=anew)
         settings = settings_of(self._directory, name) if purpose == "move" else None
-        check_writable(self._directory)
+        self._check_writable(name, anew=anew)
         if anew and not (known is not None and known.reachable):  # that, the cluster refuses
             _check_unused(self._directory / "nodes" / name)
         answer = self._client.put_member(
@@ -106,6 +107,12 @@ class Members:
             return Changed(outcome, reason=answer.reason)
         follow(self._directory, members)
         return Changed(outcome, members)
+
+    def _check_writable(self, name: str, *, anew: bool) -> None:
+        """Raise LocalError if the folder could not follow the cluster, wherever that writes."""
+        for below in ("", f"nodes/{name}", *(("nodes", "archives", FORMER) if anew else ())):
+            if (self._directory / below).exists():
+                check_writable(self._directory / below)
 
     def _planned(
         self, members: Sequence[Member], name: str, address: str | None, *, anew: bool

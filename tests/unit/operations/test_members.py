@@ -183,6 +183,17 @@ def test_nobody_gets_another_s_address_in_another_spelling(
     assert cluster.asked == []
 
 
+@pytest.mark.parametrize("blocked", ["archives", "former"])
+def test_the_cluster_is_not_changed_where_its_folder_could_not_follow(
+    apart: Apart, blocked: str
+) -> None:
+    shutil.rmtree(apart.folder / blocked, ignore_errors=True)
+    (apart.folder / blocked).touch()  # not even root makes anything in that
+    with pytest.raises(LocalError, match=f"{blocked} cannot be written"):
+        apart.members.put("replace", "n2", None)
+    assert apart.cluster.asked == []
+
+
 def test_the_one_host_of_all_stays_that_in_another_spelling(tmp_path: Path) -> None:
     changing, _ = together(tmp_path / "c")
     assert changing.put("add", "n4", "localhost:7404").settings, "no archive: it runs here"
