@@ -39,6 +39,9 @@ AddressOption = Annotated[
     ),
 ]
 
+_UNTOLD = "nobody said in time whether it is done"
+_UNCONFIRMED = "it is not done, and may be undone, until a majority is back to confirm it"
+
 
 class Reach(StrEnum):
     """What `--force` accepts where a member gets an address."""
@@ -183,7 +186,8 @@ def _change(
     given_options = [word for option, value in options.items() if value for word in (option, value)]
     verb, name = words
     again = ["member", verb, *with_names([*settings.flags(), *given_options], name)]
-    with _repeatable(again), settings.client() as client:
+    forced = options.get("--force") == Majority.NO_MAJORITY
+    with _repeatable(again, _UNCONFIRMED if forced else _UNTOLD), settings.client() as client:
         done = change(Members(folder_of(settings.folder()), settings.profile(), client))
     if done.reason:
         risk = {"UNREACHABLE": Reach.UNREACHABLE, "NO_MAJORITY": Majority.NO_MAJORITY}
@@ -194,7 +198,7 @@ def _change(
 
 
 @contextmanager
-def _repeatable(words: list[str]) -> Generator[None]:
+def _repeatable(words: list[str], unknown: str) -> Generator[None]:
     """Name the command that finds out what became of a change: the same one."""
     again = command_line("quorate", *words)
     try:
@@ -204,6 +208,4 @@ def _repeatable(words: list[str]) -> Generator[None]:
             f"interrupted; it may have been done or not. It is safe to repeat: {again}"
         ) from None
     except Unknown as error:
-        raise Repeatable(
-            "nobody said in time whether it is done", error.request_id, again
-        ) from None
+        raise Repeatable(unknown, error.request_id, again) from None
