@@ -3,18 +3,20 @@
 Rule 1: every folder gets what any of them has, and one entry more: what was revoked stays so.
 Rule 2: a certificate is revoked by its number, so those that were replaced are remembered
 (`replaced.pem`, and the folders of nodes that are gone): a thief of an old copy has one of them.
-Rule 3: the nodes that are left must be a majority.
+Rule 3: the nodes that are left must be a majority; learners are no part of one.
 """
 
 import datetime as dt
 import re
 from collections.abc import Iterable, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 
 from cryptography import x509
 
-from quorate_client.errors import LocalError, UsageError
+from quorate_client.errors import LocalError, QuorateError, UsageError
+from quorate_client.sync import Client
 from quorate_operations.certificates.change import Change, changing
 from quorate_operations.certificates.places import (
     NODE,
@@ -26,9 +28,11 @@ from quorate_operations.certificates.places import (
 )
 from quorate_operations.certificates.signers import Signers, load_signers, pem
 from quorate_operations.provision.layout import FORMER
+from quorate_operations.provision.newcomers import is_joining
 from quorate_operations.provision.replacing import NewContent, replace_files
 
 REVOKED, REPLACED = "revoked.pem", "replaced.pem"
+ANSWER_S = 2.0
 _LIST = re.compile(rb"-----BEGIN X509 CRL-----.*?-----END X509 CRL-----", re.DOTALL)
 
 
@@ -151,9 +155,24 @@ def _members_among(places: Places, revoked: set[int]) -> tuple[str, ...]:
 
 
 def _check_majority(places: Places, revoked: set[int]) -> None:
-    gone, count = _members_among(places, revoked), len(places.profile.nodes)
-    if gone and count - len(gone) <= count // 2:
-        raise LocalError(
-            f"without {', '.join(gone)} no majority of the {count} nodes is left; renew their "
-            "certificates, and revoke those that were replaced (--replaced); nothing was changed"
-        )
+    gone = set(_members_among(places, revoked))
+    for voters in _who_may_vote(places) if gone else ():
+        if voters & gone and 2 * len(voters - gone) <= len(voters):
+            raise LocalError(
+                f"without {', '.join(sorted(voters & gone))} no majority of the {len(voters)} nodes"
+                " is left; renew their certificates, and revoke those that were replaced"
+                " (--replaced); nothing was changed"
+            )
+
+
+def _who_may_vote(places: Places) -> list[set[str]]:
+    """Return the members that vote. Of those who came later only the cluster can tell.
+
+    If it does not, both may be true: that they all do, and that none does.
+    """
+    listed = {node.name for node in places.profile.nodes}
+    unsure = {name for name in listed if is_joining(places.directory, name)}
+    if unsure:
+        with suppress(QuorateError), Client(places.profile, timeout_s=ANSWER_S) as client:
+            return [{node.name for node in client.cluster_status().nodes if not node.learner}]
+    return [listed, listed - unsure]

@@ -35,6 +35,7 @@ from quorate_operations.processes import (
     quorate_command,
     start_process,
 )
+from quorate_operations.provision.newcomers import is_joining
 from quorate_operations.up.backoff import Backoff
 from quorate_operations.up.events import Died, Event, Left, Started, Stopped, Unfit
 from quorate_operations.up.records import Records
@@ -131,9 +132,10 @@ class Supervisor:
         self._tasks[node.name] = asyncio.create_task(self._keep(node))
 
     @property
-    def _needed(self) -> int:
-        """How many nodes must be fit to run, by rule 3."""
-        return self._given_needed or len(self._nodes) // 2 + 1
+    def _enough_are_fit(self) -> bool:
+        """Rule 3; who has yet to join is part of no majority."""
+        voters = {node.name for node in self._nodes if not is_joining(self._directory, node.name)}
+        return len(voters - self._unfit) >= (self._given_needed or len(voters) // 2 + 1)
 
     def running(self, name: str) -> bool:
         """Whether the node's process runs."""
@@ -207,7 +209,7 @@ class Supervisor:
         elif REPLACE in why:
             again = quorate_command("up", self._given_directory, REPLACE, node.name)
             to_do = f"then stop this and run: {again}"
-        if len(self._nodes) - len(self._unfit) >= self._needed:
+        if self._enough_are_fit:
             self._report(Unfit(node.name, why, to_do))
         elif ending.returncode == EXIT_NOT_YET:
             raise NotDone(f"{node.name} did not start: {why.rstrip('.')}; {to_do}")

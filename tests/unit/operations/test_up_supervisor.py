@@ -241,6 +241,16 @@ async def test_all_is_over_when_no_majority_is_fit_to_run(tmp_path: Path) -> Non
     assert gone(events.pids())
 
 
+async def test_a_node_that_has_yet_to_join_is_not_missed_for_a_majority(tmp_path: Path) -> None:
+    for name in ("n2", "n3"):
+        (tmp_path / "nodes" / name / "data").mkdir(parents=True)
+        (tmp_path / "nodes" / name / "data/newborn.json").write_text('{"joining": true}')
+    events = Events()
+    async with three(tmp_path, events, "n2", "n3") as running:
+        await events.wait_for(unfit, times=2)
+        assert running.running("n1")
+
+
 async def test_one_unfit_node_is_too_many_where_all_are_needed(tmp_path: Path) -> None:
     events = Events()
     with pytest.raises(LocalError, match=r"^n3 did not start"):
