@@ -46,6 +46,18 @@ def test_a_learner_that_never_came_keeps_nobody_from_voting(tmp_path: Path) -> N
         cluster.wait_ready()
 
 
+def test_learners_do_not_make_up_for_members_that_are_revoked(tmp_path: Path) -> None:
+    def is_refused() -> None:
+        with pytest.raises(LocalError, match="without n1 no majority of the 1 nodes"):
+            revoke(cluster.folder, ["n1"], datetime.now(UTC))
+
+    with GrowingCluster(tmp_path / "c", nodes=1) as cluster:
+        for name in ("n2", "n3"):
+            cluster.add(name, votes=False, started=False)
+        is_refused()
+    is_refused()  # nor where the cluster can't be asked
+
+
 @pytest.mark.parametrize("lab", [False, True], ids=["tls", "lab"])
 def test_nothing_is_recovered_beside_members_that_only_a_disk_knows_of(
     tmp_path: Path, lab: bool, capsys: pytest.CaptureFixture[str]
@@ -68,6 +80,21 @@ def test_nothing_is_recovered_beside_members_that_only_a_disk_knows_of(
     assert main(["recover", str(kept), "--yes", "--json"]) == 0
     told = json.loads(capsys.readouterr().out)
     assert (told["lost"], told["may_lack"]) == (["n2", "n3"], True)
+
+
+def test_the_old_disk_of_a_replaced_member_makes_no_majority_for_a_recovery(tmp_path: Path) -> None:
+    with GrowingCluster(tmp_path / "c", nodes=3) as cluster:
+        cluster.wait_counted("n3")
+        cluster.kill("n3")
+        cluster.replace("n3")
+        cluster.same_digest()
+    cluster.wipe("n2")
+    with pytest.raises(LocalError, match="a majority of the disks is there"):
+        survey(cluster.folder)
+    shutil.rmtree(cluster.data("n3"))
+    (cluster.folder / "former/n3.1/data").rename(cluster.data("n3"))
+    found = survey(cluster.folder)
+    assert (found.best.name, found.may_lack) == ("n1", True)
 
 
 def test_a_node_that_is_cut_off_is_not_believed_that_all_others_are_down(tmp_path: Path) -> None:

@@ -9,6 +9,7 @@ import json
 import os
 import sys
 from collections.abc import Iterator
+from dataclasses import asdict
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import BinaryIO
@@ -81,7 +82,8 @@ def _remains(data: Path, target: Path | None) -> dict[str, object]:
         "index": found.index,
         "term": found.term,
         "damage": found.damage,
-        "addresses": {seat.name: seat.client for seat in (found.state.roster or NOBODY).seats},
+        "since": found.since,
+        "seats": [asdict(seat) for seat in (found.state.roster or NOBODY).seats],
         **_summary(found.state),
     }
 

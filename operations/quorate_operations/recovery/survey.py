@@ -6,12 +6,13 @@ where, the disks say: the cluster's folder may be a copy from before they came o
 Rule 2: the best disk is the one that would win an election: the newest last term, then the longest
 log. Of what the disks that are left have, it has all that was acknowledged.
 Rule 3: what was acknowledged is on a majority of the disks. So if fewer than a majority are lost,
-it is on one that is left, and nothing acknowledged is lost.
+it is on one that is left, and nothing acknowledged is lost. The old disk of a member that was
+replaced is none of these.
 """
 
 import tomllib
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
@@ -19,6 +20,7 @@ from quorate_client.errors import LocalError
 from quorate_client.files.reading import read_file
 from quorate_client.profile import Node, Profile
 from quorate_operations.processes import contents_command, quorate_command
+from quorate_operations.provision.newcomers import begins_with_state
 from quorate_operations.recovery.contents import Contents, contents_of, run_node_command
 from quorate_operations.recovery.silence import check_silence
 
@@ -47,6 +49,10 @@ class Disk:
     contents: Contents | None = None
     knows: tuple[Node, ...] = ()
     """The members and their addresses, as its log has them."""
+    since: int = 0
+    """The number of the list of members that gave this disk its seat."""
+    seats: Mapping[str, int] = field(default_factory=dict[str, int])
+    """The same for every member, as its log has it."""
 
     @property
     def is_whole(self) -> bool:
@@ -109,11 +115,17 @@ def survey(directory: Path) -> Survey:
         )
     disks = tuple(_look_at(directory / NODES / name, name, ids[name]) for name in names)
     left = [disk for disk in disks if not disk.lost]
+    if not left and all(begins_with_state(directory, name) for name in names):
+        raise LocalError(
+            f"{directory}: it was recovered or restored, and has not run from here since; nothing"
+            f" is left to do but to start it: {quorate_command('up', directory)}"
+        )
     if not left:
         why = "; ".join(f"{disk.name}: {disk.lost}" for disk in disks)
         raise LocalError(f"{directory}: no node's data is left ({why}); restore a backup")
     check_silence(profile, _elsewhere(profile, left))
     best = max(left, key=lambda disk: (disk.term, disk.index))
+    disks = tuple(_judged(disk, best) for disk in disks)
     told = () if best.contents is None else best.contents.members
     found = Survey(ids[names[0]], disks, best, told or tuple(names))
     if found.whole >= found.majority:
@@ -124,6 +136,13 @@ def survey(directory: Path) -> Survey:
             f" recover: start it: {quorate_command('up', directory, *flags)}"
         )
     return found
+
+
+def _judged(disk: Disk, best: Disk) -> Disk:
+    """Return a disk as what it is, if another has taken its place: it lacks what that one had."""
+    if disk is best or disk.lost or disk.since >= best.seats.get(disk.name, 0):
+        return disk
+    return replace(disk, damage="another disk has taken its place")
 
 
 def _elsewhere(profile: Profile, disks: Iterable[Disk]) -> list[Node]:
@@ -184,5 +203,7 @@ def _look_at(folder: Path, name: str, cluster_id: str) -> Disk:
         term=told["term"],
         damage=told["damage"],
         contents=contents_of(told),
-        knows=tuple(Node(name, client) for name, client in told["addresses"].items() if client),
+        knows=tuple(Node(seat["name"], seat["client"]) for seat in told["seats"] if seat["client"]),
+        since=told["since"],
+        seats={seat["name"]: seat["since"] for seat in told["seats"]},
     )

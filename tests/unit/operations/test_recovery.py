@@ -65,6 +65,14 @@ def test_a_majority_that_is_there_is_only_to_be_started(tmp_path: Path) -> None:
         survey(folder)
 
 
+def test_a_recovery_that_is_repeated_does_not_say_that_all_is_lost(tmp_path: Path) -> None:
+    folder = cluster(tmp_path)
+    kept(folder, "n1", 0, 1)
+    begin_anew(folder, survey(folder))
+    with pytest.raises(LocalError, match=r"it was recovered .* start it: quorate up"):
+        survey(folder)
+
+
 def test_disks_of_another_cluster_are_no_help(tmp_path: Path) -> None:
     folder = cluster(tmp_path)
     with pytest.raises(LocalError, match="no node's data is left"):

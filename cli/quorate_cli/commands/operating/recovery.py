@@ -87,14 +87,17 @@ def _found(found: Survey) -> list[str]:
     lines = laid_out(("node", "last entry", "last written", "ballots", "state"), rows)
     if found.may_lack:
         newest = found.best.contents.newest_time if found.best.contents else None
-        since = "" if newest is None else f" after {when(newest)}"
+        since = " last" if newest is None else f" after {when(newest)}"
         lines += [
             f"may be lost: what was acknowledged{since}",
             "and is on lost disks alone. A voter sees with `quorate vote --check` whether her",
             "ballot is there; if not, she can cast it again",
         ]
     else:
-        lines.append("nothing that was acknowledged is lost: one of these disks has all of it")
+        lines += [
+            "nothing that was acknowledged is lost: one of these disks has all of it,",
+            f"unless the members have changed since they were {', '.join(found.members)}",
+        ]
     lines.append("never start a node on a lost disk that turns up: it is of the old cluster")
     return lines
 

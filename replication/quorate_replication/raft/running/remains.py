@@ -14,7 +14,7 @@ from quorate_replication.errors import EngineStartError, FailStop
 from quorate_replication.machine import Machine
 from quorate_replication.raft.members.rosters import ROSTER
 from quorate_replication.raft.skeleton.core import NO_OP, REGULAR
-from quorate_replication.roster import unpack
+from quorate_replication.roster import Seat, unpack
 from quorate_replication.state.elections import Elections
 from quorate_replication.state.snapshot import SnapshotError, load
 from quorate_replication.storage.align import missing_between
@@ -40,6 +40,8 @@ class Remains:
     term: int
     state: Elections
     damage: str
+    since: int
+    """Of the seat that this disk has had (`Seat.since`): its name may have a later one."""
 
 
 def remains_of(disk: Disk) -> Remains:
@@ -67,7 +69,10 @@ def remains_of(disk: Disk) -> Remains:
     is_old = member.standing is Standing.OUTDATED
     counts = is_old or member.standing.counts
     damage = found.damage or (f"{disk.path} is an older copy of the disk" if is_old else "")
-    return Remains(member.cluster_id, member.name, counts, index, term, machine.state, damage)
+    since = (member.roster.get(member.name) or Seat(member.name)).since
+    return Remains(
+        member.cluster_id, member.name, counts, index, term, machine.state, damage, since
+    )
 
 
 def _apply(machine: Machine, entry: Entry) -> None:
