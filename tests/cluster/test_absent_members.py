@@ -13,6 +13,7 @@ from quorate_cli.main import main
 from quorate_client import Client, LocalError, Profile
 from quorate_client.second_opinion import best_view
 from quorate_operations.certificates.revoking import revoke
+from quorate_operations.members import Members
 from quorate_operations.recovery import survey
 from support.cluster import LocalCluster, eventually
 from support.growing import GrowingCluster
@@ -110,6 +111,11 @@ def test_a_node_that_is_cut_off_is_not_believed_that_all_others_are_down(tmp_pat
         with Client(replace(profile, nodes=profile.nodes[:1])) as client:
             first = client.cluster_status()
         assert "revoked" in first.nodes[0].not_ready_reason
+        assert first.nodes[0].certificates.warning.endswith("renew DIR n1")
+        with Client(replace(profile, nodes=profile.nodes[:1])) as client:
+            members = Members(cluster.folder, profile, client)
+            with pytest.raises(LocalError, match="is in use"):
+                members.put("replace", "n1", None)
 
         def second() -> list[bool]:
             best = best_view(profile, first, Client.cluster_status, lambda told: told.nodes)

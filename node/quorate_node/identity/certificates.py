@@ -66,7 +66,8 @@ class Certificates:
         """Return what ends soon, or has ended, and what to do; empty if nothing does."""
         now, current = datetime.now(UTC), self.current
         if current.is_revoked:
-            return "this node's certificate was revoked: no member talks to it; renew it: " + _RENEW
+            way_out = f"renew it: {_RENEW} {self._node}"  # unless it is named, it is left out
+            return f"this node's certificate was revoked: no member talks to it; {way_out}"
         if self.ends_at - now > SOON:
             return ""
         of_ca = current.ca_ends_at <= current.ends_at

@@ -21,6 +21,7 @@ from quorate_operations.certificates.signers import load_signers
 from quorate_operations.joining import add_node, check_makeable
 from quorate_operations.joining.neighbours import all_at, known_nodes, plan_joiner
 from quorate_operations.members.following import as_settings, follow, move_folder, settings_of
+from quorate_operations.members.tolerance import tolerance_of
 from quorate_operations.processes.process_table import holder_of
 from quorate_operations.provision.folder import check_writable
 from quorate_operations.provision.layout import FORMER
@@ -69,7 +70,8 @@ class Members:
         node = self._planned(before, name, address, anew=anew)
         settings = settings_of(self._directory, name) if purpose == "move" else None
         self._check_writable(name, anew=anew)
-        if anew and not (known is not None and known.reachable):  # that, the cluster refuses
+        # One that the majority hears, the cluster refuses; one that is cut off hears only itself.
+        if anew and not (known and known.reachable and tolerance_of(before).now >= 0):
             _check_unused(self._directory / "nodes" / name)
         answer = self._client.put_member(
             name,
@@ -152,7 +154,7 @@ def _check_unused(folder: Path) -> None:
     """Raise LocalError if a node has a folder that is to be put aside: a frozen one, say."""
     for lock in folder.glob("*/lock"):  # whatever its data folder is called
         if pid := holder_of(lock):
-            raise LocalError(f"{folder} is in use by a node that is silent: end process {pid}")
+            raise LocalError(f"{folder} is in use by a node that nobody hears: end process {pid}")
 
 
 def _find(members: Sequence[Member], name: str) -> Member | None:

@@ -12,7 +12,6 @@ import json
 import os
 import secrets
 import shutil
-import tempfile
 import tomllib
 from collections.abc import Sequence
 from dataclasses import dataclass
@@ -33,6 +32,7 @@ from quorate_operations.provision.layout import (
     to_toml,
 )
 from quorate_operations.provision.replacing import NewContent, replace_files
+from quorate_operations.provision.scratch import scratch
 from quorate_operations.recovery.contents import run_node_command
 from quorate_operations.recovery.survey import ASIDE, NODES, SETTINGS, Survey
 from quorate_operations.up.lock import only_one
@@ -60,14 +60,10 @@ def begin_anew(directory: Path, found: Survey) -> Recovered:
     cluster_id = secrets.token_hex(16)
     aside = directory / f"{NODES}{ASIDE}{cluster_id[:8]}"
     try:
-        with only_one(directory):
+        with only_one(directory), scratch(directory, "recovery") as staging:
             profiles = _profiles(directory, cluster_id)
-            staging = Path(tempfile.mkdtemp(prefix=".recovery.", dir=directory))
-            try:
-                _prepare(staging, directory, found, cluster_id)
-                _swap(staging, directory, aside, profiles)
-            finally:
-                shutil.rmtree(staging, ignore_errors=True)
+            _prepare(staging, directory, found, cluster_id)
+            _swap(staging, directory, aside, profiles)
     except OSError as error:
         raise LocalError(f"{error.filename or directory}: {error.strerror or error}") from error
     return Recovered(cluster_id, aside, tuple(each.path for each in profiles[1:]))
