@@ -4,7 +4,7 @@ import logging
 import random
 from dataclasses import dataclass
 
-from quorate_replication.errors import DiskFailure, EngineStartError
+from quorate_replication.errors import DiskFailure, EngineStartError, Removed, RemovedError
 from quorate_replication.machine import Machine
 from quorate_replication.raft.running.beginning import begin_with_state
 from quorate_replication.roster import Roster
@@ -67,6 +67,8 @@ def open_disk(options: RaftOptions, disk: Disk, dice: random.Random, segment_byt
         if machine.state.roster is not None:  # a crash came between the snapshot and this
             membership.settle(machine.state.roster)
         membership.begin(dice.randbytes(16))  # last: a folder that is refused stays as it is
+    except Removed as flaw:
+        raise RemovedError(str(flaw)) from flaw
     except (JournalError, SnapshotDamaged, SnapshotError) as flaw:
         raise EngineStartError(str(flaw)) from flaw
     except (OSError, DiskFailure) as flaw:

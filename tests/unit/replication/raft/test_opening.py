@@ -4,6 +4,9 @@ from dataclasses import replace
 from pathlib import Path
 from random import Random
 
+import pytest
+
+from quorate_replication.errors import RemovedError
 from quorate_replication.machine import Machine
 from quorate_replication.raft.running.opening import Opened, open_disk
 from quorate_replication.runtime.options import PeerTls, RaftOptions
@@ -40,3 +43,17 @@ def test_a_new_disk_counts_though_it_was_killed_between_snapshot_and_member_file
     again = opened(tmp_path).membership
     again.caught_up()
     assert again.standing is not Standing.REPLACING
+
+
+def test_a_disk_whose_snapshot_tells_of_its_replacement_does_not_start(tmp_path: Path) -> None:
+    first, roster = opened(tmp_path), replace(roster_of(ALL), number=1)
+    first.membership.settle(roster)
+    first.membership.caught_up()
+    machine = Machine()
+    machine.take_roster(roster.put(replace(roster.seats[0], since=2)))
+    for _ in first.store.write(7, 1, machine.dump()):
+        pass
+    first.journal.reset(7, 1)
+    first.journal.close()
+    with pytest.raises(RemovedError, match="its disk replaced"):
+        opened(tmp_path)
