@@ -21,6 +21,7 @@ def best_view(
     first: T,
     ask: Callable[[Client], T],
     seen: Callable[[T], Sequence[Member | NodeStatus]],
+    timeout_s: float = ANSWER_S,
 ) -> T:
     """Return `first` if its node has reached a majority; else the answer of who reaches most.
 
@@ -29,6 +30,7 @@ def best_view(
         first: what any one node has answered.
         ask: asks a client's node the same.
         seen: returns the members in an answer.
+        timeout_s: how long the caller waits at most.
     """
 
     def reached(answer: T) -> int:
@@ -36,7 +38,9 @@ def best_view(
 
     def asked(node: Node) -> T:
         try:
-            with Client(replace(profile, nodes=(node,)), timeout_s=ANSWER_S) as client:
+            with Client(
+                replace(profile, nodes=(node,)), timeout_s=min(timeout_s, ANSWER_S)
+            ) as client:
                 return ask(client)
         except QuorateError:
             return first

@@ -14,6 +14,7 @@ from quorate_client.fields.answers import PutMember
 from quorate_client.fields.outcomes import PutMemberOutcome, RemoveMemberOutcome
 from quorate_client.methods.members import Purpose
 from quorate_client.profile import Profile
+from quorate_client.second_opinion import best_view
 from quorate_client.sync import Client
 from quorate_operations.certificates.places import Places
 from quorate_operations.certificates.renewing import check_time
@@ -21,7 +22,6 @@ from quorate_operations.certificates.signers import load_signers
 from quorate_operations.joining import add_node, check_makeable
 from quorate_operations.joining.neighbours import all_at, known_nodes, plan_joiner
 from quorate_operations.members.following import as_settings, follow, move_folder, settings_of
-from quorate_operations.members.tolerance import tolerance_of
 from quorate_operations.processes.process_table import holder_of
 from quorate_operations.provision.folder import check_writable
 from quorate_operations.provision.layout import FORMER
@@ -70,8 +70,7 @@ class Members:
         node = self._planned(before, name, address, anew=anew)
         settings = settings_of(self._directory, name) if purpose == "move" else None
         self._check_writable(name, anew=anew)
-        # One that the majority hears, the cluster refuses; one that is cut off hears only itself.
-        if anew and not (known and known.reachable and tolerance_of(before).now >= 0):
+        if anew and not self._is_heard(before, name):  # else the cluster refuses it
             _check_unused(self._directory / "nodes" / name)
         answer = self._client.put_member(
             name,
@@ -109,6 +108,12 @@ class Members:
             return Changed(outcome, reason=answer.reason)
         follow(self._directory, members)
         return Changed(outcome, members)
+
+    def _is_heard(self, members: Sequence[Member], name: str) -> bool:
+        """Tell whether a member answers; one that is cut off says so of itself, too."""
+        if name not in _reachable(members):
+            return False
+        return name in _reachable(best_view(self._profile, members, Client.list_members, tuple))
 
     def _check_writable(self, name: str, *, anew: bool) -> None:
         """Raise LocalError if the folder could not follow the cluster, wherever that writes."""
@@ -155,6 +160,10 @@ def _check_unused(folder: Path) -> None:
     for lock in folder.glob("*/lock"):  # whatever its data folder is called
         if pid := holder_of(lock):
             raise LocalError(f"{folder} is in use by a node that nobody hears: end process {pid}")
+
+
+def _reachable(members: Sequence[Member]) -> set[str]:
+    return {member.name for member in members if member.reachable}
 
 
 def _find(members: Sequence[Member], name: str) -> Member | None:

@@ -73,7 +73,8 @@ def list_(settings: Settings) -> None:
     Example: quorate member list
     """
     with settings.client() as client:
-        members = best_view(settings.profile(), client.list_members(), Client.list_members, tuple)
+        first = client.list_members()
+    members = best_view(settings.profile(), first, Client.list_members, tuple, settings.timeout_s)
     shown.show(members, as_json=settings.json)
 
 

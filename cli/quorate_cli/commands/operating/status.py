@@ -47,8 +47,13 @@ def status(
     def ask(client: Client) -> GetClusterStatusResponse:
         return client.cluster_status(include_digest=digest)
 
+    def look(client: Client) -> GetClusterStatusResponse:
+        first = ask(client)
+        left_s = max(deadline - time.monotonic(), LOOK_AGAIN_S)
+        return best_view(settings.profile(), first, ask, _voters, left_s)
+
     with settings.client() as client:
-        cluster = best_view(settings.profile(), ask(client), ask, _voters)
+        cluster = look(client)
         majority_since = math.inf
         while wait:
             now = time.monotonic()
@@ -57,7 +62,7 @@ def status(
             if settled or now >= min(deadline, majority_since + STRAGGLERS_S):
                 break
             time.sleep(LOOK_AGAIN_S)
-            cluster = best_view(settings.profile(), ask(client), ask, _voters)
+            cluster = look(client)
     majority = _majority_ready(cluster)
     leader = next((n.name for n in cluster.nodes if n.reachable and n.role == Role.ROLE_LEADER), "")
     for warning in () if settings.json else officers_warnings(settings.profile()):
