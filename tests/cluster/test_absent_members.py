@@ -78,22 +78,31 @@ def test_nothing_is_recovered_beside_members_that_only_a_disk_knows_of(
         cluster.signal("n3", signal.SIGSTOP)
         with pytest.raises(LocalError, match="n3 may be frozen"):
             survey(kept)
-    assert main(["recover", str(kept), "--yes", "--json"]) == 0
+        assert main(["recover", str(kept), "--yes", "--json", "--force", "not-frozen"]) == 0
     told = json.loads(capsys.readouterr().out)
     assert (told["lost"], told["may_lack"]) == (["n2", "n3"], True)
 
 
-def test_the_old_disk_of_a_replaced_member_makes_no_majority_for_a_recovery(tmp_path: Path) -> None:
+@pytest.mark.parametrize("by", ["member replace", "--replace"])
+def test_the_old_disk_of_a_replaced_member_makes_no_majority_for_a_recovery(
+    tmp_path: Path, by: str
+) -> None:
     with GrowingCluster(tmp_path / "c", nodes=3) as cluster:
         cluster.wait_counted("n3")
         cluster.kill("n3")
-        cluster.replace("n3")
+        old = Path(shutil.copytree(cluster.data("n3"), tmp_path / "old"))
+        if by == "member replace":
+            cluster.replace("n3")
+        else:
+            cluster.wipe("n3")
+            cluster.start("n3", by)
+            cluster.wait_counted("n3")
         cluster.same_digest()
     cluster.wipe("n2")
     with pytest.raises(LocalError, match="a majority of the disks is there"):
         survey(cluster.folder)
     shutil.rmtree(cluster.data("n3"))
-    (cluster.folder / "former/n3.1/data").rename(cluster.data("n3"))
+    old.rename(cluster.data("n3"))
     found = survey(cluster.folder)
     assert (found.best.name, found.may_lack) == ("n1", True)
 
@@ -112,13 +121,14 @@ def test_a_node_that_is_cut_off_is_not_believed_that_all_others_are_down(tmp_pat
             first = client.cluster_status()
         assert "revoked" in first.nodes[0].not_ready_reason
         assert first.nodes[0].certificates.warning.endswith("renew DIR n1")
-        with Client(replace(profile, nodes=profile.nodes[:1])) as client:
-            members = Members(cluster.folder, profile, client)
-            with pytest.raises(LocalError, match="is in use"):
-                members.put("replace", "n1", None)
 
         def second() -> list[bool]:
             best = best_view(profile, first, Client.cluster_status, lambda told: told.nodes)
             return [node.reachable for node in best.nodes]
 
         eventually(lambda: second() == [False, True, True], "one of the majority is asked")
+        cluster.wait_ready("n2", "n3")
+        with Client(replace(profile, nodes=profile.nodes[:1])) as client:
+            members = Members(cluster.folder, profile, client)
+            with pytest.raises(LocalError, match="is in use"):
+                members.put("replace", "n1", None)

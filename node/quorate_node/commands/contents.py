@@ -19,7 +19,7 @@ from quorate_node.errors import SetupError
 from quorate_node.settings.data_folder import open_data_folder
 from quorate_replication.errors import EngineStartError
 from quorate_replication.raft.running.remains import remains_of
-from quorate_replication.roster import NOBODY
+from quorate_replication.roster import NOBODY, Seat
 from quorate_replication.state import snapshot
 from quorate_replication.state.clock import NEVER_US
 from quorate_replication.state.election import Election
@@ -75,14 +75,17 @@ def _remains(data: Path, target: Path | None) -> dict[str, object]:
             raise SetupError(str(flaw)) from None
         if target is not None:
             _write(target, snapshot.dump(found.state))
+    member = found.member
     return {
-        "cluster_id": found.cluster_id,
-        "name": found.name,
+        "cluster_id": member.cluster_id,
+        "name": member.name,
         "counts": found.counts,
         "index": found.index,
         "term": found.term,
         "damage": found.damage,
-        "since": found.since,
+        "since": (member.roster.get(member.name) or Seat(member.name)).since,
+        "incarnation": None if member.standing.is_new_disk else member.incarnation.hex(),
+        "met": {name: known.incarnation.hex() for name, known in member.known.items()},
         "seats": [asdict(seat) for seat in (found.state.roster or NOBODY).seats],
         **_summary(found.state),
     }

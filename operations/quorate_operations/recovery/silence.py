@@ -25,16 +25,16 @@ _ANSWERS = (
 )
 _MUTE = (
     "{name} may be frozen, and not lost: something at {client} takes connections and says nothing."
-    " End it: if it woke, there would be two clusters"
+    " End it: if it woke, there would be two clusters. If it is no node: --force not-frozen"
 )
 
 
-def check_silence(profile: Profile, nodes: Sequence[Node]) -> None:
+def check_silence(profile: Profile, nodes: Sequence[Node], *, even_if_mute: bool) -> None:
     """Raise LocalError if one of these nodes is still there, here or on another machine."""
     with ThreadPoolExecutor(max(1, len(nodes))) as pool:
         signs = list(pool.map(partial(_sign_of_life, profile), nodes))
     for node, sign in zip(nodes, signs, strict=True):
-        if sign:
+        if sign and not (even_if_mute and sign == _MUTE):
             raise LocalError(sign.format(name=node.name, client=node.client))
 
 

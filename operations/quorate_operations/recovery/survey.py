@@ -11,7 +11,7 @@ replaced is none of these.
 """
 
 import tomllib
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
@@ -28,6 +28,7 @@ NODES, ASIDE = "nodes", ".before-"
 """The nodes' folders, and what their name ends with once a recovery has put them aside."""
 SETTINGS = "node.toml"
 DATA = "data"
+NO_DATA = "no data"
 MEMBER = "member.json"
 """What every data folder has that a node was ever started on."""
 
@@ -53,6 +54,10 @@ class Disk:
     """The number of the list of members that gave this disk its seat."""
     seats: Mapping[str, int] = field(default_factory=dict[str, int])
     """The same for every member, as its log has it."""
+    incarnation: str | None = None
+    """By which the others know this disk; None while it tells them that it is new."""
+    met: Mapping[str, str] = field(default_factory=dict[str, str])
+    """By which it knows theirs."""
 
     @property
     def is_whole(self) -> bool:
@@ -97,14 +102,15 @@ class Survey:
         return len(self.members) // 2 + 1
 
 
-def survey(directory: Path) -> Survey:
+def survey(directory: Path, *, even_if_mute: bool = False) -> Survey:
     """Look at the data of every node in a cluster's folder; nothing is changed.
 
+    `even_if_mute`: what takes connections at a node's address and says nothing is no frozen node.
     Raises LocalError if a node runs, a majority is there, or nothing is.
     """
     profile = Profile.load(directory)
     names = [node.name for node in profile.nodes]
-    check_silence(profile, profile.nodes)
+    check_silence(profile, profile.nodes, even_if_mute=even_if_mute)
     if not (directory / NODES).exists() and (aside := sorted(directory.glob(f"{NODES}{ASIDE}*"))):
         raise LocalError(f"{directory}: a recovery was cut off: mv {aside[-1]} {directory / NODES}")
     ids = {name: _cluster_of(directory / NODES / name) for name in names}
@@ -115,15 +121,9 @@ def survey(directory: Path) -> Survey:
         )
     disks = tuple(_look_at(directory / NODES / name, name, ids[name]) for name in names)
     left = [disk for disk in disks if not disk.lost]
-    if not left and all(begins_with_state(directory, name) for name in names):
-        raise LocalError(
-            f"{directory}: it was recovered or restored, and has not run from here since; nothing"
-            f" is left to do but to start it: {quorate_command('up', directory)}"
-        )
     if not left:
-        why = "; ".join(f"{disk.name}: {disk.lost}" for disk in disks)
-        raise LocalError(f"{directory}: no node's data is left ({why}); restore a backup")
-    check_silence(profile, _elsewhere(profile, left))
+        raise LocalError(f"{directory}: {_nothing_left(directory, disks)}")
+    check_silence(profile, _elsewhere(profile, left), even_if_mute=even_if_mute)
     best = max(left, key=lambda disk: (disk.term, disk.index))
     disks = tuple(_judged(disk, best) for disk in disks)
     told = () if best.contents is None else best.contents.members
@@ -138,9 +138,21 @@ def survey(directory: Path) -> Survey:
     return found
 
 
+def _nothing_left(directory: Path, disks: Sequence[Disk]) -> str:
+    if all(disk.lost == NO_DATA and begins_with_state(directory, disk.name) for disk in disks):
+        return (
+            "it was recovered or restored, and these folders are as that left them. If its nodes"
+            " have run elsewhere since, bring their data here, or restore a backup. Only if they"
+            f" never have, start it: {quorate_command('up', directory)}"
+        )
+    why = "; ".join(f"{disk.name}: {disk.lost}" for disk in disks)
+    return f"no node's data is left ({why}); restore a backup"
+
+
 def _judged(disk: Disk, best: Disk) -> Disk:
     """Return a disk as what it is, if another has taken its place: it lacks what that one had."""
-    if disk is best or disk.lost or disk.since >= best.seats.get(disk.name, 0):
+    known = disk.incarnation in (None, best.met.get(disk.name, disk.incarnation))
+    if disk is best or disk.lost or (known and disk.since >= best.seats.get(disk.name, 0)):
         return disk
     return replace(disk, damage="another disk has taken its place")
 
@@ -183,7 +195,7 @@ def _look_at(folder: Path, name: str, cluster_id: str) -> Disk:
     )
     disk = Disk(name, data, addresses)
     if not (data / MEMBER).exists():
-        return replace(disk, lost="no data")
+        return replace(disk, lost=NO_DATA)
     try:
         told = run_node_command(contents_command(data))
     except LocalError as error:
@@ -205,5 +217,7 @@ def _look_at(folder: Path, name: str, cluster_id: str) -> Disk:
         contents=contents_of(told),
         knows=tuple(Node(seat["name"], seat["client"]) for seat in told["seats"] if seat["client"]),
         since=told["since"],
+        incarnation=told["incarnation"],
+        met=told["met"],
         seats={seat["name"]: seat["since"] for seat in told["seats"]},
     )

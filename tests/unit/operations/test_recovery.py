@@ -69,7 +69,7 @@ def test_a_recovery_that_is_repeated_does_not_say_that_all_is_lost(tmp_path: Pat
     folder = cluster(tmp_path)
     kept(folder, "n1", 0, 1)
     begin_anew(folder, survey(folder))
-    with pytest.raises(LocalError, match=r"it was recovered .* start it: quorate up"):
+    with pytest.raises(LocalError, match=r"restore a backup. Only if they never have, start it"):
         survey(folder)
 
 

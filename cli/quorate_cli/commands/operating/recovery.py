@@ -1,5 +1,6 @@
 """`quorate recover`: a cluster that has lost the majority of its disks begins anew."""
 
+from enum import StrEnum
 from typing import Annotated
 
 import typer
@@ -18,6 +19,12 @@ YES = "yes"
 _UNLISTED = "has no folder here, and is left out"
 
 
+class Risk(StrEnum):
+    """What `--force` accepts."""
+
+    NOT_FROZEN = "not-frozen"
+
+
 def recover(
     ctx: typer.Context,
     directory: FolderArgument,
@@ -25,6 +32,14 @@ def recover(
     yes: Annotated[
         bool, typer.Option("--yes", help="Do it without asking; what may be lost is still told.")
     ] = False,
+    force: Annotated[
+        Risk | None,
+        typer.Option(
+            "--force",
+            help="`not-frozen`: what takes connections at a lost node's address and says nothing "
+            "is no node. If it is one and wakes, there are two clusters.",
+        ),
+    ] = None,
     as_json: JsonOption = False,
 ) -> None:
     """Begin anew from the best disk that is left, when a majority of them is lost for good.
@@ -40,7 +55,7 @@ def recover(
     in_json = wants_json(ctx, as_json)
     if in_terminal():
         output.note("reading what is left of the disks")
-    found = survey(directory)
+    found = survey(directory, even_if_mute=force is not None)
     for line in _found(found):
         output.note(line)
     if not yes:

@@ -14,7 +14,7 @@ from quorate_replication.errors import EngineStartError, FailStop
 from quorate_replication.machine import Machine
 from quorate_replication.raft.members.rosters import ROSTER
 from quorate_replication.raft.skeleton.core import NO_OP, REGULAR
-from quorate_replication.roster import Seat, unpack
+from quorate_replication.roster import unpack
 from quorate_replication.state.elections import Elections
 from quorate_replication.state.snapshot import SnapshotError, load
 from quorate_replication.storage.align import missing_between
@@ -22,7 +22,7 @@ from quorate_replication.storage.disk import Disk
 from quorate_replication.storage.log.records import seed_of
 from quorate_replication.storage.log.salvage import salvage
 from quorate_replication.storage.member import member_file
-from quorate_replication.storage.member.member_file import MemberFileError
+from quorate_replication.storage.member.member_file import Member, MemberFileError
 from quorate_replication.storage.snapshots import SnapshotDamaged, SnapshotStore
 from quorate_replication.wire.messages import Entry, Standing
 
@@ -31,8 +31,8 @@ from quorate_replication.wire.messages import Entry, Standing
 class Remains:
     """A member's state, and how far it goes."""
 
-    cluster_id: str
-    name: str
+    member: Member
+    """Who it was, on which disk, and whom it had met."""
     counts: bool
     """Whether it took part in majorities; a disk that was catching up may lack anything."""
     index: int
@@ -40,8 +40,6 @@ class Remains:
     term: int
     state: Elections
     damage: str
-    since: int
-    """Of the seat that this disk has had (`Seat.since`): its name may have a later one."""
 
 
 def remains_of(disk: Disk) -> Remains:
@@ -69,10 +67,7 @@ def remains_of(disk: Disk) -> Remains:
     is_old = member.standing is Standing.OUTDATED
     counts = is_old or member.standing.counts
     damage = found.damage or (f"{disk.path} is an older copy of the disk" if is_old else "")
-    since = (member.roster.get(member.name) or Seat(member.name)).since
-    return Remains(
-        member.cluster_id, member.name, counts, index, term, machine.state, damage, since
-    )
+    return Remains(member, counts, index, term, machine.state, damage)
 
 
 def _apply(machine: Machine, entry: Entry) -> None:

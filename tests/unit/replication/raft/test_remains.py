@@ -22,7 +22,7 @@ def test_the_whole_log_counts_committed_or_not(lone: MakeLone) -> None:
     member.receive("n2", AppendEntries(1, last.index, last.index, last.term, (uncommitted,)))
     member.journal.close()
     found = remains_of(member.disk)
-    assert (found.name, found.index, found.term) == ("n1", uncommitted.index, 1)
+    assert (found.member.name, found.index, found.term) == ("n1", uncommitted.index, 1)
     assert (found.damage, found.counts) == ("", True)
     assert names_in(member) == ["2", "3", "4", "5", "zoe"]
 
