@@ -32,6 +32,8 @@ from quorate_operations.certificates.new_authority import change_authority
 from quorate_operations.certificates.places import Places
 from quorate_operations.certificates.renewing import renew
 from quorate_operations.certificates.revoking import revoke
+from quorate_operations.doctor import examine
+from quorate_operations.doctor.findings import Level
 from support.cluster import LocalCluster, eventually
 from support.monitoring import get
 
@@ -155,6 +157,30 @@ def test_who_was_revoked_is_refused_by_nodes_that_run(cluster: LocalCluster) -> 
         cluster.wait_ready(victim)
 
 
+def test_an_officer_who_missed_a_new_ca_is_told_so_and_not_that_all_nodes_are_down(
+    tmp_path: Path,
+) -> None:
+    with LocalCluster(tmp_path / "cluster", nodes=1) as cluster:
+        folder = issue_officer(cluster.folder, "operator", "Ada", now())
+        change_authority(cluster.folder, now())
+        hers = Path(shutil.copytree(folder, tmp_path / "ada"))  # she trusts both
+        for _ in range(2):
+            change_authority(cluster.folder, now())
+
+        def is_told() -> bool:
+            try:
+                with Client(hers, timeout_s=5) as client:
+                    client.list_members()
+            except QuorateError as error:
+                return "from before the CA was changed" in str(error)
+            return False
+
+        eventually(is_told, "she is told")
+        [finding] = [each for each in examine(hers).findings if each.level == Level.PROBLEM]
+        assert "from before the CA was changed" in finding.what
+
+
+@pytest.mark.long
 def test_a_new_ca_comes_by_whoever_is_an_officer_still(cluster: LocalCluster) -> None:
     """The guide has everybody named, and those without a name revoked."""
     folder = issue_officer(cluster.folder, "operator", "Grace Hopper", now())

@@ -48,7 +48,7 @@ def credentials(profile: Profile, officer: Officer | None) -> Tls:
     if not current:
         raise _not_valid(ca_name, issuers[0])
     ca = _pem(issuers)
-    trust = Trust(ca.decode(), officer=officer is not None)
+    trust = Trust(ca.decode(), officer=officer is not None, shown=officer)
     if officer is None:
         return Tls(grpc.ssl_channel_credentials(ca), trust)
     chain = _certificates(str(officer.certificate), read_file(officer.certificate))

@@ -22,6 +22,7 @@ from typing import Any
 from cryptography import x509
 
 from quorate_client.fields.endpoints import host_and_port
+from quorate_client.profile import Officer
 from quorate_client.transport.greeting import Greeting
 
 LOOK_S = 1.0  # for looking up the name, and for what follows
@@ -43,11 +44,12 @@ class Finding:
 class Trust:
     """What a connection was to be: TLS with a node that the CA in `authority` (PEM) signed.
 
-    `officer`: this side shows a certificate, too.
+    `officer`: this side shows a certificate, too; `shown`: which, if it is to be tried.
     """
 
     authority: str
     officer: bool
+    shown: Officer | None = None
 
 
 UNEXPLAINED = Finding("the connection came and went")
@@ -55,6 +57,11 @@ UNEXPLAINED = Finding("the connection came and went")
 PEERS = Finding("that port is for the nodes among themselves; use the clients'", mistake=True)
 _OFFICERS = Finding(
     "that port is for officers, who show a certificate; use the clients'", mistake=True
+)
+_NOT_TAKEN = Finding(
+    "it does not take this officer's certificate: is that from before the CA was changed? then get"
+    " a new one from the cluster's operator",
+    mistake=True,
 )
 _ENCRYPTED = Finding(
     "it speaks TLS; is it no lab cluster? then give its CA's certificate (--ca), not --plaintext",
@@ -152,7 +159,27 @@ async def _greet(host: str, addresses: Sequence[Address], trust: Trust | None) -
                 await greeting.shake_hands()
             if greeting.heard_wish_for_certificate:
                 return _OFFICERS
+    if trust is not None and trust.shown is not None and await _refuses(host, addresses, trust):
+        return _NOT_TAKEN
     return UNEXPLAINED
+
+
+async def _refuses(host: str, addresses: Sequence[Address], trust: Trust) -> bool:
+    """Tell whether a node ends the handshake on seeing the officer's certificate.
+
+    Only before TLS 1.3 that is part of it. One that is stopping ends it, too: but that takes no
+    second call.
+    """
+    for _ in range(2):
+        with await _connected(addresses) as stream:
+            version = ssl.TLSVersion.TLSv1_2
+            greeting = Greeting(stream, host, trust.authority, version, officer=trust.shown)
+            with suppress(ssl.SSLError, ConnectionError):
+                await greeting.shake_hands()
+                return False
+            if not greeting.heard_wish_for_certificate:
+                return False
+    return True
 
 
 async def _end_of(host: str, addresses: Sequence[Address]) -> str:

@@ -8,6 +8,8 @@ import asyncio
 import socket
 import ssl
 
+from quorate_client.profile import Officer
+
 RECORD_BYTES = 16 * 1024 + 256  # the largest of TLS
 _ALERT, _HANDSHAKE = 0x15, 0x16  # kinds of records
 _CERTIFICATE_REQUEST = 13  # a kind of handshake message (RFC 5246, section 7.4)
@@ -19,9 +21,10 @@ class Greeting:
 
     `authority`: the CA (PEM) that must have signed the server's certificate; none: nobody is
     trusted. `newest`: the highest version of TLS that is offered. `anybody`: to see who it is.
+    `officer`: whose certificate is shown, if the server asks for one.
     """
 
-    def __init__(
+    def __init__(  # noqa: PLR0913 - each is a setting of TLS
         self,
         stream: socket.socket,
         host: str,
@@ -29,6 +32,7 @@ class Greeting:
         newest: ssl.TLSVersion = ssl.TLSVersion.MAXIMUM_SUPPORTED,
         *,
         anybody: bool = False,
+        officer: Officer | None = None,
     ) -> None:
         self._stream = stream
         self._incoming, self._outgoing = ssl.MemoryBIO(), ssl.MemoryBIO()
@@ -40,6 +44,8 @@ class Greeting:
             context.verify_mode = ssl.CERT_NONE
         if authority is not None:
             context.load_verify_locations(cadata=authority)
+        if officer is not None:  # a key with a password fails; nobody is asked for it
+            context.load_cert_chain(officer.certificate, officer.key, password=bytes)
         self._tls = context.wrap_bio(self._incoming, self._outgoing, server_hostname=host)
         self._heard = b""
 

@@ -2,11 +2,13 @@
 
 import asyncio
 from collections.abc import Iterator, Mapping
+from contextlib import suppress
 from dataclasses import dataclass, replace
 
 from quorate_client.aio import AsyncClient
 from quorate_client.errors import LocalError, PermissionDenied, QuorateError
 from quorate_client.profile import Node, Profile
+from quorate_client.transport.credentials import credentials
 from quorate_client.transport.diagnosis import PEERS, UNEXPLAINED, Finding, Trust, diagnose
 from quorate_operations.doctor.patient import Patient
 from quorate_proto.v1.cluster_pb2 import GetClusterStatusResponse
@@ -41,7 +43,12 @@ def ask_nodes(patient: Patient) -> Heard:
 async def _ask(patient: Patient) -> Heard:
     doors = await _try_all(patient, _callers_doors(patient))
     answering = {door.node for door in doors if not door.flaw}
-    asked = [node for node in patient.profile.nodes if node.name in answering]
+    shut = {door.node for door in doors if door.kind == "officer" and door.flaw}
+    asked = [
+        replace(node, officer=None) if node.name in shut else node  # then as a voter would
+        for node in patient.profile.nodes
+        if node.name in answering
+    ]
     views = await asyncio.gather(*(_view(patient.profile, node) for node in asked))
     heard = {view.answered_by: view for view in views if view is not None}
     return Heard(heard, (*doors, *await _try_all(patient, _peers_doors(patient, heard))))
@@ -74,6 +81,10 @@ async def _try(door: Door, profile: Profile) -> Door:
     trust = None
     if profile.ca is not None:
         trust = Trust(profile.ca.decode(errors="replace"), officer=door.kind == "officer")
+        if trust.officer:
+            with suppress(LocalError):  # files that are wrong are told of by themselves
+                shown = profile.officers.get("operator") or profile.officers.get("registrar")
+                trust = credentials(profile, shown).trust
     try:
         found = await diagnose(door.address, trust, typed=False)
     except ValueError as flaw:  # the address is none, or the CA's file is none
@@ -85,7 +96,8 @@ async def _try(door: Door, profile: Profile) -> Door:
 async def _view(profile: Profile, node: Node) -> GetClusterStatusResponse | None:
     """Ask one node how the cluster is: as an officer, if there is a certificate that is good."""
     alone = replace(profile, nodes=(node,))
-    for asking in (alone, replace(alone, officers={})):
+    as_voter = replace(alone, officers={})
+    for asking in (as_voter,) if node.officer is None else (alone, as_voter):
         try:
             async with AsyncClient(asking, timeout_s=ANSWER_S) as client:
                 view = await client.cluster_status()
