@@ -166,8 +166,8 @@ class Caller(Connection):
         self._local = listener.local
         self._loop = asyncio.get_running_loop()
         self._welcomed = False
-        self.run = b""
-        """The start that it greeted with."""
+        self.disk = self.run = b""
+        """The incarnation and the start that it greeted with."""
         self.heard_at = 0.0
         """When it last said something, in the loop's time."""
 
@@ -182,7 +182,7 @@ class Caller(Connection):
         """See `Connection`."""
         self.heard_at = self._loop.time()
         if isinstance(message, Hello) and not self.run:
-            self.run = message.run
+            self.disk, self.run = message.incarnation, message.run
             self._compare(message)
         elif isinstance(message, Greeting) or not self._welcomed:
             self.hang_up(f"it said {type(message).__name__} out of turn")
@@ -205,8 +205,8 @@ class Caller(Connection):
         former = self._listener.former_start(self, hello.run)
         if hello.name != self.peer:
             self.hang_up(f"its certificate says {self.peer}, it says {hello.name!r}")
-        elif former is None:
-            self._greet(hello)
+        elif former is None or (former.disk != self.disk and not hello.standing.is_new_disk):
+            self._greet(hello)  # another disk is no copy: the greeter knows what became of it
         else:
             doubt_s = self._local.patience.doubt_s
             self._loop.call_later(doubt_s, self._decide, hello, former, self.heard_at + doubt_s / 5)
