@@ -1,8 +1,11 @@
 """Members that seem to be gone, and are not: frozen, cut off, or unknown to a folder."""
 
 import json
+import re
 import shutil
 import signal
+import subprocess
+import sys
 from dataclasses import replace
 from datetime import UTC, datetime
 from pathlib import Path
@@ -15,8 +18,9 @@ from quorate_client.second_opinion import best_view
 from quorate_operations.certificates.revoking import revoke
 from quorate_operations.members import Members
 from quorate_operations.recovery import survey
-from support.cluster import LocalCluster, eventually
+from support.cluster import LocalCluster, eventually, free_ports
 from support.growing import GrowingCluster
+from support.monitoring import samples
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
@@ -39,12 +43,31 @@ def test_a_frozen_node_that_was_replaced_ends_when_it_wakes(tmp_path: Path) -> N
         assert cluster.wait_exit(frozen) == EXIT_REMOVED
 
 
-def test_a_learner_that_never_came_keeps_nobody_from_voting(tmp_path: Path) -> None:
+def test_an_old_disk_is_told_that_it_was_replaced_also_while_the_new_one_runs(
+    tmp_path: Path,
+) -> None:
+    with GrowingCluster(tmp_path / "c", nodes=3) as cluster:
+        cluster.wait_counted("n3")
+        cluster.kill("n3")
+        cluster.replace("n3")
+        first = free_ports(4)
+        doors = enumerate(("client", "officer", "peer", "metrics"), first)
+        elsewhere = [f"--listen-{door}=127.0.0.1:{port}" for port, door in doors]
+        config = cluster.folder / "former/n3.1/node.toml"
+        old = [sys.executable, "-m", "quorate_node", f"--config={config}", *elsewhere]
+        assert subprocess.run(old, check=False, timeout=60).returncode == EXIT_REMOVED
+        cluster.wait_counted("n3")
+
+
+def test_a_learner_that_never_came_is_told_of_and_keeps_nobody_from_voting(tmp_path: Path) -> None:
     with GrowingCluster(tmp_path / "c", nodes=1) as cluster:
         cluster.add("n2", votes=False, started=False)
         cluster.kill("n1")
         cluster.start("n1")
         cluster.wait_ready()
+        lag = 'quorate_peer_lag_entries{peer="n2"}'
+        eventually(lambda: samples(cluster, "n1").get(lag), "the metrics tell what it lacks")
+        assert re.search(r"PutMember: put \(request [0-9a-f]{32}\)", cluster.log("n1").read_text())
 
 
 def test_learners_do_not_make_up_for_members_that_are_revoked(tmp_path: Path) -> None:

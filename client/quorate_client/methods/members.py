@@ -67,6 +67,7 @@ class Members(Calling):
                 member=member,
                 purpose=_PURPOSES[purpose],
                 accepted=[pb.RISK_UNREACHABLE] if even_unreachable else [],
+                request_id=call.request_id,
             ),
             changes=True,
             patience_s=PATIENCE_S,
@@ -89,6 +90,7 @@ class Members(Calling):
             pb.RemoveMemberRequest(
                 name=arguments.text(name, "name"),
                 accepted=[pb.RISK_NO_MAJORITY] if even_without_majority else [],
+                request_id=call.request_id,
             ),
             changes=True,
             patience_s=PATIENCE_S,

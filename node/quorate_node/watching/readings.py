@@ -144,7 +144,7 @@ class Readings(Collector):
             {
                 (name,): max(0, view.status.commit_index - match)
                 for name, match in view.status.matches
-                if match  # 0: nothing is known of it in this term
+                if match or not view.reachable.get(name)  # one that answers is about to tell
             },
             ("peer",),
         )

@@ -24,21 +24,21 @@ _sym_db = _symbol_database.Default()
 
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1equorate_proto/v1/members.proto\x12\nquorate.v1\"\x94\x01\n\x06Member\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x17\n\x0f\x63lient_endpoint\x18\x02 \x01(\t\x12\x18\n\x10officer_endpoint\x18\x03 \x01(\t\x12\x15\n\rpeer_endpoint\x18\x04 \x01(\t\x12\x0f\n\x07learner\x18\x05 \x01(\x08\x12\x11\n\treachable\x18\x06 \x01(\x08\x12\x0e\n\x06\x63ounts\x18\x07 \x01(\x08\"\x14\n\x12ListMembersRequest\":\n\x13ListMembersResponse\x12#\n\x07members\x18\x01 \x03(\x0b\x32\x12.quorate.v1.Member\"\x89\x01\n\x10PutMemberRequest\x12\"\n\x06member\x18\x01 \x01(\x0b\x32\x12.quorate.v1.Member\x12-\n\x07purpose\x18\x02 \x01(\x0e\x32\x1c.quorate.v1.PutMemberPurpose\x12\"\n\x08\x61\x63\x63\x65pted\x18\x03 \x03(\x0e\x32\x10.quorate.v1.Risk\"w\n\x11PutMemberResponse\x12-\n\x07outcome\x18\x01 \x01(\x0e\x32\x1c.quorate.v1.PutMemberOutcome\x12\x0e\n\x06reason\x18\x02 \x01(\t\x12#\n\x07members\x18\x03 \x03(\x0b\x32\x12.quorate.v1.Member\"G\n\x13RemoveMemberRequest\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\"\n\x08\x61\x63\x63\x65pted\x18\x02 \x03(\x0e\x32\x10.quorate.v1.Risk\"}\n\x14RemoveMemberResponse\x12\x30\n\x07outcome\x18\x01 \x01(\x0e\x32\x1f.quorate.v1.RemoveMemberOutcome\x12\x0e\n\x06reason\x18\x02 \x01(\t\x12#\n\x07members\x18\x03 \x03(\x0b\x32\x12.quorate.v1.Member*H\n\x04Risk\x12\x14\n\x10RISK_UNSPECIFIED\x10\x00\x12\x14\n\x10RISK_NO_MAJORITY\x10\x01\x12\x14\n\x10RISK_UNREACHABLE\x10\x02*\x8f\x01\n\x10PutMemberPurpose\x12\"\n\x1ePUT_MEMBER_PURPOSE_UNSPECIFIED\x10\x00\x12\x1a\n\x16PUT_MEMBER_PURPOSE_ADD\x10\x01\x12\x1b\n\x17PUT_MEMBER_PURPOSE_MOVE\x10\x02\x12\x1e\n\x1aPUT_MEMBER_PURPOSE_REPLACE\x10\x03*\xd8\x02\n\x10PutMemberOutcome\x12\"\n\x1ePUT_MEMBER_OUTCOME_UNSPECIFIED\x10\x00\x12\x1a\n\x16PUT_MEMBER_OUTCOME_PUT\x10\x01\x12 \n\x1cPUT_MEMBER_OUTCOME_UNCHANGED\x10\x02\x12\'\n#PUT_MEMBER_OUTCOME_MEMBER_NOT_FOUND\x10\x03\x12 \n\x1cPUT_MEMBER_OUTCOME_ELSEWHERE\x10\x04\x12$\n PUT_MEMBER_OUTCOME_ADDRESS_TAKEN\x10\x05\x12\'\n#PUT_MEMBER_OUTCOME_TOO_MANY_MEMBERS\x10\x06\x12$\n PUT_MEMBER_OUTCOME_STILL_RUNNING\x10\x07\x12\"\n\x1ePUT_MEMBER_OUTCOME_UNREACHABLE\x10\x08*\xd9\x01\n\x13RemoveMemberOutcome\x12%\n!REMOVE_MEMBER_OUTCOME_UNSPECIFIED\x10\x00\x12!\n\x1dREMOVE_MEMBER_OUTCOME_REMOVED\x10\x01\x12*\n&REMOVE_MEMBER_OUTCOME_MEMBER_NOT_FOUND\x10\x02\x12%\n!REMOVE_MEMBER_OUTCOME_LAST_MEMBER\x10\x03\x12%\n!REMOVE_MEMBER_OUTCOME_NO_MAJORITY\x10\x04\x32\xfc\x01\n\rMemberService\x12N\n\x0bListMembers\x12\x1e.quorate.v1.ListMembersRequest\x1a\x1f.quorate.v1.ListMembersResponse\x12H\n\tPutMember\x12\x1c.quorate.v1.PutMemberRequest\x1a\x1d.quorate.v1.PutMemberResponse\x12Q\n\x0cRemoveMember\x12\x1f.quorate.v1.RemoveMemberRequest\x1a .quorate.v1.RemoveMemberResponseb\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1equorate_proto/v1/members.proto\x12\nquorate.v1\"\x94\x01\n\x06Member\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x17\n\x0f\x63lient_endpoint\x18\x02 \x01(\t\x12\x18\n\x10officer_endpoint\x18\x03 \x01(\t\x12\x15\n\rpeer_endpoint\x18\x04 \x01(\t\x12\x0f\n\x07learner\x18\x05 \x01(\x08\x12\x11\n\treachable\x18\x06 \x01(\x08\x12\x0e\n\x06\x63ounts\x18\x07 \x01(\x08\"\x14\n\x12ListMembersRequest\":\n\x13ListMembersResponse\x12#\n\x07members\x18\x01 \x03(\x0b\x32\x12.quorate.v1.Member\"\x9d\x01\n\x10PutMemberRequest\x12\"\n\x06member\x18\x01 \x01(\x0b\x32\x12.quorate.v1.Member\x12-\n\x07purpose\x18\x02 \x01(\x0e\x32\x1c.quorate.v1.PutMemberPurpose\x12\"\n\x08\x61\x63\x63\x65pted\x18\x03 \x03(\x0e\x32\x10.quorate.v1.Risk\x12\x12\n\nrequest_id\x18\x04 \x01(\x0c\"w\n\x11PutMemberResponse\x12-\n\x07outcome\x18\x01 \x01(\x0e\x32\x1c.quorate.v1.PutMemberOutcome\x12\x0e\n\x06reason\x18\x02 \x01(\t\x12#\n\x07members\x18\x03 \x03(\x0b\x32\x12.quorate.v1.Member\"[\n\x13RemoveMemberRequest\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\"\n\x08\x61\x63\x63\x65pted\x18\x02 \x03(\x0e\x32\x10.quorate.v1.Risk\x12\x12\n\nrequest_id\x18\x03 \x01(\x0c\"}\n\x14RemoveMemberResponse\x12\x30\n\x07outcome\x18\x01 \x01(\x0e\x32\x1f.quorate.v1.RemoveMemberOutcome\x12\x0e\n\x06reason\x18\x02 \x01(\t\x12#\n\x07members\x18\x03 \x03(\x0b\x32\x12.quorate.v1.Member*H\n\x04Risk\x12\x14\n\x10RISK_UNSPECIFIED\x10\x00\x12\x14\n\x10RISK_NO_MAJORITY\x10\x01\x12\x14\n\x10RISK_UNREACHABLE\x10\x02*\x8f\x01\n\x10PutMemberPurpose\x12\"\n\x1ePUT_MEMBER_PURPOSE_UNSPECIFIED\x10\x00\x12\x1a\n\x16PUT_MEMBER_PURPOSE_ADD\x10\x01\x12\x1b\n\x17PUT_MEMBER_PURPOSE_MOVE\x10\x02\x12\x1e\n\x1aPUT_MEMBER_PURPOSE_REPLACE\x10\x03*\xd8\x02\n\x10PutMemberOutcome\x12\"\n\x1ePUT_MEMBER_OUTCOME_UNSPECIFIED\x10\x00\x12\x1a\n\x16PUT_MEMBER_OUTCOME_PUT\x10\x01\x12 \n\x1cPUT_MEMBER_OUTCOME_UNCHANGED\x10\x02\x12\'\n#PUT_MEMBER_OUTCOME_MEMBER_NOT_FOUND\x10\x03\x12 \n\x1cPUT_MEMBER_OUTCOME_ELSEWHERE\x10\x04\x12$\n PUT_MEMBER_OUTCOME_ADDRESS_TAKEN\x10\x05\x12\'\n#PUT_MEMBER_OUTCOME_TOO_MANY_MEMBERS\x10\x06\x12$\n PUT_MEMBER_OUTCOME_STILL_RUNNING\x10\x07\x12\"\n\x1ePUT_MEMBER_OUTCOME_UNREACHABLE\x10\x08*\xd9\x01\n\x13RemoveMemberOutcome\x12%\n!REMOVE_MEMBER_OUTCOME_UNSPECIFIED\x10\x00\x12!\n\x1dREMOVE_MEMBER_OUTCOME_REMOVED\x10\x01\x12*\n&REMOVE_MEMBER_OUTCOME_MEMBER_NOT_FOUND\x10\x02\x12%\n!REMOVE_MEMBER_OUTCOME_LAST_MEMBER\x10\x03\x12%\n!REMOVE_MEMBER_OUTCOME_NO_MAJORITY\x10\x04\x32\xfc\x01\n\rMemberService\x12N\n\x0bListMembers\x12\x1e.quorate.v1.ListMembersRequest\x1a\x1f.quorate.v1.ListMembersResponse\x12H\n\tPutMember\x12\x1c.quorate.v1.PutMemberRequest\x1a\x1d.quorate.v1.PutMemberResponse\x12Q\n\x0cRemoveMember\x12\x1f.quorate.v1.RemoveMemberRequest\x1a .quorate.v1.RemoveMemberResponseb\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'quorate_proto.v1.members_pb2', _globals)
 if not _descriptor._USE_C_DESCRIPTORS:
   DESCRIPTOR._loaded_options = None
-  _globals['_RISK']._serialized_start=740
-  _globals['_RISK']._serialized_end=812
-  _globals['_PUTMEMBERPURPOSE']._serialized_start=815
-  _globals['_PUTMEMBERPURPOSE']._serialized_end=958
-  _globals['_PUTMEMBEROUTCOME']._serialized_start=961
-  _globals['_PUTMEMBEROUTCOME']._serialized_end=1305
-  _globals['_REMOVEMEMBEROUTCOME']._serialized_start=1308
-  _globals['_REMOVEMEMBEROUTCOME']._serialized_end=1525
+  _globals['_RISK']._serialized_start=780
+  _globals['_RISK']._serialized_end=852
+  _globals['_PUTMEMBERPURPOSE']._serialized_start=855
+  _globals['_PUTMEMBERPURPOSE']._serialized_end=998
+  _globals['_PUTMEMBEROUTCOME']._serialized_start=1001
+  _globals['_PUTMEMBEROUTCOME']._serialized_end=1345
+  _globals['_REMOVEMEMBEROUTCOME']._serialized_start=1348
+  _globals['_REMOVEMEMBEROUTCOME']._serialized_end=1565
   _globals['_MEMBER']._serialized_start=47
   _globals['_MEMBER']._serialized_end=195
   _globals['_LISTMEMBERSREQUEST']._serialized_start=197
@@ -46,13 +46,13 @@ if not _descriptor._USE_C_DESCRIPTORS:
   _globals['_LISTMEMBERSRESPONSE']._serialized_start=219
   _globals['_LISTMEMBERSRESPONSE']._serialized_end=277
   _globals['_PUTMEMBERREQUEST']._serialized_start=280
-  _globals['_PUTMEMBERREQUEST']._serialized_end=417
-  _globals['_PUTMEMBERRESPONSE']._serialized_start=419
-  _globals['_PUTMEMBERRESPONSE']._serialized_end=538
-  _globals['_REMOVEMEMBERREQUEST']._serialized_start=540
-  _globals['_REMOVEMEMBERREQUEST']._serialized_end=611
-  _globals['_REMOVEMEMBERRESPONSE']._serialized_start=613
-  _globals['_REMOVEMEMBERRESPONSE']._serialized_end=738
-  _globals['_MEMBERSERVICE']._serialized_start=1528
-  _globals['_MEMBERSERVICE']._serialized_end=1780
+  _globals['_PUTMEMBERREQUEST']._serialized_end=437
+  _globals['_PUTMEMBERRESPONSE']._serialized_start=439
+  _globals['_PUTMEMBERRESPONSE']._serialized_end=558
+  _globals['_REMOVEMEMBERREQUEST']._serialized_start=560
+  _globals['_REMOVEMEMBERREQUEST']._serialized_end=651
+  _globals['_REMOVEMEMBERRESPONSE']._serialized_start=653
+  _globals['_REMOVEMEMBERRESPONSE']._serialized_end=778
+  _globals['_MEMBERSERVICE']._serialized_start=1568
+  _globals['_MEMBERSERVICE']._serialized_end=1820
 # @@protoc_insertion_point(module_scope)

@@ -217,7 +217,10 @@ class PutMemberRequest(_message.Message):
     MEMBER_FIELD_NUMBER: _builtins.int
     PURPOSE_FIELD_NUMBER: _builtins.int
     ACCEPTED_FIELD_NUMBER: _builtins.int
+    REQUEST_ID_FIELD_NUMBER: _builtins.int
     purpose: Global___PutMemberPurpose.ValueType
+    request_id: _builtins.bytes
+    """for the logs alone: the request is safe to repeat without one"""
     @_builtins.property
     def member(self) -> Global___Member:
         """its name and endpoints; to be replaced: empty ones stay as they are"""
@@ -230,10 +233,11 @@ class PutMemberRequest(_message.Message):
         member: Global___Member | None = ...,
         purpose: Global___PutMemberPurpose.ValueType = ...,
         accepted: _abc.Iterable[Global___Risk.ValueType] | None = ...,
+        request_id: _builtins.bytes = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _typing.Literal["member", b"member"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["accepted", b"accepted", "member", b"member", "purpose", b"purpose"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["accepted", b"accepted", "member", b"member", "purpose", b"purpose", "request_id", b"request_id"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -274,7 +278,10 @@ class RemoveMemberRequest(_message.Message):
 
     NAME_FIELD_NUMBER: _builtins.int
     ACCEPTED_FIELD_NUMBER: _builtins.int
+    REQUEST_ID_FIELD_NUMBER: _builtins.int
     name: _builtins.str
+    request_id: _builtins.bytes
+    """as in PutMemberRequest"""
     @_builtins.property
     def accepted(self) -> _containers.RepeatedScalarFieldContainer[Global___Risk.ValueType]: ...
     def __init__(
@@ -282,10 +289,11 @@ class RemoveMemberRequest(_message.Message):
         *,
         name: _builtins.str = ...,
         accepted: _abc.Iterable[Global___Risk.ValueType] | None = ...,
+        request_id: _builtins.bytes = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["accepted", b"accepted", "name", b"name"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["accepted", b"accepted", "name", b"name", "request_id", b"request_id"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

@@ -32,7 +32,7 @@ def lines_of(backup: Backup, what: str) -> list[str]:
     """Tell people the same."""
     header = backup.header
     return [
-        f"{what}: {backup.state_bytes:,} bytes, up to log entry {header.index}",
+        f"{what}: {backup.state_bytes:,} bytes of state, up to log entry {header.index}",
         f"of cluster {header.cluster_id}, made by {header.node_name} at {when(made(backup))}",
     ]
 

@@ -1,8 +1,8 @@
 """A line in the log for each change that an officer asks for: who, what, the outcome, the request.
 
 Rule 1. Never whom or what it was about: no voter, no election, no group.
-Rule 2. A change is a request with an id, or the course's for the roll, which has none. One with a
-        token is a voter's, whoever sends it.
+Rule 2. A change is a request with an id, or one for the roll or the members, which need none. One
+        with a token is a voter's, whoever sends it.
 Rule 3. Of voters' calls only what the cluster failed to do is told, without a name, to who debugs.
 """
 
