@@ -11,6 +11,7 @@ from collections import Counter
 from collections.abc import Callable, Sequence
 from typing import NoReturn
 
+from quorate_node.members.own_seat import keep_own_seat
 from quorate_replication import EngineStatus, Replica
 from quorate_replication.errors import EngineStartError
 from quorate_replication.roster import FORMAT, UNTOLD, Roster, Seat
@@ -153,6 +154,7 @@ class SimNode:
         if process.life.alive:
             process.replica = replica
             self.note("serves")
+            await keep_own_seat(replica, Seat(self.name, self.address))
 
     def crash(self, ending: Ending) -> None:
         """End the process from outside."""

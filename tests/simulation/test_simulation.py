@@ -56,6 +56,12 @@ def test_more_seeds_than_its_first_processes_take_all_come_to_an_end() -> None:
 
 
 @pytest.mark.long
+def test_members_find_each_other_though_the_first_leader_knew_none_of_their_addresses() -> None:
+    """Unless each adds its own to the list, two never meet again in this seed."""
+    assert run_seed(260942, 3).violations == []
+
+
+@pytest.mark.long
 def test_a_run_does_what_it_is_there_for() -> None:
     counts = _a_run().counts
     assert counts["acknowledged"] > 100
