@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from quorate_client import Client, QuorateError
+from quorate_client import Client, NotDone
 from quorate_replication.roster import FORMAT, UNTOLD
 from support.ballots import CALLERS, Ballots
 from support.cluster import LocalCluster, eventually
@@ -83,7 +83,8 @@ def test_a_cluster_is_updated_node_by_node_under_load_and_loses_no_ballot(
         ballots.prepare()
         upgrade = Upgrade(cluster, former, ballots)
         assert upgrade.versions() == [former.version] * 3
-        with Client(cluster.folder) as client, pytest.raises(QuorateError, match="an older node"):
+        older = pytest.raises(NotDone, match="an older node")
+        with Client(cluster.folder, timeout_s=3) as client, older:
             client.list_members()
 
         upgrade.change("n1")
