@@ -4,6 +4,7 @@ import datetime as dt
 import shutil
 import tomllib
 from collections.abc import Iterator
+from functools import partial
 from pathlib import Path
 from signal import SIGCONT, SIGSTOP
 
@@ -129,12 +130,21 @@ def test_a_revoked_member_comes_first_and_no_firewall_is_blamed(
     shutil.copytree(cluster.folder, desk, ignore=shutil.ignore_patterns("nodes"))
     victim = next(name for name in cluster.names if name != cluster.leader())
     revoke(cluster.folder, [victim], dt.datetime.now(dt.UTC))
+
+    def is_cut_off() -> bool:
+        status = cluster.status(victim)  # it is not ready even before the others hang up
+        return status is not None and not status.leader_name
+
+    def is_blamed_alone(folder: Path) -> bool:
+        flaws = examine(folder).findings  # a node that answers late has a finding of its own
+        first = [(flaw.code, flaw.where) for flaw in flaws[:1]]
+        others = [flaw for flaw in flaws if "firewall" in flaw.todo]
+        return first == [("certificate-revoked", victim)] and not others
+
     try:
-        eventually(lambda: not cluster.is_ready(victim), "the others hang up on it")
+        eventually(is_cut_off, "the others hang up on it")
         for folder in (cluster.folder, cluster.folder / "nodes" / victim, desk):
-            flaws = examine(folder).findings
-            assert (flaws[0].code, flaws[0].where) == ("certificate-revoked", victim)
-            assert not [flaw for flaw in flaws if "firewall" in flaw.todo]
+            eventually(partial(is_blamed_alone, folder), f"seen from {folder}, it comes first")
     finally:
         renew(cluster.folder, [victim], dt.datetime.now(dt.UTC))
         eventually(lambda: not found(cluster.folder), "it is back")

@@ -58,7 +58,7 @@ PEERS = Finding("that port is for the nodes among themselves; use the clients'",
 _OFFICERS = Finding(
     "that port is for officers, who show a certificate; use the clients'", mistake=True
 )
-_NOT_TAKEN = Finding(
+NOT_TAKEN = Finding(
     "it does not take this officer's certificate: is that from before the CA was changed? then get"
     " a new one from the cluster's operator",
     mistake=True,
@@ -93,13 +93,18 @@ async def diagnose(endpoint: str, trust: Trust | None, *, typed: bool) -> Findin
         return Finding(f"the name {host} was not looked up in time")
     try:
         async with asyncio.timeout(LOOK_S):
-            return await _greet(host, addresses, trust)
+            found = await _greet(host, addresses, trust)
     except TimeoutError:
         return Finding("no connection in time")
     except ConnectionRefusedError:
         return Finding("no node runs there (connection refused)")
     except OSError as error:
         return Finding(os.strerror(error.errno).lower()) if error.errno else UNEXPLAINED
+    if found == UNEXPLAINED and trust is not None and trust.shown is not None:
+        with suppress(OSError):  # a time-out, too: a slow node refuses nobody by that
+            async with asyncio.timeout(LOOK_S):
+                return NOT_TAKEN if await _refuses(host, addresses, trust) else found
+    return found
 
 
 async def _looked_up(host: str, port: int) -> Sequence[Address]:
@@ -159,8 +164,6 @@ async def _greet(host: str, addresses: Sequence[Address], trust: Trust | None) -
                 await greeting.shake_hands()
             if greeting.heard_wish_for_certificate:
                 return _OFFICERS
-    if trust is not None and trust.shown is not None and await _refuses(host, addresses, trust):
-        return _NOT_TAKEN
     return UNEXPLAINED
 
 

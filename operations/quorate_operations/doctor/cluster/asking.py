@@ -9,7 +9,14 @@ from quorate_client.aio import AsyncClient
 from quorate_client.errors import LocalError, PermissionDenied, QuorateError
 from quorate_client.profile import Node, Profile
 from quorate_client.transport.credentials import credentials
-from quorate_client.transport.diagnosis import PEERS, UNEXPLAINED, Finding, Trust, diagnose
+from quorate_client.transport.diagnosis import (
+    NOT_TAKEN,
+    PEERS,
+    UNEXPLAINED,
+    Finding,
+    Trust,
+    diagnose,
+)
 from quorate_operations.doctor.patient import Patient
 from quorate_proto.v1.cluster_pb2 import GetClusterStatusResponse
 
@@ -36,14 +43,14 @@ class Heard:
 
 
 def ask_nodes(patient: Patient) -> Heard:
-    """Ask all nodes side by side; it takes five seconds at most."""
+    """Ask all nodes side by side; it takes six seconds at most."""
     return asyncio.run(_ask(patient))
 
 
 async def _ask(patient: Patient) -> Heard:
     doors = await _try_all(patient, _callers_doors(patient))
     answering = {door.node for door in doors if not door.flaw}
-    shut = {door.node for door in doors if door.kind == "officer" and door.flaw}
+    shut = {door.node for door in doors if door.flaw == NOT_TAKEN.why}
     asked = [
         replace(node, officer=None) if node.name in shut else node  # then as a voter would
         for node in patient.profile.nodes
