@@ -99,9 +99,9 @@ def test_nothing_is_recovered_beside_members_that_only_a_disk_knows_of(
             survey(kept)
         cluster.kill("n2")
         cluster.signal("n3", signal.SIGSTOP)
-        with pytest.raises(LocalError, match="n3 may be frozen"):
+        with pytest.raises(LocalError, match=r"n3 may not be lost: .* as a frozen node does"):
             survey(kept)
-        assert main(["recover", str(kept), "--yes", "--json", "--force", "not-frozen"]) == 0
+        assert main(["recover", str(kept), "--yes", "--json", "--force", "not-ours"]) == 0
     told = json.loads(capsys.readouterr().out)
     assert (told["lost"], told["may_lack"]) == (["n2", "n3"], True)
 

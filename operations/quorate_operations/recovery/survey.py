@@ -11,18 +11,18 @@ replaced is none of these.
 """
 
 import tomllib
-from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from collections.abc import Mapping, Sequence
+from dataclasses import asdict, dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
 from quorate_client.errors import LocalError
 from quorate_client.files.reading import read_file
-from quorate_client.profile import Node, Profile
+from quorate_client.profile import Profile
 from quorate_operations.processes import contents_command, quorate_command
 from quorate_operations.provision.newcomers import begins_with_state
 from quorate_operations.recovery.contents import Contents, contents_of, run_node_command
-from quorate_operations.recovery.silence import check_silence
+from quorate_operations.recovery.silence import Door, check_silence, doors_of
 
 NODES, ASIDE = "nodes", ".before-"
 """The nodes' folders, and what their name ends with once a recovery has put them aside."""
@@ -48,8 +48,8 @@ class Disk:
     damage: str = ""
     """What keeps the rest of its log from being read."""
     contents: Contents | None = None
-    knows: tuple[Node, ...] = ()
-    """The members and their addresses, as its log has them."""
+    knows: tuple[Door, ...] = ()
+    """Where its log has the members."""
     since: int = 0
     """The number of the list of members that gave this disk its seat."""
     seats: Mapping[str, int] = field(default_factory=dict[str, int])
@@ -102,15 +102,16 @@ class Survey:
         return len(self.members) // 2 + 1
 
 
-def survey(directory: Path, *, even_if_mute: bool = False) -> Survey:
+def survey(directory: Path, *, even_in_doubt: bool = False) -> Survey:
     """Look at the data of every node in a cluster's folder; nothing is changed.
 
-    `even_if_mute`: what takes connections at a node's address and says nothing is no frozen node.
+    `even_in_doubt`: what is at a node's address is a stranger, unless it proves to be ours.
     Raises LocalError if a node runs, a majority is there, or nothing is.
     """
     profile = Profile.load(directory)
     names = [node.name for node in profile.nodes]
-    check_silence(profile, profile.nodes, even_if_mute=even_if_mute)
+    listed = doors_of(asdict(node) for node in profile.nodes)
+    check_silence(profile, listed, even_in_doubt=even_in_doubt)
     if not (directory / NODES).exists() and (aside := sorted(directory.glob(f"{NODES}{ASIDE}*"))):
         raise LocalError(f"{directory}: a recovery was cut off: mv {aside[-1]} {directory / NODES}")
     ids = {name: _cluster_of(directory / NODES / name) for name in names}
@@ -123,7 +124,7 @@ def survey(directory: Path, *, even_if_mute: bool = False) -> Survey:
     left = [disk for disk in disks if not disk.lost]
     if not left:
         raise LocalError(f"{directory}: {_nothing_left(directory, disks)}")
-    check_silence(profile, _elsewhere(profile, left), even_if_mute=even_if_mute)
+    check_silence(profile, _elsewhere(listed, disks), even_in_doubt=even_in_doubt)
     best = max(left, key=lambda disk: (disk.term, disk.index))
     disks = tuple(_judged(disk, best) for disk in disks)
     told = () if best.contents is None else best.contents.members
@@ -157,12 +158,10 @@ def _judged(disk: Disk, best: Disk) -> Disk:
     return replace(disk, damage="another disk has taken its place")
 
 
-def _elsewhere(profile: Profile, disks: Iterable[Disk]) -> list[Node]:
-    """Return where the disks know of members, and the cluster's folder does not."""
-    listed = {node.client for node in profile.nodes}
-    return list(
-        dict.fromkeys(node for disk in disks for node in disk.knows if node.client not in listed)
-    )
+def _elsewhere(listed: Sequence[Door], disks: Sequence[Disk]) -> list[Door]:
+    """Return where the nodes' settings and logs have members, and the profile does not."""
+    known = (door for disk in disks for door in (*disk.knows, *doors_of([disk.addresses])))
+    return [door for door in dict.fromkeys(known) if door not in listed]
 
 
 def _cluster_of(folder: Path) -> str:
@@ -207,6 +206,7 @@ def _look_at(folder: Path, name: str, cluster_id: str) -> Disk:
             f"{data} is {told['name']} of cluster {told['cluster_id']}, not {name} of {cluster_id}:"
             " bring the right one"
         )
+    disk = replace(disk, knows=tuple(doors_of(told["seats"])))
     if not told["counts"]:
         return replace(disk, lost="it did not vote: it may lack anything")
     return replace(
@@ -215,7 +215,6 @@ def _look_at(folder: Path, name: str, cluster_id: str) -> Disk:
         term=told["term"],
         damage=told["damage"],
         contents=contents_of(told),
-        knows=tuple(Node(seat["name"], seat["client"]) for seat in told["seats"] if seat["client"]),
         since=told["since"],
         incarnation=told["incarnation"],
         met=told["met"],

@@ -1,6 +1,5 @@
 """What is left of a cluster's disks: which is the best, and what may be lost."""
 
-import json
 from datetime import UTC, datetime
 from pathlib import Path
 
@@ -11,40 +10,12 @@ from quorate_client.profile import Profile
 from quorate_node.sealed.memory import Memory
 from quorate_node.sealed.receipt_key import FOLDER, own_key
 from quorate_operations.certificates.issuing import issue_officer
-from quorate_operations.provision import plan_cluster, provision
 from quorate_operations.recovery import begin_anew, survey
 from quorate_replication.errors import EngineStartError
-from quorate_replication.storage.journal import Journal
 from quorate_replication.storage.member.membership import Membership
 from quorate_replication.storage.os_disk import OsDisk
-from support.lone_member import entry
 from support.peers import roster_of
-
-
-def cluster(tmp_path: Path, nodes: int = 3) -> Path:
-    provision(tmp_path / "c", plan_cluster(nodes=nodes, client_port=22801))
-    return tmp_path / "c"
-
-
-def kept(folder: Path, name: str, *terms: int) -> Path:
-    """Let a node have run whose log has one entry of each of these terms."""
-    data = folder / "nodes" / name / "data"
-    cluster_id = json.loads((data / "newborn.json").read_text())["cluster_id"]
-    disk = OsDisk(data)
-    names = {path.name for path in (folder / "nodes").iterdir()}
-    member = Membership.open(
-        disk,
-        cluster_id=cluster_id,
-        name=name,
-        listed=roster_of(names),
-        fresh_incarnation=name.encode() * 8,
-        replace=False,
-    )
-    journal = Journal.open(disk, key=member.incarnation)
-    for index, term in enumerate(terms, start=1):
-        journal.append(entry(index, term))
-    journal.close()
-    return data
+from support.stopped import cluster, kept
 
 
 def test_the_best_disk_has_the_newest_term_and_then_the_longest_log(tmp_path: Path) -> None:

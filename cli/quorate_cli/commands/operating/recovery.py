@@ -22,7 +22,7 @@ _UNLISTED = "has no folder here, and is left out"
 class Risk(StrEnum):
     """What `--force` accepts."""
 
-    NOT_FROZEN = "not-frozen"
+    NOT_OURS = "not-ours"
 
 
 def recover(
@@ -36,8 +36,8 @@ def recover(
         Risk | None,
         typer.Option(
             "--force",
-            help="`not-frozen`: what takes connections at a lost node's address and says nothing "
-            "is no node. If it is one and wakes, there are two clusters.",
+            help="`not-ours`: what takes connections at a lost node's address is no node of this "
+            "cluster. If it is one, there may be two clusters.",
         ),
     ] = None,
     as_json: JsonOption = False,
@@ -55,7 +55,7 @@ def recover(
     in_json = wants_json(ctx, as_json)
     if in_terminal():
         output.note("reading what is left of the disks")
-    found = survey(directory, even_if_mute=force is not None)
+    found = survey(directory, even_in_doubt=force is not None)
     for line in _found(found):
         output.note(line)
     if not yes:
