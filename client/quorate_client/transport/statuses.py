@@ -67,9 +67,8 @@ def meaning_of(error: aio.AioRpcError, trailing: Mapping[str, str]) -> Failure:
     if (refusal := _REFUSALS.get(code)) and said != INDEFINITE:
         raise refusal(why) from error
     if said is not None:
-        why = (
-            _WORDS.get(code, why) if why == _NO_SUCH_METHOD else why
-        )  # no mistake: an update mends it
+        if why == _NO_SUCH_METHOD:  # no mistake: an update mends it
+            why = _WORDS.get(code, why)
         return Failure(said == DEFINITE, why, reached=True)
     if _REQUEST_TOO_LARGE.search(why):  # it will not shrink
         raise InvalidRequest("the request is larger than a node takes") from error

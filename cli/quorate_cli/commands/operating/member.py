@@ -40,7 +40,7 @@ AddressOption = Annotated[
 ]
 
 _UNTOLD = "nobody said in time whether it is done"
-_UNCONFIRMED = "it is not done, and may be undone, until a majority is back to confirm it"
+_UNCONFIRMED = "whether it is done is open until a majority is back to decide it"
 
 
 class Reach(StrEnum):
