@@ -22,12 +22,13 @@ from pathlib import Path
 
 from quorate_client.errors import LocalError
 from quorate_client.profile import Profile
-from quorate_operations.compose.putting import put, remove_leftovers
+from quorate_operations.compose.putting import put
 from quorate_operations.processes import replace_command
 from quorate_operations.processes.entrances import WEB_SETTINGS
 from quorate_operations.provision import PROFILE, Plan, provision
 from quorate_operations.provision.folder import sync_folder
 from quorate_operations.provision.layout import NEWBORN
+from quorate_operations.provision.scratch import remove_abandoned
 from quorate_operations.provision.web_file import pages_in_containers
 
 CLUSTER, NODE = "cluster", "node"
@@ -68,7 +69,7 @@ class Volumes:
     def _fill(self, plan: Plan, names: Sequence[str], replaced: Collection[str]) -> list[str]:
         cluster = self.vault / CLUSTER
         for volume in (self.vault, self.officers, *(self.nodes / name for name in names)):
-            remove_leftovers(volume)
+            remove_abandoned(volume)
         filled = {name: found for name in names if (found := self._cluster_of(name))}
         if not cluster.is_dir():
             if filled:
@@ -111,7 +112,6 @@ class Volumes:
     def _give_pages(self, cluster: Path) -> None:
         if self.web is None or (target := self.web / CLUSTER).exists():
             return
-        remove_leftovers(self.web)
         with put(target) as staging:
             for name in (PROFILE, "ca.pem"):
                 shutil.copy2(cluster / name, staging)
