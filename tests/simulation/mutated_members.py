@@ -7,6 +7,7 @@ from unittest.mock import patch
 from quorate_replication.raft.members.changes import Changes
 from quorate_replication.raft.members.rosters import Rosters
 from quorate_replication.roster import FORMAT
+from quorate_replication.storage.member import greeting
 from quorate_replication.storage.member.membership import Membership
 from simulation.mutation import always, mutation
 
@@ -66,5 +67,5 @@ def change_without_majority() -> Generator[None]:
 
 @mutation("who was removed has no place any more")
 def removed_stay_welcome() -> Generator[None]:
-    with patch.object(Membership, "_place", always(None)):
+    with patch.object(greeting, "refusal_of", always(None)):
         yield

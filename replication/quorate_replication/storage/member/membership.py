@@ -28,7 +28,7 @@ from quorate_replication.errors import EngineStartError, disk_failure, what_fail
 from quorate_replication.roster import FORMAT, Roster
 from quorate_replication.storage.disk import Disk
 from quorate_replication.storage.files import MEMBER
-from quorate_replication.storage.member import member_file
+from quorate_replication.storage.member import greeting, member_file
 from quorate_replication.storage.member.folder import (
     NEWBORN,
     check_version,
@@ -186,25 +186,12 @@ class Membership:
         Those that it was last heard in, unless it says that it is `up_to_date`: an updated peer
         that was greeted in old words would answer in kind, and neither would ever learn better.
         """
-        member = self._member
-        hello = Hello(member.cluster_id, member.name, member.incarnation, member.standing)
         reads = FORMAT if up_to_date else self._reads.get(peer, FORMAT)
-        if reads >= _STARTS:
-            hello = changed(hello, starts=member.starts, run=self._run)
-        return (
-            hello if reads <= _STARTS else changed(hello, format=FORMAT, former=self._former(peer))
-        )
-
-    def _former(self, peer: str) -> tuple[bytes, ...]:
-        """Return the runs by which a peer may know this disk; an answer may have been lost."""
-        known = self._member.known.get(peer)
-        if known is None or not known.answered:
-            return ()
-        return (known.answered, *self._member.runs[:-1])
+        return greeting.hello_of(self._member, self._run, peer, reads)
 
     def answers(self, peer: str) -> bool:
         """Tell whether that peer's program knows questions beside Raft."""
-        return self._reads.get(peer, FORMAT) >= _STARTS
+        return self._reads.get(peer, FORMAT) >= greeting.STARTS
 
     def reads(self, peer: str) -> int:
         """Return the newest format that a peer has said that it reads; 0: it was not heard yet."""
@@ -220,34 +207,15 @@ class Membership:
 
         Raises DiskFailure.
         """
-        refusal = self._place(hello, current, applied)
+        refusal = greeting.refusal_of(self._member, hello, current, applied)
         if refusal is not None:
             return TurnedAway(refusal)
-        self._reads[hello.name] = hello.format or (_STARTS if hello.starts else _WITHOUT_STARTS)
+        self._reads[hello.name] = greeting.format_of(hello)
         if not self._accept(hello.name, hello.incarnation, hello.standing):
             return TurnedAway(Refusal.OTHER_INCARNATION)
         if not self._is_latest(hello):
             return TurnedAway(Refusal.OTHER_START if hello.starts else Refusal.OTHER_INCARNATION)
         return Welcome(self._member.incarnation, self.standing)
-
-    def _place(self, hello: Hello, current: Roster, applied: Roster) -> Refusal | None:
-        """Return why a caller has no place among us; None if it has, or knows better than we."""
-        if hello.cluster_id != self._member.cluster_id:
-            return Refusal.WRONG_CLUSTER
-        if hello.name == self._member.name:
-            return Refusal.NOT_A_MEMBER
-        if current.format > max(hello.format, _STARTS):
-            return Refusal.TOO_OLD if hello.format else Refusal.NOT_A_MEMBER
-        if hello.roster > current.number:
-            return None
-        seat = current.get(hello.name) or applied.get(hello.name)
-        new = hello.standing is Standing.REPLACING
-        if seat is not None and (new or hello.roster >= seat.since):
-            return None
-        if seat is not None and hello.standing is Standing.ASKING:
-            return Refusal.OTHER_INCARNATION  # an emptied disk, not one of a former seat
-        was_one = not new and hello.format and hello.roster <= applied.number > 0
-        return Refusal.REMOVED if was_one else Refusal.NOT_A_MEMBER
 
     def welcomed(self, peer: str, welcome: Welcome, current: Roster) -> bool:
         """Take a peer's answer; False: it is not who we know, hang up. Raises DiskFailure."""
@@ -295,5 +263,3 @@ class Membership:
 
 
 _LASTING = {Refusal.REMOVED: Standing.REMOVED, Refusal.OTHER_START: Standing.OUTDATED}
-_WITHOUT_STARTS, _STARTS = 1, 2
-"""What programs read that greet as the first versions of the protocol do; see `wire.limits`."""
