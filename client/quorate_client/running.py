@@ -11,6 +11,7 @@ from typing import ParamSpec, Self, TypeVar
 from quorate_client.aio import AsyncClient
 from quorate_client.errors import UsageError, closed
 from quorate_client.profile import Profile
+from quorate_client.transport.loops import forgiving
 
 P = ParamSpec("P")
 T = TypeVar("T")
@@ -50,7 +51,7 @@ class Running:
             return
         with self._turn():
             try:
-                self._runner.run(self._client.close())
+                forgiving(self._runner).run(self._client.close())
             finally:
                 self._closed = True
                 self._runner.close()
@@ -60,7 +61,7 @@ class Running:
             return await method(*args, **kwargs)
 
         with self._turn():
-            return self._runner.run(called())
+            return forgiving(self._runner).run(called())
 
     @contextmanager
     def _turn(self) -> Generator[None]:

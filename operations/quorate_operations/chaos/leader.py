@@ -12,6 +12,7 @@ from dataclasses import replace
 from quorate_client.aio import AsyncClient
 from quorate_client.errors import NotDone, QuorateError
 from quorate_client.profile import Node, Profile
+from quorate_client.transport import loops
 from quorate_operations.up.watch import leader_of
 
 _ANSWER_WITHIN_S = 5.0
@@ -20,7 +21,7 @@ _LOOK_AGAIN_S = 0.2
 
 def leader_now(profile: Profile, within_s: float) -> str:
     """Return the name of the node that leads and serves; wait for one. Raises NotDone."""
-    return asyncio.run(_leader_now(profile, within_s))
+    return loops.run(_leader_now(profile, within_s))
 
 
 async def _leader_now(profile: Profile, within_s: float) -> str:

@@ -1,6 +1,5 @@
 """`quorate init`, `up` and `down`: clusters on this machine."""
 
-import asyncio
 from dataclasses import asdict
 from typing import Annotated
 
@@ -22,6 +21,7 @@ from quorate_cli.showing import output
 from quorate_cli.showing.operating import new_cluster
 from quorate_cli.showing.operating.events import Printer
 from quorate_client.profile import Profile
+from quorate_client.transport import loops
 from quorate_operations.provision import Ports, provision
 from quorate_operations.up import run_up, take_down
 
@@ -96,7 +96,7 @@ def up(  # noqa: PLR0913  one argument per option
             flaw = f"{directory} has no node {unknown[0]!r}; it has {', '.join(names)}"
             raise typer.BadParameter(flaw, param_hint="--replace")
     report = Printer(as_json=wants_json(ctx, as_json))
-    asyncio.run(run_up(directory, report, restart=restart, replace=replace or (), web=web))
+    loops.run(run_up(directory, report, restart=restart, replace=replace or (), web=web))
 
 
 def down(ctx: typer.Context, directory: FolderArgument, *, as_json: JsonOption = False) -> None:

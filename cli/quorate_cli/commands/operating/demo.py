@@ -1,6 +1,5 @@
 """`quorate demo`: an election that loses its leader."""
 
-import asyncio
 import secrets
 import sys
 from typing import Annotated
@@ -13,6 +12,7 @@ from quorate_cli.showing.operating.demo import Screen, show
 from quorate_cli.showing.operating.sealed_demo import document_of, show_sealed
 from quorate_client.errors import QuorateError
 from quorate_client.fields.arguments import MAX_SECONDS
+from quorate_client.transport import loops
 from quorate_operations.demo import Options, in_a_folder
 from quorate_operations.demo import demo as run_demo
 from quorate_operations.demo.report import document
@@ -83,7 +83,7 @@ def demo(  # noqa: PLR0913  one argument per option
         _sealed(voters or SEALED_VOTERS, dice, screen, keep=keep, in_json=in_json)
         return
     options = Options(voters or VOTERS, seconds, dice)
-    report = asyncio.run(run_demo(options, screen, keep=keep))
+    report = loops.run(run_demo(options, screen, keep=keep))
     if in_json:
         output.emit(document(report))
     else:
@@ -95,7 +95,7 @@ def demo(  # noqa: PLR0913  one argument per option
 def _sealed(voters: int, seed: int, screen: Screen, *, keep: bool, in_json: bool) -> None:
     """Hold a sealed election, and show how cheating in it is found out."""
     held = in_a_folder(lambda folder: run_sealed(folder, voters, seed, screen), screen, keep=keep)
-    report = asyncio.run(held)
+    report = loops.run(held)
     if in_json:
         output.emit(document_of(report))
     else:
@@ -107,6 +107,6 @@ def _sealed(voters: int, seed: int, screen: Screen, *, keep: bool, in_json: bool
 def _rehearse(screen: Screen, *, keep: bool) -> None:
     """Run a cluster for people who try everything themselves, until Ctrl-C."""
     try:
-        asyncio.run(in_a_folder(lambda folder: lay_out(folder, screen), screen, keep=keep))
+        loops.run(in_a_folder(lambda folder: lay_out(folder, screen), screen, keep=keep))
     except KeyboardInterrupt:
         screen.say("The rehearsal is over, and the cluster has gone.")

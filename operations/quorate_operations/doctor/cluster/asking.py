@@ -8,6 +8,7 @@ from dataclasses import dataclass, replace
 from quorate_client.aio import AsyncClient
 from quorate_client.errors import LocalError, PermissionDenied, QuorateError
 from quorate_client.profile import Node, Profile
+from quorate_client.transport import loops
 from quorate_client.transport.credentials import credentials
 from quorate_client.transport.diagnosis import (
     NOT_TAKEN,
@@ -44,7 +45,7 @@ class Heard:
 
 def ask_nodes(patient: Patient) -> Heard:
     """Ask all nodes side by side; it takes six seconds at most."""
-    return asyncio.run(_ask(patient))
+    return loops.run(_ask(patient))
 
 
 async def _ask(patient: Patient) -> Heard:
