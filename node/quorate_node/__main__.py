@@ -22,7 +22,7 @@ from quorate_node.commands import (
 )
 from quorate_node.errors import SetupError
 from quorate_node.process import check, serve
-from quorate_node.settings.config import ENVIRONMENT_PREFIX, load_config
+from quorate_node.settings.config import ENVIRONMENT_PREFIX, load_config, wants_json
 from quorate_node.settings.version import VERSION
 from quorate_node.watching.log_lines import start_logging
 
@@ -83,6 +83,7 @@ def _run(given_arguments: list[str]) -> int:
     given = _parser().parse_args(given_arguments)
     signal.pthread_sigmask(signal.SIG_UNBLOCK, _TO_HEAR)
     complain: Callable[..., None] = _complain
+    config = None
     try:
         config = load_config(given.config, _flags(given))
         if given.check:
@@ -94,6 +95,9 @@ def _run(given_arguments: list[str]) -> int:
             complain = log.critical
         uvloop.run(serve(config, replace=given.replace))
     except SetupError as flaw:
+        if config is None and not given.check and wants_json(given.config, _flags(given)):
+            start_logging("error", "json", "")
+            complain = log.critical
         complain("%s", flaw)
         return flaw.exit_status
     except Exception as flaw:

@@ -53,6 +53,13 @@ def clock_us() -> int:
     return time.time_ns() // 1000
 
 
+# Operators send it by habit; and systemd would not start a node again that has died of it.
+_NO_RELOAD = (
+    "SIGHUP changes nothing: new certificates and secrets are taken without it, new settings at the"
+    " next start"
+)
+
+
 def check(config: NodeConfig) -> tuple[tuple[ClusterSecret, ...], Credentials]:
     """Return the cluster's secrets and this node's credentials. Raises SetupError."""
     if config.tls.key.exists() and config.tls.key.stat().st_mode & 0o077:
@@ -73,6 +80,7 @@ async def serve(config: NodeConfig, *, replace: bool = False) -> None:
     stop = asyncio.Event()
     for number in (signal.SIGTERM, signal.SIGINT):
         asyncio.get_running_loop().add_signal_handler(number, stop.set)
+    asyncio.get_running_loop().add_signal_handler(signal.SIGHUP, log.info, _NO_RELOAD)
     secrets, credentials = check(config)
     certificates = Certificates(config.tls, config.name, credentials)
     options = _raft_options(config, certificates, replace=replace)

@@ -65,6 +65,12 @@ def test_a_leader_that_is_told_to_stop_hands_over_first(cluster: LocalCluster) -
     assert cluster.leader() in others(cluster, leader)
 
 
+def test_a_node_that_is_told_to_reload_goes_on(cluster: LocalCluster) -> None:
+    cluster.signal("n1", signal.SIGHUP)
+    eventually(lambda: "SIGHUP changes nothing" in cluster.log("n1").read_text(), "it says so")
+    cluster.wait_ready()
+
+
 @pytest.mark.parametrize("number", STOPPING[:2])
 def test_a_node_stops_under_load_with_status_0_and_no_acknowledged_ballot_is_lost(
     cluster: LocalCluster, number: signal.Signals

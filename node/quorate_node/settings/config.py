@@ -3,7 +3,9 @@
 Each later source wins. `QUORATE_NODE_LISTEN__CLIENT` is the variable for `client` in `[listen]`.
 """
 
+import os
 import tomllib
+from contextlib import suppress
 from pathlib import Path
 from typing import Annotated, Any, Literal, Self
 
@@ -197,6 +199,14 @@ def load_config(path: Path, flags: dict[str, Any]) -> NodeConfig:
     except SettingsError as flaw:
         raise SetupError(f"environment {ENVIRONMENT_PREFIX}*: {flaw}") from None
     return _with_paths_from(config, path.parent)
+
+
+def wants_json(path: Path, flags: dict[str, Any]) -> bool:
+    """Tell whether settings that are wrong in something else ask for a log in JSON."""
+    form = flags.get("log_format") or os.environ.get(f"{ENVIRONMENT_PREFIX}LOG_FORMAT")
+    with suppress(OSError, ValueError):
+        form = form or tomllib.loads(path.read_text(encoding="utf-8")).get("log_format")
+    return form == "json"
 
 
 def _with_paths_from(config: NodeConfig, folder: Path) -> NodeConfig:

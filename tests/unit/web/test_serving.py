@@ -258,3 +258,10 @@ def test_systemd_leaves_the_pages_down_exactly_when_a_new_start_would_not_help()
     unit = (Path(__file__).parents[3] / "deploy/quorate-web.service").read_text().splitlines()
     assert "Restart=on-failure" in unit
     assert f"RestartPreventExitStatus=2 {LocalError.exit_code}" in unit
+
+
+async def test_the_pages_go_on_when_they_are_told_to_reload(tmp_path: Path) -> None:
+    async with entrance(tmp_path) as there:
+        assert signal.getsignal(signal.SIGHUP) is not signal.SIG_DFL  # else this test would die
+        os.kill(os.getpid(), signal.SIGHUP)
+        assert await there.ask()

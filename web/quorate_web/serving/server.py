@@ -50,6 +50,7 @@ class _Server(uvicorn.Server):
         loop = asyncio.get_running_loop()
         for number in (signal.SIGTERM, signal.SIGINT):
             loop.add_signal_handler(number, self._end)
+        loop.add_signal_handler(signal.SIGHUP, lambda: None)  # renewed files are taken without it
         yield
 
     async def startup(self, sockets: list[socket.socket] | None = None) -> None:
