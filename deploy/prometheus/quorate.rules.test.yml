@@ -77,7 +77,7 @@ tests:
       - {series: 'quorate_log_sync_seconds_bucket{cluster="c", instance="n3", le="0.5"}', values: "0+100x40"}
       - {series: 'quorate_log_sync_seconds_bucket{cluster="c", instance="n3", le="+Inf"}', values: "0+100x40"}
     promql_expr_test:  # which alerts there are, and for whom
-      - expr: count by (alertname, instance, peer, certificate) (ALERTS{alertstate="firing"})
+      - expr: count by (alertname, instance, peer, certificate) (ALERTS{alertstate="firing", cluster="c"})
         eval_time: 30m
         exp_samples:
           - {labels: '{alertname="QuorateCallsFail"}', value: 1}

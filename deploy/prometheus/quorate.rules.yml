@@ -97,7 +97,7 @@ groups:
           description: "{{ $labels.instance }} is {{ $value | humanizeDuration }} off the members' median. Four times as far, it takes no ballots: let NTP keep it."
 
       - alert: QuorateSlowDisk
-        expr: histogram_quantile(0.99, sum by (instance, le) (rate(quorate_log_sync_seconds_bucket[10m]))) > 0.1
+        expr: histogram_quantile(0.99, sum by (cluster, instance, le) (rate(quorate_log_sync_seconds_bucket[10m]))) > 0.1
         for: 10m
         labels: {severity: warning}
         annotations:
@@ -106,8 +106,8 @@ groups:
 
       - alert: QuorateCrowd
         expr: >-
-          sum by (instance) (rate(quorate_connections_ended_total[5m])) > 1
-          or sum by (instance) (rate(quorate_calls_total{outcome="busy"}[5m])) > 1
+          sum by (cluster, instance) (rate(quorate_connections_ended_total[5m])) > 1
+          or sum by (cluster, instance) (rate(quorate_calls_total{outcome="busy"}[5m])) > 1
         for: 5m
         labels: {severity: warning}
         annotations:
