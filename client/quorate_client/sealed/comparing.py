@@ -87,6 +87,7 @@ async def agreed_weight(
     if not await asking.ask(nodes, timeout_s):
         raise NotDone(
             "no majority of the nodes tells the same weight of your ballot; nothing was sealed or"
-            " sent: try again, or tell the officers"
+            " sent: try again, or tell the officers. If members were changed, they have a newer"
+            " cluster.toml for you"
         )
     return Counter(told.values()).most_common(1)[0][0]

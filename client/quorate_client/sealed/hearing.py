@@ -4,7 +4,8 @@ Rule 1. Signatures count, words do not: a ballot is cast when more than half of 
         nodes have signed for it. Whatever else a node says, what was signed stays signed.
 Rule 2. That another ballot was cast is believed with a good signature of the voter's own key.
 Rule 3. Any other refusal is believed when a majority of the nodes gives it. A node may name others
-        that nobody has heard of, and be all of them: so those count that the profile has.
+        that nobody has heard of, and be all of them: so those count that the profile has. If that
+        is from before the cluster grew, a majority of its own will do: the others can't help.
 """
 
 from collections.abc import Collection
@@ -16,6 +17,7 @@ from quorate_proto.signing.signatures import is_signed
 from quorate_proto.signing.writing import digest
 from quorate_proto.v1.sealed_pb2 import CastSealedBallotResponse
 from quorate_record.papers import messages
+from quorate_record.papers.definition import Definition
 from quorate_record.papers.receipts import Receipt
 
 
@@ -40,6 +42,13 @@ class SealedCast:
         return self.outcome == CastSealedBallotOutcome.ACCEPTED and 2 * self.signed > self.nodes
 
 
+def majority_of(nodes: Collection[str], definition: Definition) -> int:
+    """Return how many must say the same to a client whose profile has these nodes (rule 3)."""
+    if len(nodes) < definition.majority:
+        return definition.majority
+    return min(definition.majority, len(nodes) // 2 + 1)
+
+
 class Hearing:
     """The answers to one ballot.
 
@@ -55,6 +64,7 @@ class Hearing:
         self._receipt = receipt
         enough = len(nodes) >= self._definition.majority
         self._counted = frozenset(nodes) if enough else None  # else all that were found
+        self._majority = majority_of(nodes, self._definition)
         self._refusals: dict[str, SealedCast] = {}
         self._accepted = receipt is not None
         self.doubts = ""
@@ -106,7 +116,7 @@ class Hearing:
         ]
         for refusal in self._refusals.values():
             proven = refusal.outcome == CastSealedBallotOutcome.ALREADY_CAST
-            if proven or given.count(refusal.outcome) >= self._definition.majority:
+            if proven or given.count(refusal.outcome) >= self._majority:
                 return refusal
         return None
 

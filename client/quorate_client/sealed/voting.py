@@ -13,7 +13,7 @@ from quorate_client.sealed import keeping, trusting
 from quorate_client.sealed.asking import AskingAll
 from quorate_client.sealed.comparing import agreed_weight, count_alike
 from quorate_client.sealed.envelope import Envelope
-from quorate_client.sealed.hearing import Hearing, SealedCast
+from quorate_client.sealed.hearing import Hearing, SealedCast, majority_of
 from quorate_client.sealed.record_file import RecordWriter, read_record
 from quorate_client.sealed.trusting import SealedElection
 from quorate_client.tokens import VoterKey
@@ -93,7 +93,7 @@ class SealedVoting(RollKeeping):
             self._routes.clients(),
             await self._tokens.get(self._call(), by),
             nodes=nodes,
-            majority=definition.majority,
+            majority=majority_of(nodes, definition),
             timeout_s=self._timeout_s,
         )
 

@@ -22,7 +22,7 @@ from quorate_client import (
 from quorate_client.profile import Node
 from quorate_client.sealed import asking
 from quorate_client.sealed.envelope import Envelope
-from quorate_client.sealed.hearing import Hearing
+from quorate_client.sealed.hearing import Hearing, majority_of
 from quorate_proto.signing.canonical import from_json, to_json
 from quorate_proto.signing.writing import digest
 from quorate_proto.v1 import sealed_pb2
@@ -198,6 +198,13 @@ def test_nodes_that_nobody_but_a_node_has_heard_of_are_no_majority(
     assert hearing.result is None
     hearing.hear("b:1", CLOSED)
     assert hearing.result is not None
+
+
+def test_a_file_from_before_the_cluster_grew_needs_a_majority_of_its_own_nodes() -> None:
+    definition = fake_sealed.definition()
+    five = tuple(replace(definition.nodes[0], name=f"n{number}") for number in range(5))
+    grown = replace(definition, nodes=five)
+    assert [majority_of("abcdefg"[:count], grown) for count in (1, 3, 4, 5, 7)] == [3, 2, 3, 3, 3]
 
 
 def test_another_ballot_is_believed_with_her_own_signature(
