@@ -76,8 +76,8 @@ class Folder:
         self._fit(name, disk)
 
     async def remove(self, name: str) -> None:
-        """Remove a member; its node may run."""
-        await self._change(lambda members: members.remove(name))
+        """Remove a member; its node may run, and a sealed election may need it."""
+        await self._change(lambda members: members.remove(name, even_if_needed=True))
 
     async def _put(self, purpose: Purpose, name: str, address: str | None) -> None:
         await self._change(lambda members: members.put(purpose, name, address))

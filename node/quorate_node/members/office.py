@@ -102,7 +102,8 @@ class MemberOffice:
             ) from None
         if roster is None:
             raise NotCommitted(
-                "the members are not in the log yet: every node has to run this version first"
+                "the members are not in the log yet: every node has to run this version first; one"
+                " whose disk is lost, on an empty folder with `quorate-node --replace`"
             )
         return roster
 

@@ -54,7 +54,7 @@ def issue_officer(directory: Path, role: OfficerRole, name: str, now: dt.datetim
         if places.profile.former_cas:
             files.append(NewContent(folder / FORMER_CAS, places.profile.former_cas))
         if file.exists():
-            files.insert(0, remembered(places, certificates(file)[:1], now))
+            files.insert(0, remembered(places.directory, certificates(file)[:1], now))
         _make(folder)
         replace_files(files)
     return folder
@@ -97,7 +97,7 @@ def issue_node(
             replace_files(new)
         else:
             former = [certificates(file)[0] for file in known.files]
-            replace_files([remembered(places, former, now), *new])
+            replace_files([remembered(places.directory, former, now), *new])
     return Change.of(places, new)
 
 

@@ -111,7 +111,7 @@ def _sign_by_next(places: Places, signers: Signers, now: dt.datetime) -> Change:
         NewContent(places.directory / FORMER_KEY, signers.current.key, secret=True),
         NewContent(places.directory / KEY, signers.next.key, secret=True),
     ]
-    replace_files([remembered(places, former, now), *files, *keys])
+    replace_files([remembered(places.directory, former, now), *files, *keys])
     _forget(places.directory / NEXT_KEY)
     return Change.of(places, files)
 

@@ -14,6 +14,7 @@ from quorate_client.sealed.office.defining import is_named
 from quorate_operations.certificates.places import Places, certificates
 from quorate_operations.certificates.revoking import revoked_numbers
 from quorate_proto.v1.cluster_pb2 import NodeCertificates, NodeStatus
+from quorate_record.papers.definition import Definition
 
 TAKEN_S = 5.0  # nodes look at their files once a second
 ASK_S = 5.0
@@ -41,16 +42,18 @@ def check_nodes(
 def check_elections(places: Places, authority: x509.Certificate) -> None:
     """Raise NotDone while the officers of a new authority would spoil an election's record."""
     with Client(as_an_officer(places), timeout_s=ASK_S) as client:
-        sealed = [each for each in client.list_elections() if each.sealed]
-        held = [client.get_sealed_election(each.name, e=each.sealed) for each in sealed]
-    if names := [
-        repr(each.definition.title)
-        for each in held
-        if each.stage not in (SealedStage.FINAL, SealedStage.ANNULLED)
-        and not is_named(authority, each.definition)
-    ]:
+        held = under_way(client)
+    if names := [repr(each.title) for each in held if not is_named(authority, each)]:
         why = "sealed under the old CA alone: go on when an officer has confirmed or annulled"
         raise _not_done(names, f"is {why} it", f"are {why} them")
+
+
+def under_way(client: Client) -> list[Definition]:
+    """Return the sealed elections that are neither final nor annulled. Raises QuorateError."""
+    sealed = [each for each in client.list_elections() if each.sealed]
+    held = (client.get_sealed_election(each.name, e=each.sealed) for each in sealed)
+    over = (SealedStage.FINAL, SealedStage.ANNULLED)
+    return [each.definition for each in held if each.stage not in over]
 
 
 def _behind(places: Places, ready: Callable[[NodeCertificates], bool], what: str) -> NotDone | None:

@@ -24,6 +24,7 @@ from quorate_operations.provision.certificates import OFFICER_NAME
 NODE_FILE, SETTINGS = "node.pem", "node.toml"
 NODE = "node"
 _ROLE, _NODE = "urn:quorate:officer:", "urn:quorate:node:"
+_FOR_OFFICER = "--officer ROLE --name NAME"
 
 
 @dataclass(frozen=True, slots=True)
@@ -104,6 +105,11 @@ class Places:
         """Return what the named hold. Raises UsageError for a stranger, or who was removed."""
         known = {holding.name for holding in self.holdings}
         if strangers := [name for name in names if name not in known]:
+            if strangers[0] in self.elsewhere:
+                raise UsageError(
+                    f"the certificate of {strangers[0]} is not here: bring its folder, or make a"
+                    f" new one: quorate certificate issue DIR {_for_node(strangers[0])}"
+                )
             some = ", ".join(dict.fromkeys(holding.name for holding in self.holdings))
             raise UsageError(f"nobody here is called {strangers[0]!r}; there are {some}")
         chosen = tuple(each for each in self.holdings if each.name in names)
@@ -138,7 +144,7 @@ def holder(certificate: x509.Certificate) -> tuple[str, str]:
 def _held(files: Iterator[Path]) -> Iterator[Holding]:
     found: dict[tuple[str, str], list[tuple[x509.Certificate, Path]]] = {}
     for file in files:
-        certificate = certificates(file)[0]
+        certificate = _held_in(file)
         who = holder(certificate)
         if not who[1]:
             raise LocalError(f"{file}: neither a node's certificate nor an officer's")
@@ -146,6 +152,22 @@ def _held(files: Iterator[Path]) -> Iterator[Holding]:
     for (name, role), held in found.items():
         newest = max((each for each, _ in held), key=lambda each: each.not_valid_after_utc)
         yield Holding(name, role, newest, tuple(file for _, file in held))
+
+
+def _held_in(file: Path) -> x509.Certificate:
+    content = read_file(file)
+    try:
+        return x509.load_pem_x509_certificates(content)[0]
+    except ValueError as error:
+        whose = _for_node(file.parent.name) if file.name == NODE_FILE else _FOR_OFFICER
+        raise LocalError(
+            f"{file}: not a certificate in PEM; put a copy back, or remove it and make a new one:"
+            f" quorate certificate issue DIR {whose}; nothing was changed"
+        ) from error
+
+
+def _for_node(name: str) -> str:
+    return f"--node {name} --address HOST"
 
 
 def _names(certificate: x509.Certificate) -> x509.SubjectAlternativeName:

@@ -47,7 +47,7 @@ def renew(
         gone = revoked_numbers(places)
         files = reissued(signers, chosen)
         former = (certificates(file)[0] for each in chosen for file in each.files)
-        replace_files([remembered(places, former, now), *files])
+        replace_files([remembered(places.directory, former, now), *files])
     authority_end = signers.current.certificate.not_valid_after_utc
     return Renewal(
         tuple((each.name, each.role) for each in chosen),

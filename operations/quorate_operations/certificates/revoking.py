@@ -60,7 +60,7 @@ def revoke(
     with changing(directory):
         places = Places.of(directory, also)
         signers = load_signers(places, now)
-        theirs = [*_former(places), *(() if replaced_only else _present(places))]
+        theirs = [*_former(directory), *(() if replaced_only else _present(places))]
         numbers: set[int] = set()
         for name in names:
             found = {each.serial_number for each in theirs if name in _called(each)}
@@ -105,16 +105,16 @@ def revocation_lists(
     return [NewContent(folder / REVOKED, content) for folder in folders]
 
 
-def remembered(places: Places, some: Iterable[x509.Certificate], now: dt.datetime) -> NewContent:
+def remembered(directory: Path, some: Iterable[x509.Certificate], now: dt.datetime) -> NewContent:
     """Return the file of those that were replaced, with some more and without those that ended."""
-    known = [each for each in _former(places) if each.not_valid_after_utc > now]
-    return NewContent(places.directory / REPLACED, pem(dict.fromkeys([*known, *some])))
+    known = [each for each in _former(directory) if each.not_valid_after_utc > now]
+    return NewContent(directory / REPLACED, pem(dict.fromkeys([*known, *some])))
 
 
-def _former(places: Places) -> list[x509.Certificate]:
-    path = places.directory / REPLACED
+def _former(directory: Path) -> list[x509.Certificate]:
+    path = directory / REPLACED
     known = certificates(path) if path.exists() and path.stat().st_size else []
-    gone = sorted((places.directory / FORMER).glob(f"*/{NODE_FILE}"))
+    gone = sorted((directory / FORMER).glob(f"*/{NODE_FILE}"))
     return [*known, *(certificates(file)[0] for file in gone)]
 
 

@@ -1,5 +1,6 @@
 """Certificates in the folder: how long they are good, for which addresses, and whether still."""
 
+import os
 import tomllib
 from collections.abc import Iterator
 from contextlib import suppress
@@ -15,7 +16,7 @@ from quorate_client.transport.credentials import credentials
 from quorate_operations.certificates.listing import SOON
 from quorate_operations.certificates.places import NODE, NODE_FILE, Holding, Places, certificates
 from quorate_operations.certificates.revoking import REVOKED, revoked_in, revoked_numbers
-from quorate_operations.certificates.signers import CA
+from quorate_operations.certificates.signers import CA, KEY, load_signers
 from quorate_operations.doctor.findings import Finding, command, fact, problem, warning
 from quorate_operations.doctor.patient import NODES, Patient
 from quorate_operations.processes.entrances import WEB_SETTINGS
@@ -33,6 +34,7 @@ def check_certificates(patient: Patient) -> Iterator[Finding]:
     renew = command("certificate", "renew", patient.folder if patient.whole else "cluster")
     for each in authorities:
         yield from _end("the CA", each, f"{renew} --ca")
+    yield from _signing_key(patient)
     for holding in holdings:
         who = holding.name if holding.role == NODE else f"officer {holding.name}"
         if holding.certificate.serial_number not in revoked:
@@ -45,6 +47,16 @@ def check_certificates(patient: Patient) -> Iterator[Finding]:
             yield fact("officer-revoked", who, "her certificate was revoked")
         if holding.role == NODE:
             yield from _addresses(patient, holding)
+
+
+def _signing_key(patient: Patient) -> Iterator[Finding]:
+    """Try the CA's key, if it is here: else it is found wrong on the day that it is needed."""
+    if patient.whole and os.access(patient.folder / KEY, os.R_OK):
+        try:
+            load_signers(Places.of(patient.folder), datetime.now(UTC))
+        except LocalError as flaw:
+            what, todo = str(flaw).removesuffix(_UNCHANGED), "put this cluster's own key back"
+            yield problem("ca-key-wrong", "the CA", f"{what}: nothing can be renewed", todo)
 
 
 def revoked_node(patient: Patient, name: str) -> Finding:

@@ -21,6 +21,7 @@ from quorate_operations.certificates.places import Places
 from quorate_operations.certificates.renewing import check_time
 from quorate_operations.certificates.revoking import REVOKED
 from quorate_operations.certificates.signers import load_signers
+from quorate_operations.joining.habits import taken_over
 from quorate_operations.joining.neighbours import Members, known_nodes, plan_joiner
 from quorate_operations.provision.archives import archive_of, with_archives
 from quorate_operations.provision.certificates import Identity
@@ -96,7 +97,8 @@ def add_node(
                     f"{directory} has a node {name} at {addresses['client']}: nothing was changed"
                 )
     else:
-        node = plan_joiner(others, name, address, lab=profile.lab)
+        former = next((node for node in known if node.name == name), None)
+        node = plan_joiner(others, name, address, lab=profile.lab, former=former)
         addresses = member(node)
         _write(directory, name, _files(directory, profile, node, others))
     if not listed:
@@ -140,6 +142,7 @@ def _files(
         lab=profile.lab,
         secret=secret,
         ca=read_file(directory / "ca.pem"),
+        more=taken_over(directory, node.name, (each.name for each in others)),
     )
     former = places.node(node.name)  # voters may know it by names that were added later
     hosts = dict.fromkeys([*node.hosts, *(() if former is None else former.hosts)])

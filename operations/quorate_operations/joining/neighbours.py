@@ -11,6 +11,7 @@ from quorate_client.errors import LocalError
 from quorate_client.fields.endpoints import host_and_port
 from quorate_client.files.reading import read_file
 from quorate_client.profile import Profile
+from quorate_operations.joining.habits import metrics_of
 from quorate_operations.provision.hosts import Ports, check_together, plan_machine
 from quorate_operations.provision.plan import PEER_HOSTS, NodePlan, Plan
 from quorate_operations.provision.spellings import LOOPBACK, is_loopback, is_same
@@ -27,7 +28,7 @@ def known_nodes(directory: Path, profile: Profile, members: Members | None) -> t
     Raises LocalError if no folder tells where one is for the others.
     """
     if members is not None:
-        return tuple(map(_node, members))
+        return tuple(_node(directory, each) for each in members)
     peers: dict[str, str] = {}
     for settings in sorted(directory.glob("nodes/*/node.toml")):
         try:
@@ -41,7 +42,10 @@ def known_nodes(directory: Path, profile: Profile, members: Members | None) -> t
             " folder of a node that runs there, or its node.toml"
         )
     return tuple(
-        _node({"name": n.name, "client": n.client, "officer": n.officer, "peer": peers[n.name]})
+        _node(
+            directory,
+            {"name": n.name, "client": n.client, "officer": n.officer, "peer": peers[n.name]},
+        )
         for n in profile.nodes
     )
 
@@ -73,6 +77,8 @@ def plan_joiner(
             own_machine=not is_loopback(node.host) if not others else not all_at(others, node.host),
             peer_host=node.peer_host or _inner_host(others, node.host),
         )
+        if former is not None and former.metrics_port and is_same(former.host, node.host):
+            node = replace(node, metrics_host=former.metrics_host, metrics_port=former.metrics_port)
     check_together([*others, node])
     Plan((*others, node), lab=lab)  # which sees to their ports
     return node
@@ -90,7 +96,7 @@ def _next_here(others: Sequence[NodePlan], name: str) -> NodePlan:
     clients = [node.client_port for node in others]
     officers = [node.officer_port for node in others if node.officer_port is not None]
     peers = [node.peer_port for node in others]
-    taken = {*clients, *officers, *peers}
+    taken = {*clients, *officers, *peers, *(node.metrics_port for node in others)}
 
     def following(ports: Sequence[int]) -> int:
         port = next(port for port in count(max(ports) + 1) if port not in taken)
@@ -105,7 +111,7 @@ def _next_here(others: Sequence[NodePlan], name: str) -> NodePlan:
         officer_port=following(officers) if officers else None,
         peer_port=following(peers),
         peer_host=_inner_host(others, host),
-        metrics_port=client_port + METRICS_FROM_CLIENT,
+        metrics_port=following([client_port + METRICS_FROM_CLIENT - 1]),
     )
 
 
@@ -118,8 +124,9 @@ def _inner_host(others: Sequence[NodePlan], host: str) -> str | None:
     return next(each for each in inner if each not in taken)
 
 
-def _node(member: Mapping[str, Any]) -> NodePlan:
-    """Read what a cluster says of a member."""
+def _node(directory: Path, member: Mapping[str, Any]) -> NodePlan:
+    """Read what a cluster says of a member; of its metrics only its own settings know."""
+    metrics_host, metrics_port = metrics_of(directory, member["name"]) or (LOOPBACK, None)
     host, client_port = host_and_port(member["client"])
     officer = member.get("officer")
     officer_host, officer_port = (None, None) if not officer else host_and_port(officer)
@@ -132,4 +139,6 @@ def _node(member: Mapping[str, Any]) -> NodePlan:
         peer_port=peer_port,
         officer_host=officer_host,
         peer_host=peer_host,
+        metrics_host=metrics_host,
+        metrics_port=metrics_port,
     )

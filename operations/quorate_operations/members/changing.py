@@ -6,7 +6,7 @@ Rule 2: the cluster decides, then the folder follows: a node's own folder, and t
 
 import datetime as dt
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from quorate_client.errors import LocalError
@@ -16,18 +16,23 @@ from quorate_client.methods.members import Purpose
 from quorate_client.profile import Profile
 from quorate_client.second_opinion import best_view
 from quorate_client.sync import Client
+from quorate_operations.certificates.nodes import under_way
 from quorate_operations.certificates.places import Places
 from quorate_operations.certificates.renewing import check_time
 from quorate_operations.certificates.signers import load_signers
 from quorate_operations.joining import add_node, check_makeable
+from quorate_operations.joining.habits import settings_here
 from quorate_operations.joining.neighbours import all_at, known_nodes, plan_joiner
-from quorate_operations.members.following import as_settings, follow, move_folder, settings_of
+from quorate_operations.members.following import as_settings, follow, move_folder
+from quorate_operations.members.signers import check_without, needs
+from quorate_operations.members.tolerance import tolerance_of
 from quorate_operations.processes.process_table import holder_of
 from quorate_operations.provision.folder import check_writable
 from quorate_operations.provision.layout import FORMER
 from quorate_operations.provision.plan import NodePlan
 from quorate_operations.up.lock import LOCK_FILE
 from quorate_proto.v1.members_pb2 import Member
+from quorate_record.papers.definition import Definition
 
 
 @dataclass(frozen=True, slots=True)
@@ -36,6 +41,7 @@ class Changed:
 
     `files`: what the node's machine needs a copy of. `settings`: with which its node is started on
     this machine, which an `up` that runs does. `reason`: why it was refused; nothing was done then.
+    `needs`: what sealed elections that are under way need beside a majority, a sentence each.
     """
 
     outcome: PutMemberOutcome | RemoveMemberOutcome
@@ -44,6 +50,7 @@ class Changed:
     files: tuple[Path, ...] = ()
     settings: Path | None = None
     up_runs: bool = False
+    needs: tuple[str, ...] = ()
 
 
 class Members:
@@ -68,10 +75,11 @@ class Members:
             return _unknown(PutMemberOutcome.MEMBER_NOT_FOUND, before, name)
         anew = known is None or purpose == "replace"
         node = self._planned(before, name, address, anew=anew)
-        settings = settings_of(self._directory, name) if purpose == "move" else None
+        settings = settings_here(self._directory, name) if purpose == "move" else None
         self._check_writable(name, anew=anew)
         if anew and not self._is_heard(before, name):  # else the cluster refuses it
             _check_unused(self._directory / "nodes" / name)
+        sealed = self._sealed(before) if known is None else []
         answer = self._client.put_member(
             name,
             purpose,
@@ -83,15 +91,20 @@ class Members:
         if answer.outcome not in (PutMemberOutcome.PUT, PutMemberOutcome.UNCHANGED):
             return Changed(answer.outcome, reason=answer.reason)
         if purpose != "move":
-            return self._laid_out(answer, name, anew=anew)
+            return _with_needs(self._laid_out(answer, name, anew=anew), sealed)
         files: tuple[Path, ...] = ()
         if settings is not None:
             files = move_folder(self._directory, node, settings, answer.members)
         follow(self._directory, answer.members, moved=name)
         return Changed(answer.outcome, answer.members, files=files)
 
-    def remove(self, name: str, *, even_without_majority: bool = False) -> Changed:
-        """Remove a member; its folder stays. Raises QuorateError."""
+    def remove(
+        self, name: str, *, even_without_majority: bool = False, even_if_needed: bool = False
+    ) -> Changed:
+        """Remove a member; its folder stays. Raises QuorateError.
+
+        `even_if_needed`: though a sealed election can't be finished without it.
+        """
         before = self._client.list_members()
         if _find(before, name) is None:
             listed = {node.name for node in self._profile.nodes}
@@ -100,6 +113,9 @@ class Members:
             follow(self._directory, before)
             return Changed(RemoveMemberOutcome.REMOVED, before)
         check_writable(self._directory)
+        sealed = self._sealed(before)
+        if not even_if_needed:
+            check_without(name, sealed, self._profile, self._client)
         answer = self._client.remove_member(name, even_without_majority=even_without_majority)
         members, outcome = answer.members, answer.outcome
         if outcome == RemoveMemberOutcome.MEMBER_NOT_FOUND:  # by an earlier try of this call
@@ -107,7 +123,12 @@ class Members:
         if outcome != RemoveMemberOutcome.REMOVED:
             return Changed(outcome, reason=answer.reason)
         follow(self._directory, members)
-        return Changed(outcome, members)
+        return _with_needs(Changed(outcome, members), sealed)
+
+    def _sealed(self, members: Sequence[Member]) -> list[Definition]:
+        """Return the sealed elections under way; without a majority nothing is read or changed."""
+        best = best_view(self._profile, members, Client.list_members, tuple)
+        return under_way(self._client) if tolerance_of(best).now >= 0 else []
 
     def _is_heard(self, members: Sequence[Member], name: str) -> bool:
         """Tell whether a member answers; one that is cut off says so of itself, too."""
@@ -153,6 +174,10 @@ class Members:
         settings = joiner.folder / "node.toml"
         up_runs = holder_of(self._directory / LOCK_FILE) is not None
         return Changed(answer.outcome, answer.members, settings=settings, up_runs=up_runs)
+
+
+def _with_needs(done: Changed, sealed: Sequence[Definition]) -> Changed:
+    return replace(done, needs=tuple(needs(sealed, [member.name for member in done.members])))
 
 
 def _check_unused(folder: Path) -> None:

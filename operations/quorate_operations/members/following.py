@@ -6,7 +6,6 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import cast
 
-from quorate_client.errors import LocalError
 from quorate_client.files.reading import read_file
 from quorate_operations.certificates.issuing import issue_node
 from quorate_operations.certificates.places import NODE_FILE, SETTINGS
@@ -43,17 +42,6 @@ def follow(directory: Path, members: Sequence[Member], *, moved: str = "") -> No
     ]
     if nodes != profile["nodes"]:
         replace_files([NewContent(file, to_toml({**profile, "nodes": nodes}))])
-
-
-def settings_of(directory: Path, name: str) -> Mapping[str, object] | None:
-    """Return a node's settings; None: its folder is not here. Raises LocalError."""
-    file = directory / "nodes" / name / SETTINGS
-    if not file.parent.is_dir():
-        return None
-    try:
-        return tomllib.loads(read_file(file).decode())
-    except ValueError:
-        raise LocalError(f"{file}: not a node's settings") from None
 
 
 def move_folder(

@@ -9,7 +9,7 @@ import datetime as dt
 import json
 import secrets
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 import tomli_w
 
@@ -95,6 +95,8 @@ class Common:
     beginning: Beginning | None = None
     voters_create: bool = True
     """Whether voters may create elections at first; what began with a state has said it there."""
+    more: Mapping[str, object] = field(default_factory=dict[str, object])
+    """Further settings."""
 
     def __repr__(self) -> str:
         return f"Common({self.cluster_id!r})"
@@ -201,4 +203,5 @@ def _settings(
         "listen": node.listening,
         "tls": {"ca": "ca.pem", "certificate": "node.pem", "key": "node.key"},
         "members": members,
+        **common.more,
     }

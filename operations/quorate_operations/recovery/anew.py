@@ -20,6 +20,7 @@ from pathlib import Path
 
 from quorate_client.errors import LocalError
 from quorate_client.profile import Profile
+from quorate_operations.certificates.revoking import REVOKED
 from quorate_operations.processes import contents_command
 from quorate_operations.provision.folder import sync_folder
 from quorate_operations.provision.layout import (
@@ -34,7 +35,9 @@ from quorate_operations.provision.layout import (
 from quorate_operations.provision.replacing import NewContent, replace_files
 from quorate_operations.provision.scratch import scratch
 from quorate_operations.recovery.contents import run_node_command
-from quorate_operations.recovery.survey import ASIDE, NODES, SETTINGS, Survey
+from quorate_operations.recovery.disks import ASIDE, NODES, SETTINGS
+from quorate_operations.recovery.survey import Survey
+from quorate_operations.recovery.trust import all_revoked, of_those_left_out
 from quorate_operations.up.lock import only_one
 
 ARCHIVES = "archives"
@@ -61,9 +64,10 @@ def begin_anew(directory: Path, found: Survey) -> Recovered:
     aside = directory / f"{NODES}{ASIDE}{cluster_id[:8]}"
     try:
         with only_one(directory), scratch(directory, "recovery") as staging:
-            profiles = _profiles(directory, cluster_id)
+            profiles = _profiles(directory, found, cluster_id)
+            others = of_those_left_out(directory, [disk.name for disk in found.founders])
             _prepare(staging, directory, found, cluster_id)
-            _swap(staging, directory, aside, profiles)
+            _swap(staging, directory, aside, [*others, *profiles])
     except OSError as error:
         raise LocalError(f"{error.filename or directory}: {error.strerror or error}") from error
     return Recovered(cluster_id, aside, tuple(each.path for each in profiles[1:]))
@@ -80,10 +84,13 @@ def _prepare(staging: Path, directory: Path, found: Survey, cluster_id: str) -> 
     name = beginning_name(found.best.index, found.best.term, digest)
     records = staging / RECORDS
     take_records(found, records)
-    for disk in found.disks:
+    revoked = all_revoked(directory)
+    for disk in found.founders:
         old, new = directory / NODES / disk.name, staging / NODES / disk.name
         shutil.copytree(old, new, symlinks=True, ignore=shutil.ignore_patterns(disk.data.name))
         _rewrite(new / SETTINGS, found, cluster_id)
+        if revoked:
+            replace_files([NewContent(new / REVOKED, revoked)])
         data = new / disk.data.name
         data.mkdir(0o700)
         os.link(state, data / name)  # one copy for all; each node takes its name away
@@ -95,7 +102,7 @@ def _prepare(staging: Path, directory: Path, found: Survey, cluster_id: str) -> 
         newborn = {
             "cluster_id": cluster_id,
             "name": disk.name,
-            "members": sorted(each.name for each in found.disks),
+            "members": sorted(each.name for each in found.founders),
             "format": FORMAT,
             "begins_with": name,
         }
@@ -125,29 +132,36 @@ def _is_sound(file: Path) -> bool:
 def _rewrite(file: Path, found: Survey, cluster_id: str) -> None:
     """Give a node's settings the new id, and all members: some may have come since it was made."""
     settings = file.read_text(encoding="utf-8").replace(found.cluster_id, cluster_id)
-    members = [dict(disk.addresses) for disk in found.disks]
+    members = [dict(disk.addresses) for disk in found.founders]
     table = tomllib.loads(settings)
     if table.get("members") != members:
         settings = to_toml({**table, "members": members}).decode()
     file.write_text(settings, "utf-8")
 
 
-def _profiles(directory: Path, cluster_id: str) -> list[NewContent]:
-    """Return the clients' profiles with the new id and the former ones: the cluster's own first."""
+def _profiles(directory: Path, found: Survey, cluster_id: str) -> list[NewContent]:
+    """Return the clients' profiles with the new id and members: the cluster's own first."""
     own = Profile.load(directory)
     ids = {"cluster_id": cluster_id, "former_ids": [*own.former_ids, own.cluster_id]}
     profiles: list[NewContent] = []
     for path in (directory / PROFILE, *sorted(directory.glob(f"officers/*/{PROFILE}"))):
         Profile.load(path)  # which says what is wrong with it
         table = tomllib.loads(path.read_text("utf-8"))
-        profiles.append(NewContent(path, to_toml({**table, **ids})))
+        known = {node["name"]: node for node in table["nodes"]}  # as they are seen from there
+        nodes = [
+            known.get(disk.name)
+            or {door: at for door, at in disk.addresses.items() if door != "peer"}
+            for disk in found.founders
+        ]
+        profiles.append(NewContent(path, to_toml({**table, **ids, "nodes": nodes})))
     return profiles
 
 
-def _swap(staging: Path, directory: Path, aside: Path, profiles: Sequence[NewContent]) -> None:
-    """Put the new folders and profiles in place of the old ones; those folders are put aside."""
-    former = [NewContent(profile.path, profile.path.read_bytes()) for profile in profiles]
-    replace_files(profiles)
+def _swap(staging: Path, directory: Path, aside: Path, files: Sequence[NewContent]) -> None:
+    """Put the new folders and files in place of the old ones; those folders are put aside."""
+    former = [NewContent(file.path, file.path.read_bytes()) for file in files if file.path.exists()]
+    made = [file.path for file in files if not file.path.exists()]
+    replace_files(files)
     try:
         (directory / NODES).rename(aside)
         try:
@@ -157,6 +171,8 @@ def _swap(staging: Path, directory: Path, aside: Path, profiles: Sequence[NewCon
             raise
     except BaseException:
         replace_files(former)
+        for path in made:
+            path.unlink()
         raise
     if (directory / ARCHIVES).exists():  # for the nodes' first start: they are of the old cluster
         (directory / ARCHIVES).rename(aside / ARCHIVES)

@@ -8,93 +8,85 @@ log. Of what the disks that are left have, it has all that was acknowledged.
 Rule 3: what was acknowledged is on a majority of the disks. So if fewer than a majority are lost,
 it is on one that is left, and nothing acknowledged is lost. The old disk of a member that was
 replaced is none of these.
+Rule 4: the folder may be older than the best disk, or newer. So the cluster begins anew with those
+members that both name, and those whose disks are here. Whoever is in doubt may have been removed,
+and would never come: a cluster that is too small works, and can grow.
 """
 
-import tomllib
-from collections.abc import Mapping, Sequence
-from dataclasses import asdict, dataclass, field, replace
+from collections.abc import Sequence
+from dataclasses import asdict, dataclass, replace
 from pathlib import Path
-from typing import Any
 
 from quorate_client.errors import LocalError
-from quorate_client.files.reading import read_file
 from quorate_client.profile import Profile
-from quorate_operations.processes import contents_command, quorate_command
+from quorate_operations.processes import quorate_command
 from quorate_operations.provision.newcomers import begins_with_state
-from quorate_operations.recovery.contents import Contents, contents_of, run_node_command
+from quorate_operations.recovery.disks import (
+    ASIDE,
+    NO_DATA,
+    NODES,
+    Disk,
+    cluster_of,
+    look_at,
+    names_in,
+)
 from quorate_operations.recovery.silence import Door, check_silence, doors_of
-
-NODES, ASIDE = "nodes", ".before-"
-"""The nodes' folders, and what their name ends with once a recovery has put them aside."""
-SETTINGS = "node.toml"
-DATA = "data"
-NO_DATA = "no data"
-MEMBER = "member.json"
-"""What every data folder has that a node was ever started on."""
-
-
-@dataclass(frozen=True, slots=True)
-class Disk:
-    """One node's data. `lost` says why it can't be used; then the rest is unknown."""
-
-    name: str
-    data: Path
-    addresses: Mapping[str, str]
-    """Where the node is, as its own settings have it in `[[members]]`."""
-    lost: str = ""
-    index: int = 0
-    """Of the last entry in its log, and its term."""
-    term: int = 0
-    damage: str = ""
-    """What keeps the rest of its log from being read."""
-    contents: Contents | None = None
-    knows: tuple[Door, ...] = ()
-    """Where its log has the members."""
-    since: int = 0
-    """The number of the list of members that gave this disk its seat."""
-    seats: Mapping[str, int] = field(default_factory=dict[str, int])
-    """The same for every member, as its log has it."""
-    incarnation: str | None = None
-    """By which the others know this disk; None while it tells them that it is new."""
-    met: Mapping[str, str] = field(default_factory=dict[str, str])
-    """By which it knows theirs."""
-
-    @property
-    def is_whole(self) -> bool:
-        """Whether a node could go on with it."""
-        return not self.lost and not self.damage
+from quorate_operations.recovery.trust import check_authorities
 
 
 @dataclass(frozen=True, slots=True)
 class Survey:
-    """All disks of a cluster, and the best."""
+    """The disks of a cluster, and the best."""
 
     cluster_id: str
     disks: tuple[Disk, ...]
     best: Disk
     members: tuple[str, ...]
     """Those who voted in the cluster, as the best disk says."""
+    listed: tuple[str, ...] = ()
+    """Those whom the cluster's folder names."""
 
     @property
-    def lost(self) -> tuple[Disk, ...]:
-        """Those that are no more."""
-        return tuple(disk for disk in self.disks if disk.lost)
+    def founders(self) -> tuple[Disk, ...]:
+        """The members of the cluster that begins anew (rule 4)."""
+        return tuple(
+            disk
+            for disk in self.disks
+            if disk is self.best
+            or (disk.name in self.members and (disk.name in self.listed or not disk.lost))
+        )
+
+    @property
+    def left_out(self) -> tuple[str, ...]:
+        """Whom the folder or the best disk names, and who is no founder."""
+        return tuple(sorted({*self.listed, *self.members} - {disk.name for disk in self.founders}))
+
+    @property
+    def moved(self) -> tuple[Disk, ...]:
+        """Founders whom the best disk has at other addresses than their own settings do."""
+
+        def differs(disk: Disk) -> bool:  # either may lack an address that the other has
+            own = set(doors_of([disk.addresses]))
+            told = {door for door in self.best.knows if door.name == disk.name}
+            return not (own <= told or told <= own)
+
+        return tuple(filter(differs, self.founders))
+
+    @property
+    def lost(self) -> tuple[str, ...]:
+        """Those of whose disks nothing is left."""
+        left = {disk.name for disk in self.disks if not disk.lost}
+        return tuple(sorted({*self.listed, *self.members} - left))
 
     @property
     def may_lack(self) -> bool:
         """Whether something acknowledged may be on none of the disks that are left (rule 3)."""
-        return len(self.members) - self.whole >= self.majority
+        return len(self.members) - len(self.whole) >= self.majority
 
     @property
-    def unlisted(self) -> tuple[str, ...]:
-        """Members of which the cluster's folder knows nothing: they are taken for lost."""
-        listed = {disk.name for disk in self.disks}
-        return tuple(name for name in self.members if name not in listed)
-
-    @property
-    def whole(self) -> int:
-        """How many of the members' disks a node could go on with."""
-        return sum(disk.is_whole and disk.name in self.members for disk in self.disks)
+    def whole(self) -> tuple[str, ...]:
+        """The members whose disks a node could go on with."""
+        return tuple(d.name for d in self.disks if d.is_whole and d.name in self.members)
 
     @property
     def majority(self) -> int:
@@ -109,34 +101,47 @@ def survey(directory: Path, *, even_in_doubt: bool = False) -> Survey:
     Raises LocalError if a node runs, a majority is there, or nothing is.
     """
     profile = Profile.load(directory)
-    names = [node.name for node in profile.nodes]
-    listed = doors_of(asdict(node) for node in profile.nodes)
-    check_silence(profile, listed, even_in_doubt=even_in_doubt)
-    if not (directory / NODES).exists() and (aside := sorted(directory.glob(f"{NODES}{ASIDE}*"))):
-        raise LocalError(f"{directory}: a recovery was cut off: mv {aside[-1]} {directory / NODES}")
-    ids = {name: _cluster_of(directory / NODES / name) for name in names}
-    if strange := [name for name in names if ids[name] != ids[names[0]]]:
-        raise LocalError(
-            f"{directory / NODES}: {strange[0]} is of cluster {ids[strange[0]]}, {names[0]} of"
-            f" {ids[names[0]]}: bring folders of one cluster"
-        )
-    disks = tuple(_look_at(directory / NODES / name, name, ids[name]) for name in names)
+    listed = tuple(node.name for node in profile.nodes)
+    doors = doors_of(asdict(node) for node in profile.nodes)
+    check_silence(profile, doors, even_in_doubt=even_in_doubt)
+    cluster_id, disks = _read(directory, listed)
     left = [disk for disk in disks if not disk.lost]
     if not left:
         raise LocalError(f"{directory}: {_nothing_left(directory, disks)}")
-    check_silence(profile, _elsewhere(listed, disks), even_in_doubt=even_in_doubt)
     best = max(left, key=lambda disk: (disk.term, disk.index))
-    disks = tuple(_judged(disk, best) for disk in disks)
-    told = () if best.contents is None else best.contents.members
-    found = Survey(ids[names[0]], disks, best, told or tuple(names))
-    if found.whole >= found.majority:
-        missing = [disk.name for disk in disks if disk.name in found.members and not disk.is_whole]
-        flags = [word for name in missing[:1] for word in ("--replace", name)]
+    members = (best.contents.members if best.contents else ()) or listed
+    disks = [_judged(disk, best) for disk in disks if disk.name in (best.name, *listed, *members)]
+    check_silence(profile, _elsewhere(doors, disks), even_in_doubt=even_in_doubt)
+    found = Survey(cluster_id, tuple(disks), best, members, listed)
+    if len(found.whole) >= found.majority:
         raise LocalError(
             f"{directory}: a majority of the disks is there, so nothing is lost, and nothing to"
-            f" recover: start it: {quorate_command('up', directory, *flags)}"
+            f" recover: {_how_to_start(directory, found)}"
         )
+    check_authorities(directory, [disk.name for disk in found.founders])
     return found
+
+
+def _read(directory: Path, listed: Sequence[str]) -> tuple[str, list[Disk]]:
+    """Return the cluster's id, and every disk that is here or should be."""
+    if not (directory / NODES).exists() and (aside := sorted(directory.glob(f"{NODES}{ASIDE}*"))):
+        raise LocalError(f"{directory}: a recovery was cut off: mv {aside[-1]} {directory / NODES}")
+    ids = {name: cluster_of(directory / NODES / name) for name in (*listed, *names_in(directory))}
+    ours = ids[listed[0]]
+    if strange := [name for name in ids if ids[name] != ours]:
+        raise LocalError(
+            f"{directory / NODES}: {strange[0]} is of cluster {ids[strange[0]]}, {listed[0]} of"
+            f" {ours}: bring folders of one cluster"
+        )
+    return ours, [look_at(directory / NODES / name, name, ours) for name in ids]
+
+
+def _how_to_start(directory: Path, found: Survey) -> str:
+    if not set(found.whole) <= set(found.listed):  # `up` would not know of them
+        return f"start the nodes of {', '.join(found.whole)} where they ran"
+    missing = [name for name in found.members if name in found.listed and name not in found.whole]
+    flags = [word for name in missing[:1] for word in ("--replace", name)]
+    return f"start it: {quorate_command('up', directory, *flags)}"
 
 
 def _nothing_left(directory: Path, disks: Sequence[Disk]) -> str:
@@ -162,61 +167,3 @@ def _elsewhere(listed: Sequence[Door], disks: Sequence[Disk]) -> list[Door]:
     """Return where the nodes' settings and logs have members, and the profile does not."""
     known = (door for disk in disks for door in (*disk.knows, *doors_of([disk.addresses])))
     return [door for door in dict.fromkeys(known) if door not in listed]
-
-
-def _cluster_of(folder: Path) -> str:
-    return str(_settings(folder).get("cluster_id"))
-
-
-def _settings(folder: Path) -> dict[str, Any]:
-    """Return a node's settings. Raises LocalError."""
-    file = folder / SETTINGS
-    missing = (
-        "bring that node's folder here, or a copy of it from when the cluster was made: its"
-        " certificate is needed, even if its data are lost"
-    )
-    try:
-        return tomllib.loads(read_file(file, missing=missing).decode())
-    except ValueError as error:
-        raise LocalError(f"{file}: not a node's settings") from error
-
-
-def _look_at(folder: Path, name: str, cluster_id: str) -> Disk:
-    settings = _settings(folder)
-    data = folder / str(settings.get("data_dir", DATA))
-    if data.parent != folder:
-        raise LocalError(
-            f"{folder / SETTINGS} has the data in {data}: bring them to {folder / DATA}, and write"
-            f' data_dir = "{DATA}" there'
-        )
-    addresses: dict[str, str] = next(
-        (each for each in settings["members"] if each["name"] == name), {"name": name}
-    )
-    disk = Disk(name, data, addresses)
-    if not (data / MEMBER).exists():
-        return replace(disk, lost=NO_DATA)
-    try:
-        told = run_node_command(contents_command(data))
-    except LocalError as error:
-        if "is its node running" in str(error):
-            raise
-        return replace(disk, lost=str(error))
-    if (told["cluster_id"], told["name"]) != (cluster_id, name):
-        raise LocalError(
-            f"{data} is {told['name']} of cluster {told['cluster_id']}, not {name} of {cluster_id}:"
-            " bring the right one"
-        )
-    disk = replace(disk, knows=tuple(doors_of(told["seats"])))
-    if not told["counts"]:
-        return replace(disk, lost="it did not vote: it may lack anything")
-    return replace(
-        disk,
-        index=told["index"],
-        term=told["term"],
-        damage=told["damage"],
-        contents=contents_of(told),
-        since=told["since"],
-        incarnation=told["incarnation"],
-        met=told["met"],
-        seats={seat["name"]: seat["since"] for seat in told["seats"]},
-    )

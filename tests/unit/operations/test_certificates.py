@@ -25,8 +25,9 @@ from quorate_operations.certificates.renewing import renew
 from quorate_operations.certificates.revoking import revoke
 from quorate_operations.compose import Volumes
 from quorate_operations.joining import add_node
+from quorate_operations.joining.habits import settings_here
 from quorate_operations.joining.neighbours import known_nodes
-from quorate_operations.members.following import follow, move_folder, settings_of
+from quorate_operations.members.following import follow, move_folder
 from quorate_operations.provision import plan_cluster, plan_hosts, provision
 from quorate_operations.provision.certificates import Authority
 from quorate_operations.provision.folder import write_cluster
@@ -317,7 +318,7 @@ def test_the_certificate_of_a_machine_that_was_replaced_or_moved_can_be_revoked(
         for number, each in enumerate(profile.nodes, 1)
     ]
     planned = next(each for each in known_nodes(folder, profile, None) if each.name == "n2")
-    move_folder(folder, planned, settings_of(folder, "n2") or {}, members)
+    move_folder(folder, planned, settings_here(folder, "n2") or {}, members)
     revoke(folder, [f"{stolen.serial_number:x}"], NOW, replaced_only=True)
     assert stolen in node(folder, "n3").revoked
     assert not node(folder, "n2").is_revoked
@@ -404,3 +405,14 @@ def test_who_revokes_the_key_that_a_member_works_with_is_told_what_follows_and_t
     for harmless in (["n1", "--replaced"], ["operator"], ["n3"]):
         assert main(["certificate", "revoke", str(folder), *harmless]) == 0
         assert capsys.readouterr().err == ""
+
+
+def test_who_has_a_damaged_certificate_is_told_a_way_out_that_works(folder: Path) -> None:
+    cut_certificate(folder)
+    with pytest.raises(LocalError, match=r"remove it .* issue DIR --node n3 --address HOST"):
+        renew(folder, ["n3"], NOW)
+    (folder / "nodes/n3/node.pem").unlink()
+    with pytest.raises(LocalError, match="issue DIR --node n3 --address HOST"):
+        renew(folder, ["n3"], NOW)
+    assert main(["certificate", "issue", str(folder), "--node", "n3", "--address", "::1"]) == 0
+    assert node(folder, "n3")

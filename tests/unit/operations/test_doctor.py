@@ -227,3 +227,10 @@ def test_ports_and_disks_of_other_machines_are_not_looked_for_here(tmp_path: Pat
     assert patient.apart
     assert not patient.here
     assert not [*CHECKS["ports"](patient), *CHECKS["disks"](patient), *CHECKS["limits"](patient)]
+
+
+def test_a_ca_key_that_does_not_fit_is_found_before_it_is_needed(folder: Path) -> None:
+    (folder / "ca.key").write_bytes((folder / "nodes/n1/node.key").read_bytes())
+    assert set(found("certificates", folder)) == {"ca-key-wrong"}
+    (folder / "ca.key").unlink()  # it is best kept elsewhere
+    assert not found("certificates", folder)

@@ -175,3 +175,32 @@ def test_a_node_whose_folder_is_elsewhere_is_not_made_a_second_time(apart: Path)
     (apart / "nodes/n2").rename(apart.parent / "n2")
     with pytest.raises(LocalError, match="has a node n2, whose folder is elsewhere"):
         add_node(apart, "n2", "b,peer=10.0.0.2")
+
+
+def set_in(folder: Path, name: str, lines: str) -> None:
+    file = folder / "nodes" / name / "node.toml"
+    file.write_text(lines + file.read_text())
+
+
+def test_a_new_node_has_what_all_have_alike_and_opens_no_door_that_one_has_shut(
+    apart: Path,
+) -> None:
+    set_in(apart, "n1", "log_format = 'json'\nlog_level = 'debug'\n")
+    set_in(apart, "n2", "log_format = 'json'\ncourse_login = false\n")
+    config = load_config(add_node(apart, "n3", "c").folder / "node.toml", {})
+    assert (config.log_format, config.log_level, config.course_login) == ("json", "info", False)
+
+
+def test_a_new_disk_has_the_settings_of_the_old_one_and_is_monitored_as_that(apart: Path) -> None:
+    set_in(apart, "n1", "log_level = 'debug'\n")
+    file = apart / "nodes/n1/node.toml"
+    file.write_text(file.read_text().replace("127.0.0.1:7701", "0.0.0.0:9100"))
+    add_node(apart, "n1", "a", anew=True)
+    assert (toml(file)["log_level"], toml(file)["listen"]["metrics"]) == ("debug", "0.0.0.0:9100")
+
+
+def test_no_node_gets_the_port_of_another_one_s_metrics(tmp_path: Path) -> None:
+    provision(tmp_path / "c", plan_cluster(nodes=2, client_port=7401, metrics_port=7403))
+    with pytest.raises(LocalError, match="the metrics port of n1"):
+        add_node(tmp_path / "c", "n3", "127.0.0.1:7403")
+    assert add_node(tmp_path / "c", "n3").addresses["client"] == "127.0.0.1:7405"

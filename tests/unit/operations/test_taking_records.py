@@ -3,8 +3,8 @@
 from hashlib import sha256
 from pathlib import Path
 
+from quorate_operations.recovery import Disk, Survey
 from quorate_operations.recovery.anew import take_records
-from quorate_operations.recovery.survey import Disk, Survey
 
 
 def put(disk: Disk, content: bytes, *, bad: bytes = b"") -> str:

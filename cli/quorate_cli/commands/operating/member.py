@@ -1,6 +1,6 @@
 """`quorate member`: who the members of the cluster are."""
 
-from collections.abc import Callable, Generator
+from collections.abc import Callable, Generator, Sequence
 from contextlib import contextmanager
 from enum import StrEnum
 from typing import Annotated
@@ -53,6 +53,7 @@ class Majority(StrEnum):
     """What `--force` accepts where a member goes."""
 
     NO_MAJORITY = "no-majority"
+    SEALED_ELECTION = "sealed-election"
 
 
 ForceReachOption = Annotated[
@@ -103,11 +104,12 @@ def remove(
     settings: Settings,
     name: NameArgument,
     force: Annotated[
-        Majority | None,
+        list[Majority] | None,
         typer.Option(
             "--force",
             help="`no-majority`: though no majority of the others answers. No ballot is taken "
-            "until one does.",
+            "until one does. `sealed-election`: though one that is under way needs it, and may "
+            "never be counted. Repeatable.",
         ),
     ] = None,
 ) -> None:
@@ -117,11 +119,16 @@ def remove(
 
     Example: quorate member remove n4
     """
+    risks = force or []
     done = _change(
         settings,
         ["remove", name],
-        {"--force": force},
-        lambda members: members.remove(name, even_without_majority=force is not None),
+        [("--force", risk) for risk in risks],
+        lambda members: members.remove(
+            name,
+            even_without_majority=Majority.NO_MAJORITY in risks,
+            even_if_needed=Majority.SEALED_ELECTION in risks,
+        ),
     )
     shown.removed(name, done, as_json=settings.json)
 
@@ -170,7 +177,7 @@ def _put(
     return _change(
         settings,
         [purpose, name],
-        {"--address": address, "--force": force},
+        [("--address", address), ("--force", force)],
         lambda members: members.put(purpose, name, address, even_unreachable=force is not None),
     )
 
@@ -178,16 +185,16 @@ def _put(
 def _change(
     settings: Settings,
     words: list[str],
-    options: dict[str, str | None],
+    options: Sequence[tuple[str, str | None]],
     change: Callable[[Members], Changed],
 ) -> Changed:
     """Do it; raise Rejected if the cluster refused it, with the way to do it all the same."""
     if settings.endpoints is not None:
         raise typer.BadParameter("members are changed in the cluster's folder: give --cluster DIR")
-    given_options = [word for option, value in options.items() if value for word in (option, value)]
+    given_options = [word for option, value in options if value for word in (option, value)]
     verb, name = words
     again = ["member", verb, *with_names([*settings.flags(), *given_options], name)]
-    forced = options.get("--force") == Majority.NO_MAJORITY
+    forced = ("--force", Majority.NO_MAJORITY) in options
     with _repeatable(again, _UNCONFIRMED if forced else _UNTOLD), settings.client() as client:
         done = change(Members(folder_of(settings.folder()), settings.profile(), client))
     if done.reason:

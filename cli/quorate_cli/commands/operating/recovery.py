@@ -16,7 +16,6 @@ from quorate_client.errors import NotDone
 from quorate_operations.recovery import Disk, Recovered, Survey, begin_anew, survey
 
 YES = "yes"
-_UNLISTED = "has no folder here, and is left out"
 
 
 class Risk(StrEnum):
@@ -69,7 +68,9 @@ def recover(
         "cluster_id": done.cluster_id,
         "former_cluster_id": found.cluster_id,
         "from": found.best.name,
-        "lost": [*(disk.name for disk in found.lost), *found.unlisted],
+        "members": [disk.name for disk in found.founders],
+        "left_out": list(found.left_out),
+        "lost": list(found.lost),
         "may_lack": found.may_lack,
         "aside": str(done.aside),
         "officers": [str(path) for path in done.officers],
@@ -98,7 +99,8 @@ def _for_officers(done: Recovered) -> list[str]:
 
 def _found(found: Survey) -> list[str]:
     rows = [(disk.name, *_row(disk)) for disk in found.disks]
-    rows += [(name, "-", "-", "-", f"lost: {_UNLISTED}") for name in found.unlisted]
+    absent = sorted(set(found.lost) - {disk.name for disk in found.disks})
+    rows += [(name, "-", "-", "-", "lost: no folder here") for name in absent]
     lines = laid_out(("node", "last entry", "last written", "ballots", "state"), rows)
     if found.may_lack:
         newest = found.best.contents.newest_time if found.best.contents else None
@@ -114,6 +116,23 @@ def _found(found: Survey) -> list[str]:
             f"unless the members have changed since they were {', '.join(found.members)}",
         ]
     lines.append("never start a node on a lost disk that turns up: it is of the old cluster")
+    return [*lines, *_to_come(found)]
+
+
+def _to_come(found: Survey) -> list[str]:
+    """Say where the folder and the best disk differ: either may be the older one."""
+    lines = [f"the members will be {', '.join(disk.name for disk in found.founders)}"]
+    if found.left_out:
+        lines += [
+            f"left out, as not both this folder and {found.best.name}'s log have them as members:",
+            f"  {', '.join(found.left_out)}; `quorate member add` takes them afterwards",
+        ]
+    for disk in found.moved:
+        lines += [
+            f"{disk.name} will be at {disk.addresses.get('client')}, as its settings here have it;",
+            f"  {found.best.name}'s log has it elsewhere. `quorate member move` mends that",
+        ]
+    lines.append("if this folder is an old copy, revoke again what was revoked since")
     return lines
 
 

@@ -53,7 +53,8 @@ def moved(name: str, done: Changed, *, as_json: bool) -> None:
 
 def removed(name: str, done: Changed, *, as_json: bool) -> None:
     """Tell of a member that was removed."""
-    lines = [f"removed: {name}; its node ends by itself, and its folder is of no more use"]
+    folder = "; keep its folder for now" if done.needs else ", and its folder is of no more use"
+    lines = [f"removed: {name}; its node ends by itself{folder}"]
     _tell(name, done, lines, as_json=as_json)
 
 
@@ -64,8 +65,9 @@ def _tell(name: str, done: Changed, lines: Sequence[str], *, as_json: bool) -> N
         "files": [str(file) for file in done.files],
         "settings": None if done.settings is None else str(done.settings),
         **_document(done.members),
+        "needs": list(done.needs),
     }
-    output.tell(document, *lines, *_tolerated(done.members), as_json=as_json)
+    output.tell(document, *lines, *_tolerated(done.members), *done.needs, as_json=as_json)
 
 
 def _tolerated(members: Sequence[Member]) -> Sequence[str]:
