@@ -18,6 +18,7 @@ from quorate_operations.provision.certificates import Authority, Identity
 from quorate_web.__main__ import main
 from quorate_web.guard import limits, places
 from quorate_web.serving import certificate, polite, server, threshold
+from quorate_web.site import client
 from quorate_web.site.settings import load_settings
 from support.cluster import PATIENCE_S, free_ports
 
@@ -265,3 +266,19 @@ async def test_the_pages_go_on_when_they_are_told_to_reload(tmp_path: Path) -> N
         assert signal.getsignal(signal.SIGHUP) is not signal.SIG_DFL  # else this test would die
         os.kill(os.getpid(), signal.SIGHUP)
         assert await there.ask()
+
+
+async def test_the_pages_ask_the_nodes_though_nobody_visits(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    called = asyncio.Event()
+
+    def call(_: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        called.set()
+        writer.close()
+
+    monkeypatch.setattr(client, "IN_TOUCH_S", 0.01)
+    async with await asyncio.start_server(call, "127.0.0.1", port := free_ports(1)):
+        monkeypatch.setitem(globals(), "NO_CLUSTER", NO_CLUSTER.replace(':1"', f':{port}"'))
+        async with entrance(tmp_path), asyncio.timeout(PATIENCE_S):
+            await called.wait()

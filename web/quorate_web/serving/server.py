@@ -18,7 +18,7 @@ from quorate_web.serving.app import make_app
 from quorate_web.serving.certificate import keep_fresh, tls_of
 from quorate_web.serving.polite import Polite
 from quorate_web.serving.threshold import Threshold
-from quorate_web.site.client import client_of
+from quorate_web.site.client import client_of, in_touch
 from quorate_web.site.settings import Settings
 
 log = logging.getLogger(__name__)
@@ -95,7 +95,7 @@ async def serve(settings: Settings) -> None:
         )
         with _listening(settings) as listening:
             log.info("pages at %s://%s", "https" if tls else "http", settings.listen)
-            async with keep_fresh(tls, settings):
+            async with keep_fresh(tls, settings), in_touch(client):
                 await _Server(config, tls, Places(settings.proxies)).serve(sockets=[listening])
         log.info("stopped")
 
