@@ -59,7 +59,7 @@ def test_a_new_cluster_from_a_backup_has_everything_and_is_another_one(
         backup = client.backup(tmp_path / "b")
         assert client.cast_ballot("lunch", "b", by=old.bob).outcome == COUNTED  # too late for it
     running = Profile.load(old.cluster.folder)
-    assert newer_than(backup, look_into(backup), running) == (1, 0, 0)
+    assert newer_than(backup, look_into(backup), running) == (1, 0, 0, False)
     new = LocalCluster(tmp_path / "new", make=partial(restore, backup.path))
     with new, Client(new.folder) as client:
         new.same_digest()
@@ -108,7 +108,8 @@ def test_a_cluster_begins_anew_from_the_disk_that_is_left(old: Old, tmp_path: Pa
     cluster.same_digest()
     with Client(cluster.folder) as client:
         assert client.cluster_status().cluster_id == done.cluster_id
-        assert newer_than(backup, look_into(backup), Profile.load(cluster.folder)) == (0, 0, 0)
+        newer = newer_than(backup, look_into(backup), Profile.load(cluster.folder))
+        assert newer == (0, 0, 0, True), "who may create elections has changed since"
         assert client.backup(backup.path).header.cluster_id == done.cluster_id
         assert client.cast_ballot("lunch", "b", by=old.ann).outcome == ALREADY_CAST
         assert client.cast_ballot("lunch", "b", by=old.bob).outcome == COUNTED

@@ -9,8 +9,12 @@ import pytest
 
 from quorate_cli.main import main
 from quorate_client import Client, LocalError, Profile
+from quorate_operations.certificates.new_authority import change_authority
 from quorate_operations.certificates.revoking import revoke
+from quorate_operations.doctor import examine
 from quorate_operations.recovery import begin_anew, survey
+from quorate_proto.v1.cluster_pb2 import NodeStatus
+from support.cluster import eventually
 from support.growing import GrowingCluster
 from support.sealed.on_nodes import announce
 
@@ -28,6 +32,10 @@ def test_a_recovery_in_an_old_copy_takes_later_members_and_no_removed_ones(tmp_p
         cluster.wait_counted("n2", "n3", "n4")
     for name in ("n3", "n4"):
         shutil.copytree(cluster.folder / "nodes" / name, old / "nodes" / name)
+    with pytest.raises(LocalError, match="has the newest data") as refusal:
+        survey(old)
+    entry, profile = str(refusal.value).partition("there: ")[2], old / "cluster.toml"
+    profile.write_text(profile.read_text().replace("\n]\n", f"\n{entry}\n]\n"))
     with pytest.raises(LocalError, match=r"a majority of the disks .* nodes of n3, n4 where"):
         survey(old)
     shutil.rmtree(old / "nodes/n4")
@@ -62,3 +70,67 @@ def test_no_member_goes_that_a_sealed_election_cannot_do_without(
         assert "'Board' could not be finished" in capsys.readouterr().err
         cluster.wait_counted("n2", "n3", "n4")
         assert main([*remove, "n2", "--force", "sealed-election"]) == 0
+
+
+def test_an_old_copy_undoes_nothing_while_the_cluster_runs(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    def copy(name: str) -> str:
+        return str(
+            shutil.copytree(cluster.folder, tmp_path / name, ignore=shutil.ignore_patterns("data"))
+        )
+
+    def is_refused(why: str, *words: str) -> None:
+        def says_so() -> bool:  # once the nodes have read their files
+            return main(list(words)) == LocalError.exit_code and why in capsys.readouterr().err
+
+        eventually(says_so, why)
+
+    with GrowingCluster(tmp_path / "c", nodes=1) as cluster:
+        now, old = str(cluster.folder), copy("old")
+        assert main(["secret", "rotate", now, "--in", "5s"]) == 0
+        marks = {mark(cluster).secret_fingerprint}
+        assert main(["certificate", "revoke", now, "registrar"]) == 0
+        eventually(lambda: mark(cluster).certificates.revoked, "it is revoked")
+        is_refused("has revoked what", "certificate", "revoke", old, "operator")
+        is_refused("has revoked what", "--cluster", old, "member", "add", "n9")
+        eventually(lambda: mark(cluster).secret_fingerprint not in marks, "the secret is in use")
+        is_refused("has a secret that", "secret", "rotate", old)
+
+        old = copy("older")
+        cluster.add("n2")
+        is_refused("quorate member add n2", "certificate", "renew", old)
+        assert main(["--cluster", old, "member", "add", "n2"]) == 0
+        assert not Path(old, "nodes/n2").exists(), "a second folder would be a second node"
+        assert main(["certificate", "renew", old]) == 0
+
+        cluster.stop("n2")
+        (cluster.folder / "nodes/n2/revoked.pem").unlink()
+        cluster.start("n2")
+        eventually(lambda: "revoked-differs" in codes(cluster), "the doctor sees who lacks it")
+        for _ in range(2):
+            change_authority(cluster.folder, datetime.now(UTC))
+            eventually(lambda: len(mark(cluster).certificates.authorities) == 2, "it has both")
+            is_refused("has a CA that", "certificate", "renew", old)
+
+
+def mark(cluster: GrowingCluster) -> NodeStatus:
+    with Client(cluster.folder) as client:
+        return client.cluster_status().nodes[0]
+
+
+def codes(cluster: GrowingCluster) -> set[str]:
+    return {finding.code for finding in examine(cluster.folder).findings}
+
+
+def test_an_add_that_broke_off_does_not_keep_the_folder_of_the_one_that_was_removed(
+    tmp_path: Path,
+) -> None:
+    with GrowingCluster(tmp_path / "c", nodes=2) as cluster:
+        cluster.remove("n2")
+        cluster.wait_exit("n2")
+        desk = shutil.copytree(cluster.folder, tmp_path / "desk")  # only the cluster hears of it
+        assert main(["--cluster", str(desk), "member", "add", "n2"]) == 0
+        assert main(["--cluster", str(cluster.folder), "member", "add", "n2"]) == 0
+        cluster.start("n2")
+        cluster.wait_counted("n2")

@@ -11,6 +11,7 @@ import sys
 from collections.abc import Iterator
 from dataclasses import asdict
 from datetime import UTC, datetime, timedelta
+from hashlib import sha256
 from pathlib import Path
 from typing import BinaryIO
 
@@ -110,8 +111,19 @@ def _summary(state: Elections) -> dict[str, object]:
         "cluster_time": _time(clock.now_us),
         "newest_time": _time(max(clock.readings.values(), default=NEVER_US)),
         "voters": sum(voter.registered for voter in state.roll),
+        "names": sum(1 for _ in state.roll),
+        "rights": _rights(state).hex(),
         "elections": [_election(state, election) for election in state.in_order()],
     }
+
+
+def _rights(state: Elections) -> bytes:
+    """Return a hash of who may vote, with which key and weight, and who may create elections."""
+    hashed = sha256(repr((state.creators.groups, state.creators.officers_alone)).encode())
+    for voter in state.roll:
+        rights = (voter.name, voter.group, voter.key_version, voter.registered, voter.weight)
+        hashed.update(repr(rights).encode())
+    return hashed.digest()
 
 
 def _election(state: Elections, election: Election) -> dict[str, object]:

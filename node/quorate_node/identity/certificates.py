@@ -87,6 +87,8 @@ class Certificates:
             warning=self.warning(),
             authorities=self.current.authorities,
             issuer=self.current.issuer,
+            revoked=len(self.current.revoked),
+            revoked_fingerprint=self.current.revoked.fingerprint,
         )
 
     def is_revoked(self, certificate: bytes) -> bool:

@@ -8,6 +8,7 @@ from cryptography.hazmat.primitives.hmac import HMAC
 from cryptography.hazmat.primitives.kdf.hkdf import HKDF
 
 from quorate_node.settings.secrets_file import EVER_US, ClusterSecret
+from quorate_proto.signing import fingerprints
 
 KEY_BYTES = 32
 SKEW_US = 5_000_000  # another node may begin with a new secret so much earlier or later
@@ -38,7 +39,7 @@ class KeyRing:
                 login=_keyed(secret.value, cluster_id, b"quorate login challenge v1"),
                 course=_keyed(secret.value, cluster_id, b"quorate challenge v1"),
                 token=_keyed(secret.value, cluster_id, b"quorate token v1"),
-                fingerprint=_derive(secret.value, cluster_id, b"quorate fingerprint v1")[:8],
+                fingerprint=fingerprints.of_secret(secret.value, cluster_id),
                 from_us=secret.from_us,
                 retired_us=retired_us,
                 until_us=secret.until_us,

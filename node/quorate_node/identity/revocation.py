@@ -9,18 +9,20 @@ Rule 3: without the file nothing is revoked, as in a new cluster.
 import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
+from functools import cached_property
 from pathlib import Path
 
 from cryptography import x509
 
 from quorate_node.errors import SetupError, setup_error
+from quorate_proto.signing import fingerprints
 from quorate_proto.signing.authorities import has_issued
 
 _LIST = re.compile(rb"-----BEGIN X509 CRL-----.*?-----END X509 CRL-----", re.DOTALL)
 MOST_BYTES = 16 * 1024 * 1024  # a hundred thousand certificates
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True)
 class Revoked:
     """The numbers on the lists that count, each with the authorities that say so."""
 
@@ -29,6 +31,11 @@ class Revoked:
     )
     authorities: tuple[x509.Certificate, ...] = ()
     """All that are trusted."""
+
+    @cached_property
+    def fingerprint(self) -> bytes:
+        """By which an operator's folder sees whether it knows the same."""
+        return fingerprints.of_revoked(self.by)
 
     def __len__(self) -> int:
         return len(self.by)

@@ -11,7 +11,7 @@ from quorate_client import Client, SealedStage
 from quorate_client.errors import NotDone, QuorateError
 from quorate_client.profile import Profile
 from quorate_client.sealed.office.defining import is_named
-from quorate_operations.certificates.places import Places, certificates
+from quorate_operations.certificates.places import Places, certificates, is_pair
 from quorate_operations.certificates.revoking import revoked_numbers
 from quorate_proto.v1.cluster_pb2 import NodeCertificates, NodeStatus
 from quorate_record.papers.definition import Definition
@@ -89,6 +89,7 @@ def as_an_officer(places: Places) -> Profile:
             role: officer
             for role, officer in Profile.load(folder).officers.items()
             if certificates(officer.certificate)[0].serial_number not in gone
+            and is_pair(officer.certificate, officer.key)
         }
         if good:
             return replace(places.profile, officers=good)

@@ -9,12 +9,14 @@ and what it holds can be revoked; it gets nothing new.
 
 import tomllib
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Self
 from urllib.parse import unquote
 
 from cryptography import x509
+from cryptography.hazmat.primitives.serialization import load_pem_private_key
 
 from quorate_client.errors import LocalError, UsageError
 from quorate_client.files.reading import read_file
@@ -127,6 +129,14 @@ def certificates(path: Path) -> list[x509.Certificate]:
         return x509.load_pem_x509_certificates(read_file(path))
     except ValueError as error:
         raise LocalError(f"{path}: not a certificate in PEM; nothing was changed") from error
+
+
+def is_pair(file: Path, key: Path) -> bool:
+    """Tell whether a key is a certificate's: a renewal may have been cut off between the two."""
+    with suppress(LocalError, ValueError, TypeError):
+        own = load_pem_private_key(read_file(key), None)
+        return own.public_key() == certificates(file)[0].public_key()
+    return False
 
 
 def holder(certificate: x509.Certificate) -> tuple[str, str]:

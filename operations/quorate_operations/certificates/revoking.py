@@ -85,6 +85,20 @@ def revoked_in(files: Sequence[Path], trusted: Sequence[x509.Certificate]) -> se
     return {entry.serial_number for each in _lists(files, trusted) for entry in each}
 
 
+def all_revoked(directory: Path) -> bytes:
+    """Return lists that have all that is revoked in any of the folders. Raises LocalError."""
+    files = [directory / REVOKED, *sorted(directory.glob(f"nodes/*/{REVOKED}"))]
+    trusted = certificates(directory / "ca.pem")
+    numbers = {file: revoked_in([file], trusted) for file in files}
+    known: set[int] = set()
+    lists = b""
+    for file in sorted(files, key=lambda file: -len(numbers[file])):
+        if numbers[file] - known:
+            known |= numbers[file]
+            lists += file.read_bytes()
+    return lists
+
+
 def in_use(places: Places) -> tuple[Holding, ...]:
     """Return what members and officers hold, and was not taken back."""
     gone = revoked_numbers(places)

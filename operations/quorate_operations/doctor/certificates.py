@@ -14,7 +14,14 @@ from quorate_client.fields.endpoints import host_and_port
 from quorate_client.files.reading import read_file
 from quorate_client.transport.credentials import credentials
 from quorate_operations.certificates.listing import SOON
-from quorate_operations.certificates.places import NODE, NODE_FILE, Holding, Places, certificates
+from quorate_operations.certificates.places import (
+    NODE,
+    NODE_FILE,
+    Holding,
+    Places,
+    certificates,
+    is_pair,
+)
 from quorate_operations.certificates.revoking import REVOKED, revoked_in, revoked_numbers
 from quorate_operations.certificates.signers import CA, KEY, load_signers
 from quorate_operations.doctor.findings import Finding, command, fact, problem, warning
@@ -39,6 +46,7 @@ def check_certificates(patient: Patient) -> Iterator[Finding]:
         who = holding.name if holding.role == NODE else f"officer {holding.name}"
         if holding.certificate.serial_number not in revoked:
             yield from _end(who, holding.certificate, renew)
+            yield from _officers_key(who, holding, renew)
         elif holding.role == NODE:
             yield revoked_node(patient, holding.name)
         elif _is_own(patient, holding):
@@ -57,6 +65,13 @@ def _signing_key(patient: Patient) -> Iterator[Finding]:
         except LocalError as flaw:
             what, todo = str(flaw).removesuffix(_UNCHANGED), "put this cluster's own key back"
             yield problem("ca-key-wrong", "the CA", f"{what}: nothing can be renewed", todo)
+
+
+def _officers_key(who: str, holding: Holding, renew: str) -> Iterator[Finding]:
+    """Try an officer's key; a node's is tried as the node would."""
+    for file in () if holding.role == NODE else holding.files:
+        if os.access(key := file.with_suffix(".key"), os.R_OK) and not is_pair(file, key):
+            yield problem("key-wrong", who, f"{key} is not the key of her certificate", renew)
 
 
 def revoked_node(patient: Patient, name: str) -> Finding:

@@ -5,7 +5,7 @@ Rule 2: the course's login stays shut if any of them has shut it: one open door 
 """
 
 import tomllib
-from collections.abc import Iterable
+from collections.abc import Sequence
 from contextlib import suppress
 from pathlib import Path
 from typing import Any
@@ -39,19 +39,32 @@ def settings_here(directory: Path, name: str) -> dict[str, Any] | None:
         raise LocalError(f"{file}: not a node's settings") from None
 
 
-def taken_over(directory: Path, name: str, others: Iterable[str]) -> dict[str, object]:
-    """Return those settings for a new node of that name. Raises LocalError."""
-    here = [other for other in others if (directory / "nodes" / other / "node.toml").exists()]
-    theirs = [settings_here(directory, other) or {} for other in here]
+def taken_over(directory: Path, name: str, members: Sequence[str]) -> dict[str, object]:
+    """Return those settings for a new node, or a new disk of one of the `members`.
+
+    Raises LocalError.
+    """
+    here = [each for each in members if (directory / "nodes" / each / "node.toml").exists()]
+    theirs = [settings_here(directory, each) or {} for each in here if each != name]
     own: dict[str, Any] = {}
     with suppress(LocalError):  # they may be why it is replaced
-        own = settings_here(directory, name) or {}
-    first = theirs[0] if theirs else {}
-    alike = {key: it for key, it in first.items() if all(each.get(key) == it for each in theirs)}
-    taken = {key: it for key, it in (alike | own).items() if key not in _ITS_OWN}
+        own = (settings_here(directory, name) if name in here else None) or {}
+    taken = {key: it for key, it in (_alike(theirs) | own).items() if key not in _ITS_OWN}
     if any(each.get("course_login") is False for each in theirs):
         taken["course_login"] = False
     return taken
+
+
+def _alike(tables: Sequence[Any]) -> dict[str, Any]:
+    """Return what all tables have, also of the tables in them."""
+    alike: dict[str, Any] = {}
+    for key in tables[0] if tables else ():
+        values = [table.get(key) for table in tables]
+        if all(isinstance(value, dict) for value in values):
+            alike[key] = _alike(values)
+        elif values.count(values[0]) == len(values):
+            alike[key] = values[0]
+    return alike
 
 
 def metrics_of(directory: Path, name: str) -> tuple[str, int] | None:

@@ -19,7 +19,7 @@ from quorate_client.files.reading import read_file
 from quorate_client.profile import Profile
 from quorate_operations.certificates.places import Places
 from quorate_operations.certificates.renewing import check_time
-from quorate_operations.certificates.revoking import REVOKED
+from quorate_operations.certificates.revoking import REVOKED, all_revoked
 from quorate_operations.certificates.signers import load_signers
 from quorate_operations.joining.habits import taken_over
 from quorate_operations.joining.neighbours import Members, known_nodes, plan_joiner
@@ -97,7 +97,7 @@ def add_node(
                     f"{directory} has a node {name} at {addresses['client']}: nothing was changed"
                 )
     else:
-        former = next((node for node in known if node.name == name), None)
+        former = next((node for node in known if listed and node.name == name), None)
         node = plan_joiner(others, name, address, lab=profile.lab, former=former)
         addresses = member(node)
         _write(directory, name, _files(directory, profile, node, others))
@@ -131,7 +131,7 @@ def _files(
     places = Places.of(directory)
     signers = load_signers(places, now)
     check_time(signers.current.certificate, now)
-    secret, revoked = _newest(directory, SECRET), _newest(directory, REVOKED)
+    secret, revoked = _newest(directory, profile, SECRET), all_revoked(directory)
     if secret is None:
         raise LocalError(
             f"{directory}/nodes has no {SECRET}: bring the folder of a node that runs, or that file"
@@ -142,7 +142,7 @@ def _files(
         lab=profile.lab,
         secret=secret,
         ca=read_file(directory / "ca.pem"),
-        more=taken_over(directory, node.name, (each.name for each in others)),
+        more=taken_over(directory, node.name, [each.name for each in profile.nodes]),
     )
     former = places.node(node.name)  # voters may know it by names that were added later
     hosts = dict.fromkeys([*node.hosts, *(() if former is None else former.hosts)])
@@ -150,14 +150,18 @@ def _files(
     identity = Identity(signed.certificate + signers.endorsement, signed.key)
     members = [member(each) for each in (*others, node)]
     files = list(node_files(common, node, identity, members, joining=True))
-    if revoked is not None:
+    if revoked:
         files.append(NewFile(f"nodes/{node.name}/{REVOKED}", revoked))
     return list(with_archives(files, now)) if node.own_machine else files
 
 
-def _newest(directory: Path, name: str) -> bytes | None:
-    """Return the latest content that a file of the nodes' folders has here; None: it is in none."""
-    files = sorted(directory.glob(f"nodes/*/{name}"), key=lambda path: path.stat().st_mtime)
+def _newest(directory: Path, profile: Profile, name: str) -> bytes | None:
+    """Return the latest content that a file of the members' folders has; None: it is in none.
+
+    Those who were removed have got nothing since, however new their files look.
+    """
+    theirs = (directory / "nodes" / node.name / name for node in profile.nodes)
+    files = sorted(filter(Path.exists, theirs), key=lambda path: path.stat().st_mtime)
     return read_file(files[-1]) if files else None
 
 

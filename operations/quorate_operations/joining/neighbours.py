@@ -80,8 +80,34 @@ def plan_joiner(
         if former is not None and former.metrics_port and is_same(former.host, node.host):
             node = replace(node, metrics_host=former.metrics_host, metrics_port=former.metrics_port)
     check_together([*others, node])
-    Plan((*others, node), lab=lab)  # which sees to their ports
+    node = _beside_metrics(node, [each for each in others if is_same(each.host, node.host)])
+    Plan((*(replace(each, metrics_port=None) for each in others), node), lab=lab)  # sees to ports
     return node
+
+
+def _beside_metrics(node: NodePlan, neighbours: Sequence[NodePlan]) -> NodePlan:
+    """Keep a node off the ports of its neighbours' metrics; its own give way. Raises LocalError.
+
+    How those stand to one another is the operator's affair.
+    """
+    for each in neighbours:
+        if (port := each.metrics_port) and port in (
+            node.client_port,
+            node.officer_port,
+            node.peer_port,
+        ):
+            raise LocalError(
+                f"port {port} is the metrics port of {each.name}: give {node.name} another"
+            )
+    taken = {
+        each.metrics_port
+        for each in neighbours
+        if is_same(each.metrics_host, node.metrics_host)
+        or not (is_loopback(each.metrics_host) and is_loopback(node.metrics_host))
+    }
+    if node.metrics_port is None:
+        return node
+    return replace(node, metrics_port=next(p for p in count(node.metrics_port) if p not in taken))
 
 
 def all_at(nodes: Sequence[NodePlan], host: str) -> bool:

@@ -24,7 +24,7 @@ from quorate_operations.joining import add_node, check_makeable
 from quorate_operations.joining.habits import settings_here
 from quorate_operations.joining.neighbours import all_at, known_nodes, plan_joiner
 from quorate_operations.members.following import as_settings, follow, move_folder
-from quorate_operations.members.signers import check_without, needs
+from quorate_operations.members.signers import check_without, needs, needs_key
 from quorate_operations.members.tolerance import tolerance_of
 from quorate_operations.processes.process_table import holder_of
 from quorate_operations.provision.folder import check_writable
@@ -73,13 +73,17 @@ class Members:
         known = _find(before, name)
         if known is None and purpose != "add":
             return _unknown(PutMemberOutcome.MEMBER_NOT_FOUND, before, name)
-        anew = known is None or purpose == "replace"
+        unlisted = all(node.name != name for node in self._profile.nodes)
+        if purpose == "add" and known is not None and unlisted and not _never_came(known):
+            return self._added_elsewhere(before, known, address)
+        # An `add` that broke off may have left the folder of a removed one of that name.
+        anew = known is None or purpose == "replace" or (purpose == "add" and unlisted)
         node = self._planned(before, name, address, anew=anew)
         settings = settings_here(self._directory, name) if purpose == "move" else None
         self._check_writable(name, anew=anew)
         if anew and not self._is_heard(before, name):  # else the cluster refuses it
             _check_unused(self._directory / "nodes" / name)
-        sealed = self._sealed(before) if known is None else []
+        sealed = self._sealed(before) if anew else []
         answer = self._client.put_member(
             name,
             purpose,
@@ -91,7 +95,10 @@ class Members:
         if answer.outcome not in (PutMemberOutcome.PUT, PutMemberOutcome.UNCHANGED):
             return Changed(answer.outcome, reason=answer.reason)
         if purpose != "move":
-            return _with_needs(self._laid_out(answer, name, anew=anew), sealed)
+            done = self._laid_out(answer, name, anew=anew)
+            if purpose == "replace":
+                return replace(done, needs=tuple(needs_key(name, sealed)))
+            return _with_needs(done, sealed)
         files: tuple[Path, ...] = ()
         if settings is not None:
             files = move_folder(self._directory, node, settings, answer.members)
@@ -124,6 +131,17 @@ class Members:
             return Changed(outcome, reason=answer.reason)
         follow(self._directory, members)
         return _with_needs(Changed(outcome, members), sealed)
+
+    def _added_elsewhere(
+        self, members: Sequence[Member], known: Member, address: str | None
+    ) -> Changed:
+        """Let the profile know of a member that runs: a second folder would be a second node."""
+        if address is not None:
+            asked = self._planned(members, known.name, address, anew=False)
+            if asked.client != known.client_endpoint:
+                raise LocalError(f"{known.name} is a member at {known.client_endpoint}: move it")
+        follow(self._directory, members)
+        return Changed(PutMemberOutcome.UNCHANGED, members)
 
     def _sealed(self, members: Sequence[Member]) -> list[Definition]:
         """Return the sealed elections under way; without a majority nothing is read or changed."""
@@ -174,6 +192,10 @@ class Members:
         settings = joiner.folder / "node.toml"
         up_runs = holder_of(self._directory / LOCK_FILE) is not None
         return Changed(answer.outcome, answer.members, settings=settings, up_runs=up_runs)
+
+
+def _never_came(member: Member) -> bool:
+    return member.learner and not member.reachable
 
 
 def _with_needs(done: Changed, sealed: Sequence[Definition]) -> Changed:

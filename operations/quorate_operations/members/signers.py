@@ -45,5 +45,15 @@ def needs(elections: Sequence[Definition], members: Sequence[str]) -> Iterator[s
             )
 
 
+def needs_key(name: str, elections: Sequence[Definition]) -> Iterator[str]:
+    """Say of each election that names a member what it needs of its new disk."""
+    for each in elections:
+        if any(node.name == name for node in each.nodes):
+            yield (
+                f"but {each.title!r} is sealed, and needs {each.majority} of {_names(each)} with"
+                " their keys for receipts: `quorate node import-receipt-key`, before it starts"
+            )
+
+
 def _names(election: Definition) -> str:
     return ", ".join(node.name for node in election.nodes)

@@ -66,6 +66,12 @@ def rotate_secret(
     return Rotation(begins, old_end, files, elsewhere)
 
 
+def secrets_in(folder: Path) -> list[bytes]:
+    """Return the secrets in a node's folder, if it has that file. Raises LocalError."""
+    lines = _lines(folder / SECRET) if (folder / SECRET).exists() else []
+    return [bytes.fromhex(line.partition(" ")[0]) for line in lines]
+
+
 def _lines(file: Path) -> list[str]:
     content = read_file(file, missing="the node has no secret; copy the file of another node")
     lines = content.decode("ascii", "replace").splitlines()

@@ -5,15 +5,17 @@ a new cluster id, so that no node of the old cluster is a member of the new one.
 """
 
 from quorate_operations.recovery.anew import Recovered, begin_anew
-from quorate_operations.recovery.contents import Contents, ElectionInside, compare, look_into
+from quorate_operations.recovery.contents import Contents, ElectionInside, Newer, compare, look_into
 from quorate_operations.recovery.disks import Disk
+from quorate_operations.recovery.found import Survey
 from quorate_operations.recovery.restoring import Restored, newer_than, restore
-from quorate_operations.recovery.survey import Survey, survey
+from quorate_operations.recovery.survey import survey
 
 __all__ = [
     "Contents",
     "Disk",
     "ElectionInside",
+    "Newer",
     "Recovered",
     "Restored",
     "Survey",

@@ -13,14 +13,14 @@ import os
 import secrets
 import shutil
 import tomllib
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from hashlib import file_digest
 from pathlib import Path
 
 from quorate_client.errors import LocalError
 from quorate_client.profile import Profile
-from quorate_operations.certificates.revoking import REVOKED
+from quorate_operations.certificates.revoking import REVOKED, all_revoked
 from quorate_operations.processes import contents_command
 from quorate_operations.provision.folder import sync_folder
 from quorate_operations.provision.layout import (
@@ -35,9 +35,10 @@ from quorate_operations.provision.layout import (
 from quorate_operations.provision.replacing import NewContent, replace_files
 from quorate_operations.provision.scratch import scratch
 from quorate_operations.recovery.contents import run_node_command
-from quorate_operations.recovery.disks import ASIDE, NODES, SETTINGS
-from quorate_operations.recovery.survey import Survey
-from quorate_operations.recovery.trust import all_revoked, of_those_left_out
+from quorate_operations.recovery.disks import ASIDE, NODES, SETTINGS, Disk
+from quorate_operations.recovery.found import Survey
+from quorate_operations.recovery.silence import Door
+from quorate_operations.recovery.trust import of_those_left_out
 from quorate_operations.up.lock import only_one
 
 ARCHIVES = "archives"
@@ -148,13 +149,19 @@ def _profiles(directory: Path, found: Survey, cluster_id: str) -> list[NewConten
         Profile.load(path)  # which says what is wrong with it
         table = tomllib.loads(path.read_text("utf-8"))
         known = {node["name"]: node for node in table["nodes"]}  # as they are seen from there
-        nodes = [
-            known.get(disk.name)
-            or {door: at for door, at in disk.addresses.items() if door != "peer"}
-            for disk in found.founders
-        ]
+        nodes = [_seen(disk, known.get(disk.name), found) for disk in found.founders]
         profiles.append(NewContent(path, to_toml({**table, **ids, "nodes": nodes})))
     return profiles
+
+
+def _seen(disk: Disk, known: Mapping[str, str] | None, found: Survey) -> Mapping[str, str]:
+    """Return a founder as a profile has it, unless that is where it was before it moved."""
+    own = disk.for_clients
+    if known is None:
+        return own
+    once = {door for each in found.disks for door in each.looks_for}
+    has_moved = known["client"] != own["client"] and Door(disk.name, known["client"]) in once
+    return {**known, **own} if has_moved else known
 
 
 def _swap(staging: Path, directory: Path, aside: Path, files: Sequence[NewContent]) -> None:

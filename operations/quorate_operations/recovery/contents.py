@@ -6,7 +6,7 @@ from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from dataclasses import dataclass
 from datetime import datetime
-from typing import Any
+from typing import Any, NamedTuple
 
 from quorate_client.errors import LocalError
 from quorate_client.files.backup_file import Backup
@@ -33,6 +33,10 @@ class Contents:
     newest_time: datetime | None
     voters: int
     elections: tuple[ElectionInside, ...]
+    names: int
+    """That were ever on the roll."""
+    rights: str
+    """A hash of who may vote, and who may create elections."""
 
     @property
     def ballots(self) -> int:
@@ -52,6 +56,8 @@ def contents_of(table: Mapping[str, Any]) -> Contents:
         members=tuple(table["members"]),
         newest_time=None if newest is None else datetime.fromisoformat(newest),
         voters=table["voters"],
+        names=table["names"],
+        rights=table["rights"],
         elections=tuple(
             ElectionInside(
                 each["name"],
@@ -92,9 +98,19 @@ def run_node_command(command: list[str], given: Iterable[bytes] = ()) -> Mapping
     return document
 
 
-def compare(older: Contents, newer: Contents) -> tuple[int, int, int]:
-    """Return how many ballots, elections and voters `newer` has beyond `older`."""
+class Newer(NamedTuple):
+    """How many came after a backup; `rights`: the roll has changed, or who may create elections."""
+
+    ballots: int
+    elections: int
+    voters: int
+    rights: bool
+
+
+def compare(older: Contents, newer: Contents) -> Newer:
+    """Return what `newer` has beyond `older`."""
     had = {election.name: election.ballots for election in older.elections}
     ballots = sum(max(0, each.ballots - had.get(each.name, 0)) for each in newer.elections)
     elections = sum(each.name not in had for each in newer.elections)
-    return ballots, elections, max(0, newer.voters - older.voters)
+    voters = max(0, newer.voters - older.voters, newer.names - older.names)
+    return Newer(ballots, elections, voters, newer.rights != older.rights)

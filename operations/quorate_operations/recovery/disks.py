@@ -38,6 +38,8 @@ class Disk:
     contents: Contents | None = None
     knows: tuple[Door, ...] = ()
     """Where its log has the members."""
+    looks_for: tuple[Door, ...] = ()
+    """Where its settings have them."""
     since: int = 0
     """The number of the list of members that gave this disk its seat."""
     seats: Mapping[str, int] = field(default_factory=dict[str, int])
@@ -46,6 +48,11 @@ class Disk:
     """By which the others know this disk; None while it tells them that it is new."""
     met: Mapping[str, str] = field(default_factory=dict[str, str])
     """By which it knows theirs."""
+
+    @property
+    def for_clients(self) -> dict[str, str]:
+        """Its name and addresses, as a profile has them."""
+        return {door: at for door, at in self.addresses.items() if door != "peer"}
 
     @property
     def is_whole(self) -> bool:
@@ -93,7 +100,7 @@ def look_at(folder: Path, name: str, cluster_id: str) -> Disk:
     addresses: dict[str, str] = next(
         (each for each in settings["members"] if each["name"] == name), {"name": name}
     )
-    disk = Disk(name, data, addresses)
+    disk = Disk(name, data, addresses, looks_for=tuple(doors_of(settings["members"])))
     if not (data / MEMBER).exists():
         return replace(disk, lost=NO_DATA)
     try:

@@ -14,7 +14,7 @@ from quorate_client.profile import Profile
 from quorate_client.sync import Client
 from quorate_operations.provision import Beginning, NewCluster, Plan, provision
 from quorate_operations.provision.folder import check_target
-from quorate_operations.recovery.contents import Contents, compare, look_into
+from quorate_operations.recovery.contents import Contents, Newer, compare, look_into
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,8 +47,8 @@ def restore(file: Path, directory: Path, plan: Plan) -> Restored:
     return Restored(provision(directory, plan, beginning), backup, contents)
 
 
-def newer_than(backup: Backup, contents: Contents, profile: Profile) -> tuple[int, int, int]:
-    """Ask the old cluster how many ballots, elections and voters it has that a backup lacks.
+def newer_than(backup: Backup, contents: Contents, profile: Profile) -> Newer:
+    """Ask the old cluster what it has that a backup lacks.
 
     Raises LocalError if it is another cluster, and what `Client.backup` raises.
     """

@@ -13,13 +13,14 @@ members that both name, and those whose disks are here. Whoever is in doubt may 
 and would never come: a cluster that is too small works, and can grow.
 """
 
-from collections.abc import Sequence
-from dataclasses import asdict, dataclass, replace
+from collections.abc import Iterable, Sequence
+from dataclasses import asdict, replace
 from pathlib import Path
 
 from quorate_client.errors import LocalError
 from quorate_client.profile import Profile
 from quorate_operations.processes import quorate_command
+from quorate_operations.provision.layout import PROFILE
 from quorate_operations.provision.newcomers import begins_with_state
 from quorate_operations.recovery.disks import (
     ASIDE,
@@ -30,68 +31,9 @@ from quorate_operations.recovery.disks import (
     look_at,
     names_in,
 )
+from quorate_operations.recovery.found import Survey
 from quorate_operations.recovery.silence import Door, check_silence, doors_of
 from quorate_operations.recovery.trust import check_authorities
-
-
-@dataclass(frozen=True, slots=True)
-class Survey:
-    """The disks of a cluster, and the best."""
-
-    cluster_id: str
-    disks: tuple[Disk, ...]
-    best: Disk
-    members: tuple[str, ...]
-    """Those who voted in the cluster, as the best disk says."""
-    listed: tuple[str, ...] = ()
-    """Those whom the cluster's folder names."""
-
-    @property
-    def founders(self) -> tuple[Disk, ...]:
-        """The members of the cluster that begins anew (rule 4)."""
-        return tuple(
-            disk
-            for disk in self.disks
-            if disk is self.best
-            or (disk.name in self.members and (disk.name in self.listed or not disk.lost))
-        )
-
-    @property
-    def left_out(self) -> tuple[str, ...]:
-        """Whom the folder or the best disk names, and who is no founder."""
-        return tuple(sorted({*self.listed, *self.members} - {disk.name for disk in self.founders}))
-
-    @property
-    def moved(self) -> tuple[Disk, ...]:
-        """Founders whom the best disk has at other addresses than their own settings do."""
-
-        def differs(disk: Disk) -> bool:  # either may lack an address that the other has
-            own = set(doors_of([disk.addresses]))
-            told = {door for door in self.best.knows if door.name == disk.name}
-            return not (own <= told or told <= own)
-
-        return tuple(filter(differs, self.founders))
-
-    @property
-    def lost(self) -> tuple[str, ...]:
-        """Those of whose disks nothing is left."""
-        left = {disk.name for disk in self.disks if not disk.lost}
-        return tuple(sorted({*self.listed, *self.members} - left))
-
-    @property
-    def may_lack(self) -> bool:
-        """Whether something acknowledged may be on none of the disks that are left (rule 3)."""
-        return len(self.members) - len(self.whole) >= self.majority
-
-    @property
-    def whole(self) -> tuple[str, ...]:
-        """The members whose disks a node could go on with."""
-        return tuple(d.name for d in self.disks if d.is_whole and d.name in self.members)
-
-    @property
-    def majority(self) -> int:
-        """How many of them it takes."""
-        return len(self.members) // 2 + 1
 
 
 def survey(directory: Path, *, even_in_doubt: bool = False) -> Survey:
@@ -105,11 +47,11 @@ def survey(directory: Path, *, even_in_doubt: bool = False) -> Survey:
     doors = doors_of(asdict(node) for node in profile.nodes)
     check_silence(profile, doors, even_in_doubt=even_in_doubt)
     cluster_id, disks = _read(directory, listed)
-    left = [disk for disk in disks if not disk.lost]
-    if not left:
+    best = _best(disks)
+    _check_others(directory, cluster_id, disks, best)
+    if best is None:
         raise LocalError(f"{directory}: {_nothing_left(directory, disks)}")
-    best = max(left, key=lambda disk: (disk.term, disk.index))
-    members = (best.contents.members if best.contents else ()) or listed
+    members = _members(best) or listed
     disks = [_judged(disk, best) for disk in disks if disk.name in (best.name, *listed, *members)]
     check_silence(profile, _elsewhere(doors, disks), even_in_doubt=even_in_doubt)
     found = Survey(cluster_id, tuple(disks), best, members, listed)
@@ -118,22 +60,70 @@ def survey(directory: Path, *, even_in_doubt: bool = False) -> Survey:
             f"{directory}: a majority of the disks is there, so nothing is lost, and nothing to"
             f" recover: {_how_to_start(directory, found)}"
         )
+    _check_apart(directory, found.founders)
     check_authorities(directory, [disk.name for disk in found.founders])
     return found
 
 
 def _read(directory: Path, listed: Sequence[str]) -> tuple[str, list[Disk]]:
-    """Return the cluster's id, and every disk that is here or should be."""
+    """Return the cluster's id, and the disks of whom the folder names, or the best of those."""
     if not (directory / NODES).exists() and (aside := sorted(directory.glob(f"{NODES}{ASIDE}*"))):
         raise LocalError(f"{directory}: a recovery was cut off: mv {aside[-1]} {directory / NODES}")
-    ids = {name: cluster_of(directory / NODES / name) for name in (*listed, *names_in(directory))}
-    ours = ids[listed[0]]
-    if strange := [name for name in ids if ids[name] != ours]:
-        raise LocalError(
-            f"{directory / NODES}: {strange[0]} is of cluster {ids[strange[0]]}, {listed[0]} of"
-            f" {ours}: bring folders of one cluster"
-        )
-    return ours, [look_at(directory / NODES / name, name, ours) for name in ids]
+    ours, here = cluster_of(directory / NODES / listed[0]), names_in(directory)
+    disks: dict[str, Disk] = {}
+    names = listed
+    while names:
+        for name in names:
+            if (its := cluster_of(directory / NODES / name)) != ours:
+                raise LocalError(
+                    f"{directory / NODES}: {name} is of cluster {its}, {listed[0]} of {ours}: bring"
+                    " folders of one cluster"
+                )
+        disks |= {name: look_at(directory / NODES / name, name, ours) for name in names}
+        best = _best(disks.values())
+        names = [name for name in _members(best) if name in here and name not in disks]
+    return ours, list(disks.values())
+
+
+def _best(disks: Iterable[Disk]) -> Disk | None:
+    return max((disk for disk in disks if not disk.lost), key=_age, default=None)
+
+
+def _age(disk: Disk) -> tuple[int, int]:
+    return disk.term, disk.index
+
+
+def _members(disk: Disk | None) -> tuple[str, ...]:
+    return () if disk is None or disk.contents is None else disk.contents.members
+
+
+def _check_others(
+    directory: Path, cluster_id: str, disks: Sequence[Disk], best: Disk | None
+) -> None:
+    """Raise LocalError if a disk that nobody names has more: only the operator knows its story."""
+    for name in sorted(set(names_in(directory)) - {disk.name for disk in disks}):
+        try:
+            other = look_at(directory / NODES / name, name, cluster_id)
+        except LocalError:  # a copy under another name, or what is left of a removed member
+            continue
+        if not other.lost and (best is None or _age(other) > _age(best)):
+            entry = ", ".join(f'{key} = "{it}"' for key, it in other.for_clients.items())
+            raise LocalError(
+                f"{directory / NODES / name} has the newest data, but {PROFILE} does not name it."
+                " If it was removed, they are from before that: move the folder away, and think of"
+                f" a backup. If it came later, put this among the nodes there: {{ {entry} }}"
+            )
+
+
+def _check_apart(directory: Path, founders: Sequence[Disk]) -> None:
+    """Raise LocalError if two have one address: settings of different ages may."""
+    taken: dict[str, str] = {}
+    for name, address in doors_of(disk.addresses for disk in founders):
+        if (other := taken.setdefault(address, name)) != name:
+            raise LocalError(
+                f"{directory}: {other} and {name} would both be at {address}: take the one that"
+                f" was there before out of the nodes in {PROFILE}, and add it again afterwards"
+            )
 
 
 def _how_to_start(directory: Path, found: Survey) -> str:

@@ -12,14 +12,15 @@ from contextlib import suppress
 from pathlib import Path
 
 from cryptography import x509
-from cryptography.exceptions import InvalidSignature
 
 from quorate_client.errors import LocalError
 from quorate_operations.certificates.places import NODE_FILE, certificates
-from quorate_operations.certificates.revoking import REVOKED, remembered, revoked_in
+from quorate_operations.certificates.revoking import remembered
 from quorate_operations.certificates.signers import CA
+from quorate_operations.provision.layout import PROFILE
 from quorate_operations.provision.replacing import NewContent
 from quorate_operations.recovery.disks import NODES
+from quorate_proto.signing.authorities import has_issued
 
 
 def check_authorities(directory: Path, names: Sequence[str]) -> None:
@@ -33,7 +34,7 @@ def check_authorities(directory: Path, names: Sequence[str]) -> None:
                 raise LocalError(
                     f"{odd} has another CA than {directory}: one of them is from before it was"
                     " changed. Recover in the cluster's newest folder. If this is all you have:"
-                    f" copy {directory / CA} there, then"
+                    f" copy {directory / CA} there, have {odd.name} in {PROFILE}, then"
                     f" {renew}, and give"
                     f" voters this {CA}"
                 )
@@ -43,25 +44,7 @@ def _trusts(authorities: Path, shown: Path) -> bool:
     if not (authorities.exists() and shown.exists()):  # its settings name other files
         return True
     certificate = certificates(shown)[0]
-    for authority in certificates(authorities):
-        with suppress(ValueError, TypeError, InvalidSignature):
-            certificate.verify_directly_issued_by(authority)
-            return True
-    return False
-
-
-def all_revoked(directory: Path) -> bytes:
-    """Return lists that have all that is revoked in any of the folders. Raises LocalError."""
-    files = [directory / REVOKED, *sorted(directory.glob(f"{NODES}/*/{REVOKED}"))]
-    trusted = certificates(directory / CA)
-    numbers = {file: revoked_in([file], trusted) for file in files}
-    known: set[int] = set()
-    lists = b""
-    for file in sorted(files, key=lambda file: -len(numbers[file])):
-        if numbers[file] - known:
-            known |= numbers[file]
-            lists += file.read_bytes()
-    return lists
+    return any(has_issued(authority, certificate) for authority in certificates(authorities))
 
 
 def of_those_left_out(directory: Path, founders: Collection[str]) -> list[NewContent]:

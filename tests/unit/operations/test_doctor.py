@@ -13,6 +13,8 @@ import pytest
 
 from quorate_client.errors import LocalError
 from quorate_operations.certificates.issuing import issue_officer
+from quorate_operations.certificates.nodes import as_an_officer
+from quorate_operations.certificates.places import Places
 from quorate_operations.certificates.revoking import revoke
 from quorate_operations.doctor import CHECKS, Finding, Level, examine
 from quorate_operations.doctor.patient import admit
@@ -234,3 +236,11 @@ def test_a_ca_key_that_does_not_fit_is_found_before_it_is_needed(folder: Path) -
     assert set(found("certificates", folder)) == {"ca-key-wrong"}
     (folder / "ca.key").unlink()  # it is best kept elsewhere
     assert not found("certificates", folder)
+
+
+def test_a_renewal_that_was_cut_off_is_found_and_the_other_officer_is_still_heard(
+    folder: Path,
+) -> None:
+    (folder / "officers/operator.key").write_bytes((folder / "nodes/n1/node.key").read_bytes())
+    assert set(found("certificates", folder)) == {"key-wrong"}
+    assert set(as_an_officer(Places.of(folder)).officers) == {"registrar"}

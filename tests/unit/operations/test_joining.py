@@ -2,8 +2,10 @@
 
 import datetime as dt
 import json
+import os
 import tarfile
 import tomllib
+from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
@@ -15,7 +17,12 @@ from quorate_node.identity.credentials import load_credentials
 from quorate_node.settings.config import load_config
 from quorate_operations.certificates.revoking import revoke
 from quorate_operations.joining import add_node
+from quorate_operations.joining.neighbours import known_nodes
+from quorate_operations.members.following import follow
 from quorate_operations.provision import Ports, plan_cluster, plan_machines, provision
+from quorate_operations.provision.layout import member
+from quorate_operations.provision.rotation import rotate_secret
+from quorate_proto.v1.members_pb2 import Member
 
 
 @pytest.fixture
@@ -204,3 +211,32 @@ def test_no_node_gets_the_port_of_another_one_s_metrics(tmp_path: Path) -> None:
     with pytest.raises(LocalError, match="the metrics port of n1"):
         add_node(tmp_path / "c", "n3", "127.0.0.1:7403")
     assert add_node(tmp_path / "c", "n3").addresses["client"] == "127.0.0.1:7405"
+
+
+def test_a_name_that_comes_back_has_nothing_of_the_one_that_was_removed(tmp_path: Path) -> None:
+    folder = tmp_path / "c"
+    provision(folder, plan_cluster(nodes=3, client_port=7401))
+    set_in(folder, "n3", "log_level = 'debug'\n")
+    follow(folder, [Member(name=name) for name in ("n1", "n2")])
+    rotate_secret(folder, dt.datetime.now(dt.UTC), stolen=True)
+    os.utime(folder / "nodes/n3/cluster.secret", (2**31, 2**31))  # as after a copy
+    add_node(folder, "n4")  # at the ports that n3 had
+    nodes = known_nodes(folder, Profile.load(folder), None)
+    back = {"name": "n3", "client": "127.0.0.1:7409", "officer": "127.0.0.1:7509"}
+    members: list[Mapping[str, Any]] = [*map(member, nodes), back | {"peer": "127.0.1.9:7609"}]
+    add_node(folder, "n3", "127.0.0.1:7409", members, anew=True)
+    assert "log_level" not in toml(folder / "nodes/n3/node.toml")
+    assert len({toml(file)["listen"]["metrics"] for file in folder.glob("nodes/*/node.toml")}) == 4
+    assert len({file.read_bytes() for file in folder.glob("nodes/*/cluster.secret")}) == 1
+
+
+def test_the_operator_s_own_layout_of_metrics_and_limits_hinders_no_newcomer(
+    tmp_path: Path,
+) -> None:
+    provision(tmp_path / "c", plan_cluster(nodes=2, client_port=7401))
+    for number in (1, 2):
+        file = tmp_path / f"c/nodes/n{number}/node.toml"
+        text = file.read_text().replace(f"127.0.0.1:770{number}", f"127.0.1.{number}:9100")
+        file.write_text(f"{text}[limits]\nconnections = {number}00\nconnections_per_address = 20\n")
+    joiner = add_node(tmp_path / "c", "n3")
+    assert toml(joiner.folder / "node.toml")["limits"] == {"connections_per_address": 20}

@@ -1,5 +1,6 @@
 """What is left of a cluster's disks: which is the best, and what may be lost."""
 
+import shutil
 from datetime import UTC, datetime
 from pathlib import Path
 
@@ -10,7 +11,9 @@ from quorate_client.profile import Profile
 from quorate_node.sealed.memory import Memory
 from quorate_node.sealed.receipt_key import FOLDER, own_key
 from quorate_operations.certificates.issuing import issue_officer
+from quorate_operations.members.following import follow
 from quorate_operations.recovery import begin_anew, survey
+from quorate_proto.v1.members_pb2 import Member
 from quorate_replication.errors import EngineStartError
 from quorate_replication.storage.member.membership import Membership
 from quorate_replication.storage.os_disk import OsDisk
@@ -109,3 +112,34 @@ def test_what_nodes_have_signed_for_they_remember_in_the_cluster_that_begins_ane
     memory = Memory(OsDisk(data / FOLDER))
     assert memory.has_begun
     assert memory.state(1, b"e", b"another board") == b"a board"
+
+
+def test_a_disk_that_nobody_names_is_neither_taken_nor_passed_over_in_silence(
+    tmp_path: Path,
+) -> None:
+    folder = cluster(tmp_path)
+    kept(folder, "n3", 0, 1, 1)
+    follow(folder, [Member(name=name) for name in ("n1", "n2")])
+    with pytest.raises(
+        LocalError, match=r"n3 has the newest data, but cluster\.toml does not name"
+    ):
+        survey(folder)
+    kept(folder, "n1", 0, 1, 2)
+    shutil.copytree(folder / "nodes/n1", folder / "nodes/n1.bak")
+    assert [disk.name for disk in survey(folder).founders] == ["n1", "n2"]
+
+
+def test_founders_are_found_where_they_have_moved_and_none_at_another_s_address(
+    tmp_path: Path,
+) -> None:
+    folder = cluster(tmp_path)
+    kept(folder, "n2", 0, 1)
+    n1, n2, _ = Profile.load(folder).nodes
+    file = folder / "nodes/n2/node.toml"
+    settings = file.read_text()
+    file.write_text(settings.replace(n2.client, n1.client))
+    with pytest.raises(LocalError, match="n1 and n2 would both be at"):
+        survey(folder)
+    file.write_text(settings.replace(n2.client, "127.0.0.1:1"))
+    begin_anew(folder, survey(folder))
+    assert Profile.load(folder).nodes[1].client == "127.0.0.1:1"

@@ -107,7 +107,7 @@ def restore(  # noqa: PLR0913  one argument per option
     document = {
         **new_cluster.document(directory, plan, done.cluster, plan.warnings),
         "backup": {**inside.document_of(done.backup), **inside.contents(done.contents)},
-        "lost": None if newer is None else dict(zip(inside.COUNTED, newer, strict=True)),
+        "lost": None if newer is None else newer._asdict(),
     }
     lines = [
         *inside.lines_of(done.backup, f"restored: {file}"),

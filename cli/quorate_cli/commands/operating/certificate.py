@@ -1,5 +1,6 @@
 """`quorate certificate`: who has one, and renewing, issuing and revoking them."""
 
+import os
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import Annotated
@@ -11,12 +12,14 @@ from quorate_cli.asking.options import file_name
 from quorate_cli.showing import output
 from quorate_cli.showing.operating import certificates as showing
 from quorate_client.profile import OFFICER_ROLES
+from quorate_operations.certificates import old_copies
 from quorate_operations.certificates.issuing import issue_node, issue_officer
 from quorate_operations.certificates.listing import list_certificates
 from quorate_operations.certificates.new_authority import change_authority
 from quorate_operations.certificates.places import Places
 from quorate_operations.certificates.renewing import renew as renew_certificates
 from quorate_operations.certificates.revoking import revoke as revoke_certificates
+from quorate_operations.certificates.signers import KEY
 
 app = typer.Typer(help="See, renew, issue and revoke the certificates of nodes and officers.")
 
@@ -94,6 +97,7 @@ def renew(  # noqa: PLR0913  one argument per option
     if authority and names:
         raise typer.BadParameter("a new CA is everybody's: name nobody", param_hint="--ca")
     now, in_json = datetime.now(UTC), wants_json(ctx, as_json)
+    _check_current(directory, also)
     if authority:
         step = change_authority(directory, now, stopped=stopped, also=also or ())
         document = showing.step_document(step)
@@ -156,6 +160,7 @@ def issue(  # noqa: PLR0913  one argument per option
             raise typer.BadParameter("an officer has a name: --name", param_hint="--officer")
         if address or also:
             raise typer.BadParameter("--address and --also belong to --node")
+        _check_current(directory, also)
         folder = issue_officer(directory, officer, name, now)
         document: dict[str, object] = {"name": name, "role": officer, "folder": str(folder)}
         output.tell(document, *showing.officer_lines(name, officer, folder), as_json=in_json)
@@ -164,6 +169,7 @@ def issue(  # noqa: PLR0913  one argument per option
         raise typer.BadParameter("belongs to --officer", param_hint="--name")
     if not address:
         raise typer.BadParameter("give the address that it is to be good for", param_hint="--node")
+    _check_current(directory, also)
     change = issue_node(directory, str(node), address, now, also=also or ())
     document = {"name": node, **showing.change_document(change)}
     told = f"{node} has a certificate that is good for {', '.join(address)}, too"
@@ -193,6 +199,7 @@ def revoke(  # noqa: PLR0913  one argument per option
     Example: quorate certificate revoke cluster "Ada Lovelace"
     """
     now, in_json = datetime.now(UTC), wants_json(ctx, as_json)
+    _check_current(directory, also)
     done = revoke_certificates(directory, names, now, replaced_only=replaced, also=also or ())
     document = {"revoked": names, "cut_off": done.cut_off, **showing.change_document(done.change)}
     told = f"revoked: {', '.join(names)}"
@@ -202,6 +209,11 @@ def revoke(  # noqa: PLR0913  one argument per option
             output.note(line)
     if not in_json:
         _warn(done.change.elsewhere)
+
+
+def _check_current(directory: Path, also: list[Path] | None) -> None:
+    if os.access(directory / KEY, os.R_OK):  # else that is what is wrong with this folder
+        old_copies.check_current(directory, old_copies.trust, old_copies.members, also=also or ())
 
 
 def _warn(elsewhere: tuple[str, ...]) -> None:

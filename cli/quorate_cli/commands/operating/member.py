@@ -16,6 +16,7 @@ from quorate_client.errors import Unknown
 from quorate_client.methods.members import Purpose
 from quorate_client.second_opinion import best_view
 from quorate_client.sync import Client
+from quorate_operations.certificates import old_copies
 from quorate_operations.members import Changed, Members
 
 app = typer.Typer(help="Show, add, remove, move and replace the members of the cluster.")
@@ -174,6 +175,9 @@ def replace(
 def _put(
     settings: Settings, purpose: Purpose, name: str, address: str | None, force: Reach | None
 ) -> Changed:
+    if settings.endpoints is None:  # a node gets what the folder has
+        looks = (old_copies.trust,) if purpose == "move" else (old_copies.trust, old_copies.secret)
+        old_copies.check_current(folder_of(settings.folder()), *looks)
     return _change(
         settings,
         [purpose, name],

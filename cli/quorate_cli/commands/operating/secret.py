@@ -11,6 +11,7 @@ from quorate_cli.asking.options import file_name
 from quorate_cli.asking.times import end_time
 from quorate_cli.showing import output
 from quorate_cli.showing.moments import when
+from quorate_operations.certificates import old_copies
 from quorate_operations.provision.rotation import rotate_secret
 
 SOONEST = timedelta(seconds=5)
@@ -71,6 +72,8 @@ def rotate(  # noqa: PLR0913  one argument per option
     if begins_at - now < SOONEST:
         soonest = f"at least {SOONEST.seconds}s: the nodes look at their files once a second"
         raise typer.BadParameter(soonest, param_hint="--in")
+    old_copies.check_current(directory, old_copies.secret, old_copies.members, also=also or ())
+    begins_at += datetime.now(UTC) - now  # a node that is down has been waited for
     done = rotate_secret(directory, begins_at, stolen=stolen, also=also or ())
     begins, old_end = done.begins.isoformat(), done.old_end.isoformat()
     elsewhere, files = list(done.elsewhere), [str(file) for file in done.files]

@@ -1,13 +1,12 @@
 """What a backup or a disk holds, and what it lacks; in numbers, and by name what is still open."""
 
-from collections.abc import Sequence
 from datetime import UTC, datetime
 
 from google.protobuf.timestamp_pb2 import Timestamp
 
 from quorate_cli.showing.moments import exact, when
 from quorate_client.files.backup_file import Backup
-from quorate_operations.recovery import Contents, ElectionInside
+from quorate_operations.recovery import Contents, ElectionInside, Newer
 
 COUNTED = ("ballots", "elections", "voters")
 _MOST = 20  # open elections that are named
@@ -75,21 +74,24 @@ def summary(inside: Contents) -> list[str]:
     return lines
 
 
-def lost(backup: Backup, newer: Sequence[int] | None) -> list[str]:
+def lost(backup: Backup, newer: Newer | None) -> list[str]:
     """Tell what a cluster from this backup lacks; `newer`: what the old one has beyond it."""
     since = when(made(backup))
     if newer is None:
         told = f"what changed after {since} is not in it: ballots, voters, elections"
-    elif any(newer):
+    elif newer.ballots or newer.elections or newer.voters:
         counts = ", ".join(
             counted(number, name.removesuffix("s"))
-            for name, number in zip(COUNTED, newer, strict=True)
+            for name, number in zip(COUNTED, newer, strict=False)
         )
         told = f"not in it, for they came after {since}: {counts}"
     else:
         told = f"the old cluster has no ballot, election or voter that came after {since}"
+    again = "the roll, and who may create elections, are as then: strike off and change again"
     return [
         told,
+        *([again] if newer is None or newer.rights else []),
+        "the nodes' settings are new: set yours again, such as course_login = false",
         "voters need the new cluster.toml and ca.pem, and keep their keys",
         "if the old cluster still runs, end it: else who votes in both is counted in both",
     ]

@@ -31,6 +31,8 @@ def put(name: str, done: Changed, deed: str, *, as_json: bool) -> None:
     elif done.settings is not None:
         start = command_line("quorate-node", "--config", str(done.settings))
         to_do = f"start its node: {start}"
+    elif not done.files:
+        to_do = "its folder was made elsewhere; cluster.toml has it now"
     else:
         [archive] = done.files
         to_do = f"unpack {archive} on its machine, and start it there as the others"

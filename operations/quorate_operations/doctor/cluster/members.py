@@ -171,6 +171,17 @@ def _trust(cluster: Cluster) -> Iterator[Finding]:
             yield problem("ca-differs", name, what, todo)
 
 
+def _revocations(cluster: Cluster) -> Iterator[Finding]:
+    """Find nodes that let in whom another one has revoked."""
+    told = {n: node.certificates for n, node in cluster.members.items()}
+    lists = {name: each for name, each in told.items() if each.revoked_fingerprint}
+    most = max(lists, key=lambda name: lists[name].revoked, default="")
+    for name, each in lists.items():
+        if each.revoked_fingerprint != lists[most].revoked_fingerprint:
+            what = f"it takes certificates that {most} knows to be revoked"
+            yield problem("revoked-differs", name, what, f"copy revoked.pem there from {most}")
+
+
 def _certificates(cluster: Cluster) -> Iterator[Finding]:
     here = {node.name for node in cluster.patient.nodes}  # they have been looked at
     for node in cluster.members.values():
@@ -215,6 +226,7 @@ _LOOKS: tuple[Callable[[Cluster], Iterator[Finding]], ...] = (
     _versions,
     _secrets,
     _trust,
+    _revocations,
     _certificates,
     _as_a_stranger,
     _listed,
