@@ -2,14 +2,16 @@
 
 import json
 import shutil
-from datetime import UTC, datetime
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 import pytest
 
 from quorate_cli.main import main
 from quorate_client import Client, LocalError, Profile
+from quorate_operations.certificates.issuing import issue_officer
 from quorate_operations.certificates.new_authority import change_authority
+from quorate_operations.certificates.renewing import renew
 from quorate_operations.certificates.revoking import revoke
 from quorate_operations.doctor import examine
 from quorate_operations.recovery import begin_anew, survey
@@ -88,6 +90,8 @@ def test_an_old_copy_undoes_nothing_while_the_cluster_runs(
 
     with GrowingCluster(tmp_path / "c", nodes=1) as cluster:
         now, old = str(cluster.folder), copy("old")
+        issue_officer(Path(old), "registrar", "Ada", datetime.now(UTC))
+        revoke(Path(old), ["Ada"], datetime.now(UTC))  # as many as the nodes will have, and another
         assert main(["secret", "rotate", now, "--in", "5s"]) == 0
         marks = {mark(cluster).secret_fingerprint}
         assert main(["certificate", "revoke", now, "registrar"]) == 0
@@ -108,10 +112,15 @@ def test_an_old_copy_undoes_nothing_while_the_cluster_runs(
         (cluster.folder / "nodes/n2/revoked.pem").unlink()
         cluster.start("n2")
         eventually(lambda: "revoked-differs" in codes(cluster), "the doctor sees who lacks it")
-        for _ in range(2):
+        for why in ("has a CA that", "shows a certificate of a CA that"):
             change_authority(cluster.folder, datetime.now(UTC))
-            eventually(lambda: len(mark(cluster).certificates.authorities) == 2, "it has both")
-            is_refused("has a CA that", "certificate", "renew", old)
+            is_refused(why, "certificate", "renew", old)
+
+
+def test_a_folder_whose_officers_have_expired_is_no_old_copy(tmp_path: Path) -> None:
+    with GrowingCluster(tmp_path / "c", nodes=1) as cluster:
+        renew(cluster.folder, ["operator", "registrar"], datetime.now(UTC) - timedelta(days=900))
+        assert main(["certificate", "renew", str(cluster.folder)]) == 0
 
 
 def mark(cluster: GrowingCluster) -> NodeStatus:

@@ -87,8 +87,7 @@ class Certificates:
             warning=self.warning(),
             authorities=self.current.authorities,
             issuer=self.current.issuer,
-            revoked=len(self.current.revoked),
-            revoked_fingerprint=self.current.revoked.fingerprint,
+            revoked=self.current.revoked.marks,
         )
 
     def is_revoked(self, certificate: bytes) -> bool:

@@ -33,9 +33,9 @@ class Revoked:
     """All that are trusted."""
 
     @cached_property
-    def fingerprint(self) -> bytes:
+    def marks(self) -> Sequence[int]:
         """By which an operator's folder sees whether it knows the same."""
-        return fingerprints.of_revoked(self.by)
+        return fingerprints.of_revoked(self.by)[: fingerprints.MOST_REVOKED]
 
     def __len__(self) -> int:
         return len(self.by)

@@ -8,9 +8,10 @@ from dataclasses import replace
 from cryptography import x509
 
 from quorate_client import Client, SealedStage
-from quorate_client.errors import NotDone, QuorateError
-from quorate_client.profile import Profile
+from quorate_client.errors import LocalError, NotDone, QuorateError
+from quorate_client.profile import Officer, Profile
 from quorate_client.sealed.office.defining import is_named
+from quorate_client.transport.credentials import credentials
 from quorate_operations.certificates.places import Places, certificates, is_pair
 from quorate_operations.certificates.revoking import revoked_numbers
 from quorate_proto.v1.cluster_pb2 import NodeCertificates, NodeStatus
@@ -89,11 +90,20 @@ def as_an_officer(places: Places) -> Profile:
             role: officer
             for role, officer in Profile.load(folder).officers.items()
             if certificates(officer.certificate)[0].serial_number not in gone
-            and is_pair(officer.certificate, officer.key)
+            and _is_usable(places.profile, officer)
         }
         if good:
             return replace(places.profile, officers=good)
     return replace(places.profile, officers={})
+
+
+def _is_usable(profile: Profile, officer: Officer) -> bool:
+    """Tell whether a client would show it: else it asks as a stranger, and is told less."""
+    try:
+        credentials(profile, officer)
+    except LocalError:
+        return False
+    return is_pair(officer.certificate, officer.key)
 
 
 def _not_done(names: Sequence[str], one: str, several: str) -> NotDone:

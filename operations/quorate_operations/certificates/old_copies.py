@@ -2,9 +2,11 @@
 
 Rule 1: the nodes that run know. Where none answers, nothing is known, and nothing is refused.
 Rule 2: most of those that answer must say so: one alone may be a thief's, who is to be revoked.
+A certificate of an unknown CA anybody can show: most of all nodes must.
 Rule 3: a folder that is ahead of its nodes is no old copy: its files are yet to be brought to them.
 """
 
+import os
 import ssl
 from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
@@ -25,7 +27,7 @@ from quorate_client.profile import Node
 from quorate_operations.certificates.nodes import as_an_officer
 from quorate_operations.certificates.places import Places, certificates
 from quorate_operations.certificates.revoking import REVOKED, revoked_numbers
-from quorate_operations.certificates.signers import CA
+from quorate_operations.certificates.signers import CA, KEY
 from quorate_operations.provision.layout import PROFILE, SECRET
 from quorate_operations.provision.rotation import secrets_in
 from quorate_proto.signing import fingerprints
@@ -34,6 +36,7 @@ from quorate_proto.v1.cluster_pb2 import NodeStatus
 
 ANSWER_S = 2.0
 _NEWER_CA = "has a CA that this folder does not know"
+_UNPROVEN = "shows a certificate of a CA that this folder does not know"
 
 
 @dataclass(frozen=True, slots=True)
@@ -57,6 +60,8 @@ def check_current(directory: Path, *looks: Look, also: Sequence[Path] = ()) -> N
         with ThreadPoolExecutor(len(nodes)) as pool:
             told = zip(nodes, pool.map(partial(_newer, places, looks), nodes), strict=True)
             found = [(node.name, what) for node, what in told if what is not None]
+        if 2 * sum(what == _UNPROVEN for _, what in found) <= len(nodes):
+            found = [(name, what) for name, what in found if what != _UNPROVEN]
     ahead = [f"{name} {what}" for name, what in found if what]
     if 2 * len(ahead) > len(found):
         raise LocalError(
@@ -65,28 +70,36 @@ def check_current(directory: Path, *looks: Look, also: Sequence[Path] = ()) -> N
         )
 
 
+def can_sign(directory: Path) -> bool:
+    """Tell whether the CA's key is here: else that is what is wrong with a folder, not its age."""
+    return os.access(directory / KEY, os.R_OK)
+
+
 def trust(places: Places, heard: Heard) -> Iterator[str]:
     """Look at authorities, and at what is revoked."""
     told, revoked = heard.own.certificates, revoked_numbers(places)
     if set(told.authorities) - set(map(name_of, _authorities(places))):
         yield _NEWER_CA
-    # Fewer, or the same: then the folder is ahead, or as far.
-    is_other = told.revoked_fingerprint not in (b"", fingerprints.of_revoked(revoked))
     is_stranger = not heard.own.version and bool(as_an_officer(places).officers)
-    if is_stranger or (is_other and told.revoked >= len(revoked)):
+    if is_stranger or set(told.revoked) - set(fingerprints.of_revoked(revoked)):
         yield f"has revoked what this folder has not ({_or_copy(REVOKED, heard)})"
 
 
 def secret(places: Places, heard: Heard) -> Iterator[str]:
     """Look at the cluster secret that is in use."""
-    ours = [each for folder in places.nodes for each in secrets_in(folder)]
+    ours: list[bytes] = []
+    for folder in places.nodes:
+        with suppress(LocalError):
+            ours += secrets_in(folder)
     marks = {fingerprints.of_secret(each, places.profile.cluster_id) for each in ours}
     if ours and heard.own.secret_fingerprint not in (b"", *marks):
         yield f"has a secret that this folder has not ({_or_copy(SECRET, heard)})"
 
 
 def members(places: Places, heard: Heard) -> Iterator[str]:
-    """Look for members that would get nothing."""
+    """Look for members that would get nothing; a node without a leader may be behind."""
+    if not heard.own.leader_name:
+        return
     for name in sorted(set(heard.members) - {node.name for node in places.profile.nodes}):
         yield f"knows a member that {PROFILE} does not (or tell it: quorate member add {name})"
 
@@ -97,9 +110,11 @@ def _or_copy(file: str, heard: Heard) -> str:
 
 def _newer(places: Places, looks: Sequence[Look], node: Node) -> str | None:
     """Return in what a node is ahead; empty: in nothing; None: it does not answer."""
+    if node.officer is None and not places.profile.lab:  # it tells officers alone
+        return None
     try:
         if _shows_newer_ca(places, node):
-            return _NEWER_CA
+            return _UNPROVEN
         with Client(replace(as_an_officer(places), nodes=(node,)), timeout_s=ANSWER_S) as client:
             told = client.cluster_status()
     except (OSError, ValueError, QuorateError):

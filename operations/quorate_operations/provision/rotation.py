@@ -67,9 +67,8 @@ def rotate_secret(
 
 
 def secrets_in(folder: Path) -> list[bytes]:
-    """Return the secrets in a node's folder, if it has that file. Raises LocalError."""
-    lines = _lines(folder / SECRET) if (folder / SECRET).exists() else []
-    return [bytes.fromhex(line.partition(" ")[0]) for line in lines]
+    """Return the secrets in a node's folder. Raises LocalError."""
+    return [bytes.fromhex(line.partition(" ")[0]) for line in _lines(folder / SECRET)]
 
 
 def _lines(file: Path) -> list[str]:

@@ -5,9 +5,9 @@ from collections.abc import Iterable
 from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.kdf.hkdf import HKDF
 
-from quorate_proto.signing.writing import digest
-
 MARK_BYTES = 8
+MOST_REVOKED = 512
+"""How many of those a node tells: its status stays small."""
 
 
 def of_secret(secret: bytes, cluster_id: str) -> bytes:
@@ -16,6 +16,6 @@ def of_secret(secret: bytes, cluster_id: str) -> bytes:
     return derivation.derive(secret)[:MARK_BYTES]
 
 
-def of_revoked(numbers: Iterable[int]) -> bytes:
-    """Return that of the numbers of revoked certificates, in any order."""
-    return digest(" ".join(map(str, sorted(numbers))).encode())[:MARK_BYTES]
+def of_revoked(numbers: Iterable[int]) -> list[int]:
+    """Return that of each revoked certificate, ascending: the last 32 bits of its random number."""
+    return sorted({number % 2**32 for number in numbers})

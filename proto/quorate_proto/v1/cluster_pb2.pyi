@@ -156,15 +156,10 @@ class NodeCertificates(_message.Message):
     AUTHORITIES_FIELD_NUMBER: _builtins.int
     ISSUER_FIELD_NUMBER: _builtins.int
     REVOKED_FIELD_NUMBER: _builtins.int
-    REVOKED_FINGERPRINT_FIELD_NUMBER: _builtins.int
     warning: _builtins.str
     """empty unless that is soon, or over"""
     issuer: _builtins.bytes
     """the one of them that issued its certificate"""
-    revoked: _builtins.int
-    """how many certificates it knows to be revoked"""
-    revoked_fingerprint: _builtins.bytes
-    """of their numbers; empty: its program does not tell"""
     @_builtins.property
     def end(self) -> _timestamp_pb2.Timestamp:
         """of the node's certificate, or of its CA's if that is sooner"""
@@ -173,6 +168,10 @@ class NodeCertificates(_message.Message):
     def authorities(self) -> _containers.RepeatedScalarFieldContainer[_builtins.bytes]:
         """trusted by the node: SHA-256 of each CA's SubjectPublicKeyInfo"""
 
+    @_builtins.property
+    def revoked(self) -> _containers.RepeatedScalarFieldContainer[_builtins.int]:
+        """the last 32 bits of each revoked certificate's number; the lowest 512"""
+
     def __init__(
         self,
         *,
@@ -180,12 +179,11 @@ class NodeCertificates(_message.Message):
         warning: _builtins.str = ...,
         authorities: _abc.Iterable[_builtins.bytes] | None = ...,
         issuer: _builtins.bytes = ...,
-        revoked: _builtins.int = ...,
-        revoked_fingerprint: _builtins.bytes = ...,
+        revoked: _abc.Iterable[_builtins.int] | None = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _typing.Literal["end", b"end"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["authorities", b"authorities", "end", b"end", "issuer", b"issuer", "revoked", b"revoked", "revoked_fingerprint", b"revoked_fingerprint", "warning", b"warning"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["authorities", b"authorities", "end", b"end", "issuer", b"issuer", "revoked", b"revoked", "warning", b"warning"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

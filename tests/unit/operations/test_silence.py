@@ -15,6 +15,7 @@ import pytest
 from quorate_client.errors import LocalError
 from quorate_client.fields.endpoints import host_and_port
 from quorate_operations.certificates.new_authority import change_authority
+from quorate_operations.certificates.old_copies import check_current
 from quorate_operations.certificates.renewing import renew
 from quorate_operations.recovery import survey
 from support.stopped import cluster, kept
@@ -89,3 +90,17 @@ def test_a_node_that_hangs_up_is_not_taken_for_a_stranger(folder: Path) -> None:
         with pytest.raises(LocalError, match=r"n1 may not be lost: .* hangs up.* not-ours"):
             survey(folder)
         assert survey(folder, even_in_doubt=True).best.name == "n3"
+
+
+def test_one_stranger_with_a_ca_of_her_own_does_not_make_a_folder_an_old_copy(folder: Path) -> None:
+    hers = Path(shutil.copytree(folder, folder.with_name("hers")))
+    for _ in range(3):
+        change_authority(hers, datetime.now(UTC), stopped=True)
+    n1, n2 = hers / "nodes/n1", hers / "nodes/n2"
+    with answering(n1, "officer", shakes_hands(n1)):
+        check_current(folder)
+        with (
+            answering(n2, "officer", shakes_hands(n2)),
+            pytest.raises(LocalError, match="old copy"),
+        ):
+            check_current(folder)

@@ -1,6 +1,5 @@
 """`quorate certificate`: who has one, and renewing, issuing and revoking them."""
 
-import os
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import Annotated
@@ -19,7 +18,6 @@ from quorate_operations.certificates.new_authority import change_authority
 from quorate_operations.certificates.places import Places
 from quorate_operations.certificates.renewing import renew as renew_certificates
 from quorate_operations.certificates.revoking import revoke as revoke_certificates
-from quorate_operations.certificates.signers import KEY
 
 app = typer.Typer(help="See, renew, issue and revoke the certificates of nodes and officers.")
 
@@ -212,7 +210,7 @@ def revoke(  # noqa: PLR0913  one argument per option
 
 
 def _check_current(directory: Path, also: list[Path] | None) -> None:
-    if os.access(directory / KEY, os.R_OK):  # else that is what is wrong with this folder
+    if old_copies.can_sign(directory):
         old_copies.check_current(directory, old_copies.trust, old_copies.members, also=also or ())
 
 

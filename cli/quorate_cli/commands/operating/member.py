@@ -175,7 +175,7 @@ def replace(
 def _put(
     settings: Settings, purpose: Purpose, name: str, address: str | None, force: Reach | None
 ) -> Changed:
-    if settings.endpoints is None:  # a node gets what the folder has
+    if settings.endpoints is None and old_copies.can_sign(folder_of(settings.folder())):
         looks = (old_copies.trust,) if purpose == "move" else (old_copies.trust, old_copies.secret)
         old_copies.check_current(folder_of(settings.folder()), *looks)
     return _change(

@@ -14,6 +14,7 @@ from quorate_operations.doctor.cluster.silence import silent
 from quorate_operations.doctor.findings import Finding, command, fact, note, problem, warning
 from quorate_operations.doctor.patient import NodeFolder, Patient
 from quorate_operations.members.tolerance import tolerance_of
+from quorate_proto.signing.fingerprints import MOST_REVOKED
 from quorate_proto.v1.cluster_pb2 import GetClusterStatusResponse, NodeStatus, Role
 from quorate_proto.v1.members_pb2 import Member
 
@@ -173,13 +174,15 @@ def _trust(cluster: Cluster) -> Iterator[Finding]:
 
 def _revocations(cluster: Cluster) -> Iterator[Finding]:
     """Find nodes that let in whom another one has revoked."""
-    told = {n: node.certificates for n, node in cluster.members.items()}
-    lists = {name: each for name, each in told.items() if each.revoked_fingerprint}
-    most = max(lists, key=lambda name: lists[name].revoked, default="")
-    for name, each in lists.items():
-        if each.revoked_fingerprint != lists[most].revoked_fingerprint:
-            what = f"it takes certificates that {most} knows to be revoked"
-            yield problem("revoked-differs", name, what, f"copy revoked.pem there from {most}")
+    telling = (node for node in cluster.members.values() if node.certificates.issuer)
+    lists = {node.name: set(node.certificates.revoked) for node in telling}
+    for name, own in lists.items():
+        knowing = [other for other, theirs in lists.items() if theirs - own]
+        if knowing and len(own) < MOST_REVOKED:
+            what = f"it takes certificates that {knowing[0]} knows to be revoked"
+            yield problem(
+                "revoked-differs", name, what, f"copy revoked.pem there from {knowing[0]}"
+            )
 
 
 def _certificates(cluster: Cluster) -> Iterator[Finding]:
