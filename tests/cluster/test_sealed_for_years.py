@@ -64,7 +64,8 @@ def finish(cluster: LocalCluster, held: Announced) -> None:
         publish(client, held)
         assert [each.count for each in client.get_results(held.definition.title).counts] == [1, 0]
         assert [action.flaw for action in client.read_log().actions if action.flaw] == []
-    eventually(partial(is_final_at, cluster, held, "n1"), "the last word is signed")
+    for node in cluster.processes:
+        eventually(partial(is_final_at, cluster, held, node), f"{node} has the last word")
     assert not second_reader.wrong(same_record(cluster, held))
 
 

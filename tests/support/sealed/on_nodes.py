@@ -169,7 +169,14 @@ def fetch(cluster: LocalCluster, held: Announced, node: str) -> bytes:
 
 def same_record(cluster: LocalCluster, held: Announced) -> bytes:
     """Return the record that every node has, and no auditor finds a flaw in."""
-    [whole] = {fetch(cluster, held, name) for name in cluster.processes}
+    first, *others = cluster.processes
+
+    def at_one_time() -> set[bytes]:  # a node with a new disk tells of it when it gets round to it
+        before = fetch(cluster, held, first)
+        theirs = {fetch(cluster, held, name) for name in others}
+        return {before, *theirs} if fetch(cluster, held, first) == before else set()
+
+    [whole] = eventually(at_one_time, "the record stands still")
     report, _ = audit(archive.read(whole), e=held.definition.e)
     assert report.findings == []
     return whole
