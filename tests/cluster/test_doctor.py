@@ -7,14 +7,17 @@ from collections.abc import Iterator
 from functools import partial
 from pathlib import Path
 from signal import SIGCONT, SIGSTOP
+from typing import Any
 
 import pytest
 import tomli_w
 
+from quorate_client.transport import diagnosis
 from quorate_operations.certificates.issuing import issue_officer
 from quorate_operations.certificates.renewing import renew
 from quorate_operations.certificates.revoking import revoke
 from quorate_operations.doctor import Finding, Level, examine
+from quorate_operations.doctor.cluster import asking
 from quorate_operations.doctor.cluster.members import check_cluster
 from quorate_operations.doctor.patient import admit
 from support.cluster import LocalCluster, eventually, free_ports
@@ -148,6 +151,21 @@ def test_a_revoked_member_comes_first_and_no_firewall_is_blamed(
     finally:
         renew(cluster.folder, [victim], dt.datetime.now(dt.UTC))
         eventually(lambda: not found(cluster.folder), "it is back")
+
+
+def test_a_node_that_was_slow_for_a_moment_is_not_said_to_be_behind_a_firewall(
+    cluster: LocalCluster, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    really, slow = diagnosis.diagnose, {cluster.endpoints["n1"]}
+
+    async def slow_once(endpoint: str, *given: Any, **named: Any) -> diagnosis.Finding:
+        if endpoint in slow:  # no load makes just that one late
+            slow.clear()
+            return diagnosis.TOO_SLOW
+        return await really(endpoint, *given, **named)
+
+    monkeypatch.setattr(asking, "diagnose", slow_once)
+    assert ("address-unreachable", "n1") not in found(cluster.folder)
 
 
 def test_a_member_that_was_added_and_never_came_is_named_and_nobody_else(

@@ -54,6 +54,7 @@ class Trust:
 
 UNEXPLAINED = Finding("the connection came and went")
 """So it is told if nothing is wrong when this looks."""
+TOO_SLOW = Finding("no connection in time")
 PEERS = Finding("that port is for the nodes among themselves; use the clients'", mistake=True)
 _OFFICERS = Finding(
     "that port is for officers, who show a certificate; use the clients'", mistake=True
@@ -75,11 +76,14 @@ _PLAINTEXT = Finding("it does not speak TLS; is it a lab cluster (--plaintext)?"
 _STRANGER = Finding("something listens there that is no node; is it the right port?", mistake=True)
 
 
-async def diagnose(endpoint: str, trust: Trust | None, *, typed: bool) -> Finding:
+async def diagnose(
+    endpoint: str, trust: Trust | None, *, typed: bool, greeting_s: float = LOOK_S
+) -> Finding:
     """Tell why there is no connection to `endpoint`; None for `trust` means plaintext.
 
     `typed`: somebody gave the address by hand. One of a cluster's own profile was right once, and
-    its name may come back: a container that is down has none.
+    its name may come back: a container that is down has none. `greeting_s`: how long the
+    handshakes may take.
     """
     host, port = host_and_port(endpoint)
     try:
@@ -92,10 +96,10 @@ async def diagnose(endpoint: str, trust: Trust | None, *, typed: bool) -> Findin
     except TimeoutError:
         return Finding(f"the name {host} was not looked up in time")
     try:
-        async with asyncio.timeout(LOOK_S):
+        async with asyncio.timeout(greeting_s):
             found = await _greet(host, addresses, trust)
     except TimeoutError:
-        return Finding("no connection in time")
+        return TOO_SLOW
     except ConnectionRefusedError:
         return Finding("no node runs there (connection refused)")
     except OSError as error:

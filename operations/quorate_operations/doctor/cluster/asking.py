@@ -11,8 +11,10 @@ from quorate_client.profile import Node, Profile
 from quorate_client.transport import loops
 from quorate_client.transport.credentials import credentials
 from quorate_client.transport.diagnosis import (
+    LOOK_S,
     NOT_TAKEN,
     PEERS,
+    TOO_SLOW,
     UNEXPLAINED,
     Finding,
     Trust,
@@ -44,13 +46,13 @@ class Heard:
 
 
 def ask_nodes(patient: Patient) -> Heard:
-    """Ask all nodes side by side; it takes six seconds at most."""
+    """Ask all nodes side by side; it takes about six seconds at most."""
     return loops.run(_ask(patient))
 
 
 async def _ask(patient: Patient) -> Heard:
     doors = await _try_all(patient, _callers_doors(patient))
-    answering = {door.node for door in doors if not door.flaw}
+    answering = {door.node for door in doors if door.flaw in ("", TOO_SLOW.why)}
     shut = {door.node for door in doors if door.flaw == NOT_TAKEN.why}
     asked = [
         replace(node, officer=None) if node.name in shut else node  # then as a voter would
@@ -59,11 +61,17 @@ async def _ask(patient: Patient) -> Heard:
     ]
     views = await asyncio.gather(*(_view(patient.profile, node) for node in asked))
     heard = {view.answered_by: view for view in views if view is not None}
-    return Heard(heard, (*doors, *await _try_all(patient, _peers_doors(patient, heard))))
+    # On a busy machine a node is slow at one door, and then answers: no firewall has done that.
+    slow = [door for door in doors if door.flaw == TOO_SLOW.why and door.node in heard]
+    again, peers = await asyncio.gather(
+        _try_all(patient, (replace(door, flaw="") for door in slow), ANSWER_S),
+        _try_all(patient, _peers_doors(patient, heard)),
+    )
+    return Heard(heard, (*(door for door in doors if door not in slow), *again, *peers))
 
 
-async def _try_all(patient: Patient, doors: Iterator[Door]) -> list[Door]:
-    return await asyncio.gather(*(_try(door, patient.profile) for door in doors))
+async def _try_all(patient: Patient, doors: Iterator[Door], seconds: float = LOOK_S) -> list[Door]:
+    return await asyncio.gather(*(_try(door, patient.profile, seconds) for door in doors))
 
 
 def _callers_doors(patient: Patient) -> Iterator[Door]:
@@ -85,7 +93,7 @@ def _peers_doors(patient: Patient, heard: Mapping[str, GetClusterStatusResponse]
             yield Door(name, "peer", str(each.get("peer")))
 
 
-async def _try(door: Door, profile: Profile) -> Door:
+async def _try(door: Door, profile: Profile, seconds: float) -> Door:
     trust = None
     if profile.ca is not None:
         trust = Trust(profile.ca.decode(errors="replace"), officer=door.kind == "officer")
@@ -94,7 +102,7 @@ async def _try(door: Door, profile: Profile) -> Door:
                 shown = profile.officers.get("operator") or profile.officers.get("registrar")
                 trust = credentials(profile, shown).trust
     try:
-        found = await diagnose(door.address, trust, typed=False)
+        found = await diagnose(door.address, trust, typed=False, greeting_s=seconds)
     except ValueError as flaw:  # the address is none, or the CA's file is none
         found = Finding(str(flaw))
     well = found == (PEERS if door.kind == "peer" else UNEXPLAINED)
