@@ -1,0 +1,1 @@
+"""Helpers that every program shares. This package imports no other package of Quorate."""

@@ -1,0 +1,120 @@
+"""Parsing and formatting of `host:port` addresses. An IPv6 host is written in brackets."""
+
+import re
+from ipaddress import IPv4Address, IPv6Address, ip_address
+from urllib.parse import urlsplit
+
+MAX_PORT = 65535
+MAX_HOST_CHARACTERS = 253
+
+_LABEL = "[A-Za-z0-9_]([A-Za-z0-9_-]{0,61}[A-Za-z0-9_])?"
+_DNS_NAME = re.compile(rf"{_LABEL}(\.{_LABEL})*\.?", re.ASCII)
+_PORT = re.compile("[0-9]{1,5}", re.ASCII)
+
+
+def split_address(address: str) -> tuple[str, int]:
+    """Return the host, without brackets, and the port. Raises ValueError.
+
+    The host is not validated, and the port may be 0. Use `parse_address` for a user's input.
+    """
+    host, _, port = address.rpartition(":")
+    host = host[1:-1] if host.startswith("[") and host.endswith("]") else host
+    if not host or not (port.isascii() and port.isdigit()) or int(port) > MAX_PORT:
+        raise ValueError(f"{address} is not HOST:PORT")
+    return host, int(port)
+
+
+def parse_address(address: str) -> tuple[str, int]:
+    """Validate and split an address. The ValueError says what to write instead.
+
+    gRPC would also accept schemes, paths and an IPv6 address whose last group becomes the port.
+    These are refused, because they lead somewhere other than intended.
+    """
+    if problem := address_problem(address):
+        raise ValueError(f"{address!r} is not host:port: {problem}")
+    return split_address(address)
+
+
+def address_problem(address: str) -> str | None:
+    """Return what is wrong with an address, or None if it is valid."""
+    scheme, _, rest = address.rpartition("://")
+    if scheme:
+        rest = rest.partition("/")[0]
+        return "no scheme, no path" if address_problem(rest) else f"write {rest}"
+    if bracketed := with_brackets(address):
+        return f"write {bracketed}"
+    host, colon, port = address.rpartition(":")
+    if not colon or address.endswith("]"):
+        return "the port is missing"
+    if not (_PORT.fullmatch(port) and 0 < int(port) <= MAX_PORT):
+        return f"ports are 1 to {MAX_PORT}"
+    return None if _is_host(host) else f"{host!r} is not a host name or IP address"
+
+
+def with_brackets(address: str) -> str | None:
+    """Return the corrected form of an IPv6 address that lacks brackets, or None for any other."""
+    host, _, port = address.rpartition(":")
+    if is_ipv6(host):
+        return f"[{host}]:{port}"
+    return f"[{address}]:PORT" if is_ipv6(address) else None
+
+
+def format_host(host: str) -> str:
+    """Return a host as it is written in an address or a URL."""
+    return f"[{host}]" if ":" in host else host
+
+
+def format_address(host: str, port: int) -> str:
+    """Return `host:port`."""
+    return f"{format_host(host)}:{port}"
+
+
+def strip_port(authority: str) -> str:
+    """Return `host` or `host:port` without the port. Brackets are kept."""
+    host, colon, port = authority.rpartition(":")
+    return host if colon and port.isdecimal() else authority
+
+
+def client_network(host: str) -> str:
+    """Return the key under which per-address limits count a client.
+
+    An IPv6 client counts as its /64 network, since one customer is given a whole one.
+    """
+    try:
+        address = ip_address(host)
+    except ValueError:
+        return host
+    if isinstance(address, IPv6Address):
+        return str(address.ipv4_mapped or IPv6Address(int(address) >> 64 << 64))
+    return str(address)
+
+
+def is_local_url(url: str) -> bool:
+    """Return whether a URL leads to the machine on which it is opened, and to no other."""
+    host = ""
+    try:
+        host = urlsplit(url).hostname or ""
+        return ip_address(host).is_loopback
+    except ValueError:
+        return host.rpartition(".")[2] == "localhost"
+
+
+def is_ipv6(host: str) -> bool:
+    """Return whether a host, written without brackets, is an IPv6 address."""
+    return _parses(IPv6Address, host)
+
+
+def _is_host(host: str) -> bool:
+    if host.startswith("[") and host.endswith("]"):
+        return is_ipv6(host[1:-1])
+    if host.replace(".", "").isdecimal():
+        return _parses(IPv4Address, host)
+    return len(host) <= MAX_HOST_CHARACTERS and _DNS_NAME.fullmatch(host) is not None
+
+
+def _parses(kind: type[IPv4Address | IPv6Address], host: str) -> bool:
+    try:
+        kind(host)
+    except ValueError:
+        return False
+    return True

@@ -1,0 +1,29 @@
+"""Runs a user's own command that prints a secret, such as an access token."""
+
+import shlex
+import subprocess
+
+TIMEOUT_S = 60
+MAX_OUTPUT_BYTES = 16 << 10
+
+
+def command_output(command: str) -> str:
+    """Run a command without a shell, and return the one word that it prints. Raises OSError.
+
+    No error quotes the command's arguments or its output, since either may hold a secret.
+    """
+    words = shlex.split(command)
+    if not words:
+        raise OSError("it is empty")
+    try:
+        done = subprocess.run(  # noqa: S603 - the user's own command
+            words, stdin=subprocess.DEVNULL, capture_output=True, timeout=TIMEOUT_S, check=False
+        )
+    except subprocess.TimeoutExpired:
+        raise OSError(f"{words[0]} did not end within {TIMEOUT_S} seconds") from None
+    if done.returncode:
+        raise OSError(f"{words[0]} ended with status {done.returncode}; run it to see why")
+    output = done.stdout.strip()
+    if len(output.split()) != 1 or len(output) > MAX_OUTPUT_BYTES or not output.isascii():
+        raise OSError(f"{words[0]} must print the token and nothing else")
+    return output.decode()

@@ -1,0 +1,38 @@
+"""The versions of the replicated data: log entries, batches and snapshots.
+
+Add a format for every new kind of command or stored field, and for every rule that changes an
+outcome. An older node must stop at such a batch; it must not call it malformed or decide otherwise.
+A batch of an older format keeps the rules that it was first applied under.
+
+A cluster switches to a format only when every member supports it (`raft.membership`).
+"""
+
+import enum
+
+
+class DataFormat(enum.IntEnum):
+    """Each format is named after what it introduced."""
+
+    INITIAL = 1
+    QUOTAS = 2
+    """Quotas, withdrawals, creator groups, several late requests per voter, and start counts.
+
+    Assumed for a peer that announces no format, and for a log without a configuration entry.
+    """
+    MEMBERSHIP = 3
+    """Cluster configurations in the log. Their voters determine the cluster clock."""
+    OFFICERS = 4
+    """Officers' signed actions and elections, the audit log, the signed roll, and weights."""
+    ELECTORATES = 5
+    """Each election's electorate, decision rules, withdrawals of candidates, and casting votes.
+
+    Also voters' display names, the lookup keys of their codes, and the relay of trustees' files.
+    """
+
+
+LATEST_FORMAT = int(max(DataFormat))
+"""The newest format that this version reads and writes."""
+NEEDS_FORMAT_5 = (
+    "decision rules, descriptions, withdrawals and casting votes need data format 5, which the "
+    "cluster enables once every node runs version 0.3 or newer; finish the upgrade and try again"
+)

@@ -1,0 +1,6 @@
+"""File handling that every package shares. Written by hand, with the standard library alone.
+
+`reading`: reads with a size limit. `parsing`: TOML and JSON with a nesting limit. `writing`: atomic
+writes. `staging`: atomic replacement of several files or a folder.
+docs/reference/limits.md lists the limits.
+"""

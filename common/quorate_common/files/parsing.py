@@ -1,0 +1,124 @@
+"""Parsing TOML and JSON with a nesting limit.
+
+The standard parsers recurse without a limit of their own, and `tomllib` needs memory quadratic in
+the length of a dotted key. So the text is scanned first, in linear time.
+"""
+
+import codecs
+import json
+import re
+import tomllib
+from collections.abc import Callable
+from typing import Any
+
+MAX_DEPTH = 32
+"""Levels of arrays, tables and objects inside one another."""
+MAX_DIGITS = 100
+"""Of an integer. Python refuses to read or print one with thousands of digits."""
+
+_TOO_DEEP = f"nested more than {MAX_DEPTH} levels deep"
+_TOO_LONG = f"a number has more than {MAX_DIGITS} digits"
+_INTEGER_BOUND = 10**MAX_DIGITS
+
+# Closing quotes are optional: a string that never ends is scanned once, and the parser reports it.
+_TOML_TOKEN = re.compile(
+    r'''"""(?:[^"\\]|\\.|"(?!""))*+"{0,5}'''
+    r"""|'''(?:[^']|'(?!''))*+'{0,5}"""
+    r"""|"(?:[^"\\\n]|\\.)*+"?"""
+    r"""|'[^'\n]*+'?"""
+    r"|#[^\n]*+"
+    r"|[\[\]{}.=,\n]",
+    re.DOTALL,
+)
+_JSON_TOKEN = re.compile(rb'"(?:[^"\\]++|\\.)*+"?|([\[{])|([\]}])', re.DOTALL)
+
+
+class ParseError(ValueError):
+    """A document is malformed, or exceeds a limit. The message says which."""
+
+
+def decode_text(content: bytes) -> str:
+    """Decode UTF-8, or UTF-16 that has a byte order mark. Raises ParseError."""
+    is_utf16 = content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
+    try:
+        return content.decode("utf-16" if is_utf16 else "utf-8-sig")
+    except UnicodeDecodeError:
+        raise ParseError("not valid UTF-8; save it as UTF-8") from None
+
+
+def parse_toml(content: bytes | str) -> dict[str, Any]:
+    """Parse a TOML document. Raises ParseError."""
+    text = content if isinstance(content, str) else decode_text(content)
+    _scan_toml(text)
+    try:
+        table = tomllib.loads(text)
+    except tomllib.TOMLDecodeError as error:
+        raise ParseError(str(error)) from None
+    except ValueError:  # from int()
+        raise ParseError(_TOO_LONG) from None
+    _check_toml_value(table, 0)
+    return table
+
+
+def parse_json(
+    content: bytes | str,
+    *,
+    object_pairs_hook: Callable[[list[tuple[str, Any]]], object] | None = None,
+) -> Any:  # noqa: ANN401 - as json.loads
+    """Parse a JSON document.
+
+    Raises json.JSONDecodeError if it is malformed, and ParseError if it exceeds a limit or is not
+    text. Both are ValueErrors.
+    """
+    text = content if isinstance(content, str) else decode_text(content)
+    if json_is_deeper(text.encode(errors="replace"), MAX_DEPTH):
+        raise ParseError(_TOO_DEEP)
+    return json.loads(text, object_pairs_hook=object_pairs_hook, parse_int=_parse_integer)
+
+
+def json_is_deeper(content: bytes, limit: int) -> bool:
+    """Return whether JSON in UTF-8 nests more than `limit` levels deep, without parsing it."""
+    if content.count(b"[") + content.count(b"{") <= limit:
+        return False
+    depth = 0
+    for token in _JSON_TOKEN.finditer(content):
+        if token[1]:
+            depth += 1
+            if depth > limit:
+                return True
+        elif token[2]:
+            depth -= 1
+    return False
+
+
+def _parse_integer(digits: str) -> int:
+    if len(digits.removeprefix("-")) > MAX_DIGITS:
+        raise ParseError(_TOO_LONG)
+    return int(digits)
+
+
+def _scan_toml(text: str) -> None:
+    """Refuse deep brackets and long dotted keys, which the parser must not see."""
+    depth = dots = 0
+    for token in _TOML_TOKEN.finditer(text):
+        mark = text[token.start()]
+        if mark == ".":
+            dots += 1
+        elif mark not in "\"'":  # a quoted part continues a dotted key
+            dots = 0
+            depth += (mark in "[{") - (mark in "]}")
+        if max(depth, dots) > MAX_DEPTH:
+            line = text.count("\n", 0, token.start()) + 1
+            column = token.start() - text.rfind("\n", 0, token.start())
+            raise ParseError(f"{_TOO_DEEP} (at line {line}, column {column})")
+
+
+def _check_toml_value(value: object, depth: int) -> None:
+    """Check the whole depth: headers, dotted keys and brackets add up."""
+    if isinstance(value, dict | list):
+        if depth > MAX_DEPTH:
+            raise ParseError(_TOO_DEEP)
+        for child in value.values() if isinstance(value, dict) else value:
+            _check_toml_value(child, depth + 1)
+    elif isinstance(value, int) and abs(value) >= _INTEGER_BOUND:
+        raise ParseError(_TOO_LONG)

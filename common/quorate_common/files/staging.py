@@ -1,0 +1,142 @@
+"""Staging folders, and atomic replacement of several files or a whole folder.
+
+Files are written in a hidden folder beside their target and then renamed into place. A staging
+folder may hold keys, so none may be left behind. Everything here raises OSError.
+
+Rule 1: a process locks the staging folder that it uses. The lock ends with the process.
+Rule 2: an unlocked staging folder was left by a killed process. It is removed when the next one is
+created beside it.
+"""
+
+import fcntl
+import os
+import shutil
+import tempfile
+from collections.abc import Generator, Sequence
+from contextlib import ExitStack, contextmanager, suppress
+from dataclasses import dataclass
+from pathlib import Path
+
+from quorate_common.files.writing import PUBLIC, AtomicFile, sync_folder
+
+STAGING_SUFFIX = ".quorate-scratch"
+_OPEN_FLAGS = os.O_RDONLY | os.O_DIRECTORY | os.O_NOFOLLOW | os.O_CLOEXEC
+
+
+@contextmanager
+def staging_folder(parent: Path, name: str = "new") -> Generator[Path]:
+    """Yield a new private folder, which is removed at the end unless it was renamed."""
+    remove_abandoned(parent)
+    while True:
+        folder = Path(tempfile.mkdtemp(STAGING_SUFFIX, f".{name}.", parent))
+        try:
+            with _locked(folder, fcntl.LOCK_EX) as locked:
+                if locked:  # otherwise another process removed it as abandoned
+                    yield folder
+                    return
+        finally:
+            shutil.rmtree(folder, ignore_errors=True)
+
+
+def remove_abandoned(parent: Path) -> None:
+    """Remove the unlocked staging folders in `parent`, as far as permissions allow."""
+    for folder in list(parent.glob(f".*{STAGING_SUFFIX}")):
+        with suppress(OSError), _locked(folder, fcntl.LOCK_EX | fcntl.LOCK_NB) as locked:
+            if locked:
+                shutil.rmtree(folder)
+
+
+@contextmanager
+def _locked(folder: Path, operation: int) -> Generator[bool]:
+    """Lock a folder, and yield whether it still exists."""
+    try:
+        descriptor = os.open(folder, _OPEN_FLAGS)
+    except FileNotFoundError:
+        descriptor = None
+    if descriptor is None:
+        yield False
+        return
+    try:
+        fcntl.flock(descriptor, operation)
+        yield folder.exists()
+    finally:
+        os.close(descriptor)
+
+
+PRIVATE_FOLDER = 0o700
+
+
+@dataclass(frozen=True, slots=True)
+class NewContent:
+    """The content to write to a file. Only the owner can read a `secret` file."""
+
+    path: Path
+    content: bytes
+    secret: bool = False
+
+    def __repr__(self) -> str:
+        return f"NewContent({str(self.path)!r})"
+
+
+def replace_together(files: Sequence[NewContent]) -> None:
+    """Replace or create files in the given order, after all of them have been staged.
+
+    A full disk or a missing permission therefore changes nothing. Only an interruption between the
+    renames leaves old files beside new ones, and repeating the call repairs that. A file keeps its
+    owner, or gets its folder's. The `filename` of an OSError is the target that failed.
+    """
+    staged: list[tuple[Path, Path]] = []
+    staging_folders: dict[Path, Path] = {}
+    path = Path()
+    try:
+        with ExitStack() as stack:
+            for number, file in enumerate(files):
+                path = file.path
+                if path.parent not in staging_folders:
+                    staging_folders[path.parent] = stack.enter_context(staging_folder(path.parent))
+                new = staging_folders[path.parent] / str(number)
+                _stage(file, new)
+                staged.append((new, path))
+            for new, path in staged:
+                new.replace(path)
+        for folder in staging_folders:
+            sync_folder(folder)
+    except OSError as error:
+        raise OSError(error.errno, error.strerror, str(path)) from error
+
+
+def _stage(file: NewContent, new: Path) -> None:
+    """Write a file to its staging path `new`, with the target's owner."""
+    path = file.path
+    with AtomicFile(new, replace=False) as pending:
+        descriptor = pending.file.fileno()
+        owner = (path if path.exists() else path.parent).stat()
+        if os.geteuid() == 0:
+            os.fchown(descriptor, owner.st_uid, owner.st_gid)
+        if not file.secret:
+            os.fchmod(descriptor, PUBLIC)
+        pending.file.write(file.content)
+        pending.commit()
+
+
+@contextmanager
+def atomic_folder(target: Path) -> Generator[Path]:
+    """Yield a new private folder, then sync it and rename it to `target`."""
+    with staging_folder(target.parent) as staging:
+        yield staging
+        for path in staging.rglob("*"):
+            _sync(path)
+        sync_folder(staging)
+        staging.rename(target)
+    sync_folder(target.parent)
+
+
+def _sync(path: Path) -> None:
+    if path.is_dir():
+        sync_folder(path)
+        return
+    descriptor = os.open(path, os.O_RDONLY | os.O_CLOEXEC)
+    try:
+        os.fsync(descriptor)
+    finally:
+        os.close(descriptor)

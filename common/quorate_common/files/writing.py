@@ -1,0 +1,168 @@
+"""Atomic writes: a file appears whole and durable, or nothing changes.
+
+The content goes into a hidden file beside the target, is synced, and then takes the target's name.
+Everything here raises OSError.
+"""
+
+import errno
+import os
+import secrets
+import shutil
+import stat
+import tempfile
+from collections.abc import Iterable
+from contextlib import suppress
+from pathlib import Path
+from typing import IO, Self
+
+PRIVATE, PUBLIC = 0o600, 0o644
+
+LOST_AND_FOUND = "lost+found"
+"""The file system's own folder at the top of a volume. It belongs to root; leave it alone."""
+_DESCRIPTOR_PATHS = ("/dev/stdout", "/dev/stderr", "/dev/fd/", "/proc/self/fd/")
+_SPOOL_BYTES = 64 << 20
+_NAME_CHARACTERS = 48  # of the target's name in the hidden file's, which must fit in 255 bytes
+_NO_HARD_LINKS = (errno.EPERM, errno.EOPNOTSUPP, errno.ENOSYS)  # FAT on a USB stick, for example
+_NO_FOLDER_SYNC = (errno.EACCES, errno.EINVAL)  # a drop folder; some network file systems
+
+
+def atomic_write(
+    path: Path,
+    content: bytes | Iterable[bytes],
+    *,
+    mode: int | None = PRIVATE,
+    replace: bool = True,
+) -> None:
+    """Write a file whole or not at all. `AtomicFile` describes the arguments."""
+    with AtomicFile(path, mode=mode, replace=replace) as pending:
+        pending.file.writelines([content] if isinstance(content, bytes) else content)
+        pending.commit()
+
+
+class AtomicFile:
+    """A file that is being written. Leaving the `with` block without `commit` discards it.
+
+    Args:
+        path: the target. A symbolic link is followed. A pipe, a device or `/dev/stdout` cannot be
+            replaced, so it receives the whole content at `commit`.
+        mode: the permissions, less the umask, from the first byte on. With None they are those of
+            the file that is replaced, or the default for a new file.
+        replace: if false, raise FileExistsError rather than replace anything.
+    """
+
+    file: IO[bytes]
+    """Write the content here. It is seekable."""
+
+    def __init__(self, path: Path, *, mode: int | None = PRIVATE, replace: bool = True) -> None:
+        self._replace = replace
+        self._target = path
+        self._temporary: Path | None = None
+        if not replace:
+            _check_absent(path)
+        elif _is_stream(path):
+            self.file = tempfile.SpooledTemporaryFile(_SPOOL_BYTES)  # noqa: SIM115 - see discard
+            return
+        else:
+            self._target = Path(os.path.realpath(path))
+        inherited = _mode_to_inherit(self._target) if mode is None else None
+        if mode is None:
+            mode = 0o666 if inherited is None else inherited
+        name = f".{self._target.name[:_NAME_CHARACTERS]}.{secrets.token_hex(6)}.tmp"
+        self._temporary = self._target.parent / name
+        descriptor = os.open(self._temporary, os.O_WRONLY | os.O_CREAT | os.O_EXCL, mode)
+        self.file = os.fdopen(descriptor, "wb")
+        if inherited is not None:
+            with suppress(OSError):  # not every file system has modes
+                os.fchmod(descriptor, inherited)
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.discard()
+
+    def commit(self) -> None:
+        """Put the file in place, and wait until the disk has it."""
+        if self._temporary is None:
+            self.file.seek(0)
+            with self._target.open("ab") as stream:
+                shutil.copyfileobj(self.file, stream)
+            return
+        self.file.flush()
+        os.fsync(self.file.fileno())
+        if self._replace:
+            self._temporary.replace(self._target)
+        else:
+            _rename_exclusively(self._temporary, self._target)
+        try:
+            sync_folder(self._target.parent)
+        except OSError as error:
+            if error.errno not in _NO_FOLDER_SYNC:
+                raise
+
+    def discard(self) -> None:
+        """Close the file, and remove it unless it was committed."""
+        with suppress(OSError):  # closing flushes, which fails again on a full disk
+            self.file.close()
+        if self._temporary is not None:
+            self._temporary.unlink(missing_ok=True)
+
+
+def write_all(descriptor: int, content: bytes) -> None:
+    """Write all of `content` to an open file: a nearly full disk may take only a part at once."""
+    while content:
+        content = content[os.write(descriptor, content) :]
+
+
+def sync_folder(folder: Path) -> None:
+    """Make the names in `folder` durable."""
+    descriptor = os.open(folder, os.O_RDONLY | os.O_DIRECTORY)
+    try:
+        os.fsync(descriptor)
+    finally:
+        os.close(descriptor)
+
+
+def folder_entries(folder: Path) -> list[Path]:
+    """List a folder without `lost+found`, so that a freshly formatted volume counts as empty."""
+    return sorted(path for path in folder.iterdir() if path.name != LOST_AND_FOUND)
+
+
+def _is_stream(path: Path) -> bool:
+    try:
+        kind = path.stat().st_mode
+    except FileNotFoundError:
+        return False
+    if stat.S_ISDIR(kind):
+        raise _error(errno.EISDIR, path)
+    return not stat.S_ISREG(kind) or str(path).startswith(_DESCRIPTOR_PATHS)
+
+
+def _mode_to_inherit(target: Path) -> int | None:
+    """Return the permissions of the file that is there. A write-protected one stays protected."""
+    if not target.exists():
+        return None
+    if not os.access(target, os.W_OK):
+        raise _error(errno.EACCES, target)
+    return stat.S_IMODE(target.stat().st_mode)
+
+
+def _rename_exclusively(source: Path, target: Path) -> None:
+    try:
+        os.link(source, target)  # unlike rename, it fails if the target exists
+    except OSError as error:
+        if error.errno not in _NO_HARD_LINKS:
+            raise
+        _check_absent(target)
+        source.rename(target)
+    else:
+        source.unlink()
+
+
+def _check_absent(path: Path) -> None:
+    if os.path.lexists(path):
+        raise _error(errno.EEXIST, path)
+
+
+def _error(number: int, path: Path) -> OSError:
+    return OSError(number, os.strerror(number), str(path))

@@ -1,1 +1,0 @@
-# What the benchmarks use. matplotlib is installed by `make bench` alone.

@@ -1,2 +1,0 @@
-class WorkerController:
-    workerinput: dict[str, object]
