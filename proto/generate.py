@@ -13,9 +13,9 @@ from pathlib import Path
 
 from grpc_tools import protoc
 
-ROOM = Path(__file__).parent
-PACKAGE = ROOM / "quorate_proto"
-BY_HAND = {PACKAGE / "signing", PACKAGE / "running"}  # what .proto files cannot say
+ROOT = Path(__file__).parent
+PACKAGE = ROOT / "quorate_proto"
+BY_HAND = {PACKAGE / "signing"}  # what .proto files cannot say
 # Python package below quorate_proto -> folder of .proto files below this one.
 SOURCES = {"": "", "v1": "quorate/v1", "internal": "quorate/internal/v1"}
 
@@ -27,11 +27,11 @@ def generate(target: Path) -> None:
     arguments = ["protoc", f"-I{files('grpc_tools') / '_proto'}"]
     for package, folder in SOURCES.items():
         virtual = f"quorate_proto/{package}".rstrip("/")
-        arguments.append(f"-I{virtual}={ROOM / folder}")
+        arguments.append(f"-I{virtual}={ROOT / folder}")
     for package, folder in SOURCES.items():
         virtual = f"quorate_proto/{package}".rstrip("/")
         arguments += [
-            f"{virtual}/{source.name}" for source in sorted((ROOM / folder).glob("*.proto"))
+            f"{virtual}/{source.name}" for source in sorted((ROOT / folder).glob("*.proto"))
         ]
     outputs = ("python", "grpc_python", "mypy=quiet", "mypy_grpc=quiet")
     for output in outputs:

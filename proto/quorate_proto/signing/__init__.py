@@ -1,5 +1,9 @@
-"""The part of the contract that .proto files cannot say: which bytes are signed, with which keys.
+"""The part of the protocol that .proto files cannot express: which bytes are signed, and how.
 
-Written by hand, for both sides of the wire: whoever signs and whoever checks must build the same
-bytes. Pure: no clock, no dice, no wire. `writing.py` has what all of them are made of.
+Signers and verifiers share this hand-written code, so that they build the same bytes. It uses no
+clock, randomness or network. Start with `encoding.py`.
 """
+
+from quorate_common.compat import install_old_paths
+
+install_old_paths()

@@ -1,10 +1,11 @@
-"""A voter's code: 25 characters that are the seed of her keys, and one that catches slips.
+"""Voter codes: 25 characters that seed a voter's keys, and one check character.
 
-It is printed on her letter, and she may type it with blanks, dashes, small letters, an O for a 0.
-It has 125 random bits, never fewer: her public keys are public, so guesses can be tried offline.
+The code is printed on the voter's letter. They may type it with spaces, dashes, lower case, or O
+for 0. It has 125 random bits, because the public keys allow guessing offline.
 
-Two keys come from it, by different labels: with one she logs in, where a server chooses part of what
-is signed; with the other she signs her ballots and nothing else.
+Two keys are derived with different labels. The login key signs messages that a server partly
+chooses. The ballot key signs only ballots. Both depend on the voter's login id. In format 2 a code
+also derives a lookup key, by which a node finds that id, so the voter types nothing else.
 """
 
 import unicodedata
@@ -13,23 +14,25 @@ from typing import NamedTuple
 from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.kdf.hkdf import HKDF
 
-from quorate_proto.signing.writing import digest, tag, text
+from quorate_proto.signing.encoding import digest, tag, text
 
 ALPHABET = "0123456789ABCDEFGHJKMNPQRSTVWXYZ"
 """Crockford's base32: no I, L, O, U."""
 RANDOM_BYTES = 16
 LENGTH = 26
+LOOKUP_BYTES = 16
 _GROUP = 5
 _MISREAD = str.maketrans("ILO", "110")
 _DASHES = {"Pd", "Zs", "Zl", "Zp", "Cc", "Cf"}
-"""Of Unicode: dashes, blanks, ends of lines, and what a copied text may hide between them."""
-_MINUS = "\u2212"  # a dash for everybody but Unicode
+"""Unicode categories to ignore: dashes, spaces, line breaks and invisible characters."""
+_MINUS = "\u2212"  # looks like a dash, but Unicode calls it a symbol
 _CHECK = tag("voter-code")
 _LOGIN, _BALLOT = tag("login-key"), tag("ballot-key")
+_LOOKUP = tag("code-lookup")
 
 
 class Seeds(NamedTuple):
-    """Of her two Ed25519 keys (RFC 8032, section 5.1.5): 32 bytes each."""
+    """The 32-byte seeds of a voter's two Ed25519 keys (RFC 8032, section 5.1.5)."""
 
     login: bytes
     ballot: bytes
@@ -40,25 +43,25 @@ def make_code(random: bytes) -> str:
     if len(random) != RANDOM_BYTES:
         raise ValueError(f"a code is made of {RANDOM_BYTES} bytes, not {len(random)}")
     bits = int.from_bytes(random) >> 3
-    seed = "".join(ALPHABET[bits >> 5 * place & 31] for place in reversed(range(LENGTH - 1)))
-    return seed + _check_of(seed)
+    seed = "".join(ALPHABET[bits >> 5 * position & 31] for position in reversed(range(LENGTH - 1)))
+    return seed + _check_character(seed)
 
 
 def read_code(typed: str) -> str:
-    """Return the code that somebody typed. Raises ValueError, with words that do not repeat it."""
-    code = letters_of(typed, LENGTH, "a code")
-    if _check_of(code[:-1]) != code[-1]:
+    """Normalize and check a typed code. Raises ValueError, whose message omits the code."""
+    code = normalize_typed(typed, LENGTH, "a code")
+    if _check_character(code[:-1]) != code[-1]:
         raise ValueError("a letter or digit of the code is wrong: compare it with the letter")
     return code
 
 
-def letters_of(typed: str, length: int, what: str) -> str:
-    """Return the letters of the alphabet that somebody typed, without what stands between them.
+def normalize_typed(typed: str, length: int, what: str) -> str:
+    """Return typed base32 without separators, in upper case and with misread letters fixed.
 
     Args:
-        typed: with blanks, dashes, small letters, an O for a 0.
-        length: so many there must be.
-        what: it is, in what ValueError says.
+        typed: the input.
+        length: the required number of characters.
+        what: what the input is called in the message of the ValueError.
     """
     kept = "".join(c for c in typed if c != _MINUS and unicodedata.category(c) not in _DASHES)
     if not kept.isascii():
@@ -71,21 +74,21 @@ def letters_of(typed: str, length: int, what: str) -> str:
     return letters
 
 
-def shown(code: str) -> str:
+def format_code(code: str) -> str:
     """Return a code as it is printed, in groups that can be read out."""
-    groups = [code[place : place + _GROUP] for place in range(0, LENGTH - 1, _GROUP)]
+    groups = [code[position : position + _GROUP] for position in range(0, LENGTH - 1, _GROUP)]
     return "-".join(groups) + code[-1]
 
 
-def seeds_of(code: str, cluster: bytes, name: str) -> Seeds:
-    """Return the seeds of the keys that come from a code (as `read_code` returns it).
+def derive_seeds(code: str, cluster: bytes, name: str) -> Seeds:
+    """Derive the seeds of a voter's keys.
 
     Args:
-        code: hers.
-        cluster: the 16 bytes that the roll names its cluster by.
-        name: as on her letter.
+        code: as `read_code` returns it.
+        cluster: the 16-byte cluster id of the signed roll.
+        name: the voter's login id.
     """
-    whose = text(plain(name))
+    whose = text(normalize_name(name))
     ikm = code[:-1].encode()
     login, ballot = (
         HKDF(algorithm=SHA256(), length=32, salt=cluster, info=label + whose).derive(ikm)
@@ -94,10 +97,15 @@ def seeds_of(code: str, cluster: bytes, name: str) -> Seeds:
     return Seeds(login, ballot)
 
 
-def plain(name: str) -> str:
-    """Return a name without blanks at its ends, its accents written in one way (NFC)."""
+def derive_lookup(code: str) -> bytes:
+    """Return the lookup key of a code, as `read_code` returns it. It reveals nothing of the keys."""
+    return digest(_LOOKUP + code[:-1].encode())[:LOOKUP_BYTES]
+
+
+def normalize_name(name: str) -> str:
+    """Return a name in NFC, without leading or trailing spaces."""
     return unicodedata.normalize("NFC", name.strip(" "))
 
 
-def _check_of(seed: str) -> str:
+def _check_character(seed: str) -> str:
     return ALPHABET[digest(_CHECK + seed.encode())[0] >> 3]

@@ -1,11 +1,10 @@
-"""What a voter signs to log in, byte for byte.
+"""The bytes that a voter signs to log in.
 
-Rule 1: the bytes begin with their purpose, so that no signature for anything else is a login.
-Rule 2: they name the cluster by the key of its certificate authority. An id can be copied into
-another cluster's files; whoever signs under another key is another cluster.
-Rule 3: they name the voter, and the challenge comes last, at its exact length. The voter's program
-takes all but the challenge from what it was given beforehand, never from the server.
-Rule 4: without TLS nobody knows who a server is: there, what is signed is good in lab mode alone.
+Rule 1: they start with a domain separation tag, so no other signature is valid as a login.
+Rule 2: they name the cluster by its CA's key. A cluster id could be copied to another cluster.
+Rule 3: they name the voter, and end with a challenge of fixed length. The client takes only the
+challenge from the server.
+Rule 4: without TLS the server is not authenticated, so such a signature is valid only in lab mode.
 """
 
 CHALLENGE_BYTES = 32

@@ -1,11 +1,9 @@
-"""The signed roll: a log of batches that a registrar signed, and of keys that voters replaced.
+"""The rows and signed messages of the signed roll: registrars' batches and key replacements.
 
-What each row says, how it is written and what is signed: the table "Roll" of docs/ROLL.md.
-
-Rule 1: an act is read from its bytes, and only from those that writing it again gives.
-Rule 2: a batch's signature names the batch before it, so none can be left out or put in between.
-Rule 3: of a name the log has a salted hash. The salt is on the registrar's list and on the voter's
-letter, so whoever has the log alone learns no names.
+Rule 1: a change is accepted only in its canonical encoding.
+Rule 2: a batch's signature covers the previous batch, so none can be dropped or inserted.
+Rule 3: the log holds only a salted hash of each name. The salt is on the registrar's list and the
+voter's letter, so the log alone reveals no names.
 """
 
 import json
@@ -13,28 +11,21 @@ from base64 import urlsafe_b64decode
 from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
-from quorate_proto.signing import trees
-from quorate_proto.signing.codes import plain
-from quorate_proto.signing.keys import KEY_BYTES
-from quorate_proto.signing.writing import (
-    LARGEST,
-    digest,
-    tag,
-    text,
-    to_base64,
-    u64,
-)
+from quorate_proto.signing import merkle
+from quorate_proto.signing.codes import normalize_name
+from quorate_proto.signing.ed25519 import KEY_BYTES
+from quorate_proto.signing.encoding import MAX_JSON_INT, digest, tag, text, to_base64, u64
 
 SALT_BYTES = 16
 CLUSTER_BYTES = 16
 SIGNER_BYTES = 16
-"""Of the SHA-256 of a certificate: they name it."""
-NOTHING = digest(b"")
-"""What the first batch names in place of the one before it."""
+"""A certificate's id is this prefix of its SHA-256."""
+EMPTY_HASH = digest(b"")
+"""The predecessor of the first batch."""
 
 
 class Add(NamedTuple):
-    """A voter under a number that was never used before."""
+    """Add a voter, under a number that was never used before."""
 
     number: int
     group: str
@@ -42,7 +33,7 @@ class Add(NamedTuple):
     login_key: bytes
     ballot_key: bytes
     name: bytes
-    """Its salted hash; see `hash_of`."""
+    """The salted hash of the name; see `hash_name`."""
 
     def write(self) -> bytes:
         """Return its canonical JSON (RFC 8785)."""
@@ -54,7 +45,7 @@ class Add(NamedTuple):
 
 
 class Change(NamedTuple):
-    """Another group, or weight."""
+    """Change a voter's group or weight."""
 
     number: int
     group: str
@@ -69,7 +60,7 @@ class Change(NamedTuple):
 
 
 class Reissue(NamedTuple):
-    """New keys by the registrar: a letter was lost. `version`: her first pair of keys was 1."""
+    """Replace the keys of a voter who lost their letter. A voter's first pair has `version` 1."""
 
     number: int
     version: int
@@ -85,8 +76,8 @@ class Reissue(NamedTuple):
         ).encode()
 
 
-class Strike(NamedTuple):
-    """Nothing comes after it."""
+class Remove(NamedTuple):
+    """Remove a voter. The number is never used again."""
 
     number: int
 
@@ -95,51 +86,54 @@ class Strike(NamedTuple):
         return f'{{"act":"strike","number":{self.number}}}'.encode()
 
 
-Act = Add | Change | Reissue | Strike
+Strike = Remove
+"""The name of earlier releases."""
+
+Act = Add | Change | Reissue | Remove
 
 
-def read_act(written: bytes) -> Act:
-    """Return the act that these bytes are. Raises ValueError for everything else."""
+def parse_change(written: bytes) -> Act:
+    """Parse a change of the roll. Raises ValueError unless the bytes are canonical."""
     try:
-        said = json.loads(written.decode())
-        act = _act_of(said)
+        fields = json.loads(written.decode())
+        act = _change_of(fields)
     except (KeyError, TypeError, RecursionError):
-        raise ValueError("not an act of the roll") from None
+        raise ValueError("not a change of the roll") from None
     if act.write() != written:
-        raise ValueError("an act of the roll that is not written in the one way")
+        raise ValueError("a change of the roll is not in canonical form")
     return act
 
 
-def _act_of(said: dict[str, object]) -> Act:
-    number = _number(said["number"])
-    match said["act"]:
+def _change_of(fields: dict[str, object]) -> Act:
+    number = _number(fields["number"])
+    match fields["act"]:
         case "add":
             return Add(
                 number,
-                _text(said["group"]),
-                _number(said["weight"]),
-                _hash(said["login_key"]),
-                _hash(said["ballot_key"]),
-                _hash(said["name"]),
+                _text(fields["group"]),
+                _number(fields["weight"]),
+                _hash(fields["login_key"]),
+                _hash(fields["ballot_key"]),
+                _hash(fields["name"]),
             )
         case "change":
-            return Change(number, _text(said["group"]), _number(said["weight"]))
+            return Change(number, _text(fields["group"]), _number(fields["weight"]))
         case "reissue":
-            keys = _hash(said["login_key"]), _hash(said["ballot_key"])
-            return Reissue(number, _number(said["version"]), *keys)
+            keys = _hash(fields["login_key"]), _hash(fields["ballot_key"])
+            return Reissue(number, _number(fields["version"]), *keys)
         case "strike":
-            return Strike(number)
+            return Remove(number)
         case _:
-            raise ValueError("no act of the roll is called so")
+            raise ValueError("unknown kind of change of the roll")
 
 
-def hash_of(name: str, number: int, salt: bytes) -> bytes:
-    """Return what the log has of a name."""
-    return digest(tag("name") + u64(number) + salt + text(plain(name)))
+def hash_name(name: str, number: int, salt: bytes) -> bytes:
+    """Return the salted hash that the log holds in place of a name."""
+    return digest(tag("name") + u64(number) + salt + text(normalize_name(name)))
 
 
 def signer_of(certificate: bytes) -> bytes:
-    """Return what a certificate (DER) is called by whatever was signed with its key."""
+    """Return the id of a certificate (DER), by which signed rows refer to it."""
     return digest(certificate)[:SIGNER_BYTES]
 
 
@@ -147,28 +141,28 @@ def signer_of(certificate: bytes) -> bytes:
 
 
 def batch_message(cluster: bytes, seq: int, before: bytes, acts: Iterable[bytes]) -> bytes:
-    """Return what a registrar signs.
+    """Return the bytes that a registrar signs.
 
     Args:
-        cluster: the 16 bytes that the roll names its cluster by.
-        seq: of the batch; the first is 1.
-        before: the SHA-256 of the message of the batch before; `NOTHING` for the first.
-        acts: each as it is written.
+        cluster: the 16-byte cluster id of the signed roll.
+        seq: the batch's sequence number, from 1.
+        before: the SHA-256 of the previous batch's message, or `EMPTY_HASH`.
+        acts: the encoded changes.
     """
-    return tag("roll") + cluster + u64(seq) + before + trees.root(acts)
+    return tag("roll") + cluster + u64(seq) + before + merkle.root(acts)
 
 
 class NewKeys(NamedTuple):
-    """Keys that a voter made herself, so that nobody else knows them."""
+    """Keys that a voter made, so that nobody else knows them."""
 
     number: int
     version: int
-    """1 for the pair that she was given first, and so on."""
+    """The pair's number. The pair from the voter's first letter is 1."""
     login_key: bytes
     ballot_key: bytes
 
     def message(self, cluster: bytes) -> bytes:
-        """Return what is signed by her old ballot key, and by both of the new keys."""
+        """Return the bytes that the old ballot key and both new keys sign."""
         head = tag("replace-key") + cluster + u64(self.number) + u64(self.version)
         return head + self.login_key + self.ballot_key
 
@@ -197,25 +191,25 @@ def keys_row(keys: NewKeys, signatures: Sequence[bytes]) -> bytes:
 
 
 def _quoted(string: str) -> str:
-    """Return a text in JSON; what Python escapes, and how, is what RFC 8785 wants."""
+    """Return a JSON string. Python escapes exactly as RFC 8785 requires."""
     return json.dumps(string, ensure_ascii=False)
 
 
 def _number(value: object) -> int:
-    if type(value) is not int or not 0 < value <= LARGEST:
-        raise ValueError("a number is wrong")
+    if type(value) is not int or not 0 < value <= MAX_JSON_INT:
+        raise ValueError("expected a positive integer")
     return value
 
 
 def _text(value: object) -> str:
     if not isinstance(value, str):
-        raise ValueError("a text is none")  # noqa: TRY004 - of a document, not a call
+        raise ValueError("expected a string")  # noqa: TRY004 - invalid data, not a wrong call
     return value
 
 
 def _hash(value: object) -> bytes:
-    """Return a key or a hash; that it is written in the one way is seen where the act is."""
+    """Decode a key or a hash. `parse_change` checks that the encoding is canonical."""
     data = urlsafe_b64decode(_text(value) + "=")
     if len(data) != KEY_BYTES:
-        raise ValueError("a key or a hash has not 32 bytes")
+        raise ValueError("a key or a hash must have 32 bytes")
     return data

@@ -25,31 +25,31 @@ _sym_db = _symbol_database.Default()
 from google.protobuf import timestamp_pb2 as google_dot_protobuf_dot_timestamp__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1bquorate_proto/v1/auth.proto\x12\nquorate.v1\x1a\x1fgoogle/protobuf/timestamp.proto\")\n\x13GetChallengeRequest\x12\x12\n\nvoter_name\x18\x01 \x01(\t\")\n\x14GetChallengeResponse\x12\x11\n\tchallenge\x18\x01 \x01(\x0c\"O\n\x13\x41uthenticateRequest\x12\x12\n\nvoter_name\x18\x01 \x01(\t\x12\x11\n\tsignature\x18\x02 \x01(\x0c\x12\x11\n\tchallenge\x18\x03 \x01(\x0c\"V\n\x14\x41uthenticateResponse\x12\r\n\x05token\x18\x01 \x01(\x0c\x12/\n\x0b\x65xpire_time\x18\x02 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\"\"\n\x11GetMyEntryRequest\x12\r\n\x05token\x18\x01 \x01(\x0c\"\x8e\x01\n\x12GetMyEntryResponse\x12\r\n\x05group\x18\x01 \x01(\t\x12\x0e\n\x06weight\x18\x02 \x01(\r\x12\x0e\n\x06number\x18\x03 \x01(\x04\x12\x11\n\tkey_pairs\x18\x04 \x01(\r\x12\x11\n\tlogin_key\x18\x05 \x01(\x0c\x12\x12\n\nballot_key\x18\x06 \x01(\x0c\x12\x0f\n\x07\x63luster\x18\x07 \x01(\x0c\"r\n\x14ReplaceMyKeysRequest\x12\x0e\n\x06number\x18\x01 \x01(\x04\x12\x0f\n\x07version\x18\x02 \x01(\x04\x12\x11\n\tlogin_key\x18\x03 \x01(\x0c\x12\x12\n\nballot_key\x18\x04 \x01(\x0c\x12\x12\n\nsignatures\x18\x05 \x03(\x0c\"J\n\x15ReplaceMyKeysResponse\x12\x31\n\x07outcome\x18\x01 \x01(\x0e\x32 .quorate.v1.ReplaceMyKeysOutcome*\xbd\x03\n\x14ReplaceMyKeysOutcome\x12\'\n#REPLACE_MY_KEYS_OUTCOME_UNSPECIFIED\x10\x00\x12$\n REPLACE_MY_KEYS_OUTCOME_REPLACED\x10\x01\x12*\n&REPLACE_MY_KEYS_OUTCOME_NUMBER_UNKNOWN\x10\x02\x12)\n%REPLACE_MY_KEYS_OUTCOME_VERSION_WRONG\x10\x03\x12)\n%REPLACE_MY_KEYS_OUTCOME_TOO_MANY_KEYS\x10\x04\x12.\n*REPLACE_MY_KEYS_OUTCOME_PUBLIC_KEY_INVALID\x10\x05\x12%\n!REPLACE_MY_KEYS_OUTCOME_KEY_TAKEN\x10\x06\x12-\n)REPLACE_MY_KEYS_OUTCOME_SIGNATURE_INVALID\x10\x07\x12%\n!REPLACE_MY_KEYS_OUTCOME_ROLL_FULL\x10\x08\x12\'\n#REPLACE_MY_KEYS_OUTCOME_ROLL_FROZEN\x10\t2\xd6\x02\n\x0b\x41uthService\x12Q\n\x0cGetChallenge\x12\x1f.quorate.v1.GetChallengeRequest\x1a .quorate.v1.GetChallengeResponse\x12Q\n\x0c\x41uthenticate\x12\x1f.quorate.v1.AuthenticateRequest\x1a .quorate.v1.AuthenticateResponse\x12K\n\nGetMyEntry\x12\x1d.quorate.v1.GetMyEntryRequest\x1a\x1e.quorate.v1.GetMyEntryResponse\x12T\n\rReplaceMyKeys\x12 .quorate.v1.ReplaceMyKeysRequest\x1a!.quorate.v1.ReplaceMyKeysResponseb\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1bquorate_proto/v1/auth.proto\x12\nquorate.v1\x1a\x1fgoogle/protobuf/timestamp.proto\">\n\x13GetChallengeRequest\x12\x12\n\nvoter_name\x18\x01 \x01(\t\x12\x13\n\x0b\x63ode_lookup\x18\x02 \x01(\x0c\"d\n\x14GetChallengeResponse\x12\x11\n\tchallenge\x18\x01 \x01(\x0c\x12\x12\n\nvoter_name\x18\x02 \x01(\t\x12\x14\n\x0c\x64isplay_name\x18\x03 \x01(\t\x12\x0f\n\x07\x63luster\x18\x04 \x01(\x0c\"O\n\x13\x41uthenticateRequest\x12\x12\n\nvoter_name\x18\x01 \x01(\t\x12\x11\n\tsignature\x18\x02 \x01(\x0c\x12\x11\n\tchallenge\x18\x03 \x01(\x0c\"V\n\x14\x41uthenticateResponse\x12\r\n\x05token\x18\x01 \x01(\x0c\x12/\n\x0b\x65xpire_time\x18\x02 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\"\"\n\x11GetMyEntryRequest\x12\r\n\x05token\x18\x01 \x01(\x0c\"\x8e\x01\n\x12GetMyEntryResponse\x12\r\n\x05group\x18\x01 \x01(\t\x12\x0e\n\x06weight\x18\x02 \x01(\r\x12\x0e\n\x06number\x18\x03 \x01(\x04\x12\x11\n\tkey_pairs\x18\x04 \x01(\r\x12\x11\n\tlogin_key\x18\x05 \x01(\x0c\x12\x12\n\nballot_key\x18\x06 \x01(\x0c\x12\x0f\n\x07\x63luster\x18\x07 \x01(\x0c\"r\n\x14ReplaceMyKeysRequest\x12\x0e\n\x06number\x18\x01 \x01(\x04\x12\x0f\n\x07version\x18\x02 \x01(\x04\x12\x11\n\tlogin_key\x18\x03 \x01(\x0c\x12\x12\n\nballot_key\x18\x04 \x01(\x0c\x12\x12\n\nsignatures\x18\x05 \x03(\x0c\"J\n\x15ReplaceMyKeysResponse\x12\x31\n\x07outcome\x18\x01 \x01(\x0e\x32 .quorate.v1.ReplaceMyKeysOutcome*\xbd\x03\n\x14ReplaceMyKeysOutcome\x12\'\n#REPLACE_MY_KEYS_OUTCOME_UNSPECIFIED\x10\x00\x12$\n REPLACE_MY_KEYS_OUTCOME_REPLACED\x10\x01\x12*\n&REPLACE_MY_KEYS_OUTCOME_NUMBER_UNKNOWN\x10\x02\x12)\n%REPLACE_MY_KEYS_OUTCOME_VERSION_WRONG\x10\x03\x12)\n%REPLACE_MY_KEYS_OUTCOME_TOO_MANY_KEYS\x10\x04\x12.\n*REPLACE_MY_KEYS_OUTCOME_PUBLIC_KEY_INVALID\x10\x05\x12%\n!REPLACE_MY_KEYS_OUTCOME_KEY_TAKEN\x10\x06\x12-\n)REPLACE_MY_KEYS_OUTCOME_SIGNATURE_INVALID\x10\x07\x12%\n!REPLACE_MY_KEYS_OUTCOME_ROLL_FULL\x10\x08\x12\'\n#REPLACE_MY_KEYS_OUTCOME_ROLL_FROZEN\x10\t2\xd6\x02\n\x0b\x41uthService\x12Q\n\x0cGetChallenge\x12\x1f.quorate.v1.GetChallengeRequest\x1a .quorate.v1.GetChallengeResponse\x12Q\n\x0c\x41uthenticate\x12\x1f.quorate.v1.AuthenticateRequest\x1a .quorate.v1.AuthenticateResponse\x12K\n\nGetMyEntry\x12\x1d.quorate.v1.GetMyEntryRequest\x1a\x1e.quorate.v1.GetMyEntryResponse\x12T\n\rReplaceMyKeys\x12 .quorate.v1.ReplaceMyKeysRequest\x1a!.quorate.v1.ReplaceMyKeysResponseb\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'quorate_proto.v1.auth_pb2', _globals)
 if not _descriptor._USE_C_DESCRIPTORS:
   DESCRIPTOR._loaded_options = None
-  _globals['_REPLACEMYKEYSOUTCOME']._serialized_start=705
-  _globals['_REPLACEMYKEYSOUTCOME']._serialized_end=1150
+  _globals['_REPLACEMYKEYSOUTCOME']._serialized_start=785
+  _globals['_REPLACEMYKEYSOUTCOME']._serialized_end=1230
   _globals['_GETCHALLENGEREQUEST']._serialized_start=76
-  _globals['_GETCHALLENGEREQUEST']._serialized_end=117
-  _globals['_GETCHALLENGERESPONSE']._serialized_start=119
-  _globals['_GETCHALLENGERESPONSE']._serialized_end=160
-  _globals['_AUTHENTICATEREQUEST']._serialized_start=162
-  _globals['_AUTHENTICATEREQUEST']._serialized_end=241
-  _globals['_AUTHENTICATERESPONSE']._serialized_start=243
-  _globals['_AUTHENTICATERESPONSE']._serialized_end=329
-  _globals['_GETMYENTRYREQUEST']._serialized_start=331
-  _globals['_GETMYENTRYREQUEST']._serialized_end=365
-  _globals['_GETMYENTRYRESPONSE']._serialized_start=368
-  _globals['_GETMYENTRYRESPONSE']._serialized_end=510
-  _globals['_REPLACEMYKEYSREQUEST']._serialized_start=512
-  _globals['_REPLACEMYKEYSREQUEST']._serialized_end=626
-  _globals['_REPLACEMYKEYSRESPONSE']._serialized_start=628
-  _globals['_REPLACEMYKEYSRESPONSE']._serialized_end=702
-  _globals['_AUTHSERVICE']._serialized_start=1153
-  _globals['_AUTHSERVICE']._serialized_end=1495
+  _globals['_GETCHALLENGEREQUEST']._serialized_end=138
+  _globals['_GETCHALLENGERESPONSE']._serialized_start=140
+  _globals['_GETCHALLENGERESPONSE']._serialized_end=240
+  _globals['_AUTHENTICATEREQUEST']._serialized_start=242
+  _globals['_AUTHENTICATEREQUEST']._serialized_end=321
+  _globals['_AUTHENTICATERESPONSE']._serialized_start=323
+  _globals['_AUTHENTICATERESPONSE']._serialized_end=409
+  _globals['_GETMYENTRYREQUEST']._serialized_start=411
+  _globals['_GETMYENTRYREQUEST']._serialized_end=445
+  _globals['_GETMYENTRYRESPONSE']._serialized_start=448
+  _globals['_GETMYENTRYRESPONSE']._serialized_end=590
+  _globals['_REPLACEMYKEYSREQUEST']._serialized_start=592
+  _globals['_REPLACEMYKEYSREQUEST']._serialized_end=706
+  _globals['_REPLACEMYKEYSRESPONSE']._serialized_start=708
+  _globals['_REPLACEMYKEYSRESPONSE']._serialized_end=782
+  _globals['_AUTHSERVICE']._serialized_start=1233
+  _globals['_AUTHSERVICE']._serialized_end=1575
 # @@protoc_insertion_point(module_scope)

@@ -62,7 +62,7 @@ class AuthServiceServicer:
     """
 
     def GetChallenge(self, request, context):
-        """Any name gets a challenge, on the roll or not: nobody learns who is registered.
+        """Any name gets a challenge, so the answer does not reveal who is registered.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -76,15 +76,15 @@ class AuthServiceServicer:
         raise NotImplementedError('Method not implemented!')
 
     def GetMyEntry(self, request, context):
-        """What the roll has of the voter whose token it is. UNAUTHENTICATED for any other.
+        """Returns the roll entry of the token's voter. UNAUTHENTICATED for an invalid token.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def ReplaceMyKeys(self, request, context):
-        """New keys that nobody but the voter knows, for one who is on the signed roll. No token is needed,
-        and none suffices. Her tokens end.
+        """Replaces the keys of a voter on the signed roll with keys that only the voter knows. A token is neither needed
+        nor sufficient. The voter's tokens are revoked.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')

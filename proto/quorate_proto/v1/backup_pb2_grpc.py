@@ -45,8 +45,8 @@ class BackupServiceServicer:
     """Missing associated documentation comment in .proto file."""
 
     def GetBackup(self, request, context):
-        """The state as it is now, at a point that shows all that was acknowledged before the call; for the
-        operator. The cluster goes on meanwhile. A node makes one at a time: surplus is RESOURCE_EXHAUSTED.
+        """Streams the state, including everything acknowledged before the call. For operators. The cluster keeps running.
+        A node makes one backup at a time; further calls get RESOURCE_EXHAUSTED.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')

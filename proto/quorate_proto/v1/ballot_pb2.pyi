@@ -37,9 +37,9 @@ class _CastBallotOutcomeEnumTypeWrapper(_enum_type_wrapper._EnumTypeWrapper[_Cas
     CAST_BALLOT_OUTCOME_ELECTION_ANNULLED: _CastBallotOutcome.ValueType  # 8
     """An officer has annulled the election; no ballot of it counts, those counted before included."""
     CAST_BALLOT_OUTCOME_ELECTION_NOT_OPEN: _CastBallotOutcome.ValueType  # 9
-    """yet: it is announced"""
+    """announced, but not open yet"""
     CAST_BALLOT_OUTCOME_VOTE_INVALID: _CastBallotOutcome.ValueType  # 10
-    """Nothing of the ballot is counted; `flaw` says which answer is not as the question wants it."""
+    """No part of the ballot is counted. `flaw` names the invalid answer."""
 
 class CastBallotOutcome(_CastBallotOutcome, metaclass=_CastBallotOutcomeEnumTypeWrapper):
     """In the order of checking, up to CHOICE_NOT_FOUND."""
@@ -55,9 +55,9 @@ CAST_BALLOT_OUTCOME_CHOICE_NOT_FOUND: CastBallotOutcome.ValueType  # 7
 CAST_BALLOT_OUTCOME_ELECTION_ANNULLED: CastBallotOutcome.ValueType  # 8
 """An officer has annulled the election; no ballot of it counts, those counted before included."""
 CAST_BALLOT_OUTCOME_ELECTION_NOT_OPEN: CastBallotOutcome.ValueType  # 9
-"""yet: it is announced"""
+"""announced, but not open yet"""
 CAST_BALLOT_OUTCOME_VOTE_INVALID: CastBallotOutcome.ValueType  # 10
-"""Nothing of the ballot is counted; `flaw` says which answer is not as the question wants it."""
+"""No part of the ballot is counted. `flaw` names the invalid answer."""
 Global___CastBallotOutcome: _TypeAlias = CastBallotOutcome  # noqa: Y015
 
 class _CheckBallotOutcome:
@@ -72,7 +72,7 @@ class _CheckBallotOutcomeEnumTypeWrapper(_enum_type_wrapper._EnumTypeWrapper[_Ch
     CHECK_BALLOT_OUTCOME_NOT_COUNTED: _CheckBallotOutcome.ValueType  # 3
     """and never will be: the election is closed"""
     CHECK_BALLOT_OUTCOME_NOT_COUNTED_YET: _CheckBallotOutcome.ValueType  # 4
-    """the election is open: it may still be under way"""
+    """the election is open: the ballot may still arrive"""
     CHECK_BALLOT_OUTCOME_ELECTION_ANNULLED: _CheckBallotOutcome.ValueType  # 5
     """no ballot of it counts"""
     CHECK_BALLOT_OUTCOME_REPLACED: _CheckBallotOutcome.ValueType  # 6
@@ -87,7 +87,7 @@ CHECK_BALLOT_OUTCOME_ELECTION_NOT_FOUND: CheckBallotOutcome.ValueType  # 2
 CHECK_BALLOT_OUTCOME_NOT_COUNTED: CheckBallotOutcome.ValueType  # 3
 """and never will be: the election is closed"""
 CHECK_BALLOT_OUTCOME_NOT_COUNTED_YET: CheckBallotOutcome.ValueType  # 4
-"""the election is open: it may still be under way"""
+"""the election is open: the ballot may still arrive"""
 CHECK_BALLOT_OUTCOME_ELECTION_ANNULLED: CheckBallotOutcome.ValueType  # 5
 """no ballot of it counts"""
 CHECK_BALLOT_OUTCOME_REPLACED: CheckBallotOutcome.ValueType  # 6
@@ -104,7 +104,7 @@ class CastBallotRequest(_message.Message):
     TOKEN_FIELD_NUMBER: _builtins.int
     VOTE_FIELD_NUMBER: _builtins.int
     request_id: _builtins.bytes
-    """16 to 64 bytes, unguessable, made by the client before its first try."""
+    """16 to 64 bytes, unguessable, chosen by the client once for all retries."""
     election_name: _builtins.str
     choice: _builtins.str
     """The name of a choice, in an election of one question in which one is chosen; or"""
@@ -144,9 +144,9 @@ class CastBallotResponse(_message.Message):
     annulled_because: _builtins.str
     """the officer's reason, if the election is annulled"""
     flaw: _builtins.str
-    """of an invalid vote, in words for people; it tells no choice"""
+    """why the vote is invalid; never reveals a choice"""
     refused_because: _builtins.str
-    """Only among many: a mistake in the request, for which CastBallot alone would fail. Nothing was done."""
+    """Batch calls only: the request error with which CastBallot would have failed. Nothing was done."""
     @_builtins.property
     def receipt(self) -> Global___Receipt:
         """if it is counted"""
@@ -258,8 +258,8 @@ Global___BatchCastBallotsResponse: _TypeAlias = BatchCastBallotsResponse  # noqa
 
 @_typing.final
 class Receipt(_message.Message):
-    """What the voter keeps. It says that the ballot is counted, and nothing of the choice. Nor does it
-    tell the order of casting: it is the same for everyone who is answered within the same minute.
+    """The voter's confirmation that the ballot is counted. It reveals neither the choice nor the order of casting: its
+    time is the same for all ballots answered within one minute.
     """
 
     DESCRIPTOR: _descriptor.Descriptor

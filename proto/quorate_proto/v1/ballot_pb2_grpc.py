@@ -60,34 +60,33 @@ class BallotServiceServicer:
     """Missing associated documentation comment in .proto file."""
 
     def CastBallot(self, request, context):
-        """Repeat it with the same request_id until it answers: it is counted at most once, and a
-        repeated request gets the first answer. So a repetition with another choice is answered COUNTED,
-        and the first choice stands: what a voter chose is not kept beside her request, so it can't be
-        compared. Whoever changes her mind before an answer cannot change her ballot.
+        """Idempotent: repeat it with the same request_id until it answers. The ballot is counted at most once, and a
+        repeat gets the first answer. A repeat with another choice is also answered COUNTED, and the first choice
+        stands, because choices are not stored with requests and cannot be compared.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def CheckBallot(self, request, context):
-        """Was it counted? Whoever holds a ballot's id may ask, at any node, for ever. Linearizable.
+        """Reports whether a ballot was counted. Anybody with the ballot's id may ask any node, at any time. Linearizable.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def CastBallots(self, request_iterator, context):
-        """Ballots of many voters, for polling stations, gateways and pages. Each has an answer, in their order, however many
-        are in a message; a message may answer ballots of several. A node that has enough to do reads no more until it has
-        answered some. Whatever ends the call, repeat what was not answered, at any node: each ballot is counted at most
-        once, and gets its first answer. Who sends nothing for five seconds while she waits for nothing is hung up on.
+        """Casts the ballots of many voters, for polling stations, gateways and web servers. Each ballot gets an answer,
+        in order; one response may answer several requests. A busy node stops reading until it has answered some. If
+        the call ends early, repeat the unanswered ballots at any node: each is counted at most once and gets its first
+        answer. The node closes a stream that is idle for five seconds.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def BatchCastBallots(self, request, context):
-        """The same for one message. If it fails, repeat all of it.
+        """Like CastBallots, for one message. If it fails, repeat all of it.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')

@@ -32,41 +32,39 @@ class BallotServiceStub:
     @_typing.overload
     def __new__(cls, channel: _aio.Channel) -> BallotServiceAsyncStub: ...
     CastBallot: _grpc.UnaryUnaryMultiCallable[_ballot_pb2.CastBallotRequest, _ballot_pb2.CastBallotResponse]
-    """Repeat it with the same request_id until it answers: it is counted at most once, and a
-    repeated request gets the first answer. So a repetition with another choice is answered COUNTED,
-    and the first choice stands: what a voter chose is not kept beside her request, so it can't be
-    compared. Whoever changes her mind before an answer cannot change her ballot.
+    """Idempotent: repeat it with the same request_id until it answers. The ballot is counted at most once, and a
+    repeat gets the first answer. A repeat with another choice is also answered COUNTED, and the first choice
+    stands, because choices are not stored with requests and cannot be compared.
     """
     CheckBallot: _grpc.UnaryUnaryMultiCallable[_ballot_pb2.CheckBallotRequest, _ballot_pb2.CheckBallotResponse]
-    """Was it counted? Whoever holds a ballot's id may ask, at any node, for ever. Linearizable."""
+    """Reports whether a ballot was counted. Anybody with the ballot's id may ask any node, at any time. Linearizable."""
     CastBallots: _grpc.StreamStreamMultiCallable[_ballot_pb2.CastBallotsRequest, _ballot_pb2.CastBallotsResponse]
-    """Ballots of many voters, for polling stations, gateways and pages. Each has an answer, in their order, however many
-    are in a message; a message may answer ballots of several. A node that has enough to do reads no more until it has
-    answered some. Whatever ends the call, repeat what was not answered, at any node: each ballot is counted at most
-    once, and gets its first answer. Who sends nothing for five seconds while she waits for nothing is hung up on.
+    """Casts the ballots of many voters, for polling stations, gateways and web servers. Each ballot gets an answer,
+    in order; one response may answer several requests. A busy node stops reading until it has answered some. If
+    the call ends early, repeat the unanswered ballots at any node: each is counted at most once and gets its first
+    answer. The node closes a stream that is idle for five seconds.
     """
     BatchCastBallots: _grpc.UnaryUnaryMultiCallable[_ballot_pb2.BatchCastBallotsRequest, _ballot_pb2.BatchCastBallotsResponse]
-    """The same for one message. If it fails, repeat all of it."""
+    """Like CastBallots, for one message. If it fails, repeat all of it."""
 
 @_typing.type_check_only
 class BallotServiceAsyncStub(BallotServiceStub):
     def __init__(self, channel: _aio.Channel) -> None: ...
     CastBallot: _aio.UnaryUnaryMultiCallable[_ballot_pb2.CastBallotRequest, _ballot_pb2.CastBallotResponse]  # type: ignore[assignment]
-    """Repeat it with the same request_id until it answers: it is counted at most once, and a
-    repeated request gets the first answer. So a repetition with another choice is answered COUNTED,
-    and the first choice stands: what a voter chose is not kept beside her request, so it can't be
-    compared. Whoever changes her mind before an answer cannot change her ballot.
+    """Idempotent: repeat it with the same request_id until it answers. The ballot is counted at most once, and a
+    repeat gets the first answer. A repeat with another choice is also answered COUNTED, and the first choice
+    stands, because choices are not stored with requests and cannot be compared.
     """
     CheckBallot: _aio.UnaryUnaryMultiCallable[_ballot_pb2.CheckBallotRequest, _ballot_pb2.CheckBallotResponse]  # type: ignore[assignment]
-    """Was it counted? Whoever holds a ballot's id may ask, at any node, for ever. Linearizable."""
+    """Reports whether a ballot was counted. Anybody with the ballot's id may ask any node, at any time. Linearizable."""
     CastBallots: _aio.StreamStreamMultiCallable[_ballot_pb2.CastBallotsRequest, _ballot_pb2.CastBallotsResponse]  # type: ignore[assignment]
-    """Ballots of many voters, for polling stations, gateways and pages. Each has an answer, in their order, however many
-    are in a message; a message may answer ballots of several. A node that has enough to do reads no more until it has
-    answered some. Whatever ends the call, repeat what was not answered, at any node: each ballot is counted at most
-    once, and gets its first answer. Who sends nothing for five seconds while she waits for nothing is hung up on.
+    """Casts the ballots of many voters, for polling stations, gateways and web servers. Each ballot gets an answer,
+    in order; one response may answer several requests. A busy node stops reading until it has answered some. If
+    the call ends early, repeat the unanswered ballots at any node: each is counted at most once and gets its first
+    answer. The node closes a stream that is idle for five seconds.
     """
     BatchCastBallots: _aio.UnaryUnaryMultiCallable[_ballot_pb2.BatchCastBallotsRequest, _ballot_pb2.BatchCastBallotsResponse]  # type: ignore[assignment]
-    """The same for one message. If it fails, repeat all of it."""
+    """Like CastBallots, for one message. If it fails, repeat all of it."""
 
 class BallotServiceServicer(metaclass=_abc_1.ABCMeta):
     @_abc_1.abstractmethod
@@ -75,10 +73,9 @@ class BallotServiceServicer(metaclass=_abc_1.ABCMeta):
         request: _ballot_pb2.CastBallotRequest,
         context: _ServicerContext,
     ) -> _typing.Union[_ballot_pb2.CastBallotResponse, _abc.Awaitable[_ballot_pb2.CastBallotResponse]]:
-        """Repeat it with the same request_id until it answers: it is counted at most once, and a
-        repeated request gets the first answer. So a repetition with another choice is answered COUNTED,
-        and the first choice stands: what a voter chose is not kept beside her request, so it can't be
-        compared. Whoever changes her mind before an answer cannot change her ballot.
+        """Idempotent: repeat it with the same request_id until it answers. The ballot is counted at most once, and a
+        repeat gets the first answer. A repeat with another choice is also answered COUNTED, and the first choice
+        stands, because choices are not stored with requests and cannot be compared.
         """
 
     @_abc_1.abstractmethod
@@ -87,7 +84,7 @@ class BallotServiceServicer(metaclass=_abc_1.ABCMeta):
         request: _ballot_pb2.CheckBallotRequest,
         context: _ServicerContext,
     ) -> _typing.Union[_ballot_pb2.CheckBallotResponse, _abc.Awaitable[_ballot_pb2.CheckBallotResponse]]:
-        """Was it counted? Whoever holds a ballot's id may ask, at any node, for ever. Linearizable."""
+        """Reports whether a ballot was counted. Anybody with the ballot's id may ask any node, at any time. Linearizable."""
 
     @_abc_1.abstractmethod
     def CastBallots(
@@ -95,10 +92,10 @@ class BallotServiceServicer(metaclass=_abc_1.ABCMeta):
         request_iterator: _MaybeAsyncIterator[_ballot_pb2.CastBallotsRequest],
         context: _ServicerContext,
     ) -> _typing.Union[_abc.Iterator[_ballot_pb2.CastBallotsResponse], _abc.AsyncIterator[_ballot_pb2.CastBallotsResponse]]:
-        """Ballots of many voters, for polling stations, gateways and pages. Each has an answer, in their order, however many
-        are in a message; a message may answer ballots of several. A node that has enough to do reads no more until it has
-        answered some. Whatever ends the call, repeat what was not answered, at any node: each ballot is counted at most
-        once, and gets its first answer. Who sends nothing for five seconds while she waits for nothing is hung up on.
+        """Casts the ballots of many voters, for polling stations, gateways and web servers. Each ballot gets an answer,
+        in order; one response may answer several requests. A busy node stops reading until it has answered some. If
+        the call ends early, repeat the unanswered ballots at any node: each is counted at most once and gets its first
+        answer. The node closes a stream that is idle for five seconds.
         """
 
     @_abc_1.abstractmethod
@@ -107,6 +104,6 @@ class BallotServiceServicer(metaclass=_abc_1.ABCMeta):
         request: _ballot_pb2.BatchCastBallotsRequest,
         context: _ServicerContext,
     ) -> _typing.Union[_ballot_pb2.BatchCastBallotsResponse, _abc.Awaitable[_ballot_pb2.BatchCastBallotsResponse]]:
-        """The same for one message. If it fails, repeat all of it."""
+        """Like CastBallots, for one message. If it fails, repeat all of it."""
 
 def add_BallotServiceServicer_to_server(servicer: BallotServiceServicer, server: _typing.Union[_grpc.Server, _aio.Server]) -> None: ...

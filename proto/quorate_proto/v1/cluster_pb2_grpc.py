@@ -50,15 +50,15 @@ class ClusterServiceServicer:
     """Missing associated documentation comment in .proto file."""
 
     def GetClusterStatus(self, request, context):
-        """Every member, as this node sees it now. Who has no officer's certificate is told where the nodes
-        are, who leads and who is ready, and nothing that moves with a ballot.
+        """Returns every member as this node sees it. Callers without an officer's certificate get only the addresses, the
+        leader and readiness, and nothing that changes with a ballot.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def GetNodeStatus(self, request, context):
-        """This node alone, from its own memory; the same is left out.
+        """Returns this node's own status, with the same restriction.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')

@@ -70,6 +70,11 @@ class ElectionServiceStub:
                 request_serializer=quorate__proto_dot_v1_dot_election__pb2.WatchElectionRequest.SerializeToString,
                 response_deserializer=quorate__proto_dot_v1_dot_election__pb2.WatchElectionResponse.FromString,
                 _registered_method=True)
+        self.WatchElections = channel.unary_stream(
+                '/quorate.v1.ElectionService/WatchElections',
+                request_serializer=quorate__proto_dot_v1_dot_election__pb2.WatchElectionsRequest.SerializeToString,
+                response_deserializer=quorate__proto_dot_v1_dot_election__pb2.WatchElectionsResponse.FromString,
+                _registered_method=True)
         self.GetResults = channel.unary_unary(
                 '/quorate.v1.ElectionService/GetResults',
                 request_serializer=quorate__proto_dot_v1_dot_election__pb2.GetResultsRequest.SerializeToString,
@@ -102,16 +107,16 @@ class ElectionServiceServicer:
     """
 
     def CreateElection(self, request, context):
-        """INVALID_ARGUMENT, with words for people, for texts that can't be told apart by looking at them:
-        blanks at an end, invisible characters, two choices or two elections that look alike.
+        """INVALID_ARGUMENT for confusable texts: leading or trailing spaces, invisible characters, or two choices or
+        elections that look alike.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def FindSlips(self, request, context):
-        """Tells what may be a slip in an election before there is one; afterwards GetElection does.
-        UNAUTHENTICATED without a voter's token, but for officers.
+        """Returns warnings about a planned election; once it exists, GetElection does. Needs a voter's token or an
+        officer's certificate, else UNAUTHENTICATED.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -138,48 +143,58 @@ class ElectionServiceServicer:
         raise NotImplementedError('Method not implemented!')
 
     def ListMyElections(self, request, context):
-        """Elections that a voter's group may vote in, and whether she has; UNAUTHENTICATED without her token.
+        """Lists the elections of the voter's group, and whether the voter has voted in each. UNAUTHENTICATED without a
+        token.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def WatchElection(self, request, context):
-        """Tells how an election stands: at once, and then whenever that has changed, but no more than once a
-        second, and at least every five. Each message is whole, so whoever loses the node asks another. It ends
-        when the election is published, annulled or withdrawn (NOT_FOUND).
+        """Streams an election's status: at once, then on every change, at most once a second and at least every five
+        seconds. Each message is complete, so a client may reconnect to any node. The stream ends when the election is
+        published, annulled or withdrawn (NOT_FOUND).
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def WatchElections(self, request, context):
+        """Tells a cache of elections when to refetch them. Sends at once, then soon after each change, and at least every
+        two seconds. Each message follows a linearizable read, so a node that is cut off falls silent. Ballots are not
+        changes. The stream ends only with an error; reconnect to any node.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def GetResults(self, request, context):
-        """Results exist once the election is closed and counted, and never change after.
+        """Results exist once the election is closed and counted. Afterwards only a casting vote can be added.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def ListAnswers(self, request, context):
-        """Filled-in ballots, for who wants to count them again: equal ones together, each question apart, in an
-        order that tells nothing of when they were cast. PERMISSION_DENIED while there are no results, below 20
-        ballots, and where an answer names several choices unless the definition allows it ("export").
+        """Lists the answers for a recount: for one question, with equal answers grouped, in an order unrelated to
+        casting. PERMISSION_DENIED without results, with fewer than 20 ballots, and for answers that name several
+        choices unless the definition allows it ("export").
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def WithdrawElection(self, request, context):
-        """The registrar takes an election back. Before its first ballot it is as if it had never been,
-        and its name is free; after, it is annulled: its ballots are dropped, and whoever asks for it is
-        told the reason. PERMISSION_DENIED without the registrar's certificate, except in lab mode.
+        """Withdraws an election. Before its first ballot it is removed and its name is free again. Afterwards it is
+        annulled: its ballots are discarded, and queries return the reason. PERMISSION_DENIED without the registrar's
+        certificate, except in lab mode.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def GetCreators(self, request, context):
-        """Whose voters may create elections: everyone's, unless the registrar has set it otherwise.
+        """Returns the groups that may create elections. The default is every voter.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -229,6 +244,11 @@ def add_ElectionServiceServicer_to_server(servicer, server):
                     servicer.WatchElection,
                     request_deserializer=quorate__proto_dot_v1_dot_election__pb2.WatchElectionRequest.FromString,
                     response_serializer=quorate__proto_dot_v1_dot_election__pb2.WatchElectionResponse.SerializeToString,
+            ),
+            'WatchElections': grpc.unary_stream_rpc_method_handler(
+                    servicer.WatchElections,
+                    request_deserializer=quorate__proto_dot_v1_dot_election__pb2.WatchElectionsRequest.FromString,
+                    response_serializer=quorate__proto_dot_v1_dot_election__pb2.WatchElectionsResponse.SerializeToString,
             ),
             'GetResults': grpc.unary_unary_rpc_method_handler(
                     servicer.GetResults,
@@ -446,6 +466,33 @@ class ElectionService:
             '/quorate.v1.ElectionService/WatchElection',
             quorate__proto_dot_v1_dot_election__pb2.WatchElectionRequest.SerializeToString,
             quorate__proto_dot_v1_dot_election__pb2.WatchElectionResponse.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)
+
+    @staticmethod
+    def WatchElections(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_stream(
+            request,
+            target,
+            '/quorate.v1.ElectionService/WatchElections',
+            quorate__proto_dot_v1_dot_election__pb2.WatchElectionsRequest.SerializeToString,
+            quorate__proto_dot_v1_dot_election__pb2.WatchElectionsResponse.FromString,
             options,
             channel_credentials,
             insecure,

@@ -65,7 +65,7 @@ class MemberServiceServicer:
         raise NotImplementedError('Method not implemented!')
 
     def PutMember(self, request, context):
-        """Add a member, move it to other addresses, or let a new disk take the place of its old one.
+        """Adds a member, changes its addresses, or replaces its disk.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')

@@ -60,19 +60,19 @@ class OfficeServiceServicer:
     """Missing associated documentation comment in .proto file."""
 
     def Act(self, request, context):
-        """Does what an officer has signed, at most once, however often it is sent: repeat it unchanged until
+        """Applies an officer's signed action, at most once however often it is sent: repeat it unchanged until
         it answers. PERMISSION_DENIED without the certificate of the right role, or with a signature that its
         key did not make. INVALID_ARGUMENT, with google.rpc.BadRequest, names the text and the limit.
 
-        The table of acts. `object` is canonical JSON (RFC 8785) with exactly these members. Times are
+        The table of actions. `object` is canonical JSON (RFC 8785) with exactly these fields. Times are
         microseconds since 1970 UTC, hashes are SHA-256 as base64url without padding. All are the
-        registrar's, who decides who votes.
+        signed by a registrar.
 
         what       object                                             what it does
-        draft      {"definition": hash, "name", "replaces": hash}     Puts down the definition in `attachment`
+        draft      {"definition": hash, "name", "replaces": hash}     Stores the definition in `attachment`
         (canonical JSON; see below), in place of the
         draft of that hash; "" if there is none yet. With
-        "definition": "" the draft is thrown away.
+        "definition": "" the draft is deleted.
         announce   {"definition": hash, "name"}                       Makes an election of a draft. Nothing in it
         changes any more but its end, to later.
         extend     {"ends": time, "name"}                             Moves an election's end, before it has come and
@@ -81,52 +81,65 @@ class OfficeServiceServicer:
         "close_by_hand".
         publish    {"name"}                                           Publishes a result, if the definition has
         "publish_by_hand".
-        annul      {"name", "reason": 1 to 500 bytes}                 Takes an election back. Before its first ballot
-        it is as if it had never been, and its name is
+        annul      {"name", "reason": 1 to 500 bytes}                 Withdraws an election. Before its first ballot
+        it is removed, and its name is
         free; after, it is annulled: its ballots are
-        dropped, and whoever asks is told the reason.
-        take-over  {"name", "to": a voter's name, or ""}              Gives what its creator may do with an election
+        discarded, and queries return the reason.
+        take-over  {"name", "to": a voter's name, or ""}              Transfers the creator's rights in an election
         to another voter; with "", to officers alone.
-        creators   {"everyone": true} or {"groups": [names]}          Says whose voters may create elections; with no
+        creators   {"everyone": true} or {"groups": [names]}          Sets the groups that may create elections; with no
         groups, officers alone.
 
-        About sealed elections (docs/TRUST.md). Until one is announced its object has its id, 16 bytes; from
+        These two need data format 5. For a sealed election, "election" takes the place of "name".
+        withdraw-candidate  {"name", "question": its id, "withdrawn": the candidate's name}
+        Takes a candidate out of the count, before the end.
+        casting-vote  {"name", "question": its id, "vote": "yes" or "no"}
+        Decides a tied motion, once. If it is sealed: after
+        "outcome" and before "confirm".
+
+        About sealed elections (docs/security/sealed-elections.md).
+        Until one is announced its object has its id, 16 bytes; from
         then on "election", which is E, the hash that names it, 32 bytes.
-        freeze     {"id", "roll": {"count", "root"}}                  The signed roll stands still from this head on.
-        thaw       {"id"}                                             It goes on: there will be no such election.
+        freeze     {"id", "roll": {"count", "root"}}                  Freezes the signed roll at this head.
+        thaw       {"id"}                                             Ends the freeze without an election.
         announce   {"election"}                                       `attachment`, canonical JSON: {"accepts",
         "checked", "definition"}.
         extend     {"election", "ends": time}                         As above.
-        lost       {"by", "election", "layer", "signature", "step"}   A trustee has lost her key, and others rebuild it;
-        the id of this act is dealt by who shall open.
-        go-on      {"election", "evidence": [hashes], "layer", "step"}  Lets a layer be opened in spite of them.
+        close-early  {"election"}                                     Ends the voting now, if its definition has
+        "close_by_hand".
+        lost       {"by", "election", "layer", "signature", "step"}   Declares a trustee's key lost, for recovery;
+        the trustee who takes over chooses the id.
+        go-on      {"election", "evidence": [hashes], "layer", "step"}  Continues with a layer despite the evidence.
         lengthen   {"election", "opening_days"}                       Gives the trustees more days.
-        page       {"election", "hash"}                               Says what the voting page consists of.
+        page       {"election", "hash"}                               Approves the voting page by its hash.
         outcome    {"election", "hash"}                               Publishes what a majority of the nodes counted.
-        confirm    {"election", "hash"}                               Confirms it, when complaints can't come any more.
+        confirm    {"election", "hash"}                               Confirms it, after the complaint period.
         annul      {"election", "reason"}                             Annuls it, at any time before that.
 
-        The definition of an election, canonical JSON. Members in [] may be missing, and are when they say
-        what is said here in ().
+        The definition of an election, canonical JSON. Fields in [] are optional, and must be omitted if they
+        have the default given in ().
         {"ends": time, "groups": [names, ascending], ["opens": time] (as soon as it is announced),
         "questions": [...], "title", "version": 1,
         ["close_by_hand": true] (false), ["export": true] (false: filled-in rankings are never handed out,
         because a rare one may be bought), ["publish_by_hand": true] (false: published as soon as counted),
         ["revote": true] (false: the first ballot stands), ["turnout": "officers"] ("everyone" sees how many
         have voted while it is open), ["weighted": true] (false: every voter has one vote)}
-        Questions are as docs/COUNTING.md has them: {"choices", "id", "max", "method", "min", "text", ...}.
+        "version" is 2 exactly if there is a ["description"], or a question uses something that release 0.2 lacks.
+        That needs data format 5.
+        Questions are as docs/reference/counting-methods.md has them:
+        {"choices", "id", "max", "method", "min", "text", ...}.
 
         The signature is ECDSA (P-256, SHA-256, DER), by the key of the caller's certificate, over
         "quorate/act/1" and a zero byte, the cluster's id (16 bytes), and the SHA-256 of the canonical JSON
         {"id", "object", "what"}, where id is base64url. In lab mode there is none. The id is the one that
-        RollService.GetRollHead tells: it stays when a cluster is recovered or restored.
+        RollService.GetRollHead returns: it stays when a cluster is recovered or restored.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def ListActions(self, request, context):
-        """What officers did, the oldest first. For officers of any role.
+        """Lists the audit log, oldest row first. For officers of any role.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')

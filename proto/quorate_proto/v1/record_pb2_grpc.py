@@ -60,30 +60,31 @@ class RecordServiceServicer:
     """Missing associated documentation comment in .proto file."""
 
     def GetSealedElection(self, request, context):
-        """How far it is, and everything that a voter's program must check before it seals a ballot. NOT_FOUND.
+        """Returns the election's stage, and everything that a client must verify before it encrypts a ballot. NOT_FOUND
+        if there is no such election.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def FetchRecord(self, request, context):
-        """The whole record, one file (.qrecord), the same from every node. NOT_FOUND. A download that broke off
-        goes on at any node: say how much is there, and which file it was.
+        """Streams the whole record as one file (.qrecord), identical on every node, or NOT_FOUND. An interrupted download
+        can resume at any node with `offset` and `sha256`.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def PutOpening(self, request_iterator, context):
-        """Hands in what a trustee has opened: the lists and her accounts of one layer. Whoever has them may do it. The
-        node answers once a majority has the files, or INVALID_ARGUMENT with what does not add up.
+        """Uploads a trustee's lists and accounts for one layer. Anybody may upload them. The node answers once a majority
+        has stored the files, or with INVALID_ARGUMENT and the inconsistency.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def PutNote(self, request, context):
-        """Hands in what an auditor or a trustee has signed for the log of actions: `seen` and `here`.
+        """Submits an auditor's or trustee's signed note for the audit log: `seen` or `here`.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')

@@ -65,6 +65,11 @@ class RollServiceStub:
                 request_serializer=quorate__proto_dot_v1_dot_roll__pb2.PutRollBatchRequest.SerializeToString,
                 response_deserializer=quorate__proto_dot_v1_dot_roll__pb2.PutRollBatchResponse.FromString,
                 _registered_method=True)
+        self.PutVoterDetails = channel.unary_unary(
+                '/quorate.v1.RollService/PutVoterDetails',
+                request_serializer=quorate__proto_dot_v1_dot_roll__pb2.PutVoterDetailsRequest.SerializeToString,
+                response_deserializer=quorate__proto_dot_v1_dot_roll__pb2.PutVoterDetailsResponse.FromString,
+                _registered_method=True)
         self.ListRollLog = channel.unary_unary(
                 '/quorate.v1.RollService/ListRollLog',
                 request_serializer=quorate__proto_dot_v1_dot_roll__pb2.ListRollLogRequest.SerializeToString,
@@ -77,10 +82,9 @@ class RollServiceServicer:
     """
 
     def RegisterVoter(self, request, context):
-        """A name already on the roll gets the new key and group, and its tokens end.
-        INVALID_ARGUMENT, with words for people, for a name that can't be told from another one on the
-        roll by looking at it (the same but for blanks or the way its accents are written), and for a
-        key that another name has, unless `same_key` says that this is meant.
+        """A name that is already on the roll gets the new key and group, and its tokens are revoked. INVALID_ARGUMENT for
+        a name that looks like another on the roll (differing only in spaces or in the encoding of accents), and for a
+        key that another name has, unless `same_key` is set.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -99,23 +103,29 @@ class RollServiceServicer:
         raise NotImplementedError('Method not implemented!')
 
     def GetVoter(self, request, context):
-        """One voter by her name, as it is written there. NOT_FOUND.
+        """Returns the voter with exactly this name, or NOT_FOUND.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def GetRollHead(self, request, context):
-        """Where the log of the signed roll stands. Anybody may ask: voters need `cluster`, and who is no
-        officer is told no more.
+        """Returns the head of the signed roll's log. Callers who are not officers get only `cluster`.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def PutRollBatch(self, request, context):
-        """Up to 1,000 acts that the registrar has signed on her machine: all of them are done, or none.
-        The same batch again gets the first answer.
+        """Applies up to 1,000 changes that a registrar has signed, atomically. A repeated batch gets the first answer.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def PutVoterDetails(self, request, context):
+        """Stores display names and the lookup keys of codes. They are not signed, and can change while the roll is frozen.
+        Safe to repeat. Ask `takes_details` of GetRollHead first.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -160,6 +170,11 @@ def add_RollServiceServicer_to_server(servicer, server):
                     servicer.PutRollBatch,
                     request_deserializer=quorate__proto_dot_v1_dot_roll__pb2.PutRollBatchRequest.FromString,
                     response_serializer=quorate__proto_dot_v1_dot_roll__pb2.PutRollBatchResponse.SerializeToString,
+            ),
+            'PutVoterDetails': grpc.unary_unary_rpc_method_handler(
+                    servicer.PutVoterDetails,
+                    request_deserializer=quorate__proto_dot_v1_dot_roll__pb2.PutVoterDetailsRequest.FromString,
+                    response_serializer=quorate__proto_dot_v1_dot_roll__pb2.PutVoterDetailsResponse.SerializeToString,
             ),
             'ListRollLog': grpc.unary_unary_rpc_method_handler(
                     servicer.ListRollLog,
@@ -330,6 +345,33 @@ class RollService:
             '/quorate.v1.RollService/PutRollBatch',
             quorate__proto_dot_v1_dot_roll__pb2.PutRollBatchRequest.SerializeToString,
             quorate__proto_dot_v1_dot_roll__pb2.PutRollBatchResponse.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)
+
+    @staticmethod
+    def PutVoterDetails(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(
+            request,
+            target,
+            '/quorate.v1.RollService/PutVoterDetails',
+            quorate__proto_dot_v1_dot_roll__pb2.PutVoterDetailsRequest.SerializeToString,
+            quorate__proto_dot_v1_dot_roll__pb2.PutVoterDetailsResponse.FromString,
             options,
             channel_credentials,
             insecure,

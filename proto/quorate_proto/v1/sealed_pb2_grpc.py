@@ -56,7 +56,7 @@ class SealedBallotServiceServicer:
 
     def CastSealedBallot(self, request, context):
         """Repeat it unchanged until a majority of the nodes has signed the receipt. A ballot is cast once and stays.
-        docs/TRUST.md tells what is sealed and signed, byte for byte.
+        docs/security/sealed-format.md specifies the encrypted and signed bytes.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -70,7 +70,7 @@ class SealedBallotServiceServicer:
         raise NotImplementedError('Method not implemented!')
 
     def BatchCastSealedBallots(self, request, context):
-        """The same for one message. If it fails, repeat all of it.
+        """Like CastSealedBallots, for one message. If it fails, repeat all of it.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')

@@ -1,4 +1,4 @@
-"""Merkle trees over a list of entries (RFC 9162, section 2.1): one hash that stands for all.
+"""Merkle trees over a list of entries (RFC 9162, section 2.1).
 
 A leaf is H(00 | entry), a node H(01 | left | right). A tree of n entries splits at the largest power
 of two below n, so the roots of its full subtrees are all that is needed to append to it.
@@ -12,20 +12,20 @@ EMPTY = sha256(b"").digest()
 
 def root(entries: Iterable[bytes]) -> bytes:
     """Return the root over some entries."""
-    tree = GrowingTree()
+    tree = MerkleTree()
     for entry in entries:
         tree.append(entry)
     return tree.root
 
 
-class GrowingTree:
-    """A tree that is only appended to. It keeps a few hashes, whatever its length."""
+class MerkleTree:
+    """An append-only Merkle tree. It stores one hash for each bit of its size."""
 
     __slots__ = ("_full", "count")
 
     def __init__(self) -> None:
         self.count = 0
-        """Of its entries."""
+        """The number of entries."""
         self._full: list[bytes] = []  # roots of full subtrees, the largest first: one for each bit
 
     def append(self, entry: bytes) -> None:
@@ -40,7 +40,7 @@ class GrowingTree:
 
     @property
     def root(self) -> bytes:
-        """The hash over all entries so far."""
+        """The root hash of all entries so far."""
         if not self._full:
             return EMPTY
         whole = self._full[-1]
@@ -50,20 +50,20 @@ class GrowingTree:
 
 
 def leaf(entry: bytes) -> bytes:
-    """Return the hash that stands for one entry."""
+    """Return an entry's leaf hash."""
     return sha256(b"\0" + entry).digest()
 
 
 def paths(entries: Iterable[bytes]) -> list[tuple[bytes, ...]]:
-    """Return for every entry the hashes that lead from its leaf to the root, the lowest first."""
+    """Return each entry's inclusion proof: the sibling hashes from its leaf up to the root."""
     level = [leaf(entry) for entry in entries]
     found: list[list[bytes]] = [[] for _ in level]
     width = 1
     while len(level) > 1:
         for at, path in enumerate(found):
-            beside = at // width ^ 1
-            if beside < len(level):  # the last one of an odd number has nobody beside it here
-                path.append(level[beside])
+            sibling = at // width ^ 1
+            if sibling < len(level):  # the last node of an odd level has no sibling
+                path.append(level[sibling])
         level = [
             sha256(b"\1" + b"".join(level[at : at + 2])).digest() if at + 1 < len(level) else last
             for at, last in zip(range(0, len(level), 2), level[::2], strict=True)
@@ -73,25 +73,25 @@ def paths(entries: Iterable[bytes]) -> list[tuple[bytes, ...]]:
 
 
 def root_by_path(entry: bytes, index: int, size: int, path: Sequence[bytes]) -> bytes | None:
-    """Return the root that a path leads to (RFC 9162, section 2.1.3.2); None if it leads nowhere.
+    """Return the root that an inclusion proof gives, or None (RFC 9162, section 2.1.3.2).
 
     Args:
-        entry: the one that should be there.
-        index: its place, from 0.
-        size: how many entries the tree has.
-        path: as of `paths`.
+        entry: the entry to prove.
+        index: its position, from 0.
+        size: the number of entries in the tree.
+        path: the proof, as `paths` returns it.
     """
     if not 0 <= index < size:
         return None
-    place, last, reached = index, size - 1, leaf(entry)
-    for beside in path:
+    position, last, reached = index, size - 1, leaf(entry)
+    for sibling in path:
         if last == 0:
             return None
-        if place & 1 or place == last:
-            reached = sha256(b"\1" + beside + reached).digest()
-            while not place & 1 and place:
-                place, last = place >> 1, last >> 1
+        if position & 1 or position == last:
+            reached = sha256(b"\1" + sibling + reached).digest()
+            while not position & 1 and position:
+                position, last = position >> 1, last >> 1
         else:
-            reached = sha256(b"\1" + reached + beside).digest()
-        place, last = place >> 1, last >> 1
+            reached = sha256(b"\1" + reached + sibling).digest()
+        position, last = position >> 1, last >> 1
     return reached if last == 0 else None

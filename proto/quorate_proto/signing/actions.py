@@ -1,25 +1,24 @@
-"""What an officer signs when she does something, and the row that it leaves in the log of actions.
+"""The bytes that an officer signs for an action, and the action's row in the audit log.
 
-What is signed is what is done: the state machine reads the same `object` that she signed. ECDSA
-(P-256, SHA-256, DER) by the key of her certificate, made on her machine.
+The state machine executes the same `object` that was signed. The signature is ECDSA (P-256,
+SHA-256, DER), made on the officer's machine with the key of their certificate.
 """
 
 import json
 from hashlib import sha256
 
-from quorate_proto.signing.canonical import to_json
-from quorate_proto.signing.writing import from_base64, tag, to_base64
+from quorate_proto.signing.encoding import from_base64, tag, to_base64, to_json
 
 ID_BYTES = 16
 
 
-def act_message(cluster: bytes, act_id: bytes, what: str, act_object: bytes) -> bytes:
+def action_message(cluster: bytes, act_id: bytes, what: str, act_object: bytes) -> bytes:
     """Return the bytes that an officer signs.
 
     Args:
         cluster: the cluster's id, 16 bytes.
         act_id: 16 random bytes.
-        what: the kind of act.
+        what: the action's name.
         act_object: canonical JSON.
     """
     signed = b'{"id":%b,"object":%b,"what":%b}' % (
@@ -30,10 +29,10 @@ def act_message(cluster: bytes, act_id: bytes, what: str, act_object: bytes) -> 
     return tag("act") + cluster + sha256(signed).digest()
 
 
-def row_of(  # noqa: PLR0913 - a row has that many members
+def encode_row(  # noqa: PLR0913 - a row has that many members
     *, at_us: int, by: bytes, act_id: bytes, act_object: bytes, signature: bytes, what: str
 ) -> bytes:
-    """Return a row of the log of actions: canonical JSON."""
+    """Return an audit log row as canonical JSON."""
     return b'{"at":%d,"by":%b,"id":%b,"object":%b,"signature":%b,"what":%b}' % (
         at_us,
         to_json(to_base64(by)),
@@ -44,7 +43,7 @@ def row_of(  # noqa: PLR0913 - a row has that many members
     )
 
 
-def by_of(row: bytes) -> bytes:
-    """Return whose certificate a row names; nothing if it names none."""
+def row_signer(row: bytes) -> bytes:
+    """Return the id of the certificate that a row names, or b"" if it names none."""
     members = json.loads(row)
     return from_base64(members["by"])
