@@ -1,15 +1,15 @@
-"""What a voter answers to one question, and the few bytes that it is kept as.
+"""A voter's answer to one question: its validation and its packed encoding.
 
-An answer is what a ballot's `vote` holds for a question, tuples or lists alike:
+An answer is made of tuples or lists:
 
-- blank: nothing, `()`;
+- blank: `()`;
 - choosing: the chosen choices, ascending, `(0, 3)`;
-- ranking: ranks, best first, each of them ascending, `((2,), (0, 1))`;
+- ranking: the ranks, best first, each ascending, `((2,), (0, 1))`;
 - scoring: an integer for every choice, -1 for none, `(5, -1, 0)`.
 
-Packed, equal answers are equal bytes, and a blank is none. Choosing and ranking: the choices in
-order, a byte for each, with 255 between two that share a rank (two bytes and 65535 where there are
-more than 255 choices). Scoring: a byte for each choice, the score + 1.
+Equal answers pack to equal bytes, and a blank packs to none. Choosing and ranking take one byte for
+each choice, in order, with 255 between two of equal rank (two bytes and 65535 if there are more
+than 255 choices). Scoring takes one byte for each choice: the score + 1.
 """
 
 from collections.abc import Mapping, Sequence
@@ -20,16 +20,16 @@ from quorate_counting.questions import Question
 Answer = tuple[int, ...] | tuple[tuple[int, ...], ...]
 
 Profile = Mapping[bytes, int]
-"""Packed answer -> sum of the weights of those who gave it: all that is counted."""
+"""The input of a count: the total weight of the voters who gave each packed answer."""
 
-LEVEL = 255
-"""Stands between two choices of one rank."""
-LEVEL_WIDE = 0xFFFF
-"""The same where a choice takes two bytes."""
+EQUAL_RANK = 255
+"""The marker between two choices of equal rank."""
+EQUAL_RANK_WIDE = 0xFFFF
+"""The same marker where a choice takes two bytes."""
 
 
 def check(question: Question, answer: object) -> str:
-    """Return "" for a good answer, else what is wrong with it, in words that tell no choice."""
+    """Return why an answer is invalid, or "" if it is valid. The text reveals no choice."""
     if not isinstance(answer, list | tuple):
         return "an answer is a list"
     given = cast("Sequence[object]", answer)
@@ -38,15 +38,14 @@ def check(question: Question, answer: object) -> str:
     if question.kind == "scoring":
         return _check_scores(question, given)
     if question.kind == "choosing":
-        return _check_choices(question, given) or _check_number(question, len(given), "choose")
+        return _check_choices(question, given) or _check_count(question, len(given), "choose")
     return _check_ranks(question, given)
 
 
 def pack(question: Question, answer: Sequence[int] | Sequence[Sequence[int]]) -> bytes:
-    """Return the bytes that a good answer is kept as.
+    """Return the encoding of an answer.
 
-    It need not keep to `min` and `max`, nor to whether ranks may be shared: papers of elections
-    that were held elsewhere do not always.
+    The answer may break `min`, `max` and the rule on equal ranks, as imported ballots sometimes do.
     """
     if question.kind == "scoring":
         return bytes(score + 1 for score in cast("Sequence[int]", answer))
@@ -57,23 +56,23 @@ def pack(question: Question, answer: Sequence[int] | Sequence[Sequence[int]]) ->
         for rank in cast("Sequence[Sequence[int]]", answer):
             numbers.append(rank[0])
             for choice in rank[1:]:
-                numbers += (_level(question), choice)
+                numbers += (_equal_rank_marker(question), choice)
     if is_wide(question):
         return b"".join(number.to_bytes(2) for number in numbers)
     return bytes(numbers)
 
 
 def unpack(question: Question, packed: bytes) -> Answer:
-    """Return the answer that `pack` made these bytes of."""
+    """Return the answer that `pack` encoded as these bytes."""
     if question.kind == "scoring":
         return tuple(byte - 1 for byte in packed)
     numbers = unpack_numbers(question, packed)
     if question.kind == "choosing":
         return tuple(numbers)
     ranks: list[tuple[int, ...]] = []
-    level, shares = _level(question), False
+    marker, shares = _equal_rank_marker(question), False
     for number in numbers:
-        if number == level:
+        if number == marker:
             shares = True
         elif shares:
             ranks[-1] += (number,)
@@ -84,22 +83,22 @@ def unpack(question: Question, packed: bytes) -> Answer:
 
 
 def unpack_numbers(question: Question, packed: bytes) -> Sequence[int]:
-    """Return the choices and the marks between them as they stand in a packed answer."""
+    """Return the choices and equal-rank markers of a packed answer, in order."""
     if not is_wide(question):
         return packed
     return tuple(int.from_bytes(packed[at : at + 2]) for at in range(0, len(packed), 2))
 
 
 def is_wide(question: Question) -> bool:
-    """Tell whether choices take two bytes each."""
-    return len(question.choices) > LEVEL
+    """Return whether choices take two bytes each."""
+    return len(question.choices) > EQUAL_RANK
 
 
-def _level(question: Question) -> int:
-    return LEVEL_WIDE if is_wide(question) else LEVEL
+def _equal_rank_marker(question: Question) -> int:
+    return EQUAL_RANK_WIDE if is_wide(question) else EQUAL_RANK
 
 
-def _check_number(question: Question, named: int, verb: str) -> str:
+def _check_count(question: Question, named: int, verb: str) -> str:
     if question.min <= named <= question.max:
         return ""
     if question.min == question.max:
@@ -108,7 +107,7 @@ def _check_number(question: Question, named: int, verb: str) -> str:
 
 
 def _check_choices(question: Question, numbers: Sequence[object]) -> str:
-    """Check choices of one rank."""
+    """Check the choices of one rank."""
     known = range(len(question.choices))
     before = -1
     for number in numbers:
@@ -127,15 +126,15 @@ def _check_ranks(question: Question, ranks: Sequence[object]) -> str:
         if not isinstance(rank, list | tuple) or not rank:
             return "a rank is a list of at least one choice"
         choices = cast("Sequence[object]", rank)
-        if flaw := _check_choices(question, choices):
-            return flaw
-        if len(choices) > 1 and question.rule != "schulze/1":
+        if problem := _check_choices(question, choices):
+            return problem
+        if len(choices) > 1 and not question.counting_method.equal_ranks:
             return "two choices can't have the same rank here"
         ranked.update(choices)
         named += len(choices)
         if len(ranked) < named:
             return "a choice can have only one rank"
-    return _check_number(question, named, "rank")
+    return _check_count(question, named, "rank")
 
 
 def _check_scores(question: Question, scores: Sequence[object]) -> str:
@@ -146,4 +145,4 @@ def _check_scores(question: Question, scores: Sequence[object]) -> str:
         if type(score) is not int or not -1 <= score <= question.best:
             return f"a score is a whole number from 0 to {question.best}, or -1 for none"
         given += score >= 0
-    return _check_number(question, given, "score")
+    return _check_count(question, given, "score")

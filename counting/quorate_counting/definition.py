@@ -1,42 +1,55 @@
-"""What an election is: what is asked of whom, from when to when, and what voters can rely on.
+"""The definition of an election: its questions, electorate, times and options.
 
-Officers sign its hash, so it has one canonical form, as questions do: what has its default is left
-out. Nothing in it changes once it is announced, but that the end may be moved to later.
+Officers sign its hash, so it has one canonical form, which omits fields that have their default.
+Nothing in it changes after the announcement, except that the end may be postponed.
 """
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import cast
 
-from quorate_counting.questions import NAME_BYTES, Question, QuestionError
+from quorate_counting.questions import MAX_NAME_BYTES, MAX_TEXT_BYTES, Question, QuestionError
+from quorate_counting.rules import Quorum
 
 VERSION = 1
-QUESTIONS = 100
-GROUPS = 200
-TITLE_BYTES = 1000
-LATEST_US = 2**53 - 1
-"""In the year 2255: JSON has no greater integers that all programs read alike."""
+LATEST_VERSION = 2
+"""A definition has version 2 only if it uses something that version 1 lacks."""
+MAX_QUESTIONS = 100
+MAX_GROUPS = 200
+MAX_TITLE_BYTES = 1000
+MAX_TIME_US = 2**53 - 1
+"""In the year 2255. Larger integers are not interoperable in JSON."""
 _FLAGS = ("close_by_hand", "export", "publish_by_hand", "revote", "weighted")
 
 
 class DefinitionError(ValueError):
-    """What is wrong with a definition, for people. `member`: where, as `questions[0].choices`."""
+    """An invalid definition. `member` is the field's path, such as `questions[0].choices`.
 
-    def __init__(self, member: str, reason: str) -> None:
+    `code` and `params` let a front end word the error itself; see `QuestionError`.
+    """
+
+    def __init__(self, member: str, reason: str, code: str = "", **params: object) -> None:
         super().__init__(f"{member}: {reason}")
         self.member = member
         self.reason = reason
+        self.code = code
+        self.params = params
 
 
 @dataclass(frozen=True, slots=True)
 class Definition:
     """An election as it is announced. Times are microseconds since 1970 UTC.
 
-    `opens_us`: 0 opens it as soon as it is announced. `turnout`: who sees how many have voted while
-    it is open, "everyone" or "officers". `close_by_hand`: officers may end it early.
-    `publish_by_hand`: the result waits for an officer. `revote`: the last ballot counts, not the
-    first. `weighted`: a ballot counts as often as its voter's weight says. `export`: filled-in
-    rankings and scores may be handed out; a rare one can be bought.
+    Attributes:
+        opens_us: 0 opens the election as soon as it is announced.
+        turnout: who sees the turnout during voting, "everyone" or "officers".
+        close_by_hand: officers may end the election early.
+        export: rankings and scores may be exported. A rare ballot lets its voter prove a sold vote.
+        publish_by_hand: the result is hidden until an officer publishes it.
+        revote: a voter's last ballot counts, not the first.
+        weighted: a ballot counts as many times as its voter's weight, unless a question says
+            otherwise.
+        description: a text in Markdown, shown above the questions.
     """
 
     title: str
@@ -50,115 +63,179 @@ class Definition:
     publish_by_hand: bool = False
     revote: bool = False
     weighted: bool = False
+    description: str = ""
+
+    @property
+    def version(self) -> int:
+        """The oldest version that can express this definition."""
+        oldest = LATEST_VERSION if self.description else VERSION
+        return max([oldest, *(question.version for question in self.questions)])
+
+    @property
+    def uses_weights(self) -> bool:
+        """Whether any count or quorum depends on the voters' weights."""
+        return any(
+            self.is_weighted(each) or (each.quorum is not None and each.quorum.by != "heads")
+            for each in self.questions
+        )
+
+    @property
+    def states_weighting(self) -> bool:
+        """Whether it uses the voters' weights, or every question says that it does not."""
+        return self.uses_weights or all(each.weighted is False for each in self.questions)
+
+    def is_weighted(self, question: Question) -> bool:
+        """Return whether answers to this question count with their voters' weights."""
+        return self.weighted if question.weighted is None else question.weighted
 
     def as_json(self) -> dict[str, object]:
-        """Return the canonical form; canonical JSON (RFC 8785) makes bytes of it."""
-        members: dict[str, object] = {
+        """Return the canonical form, for encoding as canonical JSON (RFC 8785)."""
+        fields: dict[str, object] = {
             "ends": self.ends_us,
             "groups": list(self.groups),
             "questions": [question.as_json() for question in self.questions],
             "title": self.title,
-            "version": VERSION,
+            "version": self.version,
         }
+        if self.description:
+            fields["description"] = self.description
         if self.opens_us:
-            members["opens"] = self.opens_us
+            fields["opens"] = self.opens_us
         if self.turnout != "everyone":
-            members["turnout"] = self.turnout
-        return members | {name: True for name in _FLAGS if getattr(self, name)}
+            fields["turnout"] = self.turnout
+        return fields | {name: True for name in _FLAGS if getattr(self, name)}
 
     @classmethod
     def of_one_choice(
         cls, name: str, choices: Sequence[str], groups: Sequence[str], ends_us: int
     ) -> "Definition":
-        """Return what the definition of an election would say that has none: one choice is made."""
+        """Return the equivalent definition of a single-choice election that has none."""
         question = Question("1", name, tuple(choices), "plurality", blank=False)
         return cls(name, (question,), tuple(sorted(groups)), ends_us)
 
     @classmethod
     def from_json(cls, value: object) -> "Definition":
-        """Read a definition. Raises DefinitionError, whatever `value` is.
+        """Parse a definition. Raises DefinitionError for any invalid value.
 
-        Whoever holds signed bytes compares them with what `as_json` gives.
+        A `quorum` for the whole election goes to every question that has none of its own. A caller
+        that holds signed bytes must compare them with the result of `as_json`.
         """
         if not isinstance(value, dict):
             raise DefinitionError("definition", "must be an object")
-        members = cast("dict[str, object]", value)
+        fields = cast("dict[str, object]", value)
         known = {"ends", "groups", "opens", "questions", "title", "turnout", "version", *_FLAGS}
-        if unknown := sorted(str(name) for name in members if name not in known):
+        known |= {"description", "quorum"}
+        if unknown := sorted(str(name) for name in fields if name not in known):
             raise DefinitionError(unknown[0], f"is none of {', '.join(sorted(known))}")
-        if members.get("version", VERSION) != VERSION:
-            raise DefinitionError("version", f"must be {VERSION}: this program knows no other")
-        ends_us = _time(members, "ends", 1)
-        opens_us = _time(members, "opens", 0) if "opens" in members else 0
+        if fields.get("version", VERSION) not in (VERSION, LATEST_VERSION):
+            raise DefinitionError("version", "must be 1 or 2: this program knows no other")
+        ends_us = _read_time(fields, "ends", 1)
+        opens_us = _read_time(fields, "opens", 0) if "opens" in fields else 0
         if opens_us >= ends_us:
-            raise DefinitionError("opens", "must be before the end")
-        turnout = members.get("turnout", "everyone")
+            raise DefinitionError("opens", "must be before the end", code="opens-after-end")
+        turnout = fields.get("turnout", "everyone")
         if turnout not in ("everyone", "officers"):
             raise DefinitionError("turnout", 'must be "everyone" or "officers"')
         return cls(
-            title=_text(members.get("title"), "title", TITLE_BYTES),
-            questions=_questions(members.get("questions")),
-            groups=_groups(members.get("groups")),
+            title=_read_text(fields.get("title"), "title", MAX_TITLE_BYTES),
+            questions=_read_questions(fields.get("questions"), _read_quorum(fields)),
+            groups=_read_groups(fields.get("groups")),
             ends_us=ends_us,
             opens_us=opens_us,
             turnout=turnout,
-            **{name: _flag(members, name) for name in _FLAGS},
+            description=_read_text(fields["description"], "description", MAX_TEXT_BYTES)
+            if "description" in fields
+            else "",
+            **{name: _read_flag(fields, name) for name in _FLAGS},
         )
 
 
-def _questions(value: object) -> tuple[Question, ...]:
+def _read_quorum(fields: Mapping[str, object]) -> dict[str, object]:
+    """Return the election's quorum as a default for the questions' fields."""
+    if "quorum" not in fields:
+        return {}
+    try:
+        return {"quorum": Quorum.from_json(fields["quorum"]).as_json()}
+    except QuestionError as error:
+        member, _, reason = str(error).partition(": ")
+        raise DefinitionError(member, reason, error.code, **error.params) from None
+
+
+def _read_questions(value: object, defaults: dict[str, object]) -> tuple[Question, ...]:
     if not isinstance(value, list) or not value:
-        raise DefinitionError("questions", "there must be at least one")
+        raise DefinitionError("questions", "there must be at least one", code="list-empty")
     given = cast("list[object]", value)
-    if len(given) > QUESTIONS:
-        raise DefinitionError("questions", f"there are {len(given)}, {QUESTIONS} are allowed")
+    if len(given) > MAX_QUESTIONS:
+        raise DefinitionError(
+            "questions",
+            f"there are {len(given)}, {MAX_QUESTIONS} are allowed",
+            code="list-too-long",
+            count=len(given),
+            most=MAX_QUESTIONS,
+        )
     questions: list[Question] = []
     for number, each in enumerate(given):
         try:
-            questions.append(Question.from_json(each))
-        except QuestionError as flaw:
-            member, _, reason = str(flaw).partition(": ")
-            raise DefinitionError(f"questions[{number}].{member}", reason) from None
+            questions.append(
+                Question.from_json(defaults | each if isinstance(each, dict) else each)
+            )
+        except QuestionError as error:
+            member, _, reason = str(error).partition(": ")
+            raise DefinitionError(
+                f"questions[{number}].{member}", reason, error.code, **error.params
+            ) from None
         if questions[-1].id in {question.id for question in questions[:-1]}:
             raise DefinitionError(f"questions[{number}].id", "another question has it")
     return tuple(questions)
 
 
-def _groups(value: object) -> tuple[str, ...]:
+def _read_groups(value: object) -> tuple[str, ...]:
     if not isinstance(value, list) or not value:
-        raise DefinitionError("groups", "there must be at least one: who may vote?")
+        raise DefinitionError(
+            "groups", "there must be at least one: who may vote?", code="groups-missing"
+        )
     given = cast("list[object]", value)
-    if len(given) > GROUPS:
-        raise DefinitionError("groups", f"there are {len(given)}, {GROUPS} are allowed")
-    groups = tuple(_text(each, f"groups[{n}]", NAME_BYTES) for n, each in enumerate(given))
+    if len(given) > MAX_GROUPS:
+        raise DefinitionError(
+            "groups",
+            f"there are {len(given)}, {MAX_GROUPS} are allowed",
+            code="list-too-long",
+            count=len(given),
+            most=MAX_GROUPS,
+        )
+    groups = tuple(_read_text(each, f"groups[{n}]", MAX_NAME_BYTES) for n, each in enumerate(given))
     if list(groups) != sorted(set(groups)):
         raise DefinitionError("groups", "must ascend, none of them twice")
     return groups
 
 
-def _text(value: object, member: str, most: int) -> str:
+def _read_text(value: object, member: str, most: int) -> str:
     if not isinstance(value, str) or not value:
-        raise DefinitionError(member, "must be a text")
+        raise DefinitionError(member, "must be a text", code="text-missing")
     try:
         size = len(value.encode())
     except UnicodeEncodeError:
         raise DefinitionError(member, "is no valid Unicode") from None
     if size > most:
-        raise DefinitionError(member, f"has {size} bytes, {most} are allowed")
+        raise DefinitionError(
+            member, f"has {size} bytes, {most} are allowed", code="too-long", size=size, most=most
+        )
     return value
 
 
-def _time(members: Mapping[str, object], name: str, least: int) -> int:
-    value = members.get(name)
+def _read_time(fields: Mapping[str, object], name: str, least: int) -> int:
+    value = fields.get(name)
     if type(value) is not int:
         raise DefinitionError(name, "must be a time, in microseconds since 1970 UTC")
-    if not least <= value <= LATEST_US:
-        raise DefinitionError(name, "must be a time after 1970 and before 2255")
+    if not least <= value <= MAX_TIME_US:
+        raise DefinitionError(
+            name, "must be a time after 1970 and before 2255", code="time-out-of-range"
+        )
     return value
 
 
-def _flag(members: Mapping[str, object], name: str) -> bool:
-    value = members.get(name, False)
+def _read_flag(fields: Mapping[str, object], name: str) -> bool:
+    value = fields.get(name, False)
     if not isinstance(value, bool):
         raise DefinitionError(name, "must be true or false")
     return value

@@ -1,49 +1,75 @@
-"""A question: what is asked, what may be answered, and by which rule the answers are counted.
+"""A question of a ballot: its text, its choices and its counting method.
 
-1. Choices are numbers in the order of the ballot paper, from 0. Their names never take part.
-2. A method has a version, `irv/1`; without one it is `/1`. What a version does never changes.
-3. There is one canonical form. What has its default is left out of it, so a question that uses
-   nothing new looks as it always did.
+1. Choices are numbered from 0 in ballot order. Their names never affect a count.
+2. A method has a version, as in `irv/1`; the default is `/1`. A version's results never change.
+3. There is one canonical form. It always has `min` and `max`, and omits other fields that have
+   their default, so adding an option does not change existing questions.
+4. A question that release 0.2 could not read has `version` 2, and so has its definition.
 """
 
-from collections.abc import Mapping
+from collections.abc import Iterable
 from dataclasses import dataclass
-from typing import Literal, cast
+from typing import cast
 
-Kind = Literal["choosing", "ranking", "scoring"]
+from quorate_counting.details import ChoiceDetails
+from quorate_counting.fields import MAX_NAME_BYTES as MAX_NAME_BYTES  # noqa: PLC0414
+from quorate_counting.fields import Fields, read_flag, read_int, read_names, read_table, read_text
+from quorate_counting.fields import QuestionError as QuestionError  # noqa: PLC0414
+from quorate_counting.registry import METHODS, CountingMethod, Kind, find_method, method_names
+from quorate_counting.rules import MAX_NUMBER, Majority, Quorum, Threshold, read_ratio
 
-METHODS: Mapping[str, Kind] = {
-    "approval/1": "choosing",
-    "irv/1": "ranking",
-    "majority-judgment/1": "scoring",
-    "plurality/1": "choosing",
-    "schulze/1": "ranking",
-    "score/1": "scoring",
-    "scottish-stv/1": "ranking",
-    "star/1": "scoring",
+MAX_CHOICES = {"choosing": 200, "ranking": 40, "scoring": 40}
+"""The limits for a cluster's ballots. Imported ballot files may have more choices."""
+MAX_TEXT_BYTES = 4000
+MAX_SCORE = 100
+MAX_GRADES = 10
+MAX_SEATS = 200
+MAX_LIST_SEATS = 1000
+TIE_BREAKS = ("lot", "ballot-order", "reverse-ballot-order", "none")
+YES, NO, ABSTAIN = range(3)
+"""The choices of a motion, whatever their names."""
+MOTION_CHOICES = ("Yes", "No", "Abstain")
+YES_NO_GRADES = ("No", "Abstain", "Yes")
+"""The grades of `yes-no-abstain/1`. Like all grades, they begin with the worst."""
+NONE_OF_THE_ABOVE = "None of the above"
+_VERSION_1_FIELDS = frozenset(
+    {"blank", "choices", "grades", "id", "max", "method", "min", "seats", "text", "ties", "top"}
+)
+_MEANINGS = {
+    "Yes": {"yes", "aye", "for", "in favour", "in favor", "ja", "dafür"},
+    "No": {"no", "nay", "against", "nein", "dagegen"},
+    "Abstain": {"abstain", "abstention", "enthaltung"},
 }
-"""Every rule that can be counted, and how its ballots are filled in."""
-
-CHOICES = {"choosing": 200, "ranking": 40, "scoring": 40}
-"""How many a ballot of this cluster may have. What was held elsewhere is counted with more."""
-TEXT_BYTES = 4000
-NAME_BYTES = 256
-TOP_SCORE = 100
-GRADES = 10
-
-
-class QuestionError(ValueError):
-    """What is wrong with a question: the member, a colon, and the reason, for people."""
 
 
 @dataclass(frozen=True, slots=True)
 class Question:
     """One question of a ballot.
 
-    `min` and `max` say how many choices an answer names: how many are chosen, ranked or scored.
-    `blank`: it may be left unanswered. `top`: the highest score of `score/1` (`star/1` always has
-    5). `grades`: of `majority-judgment/1`, the worst first. `ties`: what decides when the rule's
-    own steps do not: a "lot" that nobody knows before the last ballot, "ballot-order", or "none".
+    Attributes:
+        min: the fewest choices that an answer chooses, ranks or scores.
+        max: the most.
+        blank: the question may be left unanswered.
+        top: the highest score of `score/1`. `star/1` always has 5.
+        grades: the grades of `majority-judgment/1` or `yes-no-abstain/1`, the worst first.
+        ties: the last tie-break: a "lot" that nobody knows before the last ballot, "ballot-order",
+            "reverse-ballot-order" or "none".
+        quorum: the ballots needed for any decision.
+        majority: the votes needed. Methods with yes and no votes default to more than half.
+        casting_vote: the chair decides a tied motion.
+        runoff: how many candidates for each open seat go to a run-off if they miss the majority.
+            0 leaves the seats vacant.
+        weighted: whether ballots count with their voters' weights. None follows the election.
+        none_of_the_above: the choice that stands for leaving seats vacant (re-opening nominations).
+        default_option: for Schulze, the choice that every other one must beat.
+        ratios: the supermajorities over `default_option` that some choices need, by name.
+        option_quorum: the votes that must rank a choice above `default_option`.
+        no_opinion: for Schulze, unranked choices take no part in a ballot's comparisons.
+        threshold: the share of the valid votes that a list needs for any seat.
+        list_sizes: the number of candidates on each list. Empty if no list can run out.
+        description: a text in Markdown, shown below `text`.
+        details: one entry for each choice, or none at all.
+        shuffle: each voter sees the choices in another order.
     """
 
     id: str
@@ -57,6 +83,21 @@ class Question:
     top: int = 5
     grades: tuple[str, ...] = ()
     ties: str = "lot"
+    quorum: Quorum | None = None
+    majority: Majority | None = None
+    casting_vote: bool = False
+    runoff: int = 2
+    weighted: bool | None = None
+    none_of_the_above: str = ""
+    default_option: str = ""
+    ratios: tuple[tuple[str, tuple[int, int]], ...] = ()
+    option_quorum: int = 0
+    no_opinion: bool = False
+    threshold: Threshold | None = None
+    list_sizes: tuple[int, ...] = ()
+    description: str = ""
+    details: tuple[ChoiceDetails, ...] = ()
+    shuffle: bool = False
 
     @property
     def rule(self) -> str:
@@ -64,136 +105,319 @@ class Question:
         return self.method if "/" in self.method else f"{self.method}/1"
 
     @property
+    def counting_method(self) -> CountingMethod:
+        """The method's entry in the registry. Raises QuestionError for an unknown method."""
+        if method := METHODS.get(self.rule):
+            return method
+        raise QuestionError(f"method: must be one of {method_names()}")
+
+    @property
     def kind(self) -> Kind:
-        """How it is answered. Raises QuestionError for a method that is not known here."""
-        if kind := METHODS.get(self.rule):
-            return kind
-        raise QuestionError(f"method: must be one of {', '.join(map(_short, METHODS))}")
+        """How the ballot is filled in. Raises QuestionError for an unknown method."""
+        return self.counting_method.kind
 
     @property
     def best(self) -> int:
         """The highest score that an answer may give, if it gives scores."""
-        if self.rule == "majority-judgment/1":
+        method = METHODS.get(self.rule)
+        scale = method.scale if method else None
+        if scale == "grades":
             return len(self.grades) - 1
-        return 5 if self.rule == "star/1" else self.top
+        return scale if isinstance(scale, int) else self.top
+
+    @property
+    def version(self) -> int:
+        """1 if the question uses nothing that release 0.2 lacks, else 2."""
+        is_old = (
+            self.counting_method.since_version == 1
+            and self.seats <= len(self.choices)
+            and self.ties != "reverse-ballot-order"
+            and self.as_json().keys() <= _VERSION_1_FIELDS
+        )
+        return 1 if is_old else 2
+
+    @property
+    def required_majority(self) -> Majority | None:
+        """The majority that applies, given or by default."""
+        return self.majority or (Majority() if self.counting_method.yes_or_no else None)
+
+    @property
+    def candidates(self) -> tuple[int, ...]:
+        """The choices that stand for election: all but none of the above and the default option."""
+        if self.counting_method.is_motion:
+            return ()
+        others = (self.none_of_the_above, self.default_option)
+        return tuple(at for at, name in enumerate(self.choices) if not name or name not in others)
+
+    @property
+    def attachments(self) -> tuple[str, ...]:
+        """The hashes of the photos and long statements."""
+        named = (digest for each in self.details for digest in (each.photo, each.statement_file))
+        return tuple(dict.fromkeys(filter(None, named)))
 
     def as_json(self) -> dict[str, object]:
-        """Return the canonical form; canonical JSON (RFC 8785) makes bytes of it."""
-        members: dict[str, object] = {
+        """Return the canonical form, for encoding as canonical JSON (RFC 8785)."""
+        fields: dict[str, object] = {
             "choices": list(self.choices),
             "id": self.id,
             "max": self.max,
-            "method": _short(self.rule),
+            "method": self.rule.removesuffix("/1"),
             "min": self.min,
             "text": self.text,
         }
+        details = zip(self.choices, (each.as_json() for each in self.details), strict=False)
         optional: dict[str, tuple[object, object]] = {
             "blank": (self.blank, True),
             "grades": (list(self.grades), []),
             "seats": (self.seats, 1),
             "ties": (self.ties, "lot"),
             "top": (self.top, 5),
+            "quorum": (self.quorum and self.quorum.as_json(), None),
+            "majority": (self.majority and self.majority.as_json(), None),
+            "casting_vote": (self.casting_vote, False),
+            "runoff": (self.runoff, 2),
+            "weighted": (self.weighted, None),
+            "none_of_the_above": (self.none_of_the_above, ""),
+            "default_option": (self.default_option, ""),
+            "ratios": ({name: f"{pro}:{con}" for name, (pro, con) in self.ratios}, {}),
+            "option_quorum": (self.option_quorum, 0),
+            "no_opinion": (self.no_opinion, False),
+            "threshold": (self.threshold and self.threshold.as_json(), None),
+            "list_sizes": (list(self.list_sizes), []),
+            "description": (self.description, ""),
+            "details": ({name: each for name, each in details if each}, {}),
+            "shuffle": (self.shuffle, False),
         }
-        changed = {name: value for name, (value, usual) in optional.items() if value != usual}
-        return members | changed
+        changed = {name: value for name, (value, default) in optional.items() if value != default}
+        return fields | changed
 
     @classmethod
     def from_json(cls, value: object) -> "Question":
-        """Read a question, as strictly as a ballot paper must be; raises QuestionError.
+        """Parse and validate a question. Raises QuestionError.
 
-        `min` may be left out (then it is 1) and so may `max` (plurality: `seats`, else: every
-        choice). Whoever holds signed bytes compares them with what `as_json` gives.
+        `min` defaults to 1. `max` defaults to `seats` for plurality, and otherwise to the number of
+        choices. A motion's choices default to Yes, No and Abstain. `none_of_the_above` and
+        `default_option` are added to the choices if they are missing there. A caller that holds
+        signed bytes must compare them with the result of `as_json`.
         """
         if not isinstance(value, dict):
             raise QuestionError("question: must be an object with id, text, choices and method")
-        members = cast("dict[str, object]", value)
+        fields = cast("dict[str, object]", value)
         known = cls.__slots__
-        if unknown := sorted(str(name) for name in members if name not in known):
+        if unknown := sorted(str(name) for name in fields if name not in known):
             raise QuestionError(f"{unknown[0]!a:.40}: is none of {', '.join(known)}")
-        choices = _names(members, "choices")
-        if not choices:
-            raise QuestionError("choices: there must be at least one")
-        seats = _whole(members, "seats", 1, 1, len(choices))
-        method = _text(members, "method", 64)
-        plural = method.partition("/")[0] == "plurality"
+        name = read_text(fields, "method", 64)
+        method = find_method(name)
+        if method is None:
+            raise QuestionError(f"method: must be one of {method_names()}")
+        _refuse_foreign_options(fields, method)
+        none_of_the_above = _read_none_of_the_above(fields)
+        default_option = read_text(fields, "default_option", MAX_NAME_BYTES, "")
+        choices = _read_choices(fields, method, (none_of_the_above, default_option))
         count = len(choices)
+        seats = read_int(fields, "seats", 1, 1, MAX_LIST_SEATS if method.lists else MAX_SEATS)
+        most = 1 if method.one_choice else min(seats, count) if method.max_is_seats else count
+        grades = YES_NO_GRADES if method.yes_or_no and method.scale else ()
         question = cls(
-            id=_text(members, "id", 64),
-            text=_text(members, "text", TEXT_BYTES),
+            id=read_text(fields, "id", 64),
+            text=read_text(fields, "text", MAX_TEXT_BYTES),
             choices=choices,
-            method=method.removesuffix("/1"),
-            min=_whole(members, "min", 1, 1, count),
-            max=_whole(members, "max", seats if plural else count, 1, count),
+            method=name.removesuffix("/1"),
+            min=read_int(fields, "min", 1, 1, count),
+            max=read_int(fields, "max", most, 1, 1 if method.one_choice else count),
             seats=seats,
-            blank=_flag(members, "blank"),
-            top=_whole(members, "top", 5, 1, TOP_SCORE),
-            grades=_names(members, "grades") if "grades" in members else (),
-            ties=_text(members, "ties", 64) if "ties" in members else "lot",
+            blank=read_flag(fields, "blank", default=True),
+            top=read_int(fields, "top", 5, 1, MAX_SCORE),
+            grades=read_names(fields, "grades") if "grades" in fields else grades,
+            ties=read_text(fields, "ties", 64, "lot"),
+            quorum=_read_quorum(fields),
+            majority=_read_majority(fields, method),
+            casting_vote=read_flag(fields, "casting_vote"),
+            runoff=0 if fields.get("runoff") is False else read_int(fields, "runoff", 2, 0, 10),
+            weighted=read_flag(fields, "weighted") if "weighted" in fields else None,
+            none_of_the_above=none_of_the_above,
+            default_option=default_option,
+            ratios=_read_ratios(fields, [each for each in choices if each != default_option]),
+            option_quorum=read_int(fields, "option_quorum", 0, 0, MAX_NUMBER),
+            no_opinion=read_flag(fields, "no_opinion"),
+            threshold=Threshold.from_json(fields["threshold"]) if "threshold" in fields else None,
+            list_sizes=_read_list_sizes(fields, count),
+            description=read_text(fields, "description", MAX_TEXT_BYTES, ""),
+            details=_read_details(fields, choices),
+            shuffle=read_flag(fields, "shuffle"),
         )
-        if flaw := _clash(question):
-            raise QuestionError(flaw)
+        _check_consistent(question)
+        _check_yes_or_no(question)
+        _check_rules(question)
         return question
 
 
-def _clash(question: Question) -> str:
-    """Return what in a question does not go together, or ""."""
-    most = CHOICES[question.kind]
+def attachments_of(questions: Iterable[Question]) -> tuple[str, ...]:
+    """Return the hashes of all photos and long statements, each once."""
+    return tuple(dict.fromkeys(digest for each in questions for digest in each.attachments))
+
+
+def _refuse_foreign_options(fields: Fields, method: CountingMethod) -> None:
+    """Raise QuestionError for an option that only other methods have."""
+    for option in sorted(fields.keys() - method.options):
+        if owners := [each.short_name for each in METHODS.values() if option in each.options]:
+            raise QuestionError(
+                f"{option}: {method.short_name} has no such option; it is for {', '.join(owners)}",
+                code="option-foreign",
+            )
+
+
+def _read_choices(
+    fields: Fields, method: CountingMethod, implied: tuple[str, ...]
+) -> tuple[str, ...]:
+    if method.is_motion and "choices" not in fields:
+        return MOTION_CHOICES
+    choices = read_names(fields, "choices")
+    if not any(name not in implied for name in choices):
+        raise QuestionError("choices: there must be at least one", code="list-empty")
+    return choices + tuple(name for name in implied if name and name not in choices)
+
+
+def _read_none_of_the_above(fields: Fields) -> str:
+    if isinstance(value := fields.get("none_of_the_above", False), bool):
+        return NONE_OF_THE_ABOVE if value else ""
+    return read_text(fields, "none_of_the_above", MAX_NAME_BYTES)
+
+
+def _read_quorum(fields: Fields) -> Quorum | None:
+    value = fields.get("quorum", False)  # false exempts a question from the election's quorum
+    return None if value is False else Quorum.from_json(value)
+
+
+def _read_majority(fields: Fields, method: CountingMethod) -> Majority | None:
+    if "majority" not in fields:
+        return None
+    majority = Majority.from_json(fields["majority"], elects=not method.yes_or_no)
+    return None if method.yes_or_no and majority == Majority() else majority
+
+
+def _read_ratios(fields: Fields, names: list[str]) -> tuple[tuple[str, tuple[int, int]], ...]:
+    given = read_table(fields.get("ratios", {}), "ratios", names, '{ "Option A" = "3:1" }')
+    places = ((name, f"ratios.{name}") for name in names)
+    return tuple((name, read_ratio(given[at], at)) for name, at in places if at in given)
+
+
+def _read_list_sizes(fields: Fields, lists: int) -> tuple[int, ...]:
+    if "list_sizes" not in fields:
+        return ()
+    value = fields["list_sizes"]
+    sizes = cast("list[object]", value) if isinstance(value, list | tuple) else []
+    if len(sizes) != lists:
+        raise QuestionError(
+            f"list_sizes: must be {lists} numbers, one for each list",
+            code="list-sizes",
+            count=lists,
+        )
+    return tuple(read_int({"list_sizes": n}, "list_sizes", 1, 1, MAX_LIST_SEATS) for n in sizes)
+
+
+def _read_details(fields: Fields, choices: tuple[str, ...]) -> tuple[ChoiceDetails, ...]:
+    example = '{ "Ann" = { statement = "..." } }'
+    given = read_table(fields.get("details", {}), "details", choices, example)
+    places = (f"details.{name}" for name in choices)
+    details = (
+        tuple(ChoiceDetails.from_json(given.get(at, {}), at) for at in places) if given else ()
+    )
+    return details if any(each.as_json() for each in details) else ()
+
+
+def _check_consistent(question: Question) -> None:
+    """Raise QuestionError if the fields of a question contradict each other."""
+    method = question.counting_method
+    most = MAX_CHOICES[method.kind]
     if len(question.choices) > most:
-        return f"choices: {_short(question.rule)} takes at most {most}"
+        raise QuestionError(
+            f"choices: {method.short_name} takes at most {most}",
+            code="too-many-choices",
+            most=most,
+        )
     if question.min > question.max:
-        return f"min: must not be more than max ({question.max})"
-    if question.rule == "irv/1" and question.seats > 1:
-        return "seats: irv elects one; scottish-stv elects several"
-    if question.ties not in {"lot", "ballot-order", "none"}:
-        return 'ties: must be "lot", "ballot-order" or "none"'
-    if question.top != 5 and question.rule != "score/1":  # noqa: PLR2004 - the default
-        return "top: only score has one"
-    if question.rule == "majority-judgment/1":
-        if not 2 <= len(question.grades) <= GRADES:  # noqa: PLR2004 - one grade tells nothing
-            return f"grades: majority-judgment takes 2 to {GRADES}, the worst first"
+        raise QuestionError(
+            f"min: must not be more than max ({question.max})",
+            code="min-above-max",
+            most=question.max,
+        )
+    if method.is_motion and question.seats > 1:
+        raise QuestionError("seats: a motion has none", code="motion-seats")
+    if method.single_seat and question.seats > 1:
+        raise QuestionError(
+            f"seats: {method.short_name} elects one; scottish-stv elects several",
+            code="irv-one-seat",
+        )
+    if question.ties not in TIE_BREAKS:
+        raise QuestionError('ties: must be "lot", "ballot-order", "reverse-ballot-order" or "none"')
+    if question.top != 5 and method.scale != "top":  # noqa: PLR2004 - the default
+        raise QuestionError(f"top: only {method_names(scale='top')} has one")
+    if method.scale == "grades":
+        if not 2 <= len(question.grades) <= MAX_GRADES:  # noqa: PLR2004 - one grade is no scale
+            raise QuestionError(
+                f"grades: {method.short_name} takes 2 to {MAX_GRADES}, the worst first",
+                code="grade-count",
+                most=MAX_GRADES,
+            )
     elif question.grades:
-        return "grades: only majority-judgment has them"
-    return ""
+        raise QuestionError(f"grades: only {method_names(scale='grades')} has them")
 
 
-def _short(rule: str) -> str:
-    return rule.removesuffix("/1")
+def meaning_of(name: str) -> str:
+    """Return "Yes", "No" or "Abstain" if a choice's name is a usual word for it, else ""."""
+    word = name.strip(" .!").lower()
+    return next((meaning for meaning, words in _MEANINGS.items() if word in words), "")
 
 
-def _text(members: Mapping[str, object], name: str, most: int) -> str:
-    value = members.get(name)
-    if not isinstance(value, str) or not value:
-        raise QuestionError(f"{name}: must be a text")
-    try:
-        size = len(value.encode())
-    except UnicodeEncodeError:
-        raise QuestionError(f"{name}: is no valid Unicode") from None
-    if size > most:
-        raise QuestionError(f"{name}: has {size} bytes, {most} are allowed")
-    return value
+def _check_yes_or_no(question: Question) -> None:
+    """Check the names of yes, no and abstain, which count by their position."""
+    method = question.counting_method
+    if not method.yes_or_no:
+        return
+    field, names, order, fewest = (
+        ("choices", question.choices, MOTION_CHOICES, 2)
+        if method.is_motion
+        else ("grades", question.grades, YES_NO_GRADES, 3)
+    )
+    in_order = (meaning_of(name) in {"", due} for name, due in zip(names, order, strict=False))
+    if not fewest <= len(names) <= len(order) or not all(in_order):
+        raise QuestionError(
+            f"{field}: must be the words for {', '.join(order)}, in this order; "
+            f"leave {field} out to have these",
+            code="yes-no-order",
+        )
+    if method.is_motion and question.ties != "lot":
+        raise QuestionError(
+            "ties: a tied motion is rejected, unless casting_vote = true", code="motion-ties"
+        )
 
 
-def _names(members: Mapping[str, object], name: str) -> tuple[str, ...]:
-    values = members.get(name)
-    if not isinstance(values, list | tuple):
-        raise QuestionError(f"{name}: must be a list of names")
-    listed = cast("list[object]", values)
-    numbered = ((f"{name}[{number}]", each) for number, each in enumerate(listed))
-    names = tuple(_text({place: each}, place, NAME_BYTES) for place, each in numbered)
-    if len(set(names)) < len(names):
-        raise QuestionError(f"{name}: one is there twice")
-    return names
-
-
-def _whole(members: Mapping[str, object], name: str, usual: int, least: int, most: int) -> int:
-    value = members.get(name, usual)
-    if type(value) is not int or not least <= value <= most:
-        raise QuestionError(f"{name}: must be a whole number from {least} to {most}")
-    return value
-
-
-def _flag(members: Mapping[str, object], name: str) -> bool:
-    value = members.get(name, True)
-    if not isinstance(value, bool):
-        raise QuestionError(f"{name}: must be true or false")
-    return value
+def _check_rules(question: Question) -> None:
+    """Raise QuestionError for a rule that cannot apply."""
+    if question.casting_vote and question.majority:
+        threshold = question.majority.threshold
+        if not threshold.more_than or threshold.numerator * 2 != threshold.denominator:
+            raise QuestionError(
+                'casting_vote: a tie decides only where the majority is more_than = "1/2"',
+                code="casting-vote-majority",
+            )
+    if question.runoff == 1:
+        raise QuestionError(
+            "runoff: must be 2 or more candidates for a seat, or false", code="runoff-one"
+        )
+    if question.runoff > 2 and not question.majority:  # noqa: PLR2004 - the default
+        raise QuestionError(
+            'runoff: needs a majority, such as { more_than = "1/2" }', code="runoff-needs-majority"
+        )
+    if not question.default_option:
+        if question.ratios or question.option_quorum:
+            field = "ratios" if question.ratios else "option_quorum"
+            raise QuestionError(
+                f"{field}: needs a default_option to compare with", code="default-option-missing"
+            )
+    elif question.seats > 1 or question.none_of_the_above:
+        raise QuestionError(
+            "default_option: is for choosing one option; to elect people, use none_of_the_above",
+            code="default-option-seats",
+        )

@@ -1,34 +1,76 @@
-"""What a count found: who is elected, every round, every tie and what broke it.
+"""The result of a count: who is elected, every round, and every tie with its tie-break.
 
-A result is a value; tables, CSV and pages are functions of it. Its canonical JSON (RFC 8785) is the
-same on every machine, and `digest` is its SHA-256. What is empty, or follows from the rest, is left
-out of the JSON: see docs/COUNTING.md. Choices are numbers in the order of the ballot paper.
+A result is a value; tables, CSV and pages are derived from it. Its canonical JSON (RFC 8785) is the
+same on every machine and omits what is empty or follows from the rest. Choices are numbers in
+ballot order.
 """
 
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from hashlib import sha256
 from itertools import accumulate
-from typing import Any, cast
+from typing import Any, Literal, NamedTuple, cast, get_args
 
 import rfc8785
 
 from quorate_counting.questions import Question
+from quorate_counting.registry import METHODS
 
-UNIT = 100_000
-"""Votes are worth fractions where surpluses are transferred: whole numbers of 10^-5 votes."""
-EXACT = 2**53
-"""From here on JSON's numbers are not the same in all programs."""
+_JSON_INTEGER_LIMIT = 2**53
+"""From this value on, JSON numbers are not interoperable."""
+
+Decision = Literal["", "adopted", "rejected", "no-quorum", "tied", "elected", "run-off", "vacant"]
+"""The outcome of a question that has decision rules; "" for any other.
+
+A motion is adopted, rejected, or tied until the chair's casting vote. With a default option,
+another option is adopted or all are rejected. In an election of people, "elected" fills every
+seat, "tied" leaves one to a tie that stands, and "run-off" and "vacant" leave some open.
+"""
+
+
+class Attendance(NamedTuple):
+    """The ballots returned and needed for a quorum, by heads or by weight.
+
+    `entitled` is 0 if the quorum is a number and the electorate is not known.
+    """
+
+    voted: int
+    needed: int
+    entitled: int
+
+
+@dataclass(frozen=True, slots=True)
+class QuorumCheck:
+    """A quorum applied to the turnout. A measure that the quorum does not use is None."""
+
+    heads: Attendance | None = None
+    weight: Attendance | None = None
+
+    @property
+    def met(self) -> bool:
+        """Whether enough ballots were returned."""
+        return all(each.voted >= each.needed for each in (self.heads, self.weight) if each)
+
+    def as_json(self) -> dict[str, object]:
+        """Return the canonical form."""
+        fields: dict[str, object] = {"met": self.met}
+        for name, each in (("heads", self.heads), ("weight", self.weight)):
+            if each:
+                fields[name] = dict(zip(each._fields, map(_json_integer, each), strict=True))
+        return fields
 
 
 @dataclass(frozen=True, slots=True)
 class Tie:
-    """Choices that the rule could not tell apart at some step.
+    """A tie between choices at some step of a count.
 
-    `step`: what had to be decided ("elect", "exclude", "surplus", "runoff"); `chosen`: whom it
-    fell on; `by`: "lot", "ballot-order", "none" (it stands, and fell on nobody), "round" (they had
-    differed in round `earlier`), or one of the rule's own steps. Rounds are counted from 1; 0 is
-    none.
+    Attributes:
+        step: what was to be decided: "elect", "exclude", "surplus" or "runoff".
+        among: the tied choices.
+        chosen: the choices that the tie-break selected.
+        by: the tie-break: "lot", "ballot-order", "none" (the tie stands), "round" (the votes
+            differed in round `earlier`), or one of the method's own.
+        round: counted from 1; 0 if the method has no rounds.
     """
 
     step: str
@@ -40,24 +82,29 @@ class Tie:
 
     def as_json(self) -> dict[str, object]:
         """Return the canonical form."""
-        members: dict[str, object] = {
+        fields: dict[str, object] = {
             "among": list(self.among),
             "by": self.by,
             "chosen": list(self.chosen),
             "step": self.step,
         }
         rounds = {"earlier": self.earlier, "round": self.round}
-        return members | {name: number for name, number in rounds.items() if number}
+        return fields | {name: number for name, number in rounds.items() if number}
 
 
 @dataclass(frozen=True, slots=True)
 class Round:
-    """How things stand after one round, or stage.
+    """The totals after one round or stage, in the result's units.
 
-    `step`: what was done ("first", "surplus", "exclude"), `of`: with whose votes (-1: nobody's).
-    `votes`: what each choice has now; `lost`: what can't be transferred any more, `cut`: what was
-    cut off behind the last decimal, both since the beginning. votes + lost + cut is always the
-    same. `elected`: who was elected now, in order. Votes, lost and cut are in units of the result.
+    Attributes:
+        step: what the round did, such as "first", "surplus" or "exclude".
+        of: the choice whose votes were transferred, or -1.
+        votes: each choice's total. The sum of `votes`, `lost` and `cut` is constant.
+        lost: the non-transferable (exhausted) votes so far.
+        cut: the votes lost to truncating decimals so far.
+        elected: the choices elected in this round, in order.
+        quota: the round's quota, where it changes from round to round.
+        keep: each choice's keep factor, under Meek's rules.
     """
 
     step: str
@@ -66,22 +113,38 @@ class Round:
     lost: int = 0
     cut: int = 0
     elected: tuple[int, ...] = ()
+    quota: int = 0
+    keep: tuple[int, ...] = ()
 
     def transfers(self, before: "Round") -> tuple[int, ...]:
-        """Return what each choice got, or gave away, since the round before."""
+        """Return each choice's gain or loss since the previous round."""
         return tuple(now - then for now, then in zip(self.votes, before.votes, strict=True))
 
 
 @dataclass(frozen=True, slots=True)
 class Result:
-    """The count of one question. All sums are sums of weights.
+    """The count of one question. All totals are sums of weights.
 
-    `blank`: of blank answers, `valid`: of all others. `counts`: what each choice got: votes,
-    approvals, points, or first preferences. `elected`: in the order of the rule.
-    `void`: of answers that the rule can't count, since they name no clear first preference.
-    `order`: all choices, the best first, equal ones together, where the rule makes such an order.
-    `unit`: how many units of the quota's and the rounds' figures are one vote, 1 or 100,000.
-    `pairs[a][b]`: who ranked a before b. `grades[a][g]`: who gave grade g to a.
+    Attributes:
+        blank: the blank answers.
+        valid: the answers that count.
+        elected: the winners, in the method's order. A list appears once for each of its seats.
+            A motion has no winner, and none of the above is never one.
+        counts: each choice's votes, approvals, points or first preferences.
+        void: the answers that have no unique first preference, where the method needs one, or
+            name only withdrawn candidates. With a `decision`, all other invalid ballots too.
+        order: all choices, the best first and tied ones together, if the method ranks them.
+        pairs: `pairs[a][b]` voters ranked a above b.
+        grades: `grades[a][g]` voters gave a the grade g.
+        unit: the units in one vote, for `quota` and `rounds`. A power of ten.
+        base: what the required majority, or the threshold for lists, is a share of.
+        needed: the votes that it takes; 0 if there is no such rule, or it differs by candidate.
+        needed_by_choice: the yes votes that each candidate needs, under `yes-no-abstain/1`.
+        runoff: the candidates who go to a run-off.
+        dropped: the options that failed against the default option, or the lists below the
+            threshold.
+        withdrawn: the candidates who withdrew. Their figures are 0.
+        casting_vote: "yes" or "no", once the chair has decided a tied motion.
     """
 
     blank: int
@@ -96,56 +159,97 @@ class Result:
     pairs: tuple[tuple[int, ...], ...] = ()
     grades: tuple[tuple[int, ...], ...] = ()
     unit: int = 1
+    decision: Decision = ""
+    quorum: QuorumCheck | None = None
+    base: int = 0
+    needed: int = 0
+    needed_by_choice: tuple[int, ...] = ()
+    runoff: tuple[int, ...] = ()
+    dropped: tuple[int, ...] = ()
+    withdrawn: tuple[int, ...] = ()
+    casting_vote: str = ""
+
+    @property
+    def seats_by_choice(self) -> tuple[int, ...]:
+        """The number of seats that each list has won."""
+        return tuple(map(self.elected.count, range(len(self.counts))))
 
     def as_json(self, question: Question) -> dict[str, object]:
         """Return the canonical form."""
-        members: dict[str, object] = {"blank": _whole(self.blank), "id": question.id}
+        fields: dict[str, object] = {"blank": _json_integer(self.blank), "id": question.id}
         if self.valid != sum(self.counts):
-            members["valid"] = _whole(self.valid)
-        if self.elected != leading(self.counts, question.seats) or self.ties or self.rounds:
-            members["elected"] = list(self.elected)
+            fields["valid"] = _json_integer(self.valid)
+        is_obvious = self.elected == leaders(self.counts, question.seats)
+        if not is_obvious or self.ties or self.rounds or self.decision:
+            fields["elected"] = list(self.elected)
         optional: dict[str, object] = {
-            "counts": list(map(_whole, self.counts)),
-            "grades": [list(map(_whole, row)) for row in self.grades],
+            "counts": list(map(_json_integer, self.counts)),
+            "grades": [list(map(_json_integer, row)) for row in self.grades],
             "order": [list(level) for level in self.order],
-            "pairs": [list(map(_whole, row)) for row in self.pairs],
-            "quota": _whole(self.quota // self.unit),
-            "rounds": [self._round(each) for each in self.rounds],
+            "pairs": [list(map(_json_integer, row)) for row in self.pairs],
+            "quota": _json_integer(self.quota // self.unit),
+            "rounds": [self._round_json(each) for each in self.rounds],
             "ties": [tie.as_json() for tie in self.ties],
-            "void": _whole(self.void),
+            "void": _json_integer(self.void),
+            "decision": self.decision,
+            "quorum": self.quorum and self.quorum.as_json(),
+            "base": _json_integer(self.base),
+            "needed": _json_integer(self.needed),
+            "needed_by_choice": list(map(_json_integer, self.needed_by_choice)),
+            "runoff": list(self.runoff),
+            "dropped": list(self.dropped),
+            "withdrawn": list(self.withdrawn),
+            "casting_vote": self.casting_vote,
+            "seats": list(self.seats_by_choice) if question.counting_method.lists else [],
         }
-        return members | {name: value for name, value in optional.items() if value}
+        return fields | {name: value for name, value in optional.items() if value}
 
     @classmethod
     def from_json(cls, question: Question, value: object) -> "Result":
-        """Read what `as_json` wrote for the same question; raises ValueError for anything else."""
+        """Parse what `as_json` wrote for this question. Raises ValueError for anything else."""
         try:
-            members = cast("dict[str, Any]", value)
-            counts = _amounts(members.get("counts", ()))
+            fields = cast("dict[str, Any]", value)
+            counts = _read_amounts(fields.get("counts", ()))
             result = cls(
-                blank=_amount(members["blank"]),
-                valid=_amount(members.get("valid", sum(counts))),
-                elected=_amounts(members.get("elected", leading(counts, question.seats))),
+                blank=_read_amount(fields["blank"]),
+                valid=_read_amount(fields.get("valid", sum(counts))),
+                elected=_read_amounts(fields.get("elected", leaders(counts, question.seats))),
                 counts=counts,
-                void=_amount(members.get("void", 0)),
-                order=tuple(map(_amounts, members.get("order", ()))),
-                quota=_amount(members.get("quota", 0)) * unit_of(question),
-                rounds=tuple(map(_read_round, members.get("rounds", ()))),
-                ties=tuple(map(_read_tie, members.get("ties", ()))),
-                pairs=tuple(map(_amounts, members.get("pairs", ()))),
-                grades=tuple(map(_amounts, members.get("grades", ()))),
+                void=_read_amount(fields.get("void", 0)),
+                order=tuple(map(_read_amounts, fields.get("order", ()))),
+                quota=_read_amount(fields.get("quota", 0)) * unit_of(question),
+                rounds=tuple(map(_read_round, fields.get("rounds", ()))),
+                ties=tuple(map(_read_tie, fields.get("ties", ()))),
+                pairs=tuple(map(_read_amounts, fields.get("pairs", ()))),
+                grades=tuple(map(_read_amounts, fields.get("grades", ()))),
                 unit=unit_of(question),
+                decision=_read_decision(fields.get("decision", "")),
+                quorum=_read_quorum(fields["quorum"]) if "quorum" in fields else None,
+                base=_read_amount(fields.get("base", 0)),
+                needed=_read_amount(fields.get("needed", 0)),
+                needed_by_choice=_read_amounts(fields.get("needed_by_choice", ())),
+                runoff=_read_amounts(fields.get("runoff", ())),
+                dropped=_read_amounts(fields.get("dropped", ())),
+                withdrawn=_read_amounts(fields.get("withdrawn", ())),
+                casting_vote=_read_string(fields.get("casting_vote", "")),
             )
-            if result.canonical(question) == rfc8785.dumps(members):
+            if result.canonical(question) == rfc8785.dumps(fields):
                 return result
         except (AttributeError, KeyError, TypeError, ValueError, RecursionError):
-            pass  # whatever it was, it is not what a count writes
+            pass  # every failure means that no count wrote this
         raise ValueError(f"this is no result of question {question.id}")
 
+    def place(self, choice: int) -> int:
+        """Return a choice's place in `order`, from 1; 0 if it has none. Tied choices share one."""
+        starts = accumulate(map(len, self.order), initial=1)
+        return next(
+            (at for at, level in zip(starts, self.order, strict=False) if choice in level), 0
+        )
+
     def middle_grade(self, choice: int) -> int:
-        """Return the grade that majority judgment goes by: of two middle ones the lower."""
+        """Return a choice's median grade; of two medians, the lower."""
         upto = accumulate(self.grades[choice])
-        return next(grade for grade, votes in enumerate(upto) if votes * 2 >= self.valid)
+        return next((grade for grade, votes in enumerate(upto) if votes * 2 >= self.valid), 0)
 
     def canonical(self, question: Question) -> bytes:
         """Return the canonical form as bytes."""
@@ -156,81 +260,101 @@ class Result:
         return sha256(self.canonical(question)).hexdigest()
 
     def figure(self, amount: int) -> int | str:
-        """Return an amount of the rounds as it is published, with five decimals if it has any."""
+        """Return an amount from `rounds` as it is published, with all the decimals of its unit."""
         if self.unit == 1:
-            return _whole(amount)
-        return f"{amount // UNIT}.{amount % UNIT:05}"
+            return _json_integer(amount)
+        return f"{amount // self.unit}.{amount % self.unit:0{len(str(self.unit)) - 1}}"
 
-    def _round(self, each: Round) -> dict[str, object]:
-        members: dict[str, object] = {
+    def _round_json(self, each: Round) -> dict[str, object]:
+        fields: dict[str, object] = {
             "step": each.step,
             "votes": [self.figure(votes) for votes in each.votes],
         }
         if each.of >= 0:
-            members["of"] = each.of
+            fields["of"] = each.of
         if each.elected:
-            members["elected"] = list(each.elected)
-        amounts = {"cut": each.cut, "lost": each.lost}
-        return members | {name: self.figure(amount) for name, amount in amounts.items() if amount}
+            fields["elected"] = list(each.elected)
+        if each.keep:
+            fields["keep"] = [self.figure(factor) for factor in each.keep]
+        amounts = {"cut": each.cut, "lost": each.lost, "quota": each.quota}
+        return fields | {name: self.figure(amount) for name, amount in amounts.items() if amount}
 
 
 def unit_of(question: Question) -> int:
-    """Return how many units of a round's figures are one vote."""
-    return UNIT if question.rule == "scottish-stv/1" else 1
+    """Return the units in one vote."""
+    method = METHODS.get(question.rule)
+    return method.unit if method else 1
 
 
-def _whole(amount: int) -> int | str:
-    """Return a number as JSON has it: a text where many programs would round it (RFC 8785)."""
-    return amount if amount < EXACT else str(amount)
+def _json_integer(amount: int) -> int | str:
+    """Return an integer for JSON: as a string if many parsers would round it (RFC 8785)."""
+    return amount if amount < _JSON_INTEGER_LIMIT else str(amount)
 
 
-def _amount(written: object) -> int:
-    """Read a number, or a text for one."""
+def _read_amount(written: object) -> int:
+    """Parse an amount, which is a number or a string."""
     if type(written) is int:
         return written
     if not isinstance(written, str):
         raise TypeError
-    whole, point, decimals = written.partition(".")
-    return int(whole) * UNIT + int(decimals) if point else int(whole)
+    return int(written.replace(".", "", 1))  # the method fixes the number of decimals
 
 
-def _amounts(written: Iterable[object]) -> tuple[int, ...]:
-    return tuple(map(_amount, written))
+def _read_amounts(written: Iterable[object]) -> tuple[int, ...]:
+    return tuple(map(_read_amount, written))
 
 
-def _word(written: object) -> str:
+def _read_string(written: object) -> str:
     if not isinstance(written, str):
         raise TypeError
     return written
 
 
-def _read_tie(members: dict[str, Any]) -> Tie:
+def _read_decision(written: Any) -> Decision:  # noqa: ANN401 - checked here
+    if written not in get_args(Decision):
+        raise ValueError
+    return cast("Decision", written)
+
+
+def _read_quorum(fields: dict[str, Any]) -> QuorumCheck:
+    heads, weight = (
+        Attendance(*(_read_amount(fields[by][name]) for name in Attendance._fields))
+        if by in fields
+        else None
+        for by in ("heads", "weight")
+    )
+    return QuorumCheck(heads, weight)
+
+
+def _read_tie(fields: dict[str, Any]) -> Tie:
     return Tie(
-        step=_word(members["step"]),
-        among=_amounts(members["among"]),
-        chosen=_amounts(members["chosen"]),
-        by=_word(members["by"]),
-        round=_amount(members.get("round", 0)),
-        earlier=_amount(members.get("earlier", 0)),
+        step=_read_string(fields["step"]),
+        among=_read_amounts(fields["among"]),
+        chosen=_read_amounts(fields["chosen"]),
+        by=_read_string(fields["by"]),
+        round=_read_amount(fields.get("round", 0)),
+        earlier=_read_amount(fields.get("earlier", 0)),
     )
 
 
-def _read_round(members: dict[str, Any]) -> Round:
+def _read_round(fields: dict[str, Any]) -> Round:
     return Round(
-        step=_word(members["step"]),
-        of=_amount(members.get("of", -1)),
-        votes=_amounts(members["votes"]),
-        lost=_amount(members.get("lost", 0)),
-        cut=_amount(members.get("cut", 0)),
-        elected=_amounts(members.get("elected", ())),
+        step=_read_string(fields["step"]),
+        of=_read_amount(fields.get("of", -1)),
+        votes=_read_amounts(fields["votes"]),
+        lost=_read_amount(fields.get("lost", 0)),
+        cut=_read_amount(fields.get("cut", 0)),
+        elected=_read_amounts(fields.get("elected", ())),
+        quota=_read_amount(fields.get("quota", 0)),
+        keep=_read_amounts(fields.get("keep", ())),
     )
 
 
-def leading(counts: Sequence[int], seats: int) -> tuple[int, ...]:
-    """Return who has the most, best first, equal ones in ballot order; never one with nothing."""
-    return tuple(by_most(counts, (each for each, got in enumerate(counts) if got))[:seats])
+def leaders(counts: Sequence[int], seats: int) -> tuple[int, ...]:
+    """Return the `seats` highest choices that have any votes, tied ones in ballot order."""
+    return tuple(sort_by_votes(counts, (each for each, got in enumerate(counts) if got))[:seats])
 
 
-def by_most(counts: Sequence[int], choices: Iterable[int]) -> list[int]:
-    """Return choices by what they have, most first, equal ones in ballot order."""
+def sort_by_votes(counts: Sequence[int], choices: Iterable[int]) -> list[int]:
+    """Return choices by descending votes, tied ones in ballot order."""
     return sorted(choices, key=lambda choice: (-counts[choice], choice))

@@ -1,4 +1,5 @@
-"""The rules, one a module. Each takes (question, profile, lot), and is total.
+"""The counters. Each module has a function `count(question, profile, lot)` that never raises.
 
-The profile that they get has no blanks and no weight of 0 in it, and at least one answer.
+The profile has at least one answer, no blanks and no weight of 0. `registry.py` declares which
+method uses which counter.
 """

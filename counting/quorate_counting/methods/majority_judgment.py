@@ -1,16 +1,15 @@
-"""`majority-judgment/1`: the best middle grade is elected.
+"""`majority-judgment/1`: the choice with the best median grade is elected.
 
 M. Balinski, R. Laraki, "Majority Judgment" (MIT Press 2010).
 
-1. Who gives a choice no grade gives it the worst one. So all choices have equally many grades.
-2. A choice's grade is the middle one of all that it got; of two middle ones, the lower.
-3. Between choices of one grade, one such grade is taken away from each, and the middle ones of the
-   rest are compared, and so on, until they differ. Who got the very same grades is level; the lot
-   decides there.
+1. A missing grade counts as the worst, so all choices have the same number of grades.
+2. A choice's grade is the median of its grades; of two medians, the lower.
+3. If choices have the same median, one median grade is removed from each and the new medians are
+   compared, until they differ. Choices with identical grades are tied, and the lot decides.
 
-Taking middle grades away one by one goes outwards from the middle of the ordered grades, to the
-lower and the upper side in turn. So it is enough to compare places where somebody's grade changes,
-however many voters there are.
+Removing medians moves outwards from the middle of the sorted grades, alternating between the lower
+and the upper side. So only positions where some choice's grade changes need comparing, however many
+voters there are.
 """
 
 from bisect import bisect_right
@@ -18,19 +17,18 @@ from collections.abc import Sequence
 from itertools import accumulate, groupby
 
 from quorate_counting.answers import Profile
-from quorate_counting.lots import Lot
-from quorate_counting.methods.scores import tabulate
-from quorate_counting.methods.seats import fill
+from quorate_counting.methods.common import fill_seats, score_distribution
 from quorate_counting.questions import Question
 from quorate_counting.result import Result
+from quorate_counting.tie_break import Lot
 
 
 def count(question: Question, profile: Profile, lot: Lot) -> Result:
-    """Count by middle grades."""
+    """Count by median grades."""
     valid = sum(profile.values())
-    table = tabulate(question, profile)
+    table = score_distribution(question, profile)
     order = _order(table, valid)
-    elected, ties = fill(order, question.seats, lot)
+    elected, ties = fill_seats(order, question.seats, lot)
     return Result(
         blank=0,
         valid=valid,
@@ -44,7 +42,7 @@ def count(question: Question, profile: Profile, lot: Lot) -> Result:
 def _order(table: Sequence[Sequence[int]], valid: int) -> tuple[tuple[int, ...], ...]:
     """Return the choices by their grades, the best first, equal ones together."""
     ends = [list(accumulate(row)) for row in table]
-    lower, upper = (valid - 1) // 2, valid // 2  # the two middle places, or one and the same
+    lower, upper = (valid - 1) // 2, valid // 2  # the median positions, which may coincide
     changes = {0}
     for end in ends:
         changes.update(lower - (each - 1) for each in end)
@@ -52,7 +50,7 @@ def _order(table: Sequence[Sequence[int]], valid: int) -> tuple[tuple[int, ...],
     steps = sorted(step for step in changes if 0 <= step <= lower)
 
     def merit(choice: int) -> list[int]:
-        """Return the grades that are taken away, in order, without repetitions that all share."""
+        """Return the sequence of removed medians, without repetitions that all choices share."""
         places = (place for step in steps for place in (lower - step, upper + step))
         return [bisect_right(ends[choice], place) for place in places]
 

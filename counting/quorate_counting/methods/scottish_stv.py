@@ -1,70 +1,69 @@
-"""`scottish-stv/1`: several seats by ranked papers, as Scotland elects its councillors.
+"""`scottish-stv/1`: the single transferable vote, by the weighted inclusive Gregory method.
 
-The Scottish Local Government Elections Order 2011 (SSI 2011/399), schedule 1, with the numbers that
-its rules have there (one higher than in the Order of 2007).
+The rules are those of the Scottish Local Government Elections Order 2011 (SSI 2011/399), schedule
+1. Their numbers there are one higher than in the Order of 2007.
 
-46-47. Stage 1: each valid paper is a vote for its first preference. The quota is valid papers /
-    (seats + 1), decimals ignored, plus one.
-48. Who has the quota, at any stage, is elected.
-49. A surplus goes to the next available preferences on all the papers of that candidate, each of
-    them worth surplus x the value that it came with / all votes of the candidate, to five decimals,
-    any remainder ignored.
-50. One surplus a stage, the largest first. Between equal ones the latest earlier stage decides at
-    which the candidates' votes differed, then the lot.
-51-52. Without a surplus to transfer, the candidate with the fewest votes is excluded, one a stage,
-    and the papers go on at the value that they came with. Ties: as above, the fewest votes lose.
-53. When as many candidates continue as there are seats left, they are elected, and nothing more is
-    transferred.
+46-47. At stage 1, each valid ballot is a vote for its first preference. The (Droop) quota is valid
+    ballots / (seats + 1), rounded down, plus one.
+48. A candidate who reaches the quota at any stage is elected.
+49. A surplus goes to the next available preferences on all of the candidate's ballots. The transfer
+    value is surplus x the ballot's current value / the candidate's votes, truncated to five
+    decimals.
+50. One surplus is transferred in a stage, the largest first. A tie is broken by the latest earlier
+    stage at which the votes differed, then by the lot.
+51-52. If there is no surplus, the candidate with the fewest votes is excluded, one in a stage, and
+    the ballots are transferred at their current value. Ties are broken as above.
+53. When the continuing candidates equal the vacancies, they are elected and transfers stop.
 """
 
 from quorate_counting.answers import Profile
-from quorate_counting.lots import Lot, TieStands
-from quorate_counting.methods.papers import Papers
+from quorate_counting.methods.transfers import TransferCount, contenders, survivors, unopposed
 from quorate_counting.questions import Question
-from quorate_counting.result import UNIT, Result, by_most
+from quorate_counting.registry import FRACTIONAL_UNIT
+from quorate_counting.result import Result, sort_by_votes
+from quorate_counting.tie_break import Lot, UnbrokenTie
 
 
 def count(question: Question, profile: Profile, lot: Lot) -> Result:
-    """Count by the Order."""
-    papers = Papers(question, profile, lot, UNIT)
-    first = tuple(votes // UNIT for votes in papers.votes)
-    quota = (papers.valid // (question.seats + 1) + 1) * UNIT
-    _close(papers, "first", -1, quota, question.seats)
+    """Count by the rules of the Order."""
+    state = TransferCount(question, profile, lot, FRACTIONAL_UNIT)
+    first = tuple(votes // FRACTIONAL_UNIT for votes in state.votes)
+    quota = (state.valid // (question.seats + 1) + 1) * FRACTIONAL_UNIT
+    _end_stage(state, "first", -1, quota, question)
     try:
-        while papers.standing and len(papers.elected) < question.seats:
-            _next_stage(papers, quota, question.seats)
-    except TieStands:
-        pass  # it is in the result, with all that was before it
+        while state.continuing and len(state.elected) < question.seats:
+            _next_stage(state, quota, question)
+    except UnbrokenTie:
+        pass  # the result shows the tie and the stages before it
     return Result(
         blank=0,
-        valid=papers.valid,
-        void=papers.void,
-        elected=tuple(papers.elected),
+        valid=state.valid,
+        void=state.void,
+        elected=tuple(state.elected),
         counts=first,
         quota=quota,
-        rounds=tuple(papers.rounds),
-        ties=tuple(papers.ties),
-        unit=UNIT,
+        rounds=tuple(state.rounds),
+        ties=tuple(state.ties),
+        unit=FRACTIONAL_UNIT,
     )
 
 
-def _next_stage(papers: Papers, quota: int, seats: int) -> None:
-    """Transfer the largest surplus, or exclude whoever has the fewest votes."""
-    if above := [choice for choice in papers.elected if papers.votes[choice] > quota]:
-        giver = papers.pick("surplus", above, most=True)
-        papers.hand_on(giver, papers.votes[giver] - quota)
-        _close(papers, "surplus", giver, quota, seats)
+def _next_stage(state: TransferCount, quota: int, question: Question) -> None:
+    """Transfer the largest surplus, or exclude the candidate with the fewest votes."""
+    if above := [choice for choice in state.elected if state.votes[choice] > quota]:
+        source = state.pick("surplus", above, most=True)
+        state.transfer(source, state.votes[source] - quota)
+        _end_stage(state, "surplus", source, quota, question)
     else:
-        loser = papers.pick("exclude", papers.standing, most=False)
-        papers.standing.remove(loser)
-        papers.hand_on(loser, papers.votes[loser])
-        _close(papers, "exclude", loser, quota, seats)
+        loser = state.pick("exclude", contenders(question, state.continuing), most=False)
+        state.continuing = survivors(question, state.continuing, loser)
+        state.transfer(loser, state.votes[loser])
+        _end_stage(state, "exclude", loser, quota, question)
 
 
-def _close(papers: Papers, step: str, of: int, quota: int, seats: int) -> None:
-    """End a stage: who has the quota is elected, and so is the rest if it just fills the seats."""
-    now = [choice for choice in papers.standing if papers.votes[choice] >= quota]
-    elected = by_most(papers.votes, now)
-    if len(papers.standing) - len(elected) <= seats - len(papers.elected) - len(elected):
-        elected = by_most(papers.votes, papers.standing)
-    papers.close_round(step, of, elected)
+def _end_stage(state: TransferCount, step: str, of: int, quota: int, question: Question) -> None:
+    """Elect the candidates who have the quota, and the rest too if they just fill the seats."""
+    now = [choice for choice in state.continuing if state.votes[choice] >= quota]
+    others = [choice for choice in state.continuing if choice not in now]
+    now += unopposed(question, others, question.seats - len(state.elected) - len(now))
+    state.end_round(step, of, sort_by_votes(state.votes, now))

@@ -1,6 +1,7 @@
-"""Results as they are published: files that are the same whoever makes them, wherever.
+"""Publishing results as sentences, JSON, CSV and HTML.
 
-`publication.py` is what there is to tell; `documents.py`, `sheets.py` and `pages.py` write it as
-JSON, as CSV, and as a page for browsers; `words.py` has the sentences. Nothing here knows a clock,
-an address or the machine's language, so equal results are equal bytes.
+`publication.py` holds the data. `rules.py` words a question's rules before the vote, and
+`verdict.py` its outcome, both with `sentences.py`. `sections.py` and `certificate.py` collect the
+words, charts and tables for the templates, and `export.py` has the writers. Nothing depends on a
+clock, an address or the locale, so equal results give equal bytes.
 """

@@ -1,6 +1,7 @@
-"""What there is to tell of an election that is over: what was asked, and what was counted."""
+"""The data of a published result: the election's definition and its counts."""
 
 import json
+from base64 import urlsafe_b64decode
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from hashlib import sha256
@@ -8,19 +9,27 @@ from typing import Any, cast
 
 from quorate_counting.answers import pack
 from quorate_counting.counter import count
+from quorate_counting.decision import with_casting_vote
 from quorate_counting.definition import Definition
 from quorate_counting.questions import Question
 from quorate_counting.result import Result
+from quorate_counting.rules import Headcount
 
 
 @dataclass(frozen=True, slots=True)
 class Publication:
-    """An election's results, parallel to the questions of its definition.
+    """An election's results, one for each question of its definition.
 
-    `voted`: how many ballots there are. `content`: the result's canonical JSON; empty where nodes
-    tell none, for an end that JSON cannot hold. `committed`: its hash is in the replicated log, and
-    a node that counts another result stops. So it is with all that officers announce.
-    `about_sealed`: of an election whose ballots were sealed, who opened them and what was odd.
+    Attributes:
+        voted: the number of ballots.
+        content: the result's canonical JSON. Empty if JSON cannot hold the election's end.
+        committed: the result's hash is in the replicated log, and a node that counts another result
+            stops. This holds for every election that officers announce.
+        about_sealed: for a sealed election, sentences on its trustees and any irregularities.
+        electorate: everybody who was entitled at any time while voting was open, if known.
+        voted_weight: the sum of the weights of those who voted, if known.
+        opened_us: when voting opened, in microseconds since 1970 UTC; 0 if unknown.
+        closed_us: when it closed, which officers may have changed; 0 if unknown.
     """
 
     name: str
@@ -30,25 +39,54 @@ class Publication:
     content: bytes = b""
     committed: bool = False
     about_sealed: tuple[str, ...] = ()
+    electorate: Headcount | None = None
+    voted_weight: int | None = None
+    opened_us: int = 0
+    closed_us: int = 0
 
     @classmethod
-    def read(
-        cls, name: str, definition: Definition, content: bytes, *, committed: bool
+    def read(  # noqa: PLR0913 - the optional facts are keywords
+        cls,
+        name: str,
+        definition: Definition,
+        content: bytes,
+        *,
+        committed: bool,
+        electorate: Headcount | None = None,
+        casting_votes: Mapping[str, bool] | None = None,
     ) -> "Publication":
-        """Read what a node tells. Raises ValueError if it is no result of this definition."""
-        told = cast("dict[str, Any]", json.loads(content))
-        questions = cast("Sequence[Mapping[str, object]]", told["questions"])
-        results = tuple(
-            Result.from_json(question, each)
-            for question, each in zip(definition.questions, questions, strict=True)
+        """Parse a node's result. Raises ValueError if it does not fit the definition.
+
+        `electorate` serves for a result that does not state its own. `casting_votes` says, by
+        question id, whether the chair voted yes. They change `results`, but not `content`: a
+        casting vote follows the committed count.
+        """
+        document = cast("dict[str, Any]", json.loads(content))
+        questions = cast("Sequence[Mapping[str, object]]", document["questions"])
+        results: list[Result] = []
+        for question, each in zip(definition.questions, questions, strict=True):
+            result = Result.from_json(question, each)
+            if casting_votes and question.id in casting_votes:
+                result = with_casting_vote(question, result, yes=casting_votes[question.id])
+            results.append(result)
+        if stated := document.get("electorate"):
+            electorate = Headcount(int(stated["voters"]), int(stated["weight"]))
+        return cls(
+            name,
+            definition,
+            tuple(results),
+            int(document["voted"]),
+            content,
+            committed,
+            electorate=electorate,
+            voted_weight=int(document["voted_weight"]) if "voted_weight" in document else None,
         )
-        return cls(name, definition, results, int(told["voted"]), content, committed)
 
     @classmethod
-    def of_counts(cls, name: str, definition: Definition, counts: Sequence[int]) -> "Publication":
-        """Return that of an election in which one choice is made, of which the counts are known.
+    def from_counts(cls, name: str, definition: Definition, counts: Sequence[int]) -> "Publication":
+        """Return the publication of a single-choice election, from its counts alone.
 
-        Ties stand: what would break them is not known here.
+        Ties stand, because the seed of the lot is not known here.
         """
         [question] = definition.questions
         profile = {pack(question, (choice,)): votes for choice, votes in enumerate(counts)}
@@ -57,7 +95,7 @@ class Publication:
 
     @property
     def title(self) -> str:
-        """What people call the election."""
+        """The election's title, or else its name."""
         return self.definition.title or self.name
 
     @property
@@ -66,14 +104,20 @@ class Publication:
         return sha256(self.content).hexdigest() if self.content else ""
 
     @property
+    def definition_hash(self) -> str:
+        """The definition's hash, or a sealed election's `E`, in hexadecimal; "" if unknown."""
+        written = json.loads(self.content).get("definition", "") if self.content else ""
+        return urlsafe_b64decode(f"{written}==").hex()
+
+    @property
     def vouched(self) -> str:
-        """What stands behind the digest, in a sentence."""
+        """A sentence on who vouches for the digest."""
         if self.about_sealed:
             return (
                 "A majority of the nodes has signed this count; its record has all that it needs."
             )
         if self.committed:
-            return "This is the result that the cluster has committed; its log of actions names it."
+            return "This is the result that the cluster has committed; its audit log names it."
         return "Every node counts this result by itself."
 
     @property

@@ -1,0 +1,243 @@
+"""Applies a question's decision rules to its count.
+
+1. Without a quorum nothing is decided and nobody is elected. The votes are still shown.
+2. A motion is adopted if its yes votes reach the majority. It is tied only if the chair has a
+   casting vote, yes equals no, and one more yes would adopt it. No lot ever decides a motion.
+3. A candidate must reach the required majority, and be ahead of none of the above. The seats that
+   stay open go to a run-off, or are vacant.
+4. The run-off has the best of the other candidates. All who tie for its last place are in it.
+5. A question that has none of these rules keeps the result of its counter, without a `decision`.
+"""
+
+from collections.abc import Collection, Sequence
+from dataclasses import dataclass, replace
+from itertools import takewhile
+
+from quorate_counting.methods.common import TieBreaker, fill_seats, group_by_value
+from quorate_counting.questions import NO, YES, Question, QuestionError
+from quorate_counting.result import Attendance, Decision, QuorumCheck, Result, Tie
+from quorate_counting.rules import Headcount, Majority, Quorum
+from quorate_counting.tie_break import Lot
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Context:
+    """The facts of an election that a count needs besides the answers.
+
+    Attributes:
+        entitled: the electorate, if it is known.
+        voted: the voters who returned a ballot, even a blank or invalid one. By default, every
+            unit of weight that was counted is one voter.
+        weighted: the profile holds the voters' weights, not their number.
+        invalid: the ballots that are not in the profile, in its measure.
+        withdrawn: the candidates who withdrew.
+    """
+
+    entitled: Headcount | None = None
+    voted: Headcount | None = None
+    weighted: bool = False
+    invalid: int = 0
+    withdrawn: Collection[int] = ()
+
+
+def has_rules(question: Question) -> bool:
+    """Return whether the question's result has a `decision`."""
+    return bool(
+        question.quorum
+        or question.required_majority
+        or question.none_of_the_above
+        or question.default_option
+        or (question.seats > len(question.choices) and not question.counting_method.lists)
+    )
+
+
+def needs_electorate(question: Question) -> bool:
+    """Return whether a rule of the question is a share of everybody entitled."""
+    return bool(
+        (question.quorum and question.quorum.threshold.denominator)
+        or (question.majority and question.majority.of == "entitled")
+    )
+
+
+def check_quorum(quorum: Quorum, voted: Headcount, entitled: Headcount) -> QuorumCheck:
+    """Compare a turnout with a quorum. This also serves while voting is open."""
+    heads, weight = (
+        Attendance(returned, quorum.threshold.needed(of), of)
+        for returned, of in zip(voted, entitled, strict=True)
+    )
+    return QuorumCheck(
+        heads if quorum.by != "weight" else None, weight if quorum.by != "heads" else None
+    )
+
+
+def decide(question: Question, result: Result, lot: Lot, context: Context) -> Result:
+    """Return a counter's result with the question's rules applied."""
+    if not has_rules(question):
+        return result
+    if context.entitled is None and needs_electorate(question):
+        raise QuestionError("entitled: the rule needs the number of voters who were entitled")
+    result = replace(result, void=result.void + context.invalid)
+    if question.counting_method.is_motion:
+        result = _decide_motion(question, result, context)
+    elif question.default_option:
+        is_adopted = any(choice in question.candidates for choice in result.elected)
+        fails: Decision = "tied" if _has_standing_tie(result) else "rejected"
+        result = replace(result, decision="adopted" if is_adopted else fails)
+    else:
+        result = _decide_seats(question, result, lot, context)
+    if question.quorum is None:
+        return result
+    returned = result.valid + result.blank + result.void
+    voted = context.voted or Headcount(returned, returned)
+    quorum = check_quorum(question.quorum, voted, context.entitled or Headcount())
+    if quorum.met:
+        return replace(result, quorum=quorum)
+    return replace(
+        result,
+        quorum=quorum,
+        decision="no-quorum",
+        elected=(),
+        runoff=(),
+        ties=tuple(tie for tie in result.ties if tie.round and tie.step != "elect"),
+        rounds=tuple(replace(each, elected=()) for each in result.rounds),
+    )
+
+
+def awaits_casting_vote(question: Question, result: Result) -> bool:
+    """Return whether the chair can decide this result."""
+    return question.casting_vote and result.decision == "tied"
+
+
+def with_casting_vote(question: Question, result: Result, *, yes: bool) -> Result:
+    """Return a tied motion's result after the chair's casting vote. Raises ValueError if untied."""
+    if not awaits_casting_vote(question, result):
+        raise ValueError(f"question {question.id} does not await a casting vote")
+    if yes:
+        return replace(result, decision="adopted", casting_vote="yes")
+    return replace(result, decision="rejected", casting_vote="no")
+
+
+def runoff_question(question: Question, result: Result) -> Question:
+    """Return the run-off for the open seats, in which most votes win. Raises ValueError if none."""
+    if result.decision != "run-off":
+        raise ValueError(f"question {question.id} needs no run-off")
+    others = [at for at in range(len(question.choices)) if at not in question.candidates]
+    choices, seats = [*result.runoff, *others], question.seats - len(result.elected)
+    details = tuple(question.details[at] for at in choices) if question.details else ()
+    return replace(
+        question,
+        choices=tuple(question.choices[at] for at in choices),
+        details=details if any(each.as_json() for each in details) else (),
+        method="plurality",
+        seats=seats,
+        min=1,
+        max=seats,
+        majority=None,
+        runoff=2,
+    )
+
+
+def _base(majority: Majority, for_or_against: int, result: Result, context: Context) -> int:
+    entitled = context.entitled or Headcount()
+    return {
+        "yes+no": for_or_against,
+        "yes+no+invalid": for_or_against + result.void,
+        "ballots": result.valid + result.blank + result.void,
+        "entitled": entitled.weight if context.weighted else entitled.voters,
+    }[majority.of]
+
+
+def _decide_motion(question: Question, result: Result, context: Context) -> Result:
+    majority = question.majority or Majority()
+    yes, no = result.counts[YES], result.counts[NO]
+    base = _base(majority, yes + no, result, context)
+    needed = majority.threshold.needed(base)
+    decision: Decision = "adopted" if yes >= needed else "rejected"
+    if question.casting_vote and 0 < yes == no == needed - 1:
+        decision = "tied"
+    return replace(result, decision=decision, base=base, needed=needed)
+
+
+def _decide_seats(question: Question, result: Result, lot: Lot, context: Context) -> Result:
+    if question.counting_method.yes_or_no:
+        result = _elect_by_yes_votes(question, result, lot, context)
+    elif question.counting_method.counter == "plurality":
+        result = _elect_by_totals(question, result, lot, context)
+    elif question.none_of_the_above:
+        result = _elect_ahead_of_none(question, result, lot)
+    decision: Decision = "vacant"
+    if len(result.elected) == question.seats:
+        decision = "elected"
+    elif _has_standing_tie(result):
+        decision = "tied"
+    elif result.runoff:
+        decision = "run-off"
+    return replace(result, decision=decision)
+
+
+def _has_standing_tie(result: Result) -> bool:
+    return any(not tie.chosen for tie in result.ties)
+
+
+def _elect_by_yes_votes(question: Question, result: Result, lot: Lot, context: Context) -> Result:
+    majority = question.majority or Majority()
+    votes = result.grades or ((0, 0, 0),) * len(question.choices)
+    bases = [_base(majority, yes + no, result, context) for no, _, yes in votes]
+    needed = tuple(map(majority.threshold.needed, bases))
+    passed = {choice: yes for choice, yes in enumerate(result.counts) if yes >= needed[choice]}
+    fewer_no: TieBreaker = ("no-votes", lambda among: {each: -votes[each][0] for each in among})
+    elected, ties = fill_seats(group_by_value(passed), question.seats, lot, [fewer_no])
+    result = replace(result, elected=elected, ties=ties, grades=votes, needed_by_choice=needed)
+    if majority.of in {"ballots", "entitled"}:
+        return replace(result, base=bases[0], needed=needed[0])
+    return result
+
+
+def _elect_by_totals(question: Question, result: Result, lot: Lot, context: Context) -> Result:
+    if question.majority:
+        base = _base(question.majority, result.valid, result, context)
+        result = replace(result, base=base, needed=question.majority.threshold.needed(base))
+    candidates = question.candidates
+    to_beat = sum(got for choice, got in enumerate(result.counts) if choice not in candidates)
+    ahead = {each: result.counts[each] for each in candidates if result.counts[each] > to_beat}
+    passed = {choice: got for choice, got in ahead.items() if got >= result.needed}
+    elected, ties = fill_seats(group_by_value(passed), question.seats, lot)
+    result = replace(result, elected=elected, ties=ties)
+    if not question.majority or len(passed) >= question.seats or to_beat >= result.needed:
+        return result
+    # Without a majority for none of the above, the candidates behind it stay in the race too.
+    others = {n: result.counts[n] for n in candidates if n not in passed and result.counts[n]}
+    return _with_runoff(result, group_by_value(others), question.seats - len(elected), question)
+
+
+def _with_runoff(
+    result: Result, order: Sequence[tuple[int, ...]], vacancies: int, question: Question
+) -> Result:
+    places = vacancies * question.runoff
+    runoff: tuple[int, ...] = ()
+    ties: tuple[Tie, ...] = ()
+    for level in order:
+        if len(runoff) >= places:
+            break
+        runoff += level
+        if len(runoff) > places:
+            ties = (Tie("runoff", level, level, "all"),)
+    if len(runoff) <= vacancies:  # a run-off without a contest would only waive the majority
+        return result
+    return replace(result, runoff=tuple(sorted(runoff)), ties=ties)
+
+
+def _elect_ahead_of_none(question: Question, result: Result, lot: Lot) -> Result:
+    none = question.choices.index(question.none_of_the_above)
+    if result.order:
+        ahead = takewhile(lambda level: none not in level, result.order)
+        elected, ties = fill_seats(ahead, question.seats, lot)
+        return replace(result, elected=elected, ties=ties)
+    if question.counting_method.transfers_surplus:
+        return replace(result, elected=tuple(each for each in result.elected if each != none))
+    # Seat by seat: once none of the above wins one, the later rounds decide nothing.
+    last = next((n for n, each in enumerate(result.rounds, 1) if none in each.elected), 0)
+    if last and question.seats > 1:
+        ties = tuple(tie for tie in result.ties if tie.round <= last)
+        result = replace(result, rounds=result.rounds[:last], ties=ties)
+    return replace(result, elected=tuple(takewhile(lambda each: each != none, result.elected)))

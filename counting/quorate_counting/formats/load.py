@@ -1,0 +1,212 @@
+"""Loading a ballot file of any supported format.
+
+The format is detected from the content, not from the file's name: councils publish BLT files as
+`.csv`. Each reader returns a `FileContent`, which this module fits to the counting method.
+"""
+
+from dataclasses import replace
+
+from quorate_counting.answers import EQUAL_RANK, Answer, Profile, is_wide, pack, unpack
+from quorate_counting.formats.abif import looks_like_abif, read_abif
+from quorate_counting.formats.blt import looks_like_blt, read_blt
+from quorate_counting.formats.candidate_names import unique_labels
+from quorate_counting.formats.debian import looks_like_tally_sheet, read_tally_sheet
+from quorate_counting.formats.model import (
+    VOID,
+    BallotSet,
+    Candidate,
+    CountOptions,
+    FileContent,
+    ReadOptions,
+    listing,
+    refusal,
+)
+from quorate_counting.formats.preflib import read_archive_format
+from quorate_counting.formats.sheet import read_sheets
+from quorate_counting.formats.table import read_tables
+from quorate_counting.formats.text import InputError, as_utf8
+from quorate_counting.formats.workbook import is_workbook
+from quorate_counting.questions import MOTION_CHOICES, Question, meaning_of
+
+MAX_BYTES = 64 * 1024 * 1024
+_SHEET_OPTIONS = ("sheet", "question", "ignore", "keep", "weight", "columns")
+
+
+def read(
+    data: bytes, options: CountOptions, encoding: str | None = None, how: ReadOptions | None = None
+) -> BallotSet:
+    """Parse a ballot file.
+
+    Without `encoding`, text that is not Unicode is read as Latin-1 with a warning. Raises
+    BallotFileError for an invalid file, and QuestionError for an unknown method.
+    """
+    if len(data) > MAX_BYTES:
+        raise refusal(0, f"it is larger than {MAX_BYTES // 1024**2} MiB")
+    how = how or ReadOptions()
+    try:
+        if is_workbook(data):
+            content = read_sheets(read_tables(data, sheet=how.sheet), options, how)
+        else:
+            utf8, guess = as_utf8(data, encoding)
+            content = _read_text(utf8, options, how)
+            if guess:
+                warning = f"this is not UTF-8, and was read as {guess}; if that is wrong, name its"
+                content.warnings.insert(0, f"{warning} --encoding")
+    except InputError as error:
+        raise refusal(error.line, str(error)) from None
+    return _fit_to_method(content, options, how)
+
+
+def _read_text(utf8: bytes, options: CountOptions, how: ReadOptions) -> FileContent:
+    if not utf8.strip():
+        raise refusal(0, "it is empty")
+    if b"\n" not in utf8:
+        utf8 = utf8.replace(b"\r", b"\n")
+    misplaced = [*_SHEET_OPTIONS, "best"]
+    if content := read_archive_format(utf8, options.question(), how):
+        misplaced.remove("best")
+    elif looks_like_blt(utf8):
+        content = read_blt(utf8, how)
+    elif looks_like_tally_sheet(utf8):
+        content = read_tally_sheet(utf8.decode(), how)
+    elif looks_like_abif(utf8):
+        content = read_abif(utf8.decode(), options.question(), how)
+    else:
+        return read_sheets(read_tables(utf8, "utf-8", how.sheet), options, how)
+    if given := [name for name in misplaced if getattr(how, name)]:
+        raise refusal(0, f"--{given[0]} is for tables, and this file is not one")
+    return content
+
+
+def _fit_to_method(content: FileContent, options: CountOptions, how: ReadOptions) -> BallotSet:
+    question = _with_no_opinion(_question(content, options), content, how)
+    found, decimals = content.weighted.profile()
+    void = found.pop(VOID, 0)
+    profile: Profile = found
+    if question.kind == "scoring" and content.kind != "scoring":
+        raise refusal(0, f"the file has rankings, but {options.method} needs scores")
+    if question.kind == "choosing" and content.kind == "ranking":
+        profile = _rankings_to_choices(question, profile)
+        _check_not_all_approved(question, profile)
+    elif question.kind == "choosing":
+        void += _remove_overvotes(question, found, how, content)
+    if question.counting_method.is_motion:
+        profile = _in_order_of_motion(question, profile)
+        question = replace(question, choices=MOTION_CHOICES)
+        content.candidates = tuple(map(Candidate, MOTION_CHOICES))
+    elif set(map(meaning_of, question.choices)) - {"Abstain"} == {"Yes", "No"}:
+        content.warnings.append(
+            "Yes and No are counted as candidates; --method motion says whether it is adopted"
+        )
+    return BallotSet(
+        content.title,
+        question,
+        content.candidates,
+        profile,
+        decimals,
+        tuple(content.warnings),
+        tuple(content.notes),
+        void,
+    )
+
+
+def _question(content: FileContent, options: CountOptions) -> Question:
+    """Return the question that the ballots answer."""
+    choices = unique_labels([each for each in content.candidates if not each.withdrawn])
+    seats = options.seats or content.seats
+    question = replace(
+        options.question(choices), text=content.title, seats=seats, top=content.top or options.top
+    )
+    method = question.counting_method
+    if method.single_seat and seats > 1:
+        raise refusal(0, f"it is for {seats} seats, and {method.short_name} elects one; ask for 1")
+    most = (
+        1
+        if method.one_choice
+        else min(seats, question.max)
+        if method.max_is_seats
+        else question.max
+    )
+    return replace(question, max=most)
+
+
+def _with_no_opinion(question: Question, content: FileContent, how: ReadOptions) -> Question:
+    """Return the question that leaves candidates with "No opinion" out of comparisons."""
+    if not content.no_opinion and not how.no_opinion:
+        return question
+    if "no_opinion" in question.counting_method.options:
+        left_out = "an unranked candidate" if how.no_opinion else "a candidate with 'No opinion'"
+        content.notes.append(f"{left_out} takes no part in that ballot's comparisons")
+        return replace(question, no_opinion=True)
+    if how.no_opinion:
+        raise refusal(0, f"--no-opinion does not apply: {question.method} compares no pairs")
+    content.notes.append("a candidate with 'No opinion' is not ranked")
+    return question
+
+
+def _in_order_of_motion(question: Question, profile: Profile) -> Profile:
+    """Renumber the choices as Yes, No and Abstain, which a motion counts by their position."""
+    meanings = [meaning_of(name) for name in question.choices]
+    if not all(meanings):
+        others = listing(name for name in question.choices if not meaning_of(name))
+        raise refusal(0, f"the votes on a motion are Yes, No or Abstain, not {others}")
+    ordered = dict[bytes, int]()
+    for packed, votes in profile.items():
+        answer = bytes(MOTION_CHOICES.index(meanings[choice]) for choice in packed)
+        ordered[answer] = ordered.get(answer, 0) + votes
+    return ordered
+
+
+def _remove_overvotes(
+    question: Question, profile: dict[bytes, int], how: ReadOptions, content: FileContent
+) -> int:
+    """Remove the answers that choose too many, and return their weight."""
+    total = sum(profile.values())
+    overvotes = [packed for packed in profile if len(unpack(question, packed)) > question.max]
+    void = sum(map(profile.pop, overvotes))
+    if 2 * void > total and not how.overvote:
+        raise refusal(
+            0,
+            f"most ballots choose more than {question.max}; if voters could choose several, add "
+            "--seats N or use --method approval, and otherwise add --overvote void",
+        )
+    if void:
+        content.warnings.append(f"ballots that choose more than {question.max} are void")
+    return void
+
+
+def _check_not_all_approved(question: Question, profile: Profile) -> None:
+    everybody = pack(question, range(len(question.choices)))
+    if len(question.choices) > question.seats and profile.keys() - {b""} == {everybody}:
+        raise refusal(
+            0,
+            f"every ballot ranks all candidates, so {question.method} would give them all the same "
+            "votes; choose a --method for rankings",
+        )
+
+
+def _rankings_to_choices(question: Question, rankings: Profile) -> Profile:
+    """Convert rankings to choices: each ballot chooses its top ranks, up to `max` choices.
+
+    A shared rank that would exceed `max` is left out entirely.
+    """
+    ranked, chosen = replace(question, method="schulze"), dict[bytes, int]()
+    wide = is_wide(question)
+    for packed, votes in rankings.items():
+        if wide or EQUAL_RANK in packed:
+            answer = pack(question, sorted(_first(unpack(ranked, packed), question.max)))
+        else:  # the common case: one byte for each choice
+            answer = bytes(sorted(packed[: question.max]))
+        chosen[answer] = chosen.get(answer, 0) + votes
+    return chosen
+
+
+def _first(ranks: Answer, most: int) -> tuple[int, ...]:
+    """Return the choices of the top ranks, for as long as a whole rank fits within `most`."""
+    found: tuple[int, ...] = ()
+    for rank in ranks:
+        together = rank if isinstance(rank, tuple) else (rank,)
+        if len(found) + len(together) > most:
+            break
+        found += together
+    return found

@@ -1,0 +1,49 @@
+"""The outcome of counting a ballot file, as one line of canonical JSON (RFC 8785)."""
+
+import rfc8785
+
+from quorate_counting.formats.model import BallotFileError, BallotSet, Candidate
+from quorate_counting.result import Result
+
+
+def report_line(name: str, ballot_set: BallotSet, result: Result) -> bytes:
+    """Return the line for the counted file `name`.
+
+    `digest` is the SHA-256 of the canonical JSON of `result`. Empty fields are omitted, as is
+    `decimals` if all weights were integers.
+    """
+    fields: dict[str, object] = {
+        "candidates": [_candidate(each) for each in ballot_set.candidates],
+        "digest": result.digest(ballot_set.question),
+        "file": _escape_file_name(name),
+        "question": ballot_set.question.as_json(),
+        "result": result.as_json(ballot_set.question),
+    }
+    optional = {
+        "decimals": ballot_set.decimals,
+        "notes": list(ballot_set.notes),
+        "warnings": list(ballot_set.warnings),
+    }
+    fields |= {key: value for key, value in optional.items() if value}
+    return _line(fields)
+
+
+def error_line(name: str, error: BallotFileError) -> bytes:
+    """Return the line for a refused file. An error of the whole file has line 0."""
+    problems = [{"line": problem.line, "text": problem.text} for problem in error.problems]
+    return _line({"file": _escape_file_name(name), "flaws": problems})
+
+
+def _candidate(candidate: Candidate) -> dict[str, object]:
+    fields: dict[str, object] = {"name": candidate.name}
+    optional = {"party": candidate.party, "withdrawn": candidate.withdrawn}
+    return fields | {key: value for key, value in optional.items() if value}
+
+
+def _escape_file_name(name: str) -> str:
+    """Escape the bytes of a file's name that are not valid UTF-8."""
+    return name.encode(errors="surrogateescape").decode(errors="backslashreplace")
+
+
+def _line(fields: dict[str, object]) -> bytes:
+    return rfc8785.dumps(fields) + b"\n"  # type: ignore[arg-type] # its types are narrower

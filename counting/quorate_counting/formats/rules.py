@@ -1,0 +1,139 @@
+"""Decision rules for counting a ballot file, which states none itself.
+
+The rules are those of a question. They name candidates as the file does, and their numbers are
+whole votes, even if the file's weights have decimals.
+"""
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field, replace
+from typing import Literal
+
+from quorate_counting.decision import (
+    Context,
+    awaits_casting_vote,
+    needs_electorate,
+    with_casting_vote,
+)
+from quorate_counting.formats.model import MAX_VOTES, BallotSet, excerpt, listing, refusal
+from quorate_counting.questions import MAX_LIST_SEATS, MAX_SEATS, Question, QuestionError
+from quorate_counting.result import Result
+from quorate_counting.rules import Headcount, read_ratio
+from quorate_counting.slate import why_cannot_withdraw
+
+_MAX_NUMBER = MAX_VOTES // 10**6  # a file's weights can have six decimals
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class CountRules:
+    """The rules of a count. Unless listed here, a field is a question's, in its JSON form.
+
+    Attributes:
+        casting_vote: how the chair decides a tied motion, or "pending".
+        list_sizes: by name. A list that is not named cannot run out.
+        entitled: the votes that could have been cast.
+        withdrawn: the names of the candidates who withdrew.
+        invalid: the spoilt ballots that are not in the file.
+    """
+
+    majority: Mapping[str, object] | None = None
+    quorum: Mapping[str, object] | None = None
+    threshold: Mapping[str, object] | None = None
+    casting_vote: Literal["yes", "no", "pending"] | None = None
+    runoff: int | None = None
+    none_of_the_above: str = ""
+    default_option: str = ""
+    ratios: Mapping[str, str] = field(default_factory=dict[str, str])
+    option_quorum: int = 0
+    list_sizes: Mapping[str, int] = field(default_factory=dict[str, int])
+    entitled: int = 0
+    withdrawn: tuple[str, ...] = ()
+    invalid: int = 0
+
+    def check(self, question: Question) -> Question:
+        """Return a sample question with these rules. Raises QuestionError if they cannot apply."""
+        tables = {"majority": self.majority, "quorum": self.quorum, "threshold": self.threshold}
+        given: dict[str, object] = {name: dict(each) for name, each in tables.items() if each}
+        given |= {
+            "casting_vote": bool(self.casting_vote),
+            "none_of_the_above": self.none_of_the_above and "none",
+            "default_option": self.default_option and "default",
+            "ratios": self.ratios and {"a": "1:1"},
+            "option_quorum": self.option_quorum,
+            "list_sizes": self.list_sizes and [1, 1],
+            "grades": list(question.grades),
+            "seats": self.default_option and min(question.seats, MAX_SEATS),
+        }
+        fields = {name: value for name, value in given.items() if value}
+        fields |= {} if self.runoff is None else {"runoff": self.runoff}
+        fields |= {"id": "1", "text": "?", "choices": ["a", "b"], "method": question.method}
+        sample = Question.from_json(fields)
+        for ratio in self.ratios.values():
+            read_ratio(ratio, "ratios")
+        if not all(1 <= size <= MAX_LIST_SEATS for size in self.list_sizes.values()):
+            raise QuestionError(f"list_sizes: must be from 1 to {MAX_LIST_SEATS}")
+        for name in ("entitled", "invalid", "option_quorum"):
+            if getattr(self, name) > _MAX_NUMBER:
+                raise QuestionError(f"{name}: must be at most {_MAX_NUMBER:,}")
+        if needs_electorate(sample) and not self.entitled:
+            raise QuestionError("entitled: is needed for a share of everybody entitled")
+        return sample
+
+    def count(self, ballots: BallotSet, lot: bytes) -> tuple[BallotSet, Result]:
+        """Return the ballots with these rules in their question, and their result.
+
+        Raises BallotFileError if the rules do not fit the file.
+        """
+        scale: int = 10**ballots.decimals
+        try:
+            question = self._question(ballots, scale)
+        except QuestionError as error:
+            raise refusal(0, str(error)) from None
+        withdrawn = {_find(ballots, name) for name in self.withdrawn}
+        for choice in sorted(withdrawn):
+            if reason := why_cannot_withdraw(question, choice):
+                raise refusal(0, f"{excerpt(question.choices[choice])} cannot withdraw: {reason}")
+        void, entitled = ballots.void + self.invalid * scale, self.entitled * scale
+        if 0 < entitled < sum(ballots.profile.values()) + void:
+            raise refusal(0, f"it has more votes than the {self.entitled} that were entitled")
+        context = Context(entitled=Headcount(entitled, entitled), withdrawn=withdrawn)
+        result = replace(ballots, question=question, void=void).count(lot, context)
+        if self.casting_vote != "pending" and awaits_casting_vote(question, result):
+            result = with_casting_vote(question, result, yes=self.casting_vote == "yes")
+        return replace(ballots, question=question), result
+
+    def _question(self, ballots: BallotSet, scale: int) -> Question:
+        question, sample = ballots.question, self.check(ballots.question)
+
+        def label(name: str) -> str:
+            return name and question.choices[_find(ballots, name)]
+
+        quorum = sample.quorum
+        if quorum and not quorum.threshold.denominator:
+            scaled = replace(quorum.threshold, numerator=quorum.threshold.numerator * scale)
+            quorum = replace(quorum, threshold=scaled)
+        ratios = {label(name): read_ratio(each, "ratios") for name, each in self.ratios.items()}
+        sizes = {label(name): size for name, size in self.list_sizes.items()}
+        return replace(
+            question,
+            majority=sample.majority,
+            quorum=quorum,
+            threshold=sample.threshold,
+            casting_vote=sample.casting_vote,
+            runoff=sample.runoff,
+            none_of_the_above=label(self.none_of_the_above),
+            default_option=label(self.default_option),
+            ratios=tuple((name, ratios[name]) for name in question.choices if name in ratios),
+            option_quorum=self.option_quorum * scale,
+            list_sizes=tuple(sizes.get(name, question.seats) for name in question.choices if sizes),
+        )
+
+
+def _find(ballots: BallotSet, name: str) -> int:
+    """Return the number of the choice with this name, in any case if that leaves only one."""
+    choices = ballots.question.choices
+    if name in choices:
+        return choices.index(name)
+    alike = [at for at, each in enumerate(choices) if each.casefold() == name.casefold()]
+    if len(alike) != 1:
+        raise refusal(0, f"{excerpt(name)} is not one of its choices: {listing(choices)}")
+    return alike[0]

@@ -1,0 +1,106 @@
+"""Decoding a file's text, and naming the formats that are not read.
+
+Files are UTF-8, or UTF-16 or UTF-32, which show in their first bytes. Anything else can only be
+guessed to be Latin-1 or Windows-1252, and the caller is told of the guess.
+"""
+
+import codecs
+import re
+
+_BYTE_ORDER_MARKS = (
+    (codecs.BOM_UTF8, "utf-8"),
+    (codecs.BOM_UTF32_LE, "utf-32-le"),
+    (codecs.BOM_UTF32_BE, "utf-32-be"),
+    (codecs.BOM_UTF16_LE, "utf-16-le"),
+    (codecs.BOM_UTF16_BE, "utf-16-be"),
+)
+_UNMARKED = (
+    (re.compile(rb"(?:[\t-\xff]\0){4}"), "utf-16-le"),
+    (re.compile(rb"(?:\0[\t-\xff]){4}"), "utf-16-be"),
+)
+_WINDOWS_ONLY = re.compile(rb"[\x80-\x9f]")  # control characters in Latin-1, which no name has
+_SAMPLE_BYTES = 4096
+_BINARY_FORMATS = (
+    (b"%PDF-", "a PDF document"),
+    (b"\x1f\x8b", "a compressed file (gzip)"),
+    (b"\xfd7zXZ", "a compressed file (xz)"),
+    (b"7z\xbc\xaf", "an archive (7z)"),
+    (b"\x89PNG", "a picture (PNG)"),
+    (b"\xff\xd8\xff", "a picture (JPEG)"),
+    (b"SQLite format", "a database (SQLite)"),
+)
+_TEXT_FORMATS = {
+    rb"\s*\{\\rtf": "a text document (RTF)",
+    rb"\s*[{<].*CastVoteRecordReport": "a cast vote record in NIST's format",
+    rb'\s*(?:\{\s*["}]|\[\s*[\[{"0-9])': "JSON",
+    rb"(?i)\s*(?:<\?xml[^>]*>\s*)?<(?:!doctype html|html|table|head|meta)": "a web page (HTML)",
+    rb"\s*<[?!A-Za-z][^<>]*>\s*<": "XML",
+    rb"(?i)(?:.*\n)?#/ ?candidates ?:": "in the Condorcet Election Format",
+    rb"\s*META\s+key;value": "in Pabulib's format",
+    rb"(?:.*\n)?\.(?:CANDIDATE|BALLOT-FORMAT)": "in ChoicePlus Pro's format",
+    rb"\s*[0-9]+\s*\n1,[^\n]*[^\W\d_][^\n]*\n2,": "in PrefLib's format of before 2022",
+}
+
+
+class InputError(ValueError):
+    """A file that cannot be read as text or as a table.
+
+    `kind` lets a front end word the error itself. `line` is 0 for the whole file.
+    """
+
+    def __init__(self, kind: str, text: str, line: int = 0) -> None:
+        super().__init__(text)
+        self.kind = kind
+        self.line = line
+
+
+def as_utf8(data: bytes, encoding: str | None = None) -> tuple[bytes, str]:
+    """Return text as UTF-8 without a byte order mark, and the encoding if it was guessed, or "".
+
+    Raises InputError if the data is not text in `encoding`, or in the detected encoding.
+    """
+    for signature, name in _BINARY_FORMATS:
+        if data.startswith(signature):
+            raise unsupported(name)
+    if encoding is not None:
+        return _convert(data, encoding).removeprefix(codecs.BOM_UTF8), ""
+    for mark, marked in _BYTE_ORDER_MARKS:
+        if data.startswith(mark):
+            return _convert(data[len(mark) :], marked), ""
+    for pattern, unmarked in _UNMARKED:
+        if pattern.match(data):
+            return _convert(data, unmarked), ""
+    try:
+        return data if data.isascii() else _convert(data, "utf-8"), ""
+    except InputError:
+        guess = "Windows-1252" if _WINDOWS_ONLY.search(data) else "Latin-1"
+        return _convert(data, guess), guess
+
+
+def refuse_other_formats(utf8: bytes) -> None:
+    """Raise InputError if a text is in a known format that is neither a table nor read."""
+    for pattern, name in _TEXT_FORMATS.items():
+        if re.match(pattern, utf8[:_SAMPLE_BYTES], re.DOTALL):
+            raise unsupported(name)
+
+
+def unsupported(name: str) -> InputError:
+    """Return the error for a file that is, for example, "a PDF document"."""
+    advice = (
+        "unpack it, or save it as CSV"
+        if re.search("archive|compressed", name)
+        else "save it as CSV or .xlsx"
+    )
+    return InputError("format", f"it is {name}, which is not read; {advice}")
+
+
+def _convert(data: bytes, encoding: str) -> bytes:
+    try:
+        return data.decode(encoding).encode()
+    except LookupError:
+        reason = f"unknown encoding {encoding!r}; common ones are cp1252 and latin-1"
+        raise InputError("encoding-name", reason) from None
+    except ValueError as error:  # UnicodeError, and what odd codecs raise
+        line = data.count(b"\n", 0, getattr(error, "start", 0)) + 1
+        reason = f"this is not valid text in {encoding}; name the right one with --encoding"
+        raise InputError("encoding", reason, line) from None

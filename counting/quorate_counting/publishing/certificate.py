@@ -1,0 +1,78 @@
+"""The certificate of a result: one printable document for the minutes, with lines to sign."""
+
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass
+
+from quorate_counting.display import isolated
+from quorate_counting.publishing.publication import Publication
+from quorate_counting.publishing.sections import Section, sections
+from quorate_counting.publishing.sentences import Translate, join_names, untranslated
+from quorate_counting.publishing.turnout import describe_turnout
+
+MAX_ORGANISATION_LENGTH = 200
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Certificate:
+    """The words of a certificate.
+
+    Attributes:
+        facts: labels with their values. An empty value is a line to fill in by hand.
+        hashes: labels with the values by which anybody can check the result.
+        signers: the roles of those who sign.
+        blanks: what each signer fills in.
+    """
+
+    heading: str
+    title: str
+    facts: Sequence[tuple[str, str]]
+    sections: Sequence[Section]
+    hashes: Sequence[tuple[str, str]]
+    about_sealed: Sequence[str]
+    declaration: str
+    signers: Sequence[str]
+    blanks: Sequence[str]
+
+
+def certificate(
+    publication: Publication,
+    organisation: str,
+    format_time: Callable[[int], str],
+    gettext: Translate = untranslated,
+) -> Certificate:
+    """Return a result's certificate. `format_time` takes microseconds since 1970 UTC."""
+    hashes = (
+        (gettext("Election name"), isolated(publication.name)),
+        (gettext("Election hash"), publication.definition_hash),
+        (gettext("Result hash"), publication.digest),
+    )
+    return Certificate(
+        heading=gettext("Certificate of result"),
+        title=publication.title,
+        facts=list(_facts(publication, organisation.strip(), format_time, gettext)),
+        sections=sections(publication, gettext),
+        hashes=[(label, value) for label, value in hashes if value],
+        about_sealed=publication.about_sealed,
+        declaration=gettext("We certify that this is the result of the vote."),
+        signers=(gettext("Election officer"), gettext("Chair or witness")),
+        blanks=(gettext("Name"), gettext("Place and date"), gettext("Signature")),
+    )
+
+
+def _facts(
+    publication: Publication,
+    organisation: str,
+    format_time: Callable[[int], str],
+    gettext: Translate,
+) -> Iterator[tuple[str, str]]:
+    definition, electorate = publication.definition, publication.electorate
+    opened_us = publication.opened_us or definition.opens_us
+    closed_us = publication.closed_us or definition.ends_us
+    yield gettext("Organisation"), isolated(organisation) if organisation else ""
+    yield gettext("Voting opened"), format_time(opened_us) if opened_us else ""
+    yield gettext("Voting closed"), format_time(closed_us) if closed_us else ""
+    entitled = join_names([isolated(group) for group in definition.groups], gettext)
+    if electorate and electorate.voters:
+        entitled = f"{electorate.voters} ({entitled})" if entitled else str(electorate.voters)
+    yield gettext("Entitled to vote"), entitled
+    yield gettext("Turnout"), " ".join(describe_turnout(publication, gettext))

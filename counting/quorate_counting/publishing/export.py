@@ -1,0 +1,209 @@
+"""Writers for a result as JSON, CSV and standalone HTML.
+
+The page needs no scripts or network, and its template escapes everything. The CSV has one row for
+each choice in each round:
+
+1. Every row has all columns, so that it can be filtered and sorted.
+2. A cell that begins like a formula gets an apostrophe, against CSV injection. Control and
+   bidi-override characters are escaped.
+3. The CSV has every fact that the page and the terminal show.
+"""
+
+import csv
+import io
+import json
+from collections.abc import Iterator, Sequence
+from itertools import permutations
+
+import jinja2
+
+from quorate_counting.display import visible
+from quorate_counting.publishing.certificate import Certificate
+from quorate_counting.publishing.charts import marks
+from quorate_counting.publishing.markup import FILTERS
+from quorate_counting.publishing.publication import Publication
+from quorate_counting.publishing.sections import sections as sections  # noqa: PLC0414
+from quorate_counting.publishing.sentences import CountWording, counts_label
+from quorate_counting.publishing.verdict import outcome_json, verdict
+from quorate_counting.questions import Question
+from quorate_counting.result import Result
+
+TEMPLATES = jinja2.PackageLoader("quorate_counting.publishing")
+"""The macros and styles of results, which the voting site shares."""
+
+
+def write_json(publication: Publication) -> bytes:
+    """Return indented JSON with the definition, the result and its digest.
+
+    `outcomes` is present if the election uses anything that version 1 of definitions lacks.
+    `counts` is present if it has one question, of the kind "choosing". The digest is of the
+    canonical form (RFC 8785) of `result`. A casting vote follows the committed count and changes
+    `result`, so the digest is then of `committed_result`.
+    """
+    document: dict[str, object] = {"election": publication.name, "outcome": "AVAILABLE"}
+    if publication.definition.version > 1 or any(each.withdrawn for each in publication.results):
+        document["outcomes"] = [outcome_json(*counted) for counted in publication.counted]
+    [(question, result), *more] = publication.counted
+    if question.kind == "choosing" and not more:
+        document["counts"] = [
+            {"choice": choice, "count": count}
+            for choice, count in zip(question.choices, result.counts, strict=True)
+        ]
+    document |= {
+        "voted": publication.voted,
+        "digest": publication.digest or None,
+        "committed": publication.committed,
+        "definition": publication.definition.as_json(),
+        **_result_json(publication),
+    }
+    if publication.about_sealed:
+        document["about_sealed"] = list(publication.about_sealed)
+    return (json.dumps(document, indent=2) + "\n").encode()
+
+
+def _result_json(publication: Publication) -> dict[str, object]:
+    if not publication.content:
+        return {"result": None}
+    committed = json.loads(publication.content)
+    if not any(result.casting_vote for result in publication.results):
+        return {"result": committed}
+    decided = [json.loads(result.canonical(question)) for question, result in publication.counted]
+    return {"result": committed | {"questions": decided}, "committed_result": committed}
+
+
+COLUMNS = ("question", "text", "round", "what", "choice", "amount", "elected")
+_FORMULA = ("=", "+", "-", "@")
+
+
+def write_csv(publication: Publication) -> bytes:
+    """Return the CSV in UTF-8, with the byte order mark that spreadsheets need.
+
+    `question`, `round` and `choice` are empty in rows that belong to no single one. `elected` is
+    the position among the winners, from 1.
+    """
+    text = io.StringIO(newline="")
+    writer = csv.writer(text)
+    writer.writerow(COLUMNS)
+    for question, result in publication.counted:
+        start = (question.id, " ".join(question.text.split()))
+        for row in _csv_rows(question, result):
+            writer.writerow([_escape_cell(cell) for cell in (*start, *row)])
+    for what, amount in _csv_election_rows(publication):
+        writer.writerow(map(_escape_cell, ("", publication.title, "", what, "", amount, "")))
+    return text.getvalue().encode("utf-8-sig")
+
+
+def _csv_election_rows(publication: Publication) -> Iterator[tuple[str, str]]:
+    """Yield the columns `what` and `amount`."""
+    yield "ballots", str(publication.voted)
+    if electorate := publication.electorate:
+        yield "entitled", str(electorate.voters)
+        if publication.definition.uses_weights and electorate.weight:
+            yield "weight of the ballots", str(publication.voted_weight or 0)
+            yield "weight of those entitled", str(electorate.weight)
+    for sentence in publication.about_sealed:
+        yield f"note: {sentence}", ""
+    if publication.digest:
+        yield f"SHA-256: {publication.digest}", ""
+
+
+def _csv_rows(question: Question, result: Result) -> Iterator[Sequence[str]]:
+    """Yield the columns `round`, `what`, `choice`, `amount` and `elected`."""
+    words, places = CountWording(question, result, question.choices), _places(result)
+    for name, votes in (("valid", result.valid), ("blank", result.blank), ("void", result.void)):
+        yield "", name, "", words.figure(votes), ""
+    for number, choice in enumerate(question.choices):
+        amount = words.figure(result.counts[number]) if result.counts else ""
+        what = counts_label(question) if result.counts else "place"
+        if result.order:
+            what, amount = "place", str(result.place(number) or "")
+        yield "", what, choice, amount, places.get(number, "")
+    for number, row in enumerate(result.grades):
+        for grade, votes in zip(question.grades, row, strict=True):
+            yield "", f"grade: {grade}", question.choices[number], words.figure(votes), ""
+    for one, other in permutations(range(len(result.pairs)), 2):
+        what = f"preferred to: {question.choices[other]}"
+        yield "", what, question.choices[one], words.figure(result.pairs[one][other]), ""
+    yield from _csv_round_rows(question, result, words)
+    yield from _csv_rule_rows(words)
+    yield "", f"method: {question.method}", "", "", ""
+    if not question.counting_method.is_motion:
+        yield "", "seats", "", str(question.seats), ""
+    if result.quota:
+        yield "", "quota", "", words.figure(result.quota // result.unit), ""
+    for tie in result.ties:
+        yield str(tie.round or ""), f"tie: {words.tie(tie)}", "", "", ""
+
+
+def _csv_rule_rows(words: CountWording) -> Iterator[Sequence[str]]:
+    """Yield the verdict, and the figures of the question's rules."""
+    result, names = words.result, words.names
+    yield "", f"outcome: {verdict(words)}", "", "", ""
+    for what, word in (("decision", result.decision), ("casting vote", result.casting_vote)):
+        if word:
+            yield "", f"{what}: {word}", "", "", ""
+    amounts = [("base", "", result.base), ("needed", "", result.needed)] if result.needed else []
+    amounts += [("needed", *each) for each in zip(names, result.needed_by_choice, strict=False)]
+    if quorum := result.quorum:
+        for by, attendance in (("heads", quorum.heads), ("weight", quorum.weight)):
+            if attendance:
+                amounts += [(f"quorum by {by}: voted", "", attendance.voted)]
+                amounts += [(f"quorum by {by}: needed", "", attendance.needed)]
+    for what, name, amount in amounts:
+        yield "", what, name, words.figure(amount), ""
+    if words.question.counting_method.lists:
+        for name, seats in zip(names, result.seats_by_choice, strict=True):
+            yield "", "seats won", name, str(seats), ""
+    for choice in (*result.runoff, *result.dropped, *result.withdrawn):
+        yield "", marks(words, choice)[-1], names[choice], "", ""
+
+
+def _csv_round_rows(
+    question: Question, result: Result, words: CountWording
+) -> Iterator[Sequence[str]]:
+    places = _places(result)
+    for at, each in enumerate(result.rounds, 1):
+        for number, choice in enumerate(question.choices):
+            elected = places.get(number, "") if number in each.elected else ""
+            yield str(at), each.step, choice, words.figure(each.votes[number], result.unit), elected
+        yield str(at), "not transferable", "", words.figure(each.lost, result.unit), ""
+        if each.cut:
+            yield str(at), "decimals cut off", "", words.figure(each.cut, result.unit), ""
+        if each.quota:
+            yield str(at), "quota", "", words.figure(each.quota, result.unit), ""
+        for choice, keep in zip(question.choices, each.keep, strict=False):
+            yield str(at), "keep factor", choice, words.factor(keep), ""
+        if each.of >= 0:
+            yield str(at), f"step: {words.describe_step(each)}", "", "", ""
+
+
+def _places(result: Result) -> dict[int, str]:
+    """Return each winner's position. A list has that of its first seat."""
+    return {choice: str(result.elected.index(choice) + 1) for choice in result.elected}
+
+
+def _escape_cell(cell: str) -> str:
+    shown = visible(cell)
+    return f"'{shown}" if shown.startswith(_FORMULA) else shown
+
+
+def write_page(publication: Publication) -> bytes:
+    """Return the page in UTF-8."""
+    return _render(it=publication, questions=sections(publication), certificate=None, language="en")
+
+
+def write_certificate_page(certificate: Certificate, language: str = "en") -> bytes:
+    """Return a certificate as a page in UTF-8. `language` is the tag of its texts."""
+    return _render(it=certificate, certificate=certificate, language=language)
+
+
+def _render(**variables: object) -> bytes:
+    environment = jinja2.Environment(
+        loader=TEMPLATES,
+        autoescape=True,
+        undefined=jinja2.StrictUndefined,
+        trim_blocks=True,
+        lstrip_blocks=True,
+    )
+    environment.filters.update(FILTERS)
+    return environment.get_template("page.html").render(variables).encode()

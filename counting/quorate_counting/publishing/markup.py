@@ -1,0 +1,35 @@
+"""Template filters that keep names from being translated or reordering a sentence."""
+
+import re
+
+from markupsafe import Markup, escape
+
+from quorate_counting.display import isolated, visible
+
+_ISOLATED = re.compile("\u2068([^\u2068\u2069]*)\u2069")
+_DECIMALS = re.compile(r"(?<=[0-9])[.,][0-9]{5,}$")
+
+
+def names(sentence: str) -> Markup:
+    """Return a sentence as HTML, with each `isolated` name in an element of its own."""
+    html = _ISOLATED.sub(r'<bdi translate="no">\1</bdi>', str(escape(sentence)))
+    return Markup(html)  # noqa: S704 - escaped above
+
+
+def name(text: str) -> Markup:
+    """Return one name as HTML."""
+    return names(isolated(text))
+
+
+def harmless(text: str) -> str:
+    """Return a text that may be translated, without control and bidi-override characters."""
+    return visible(text, keep="\t\r\n")
+
+
+def amount(figure: str) -> Markup:
+    """Return a figure as HTML, with the many decimals of a transfer in an element of their own."""
+    html = _DECIMALS.sub(r'<span class="decimals">\g<0></span>', str(names(figure)))
+    return Markup(html)  # noqa: S704 - escaped by `names`
+
+
+FILTERS = {"amount": amount, "harmless": harmless, "name": name, "names": names}

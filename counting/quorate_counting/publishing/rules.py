@@ -1,0 +1,184 @@
+"""The wording of a question's rules before the vote, for ballots, drafts and the certificate.
+
+Bodies mean different things by "simple" and "absolute majority", so a majority is always worded as
+a share of a named base.
+"""
+
+from collections.abc import Iterator, Sequence
+from math import gcd
+
+from quorate_counting.publishing.sentences import Translate, untranslated
+from quorate_counting.questions import Question
+from quorate_counting.rules import Base, Headcount, Majority, Quorum, Threshold
+
+_ = untranslated
+_FRACTIONS = {
+    (1, 2): _("half"),
+    (1, 3): _("a third"),
+    (2, 3): _("two thirds"),
+    (1, 4): _("a quarter"),
+    (3, 4): _("three quarters"),
+    (1, 5): _("a fifth"),
+    (2, 5): _("two fifths"),
+    (3, 5): _("three fifths"),
+    (4, 5): _("four fifths"),
+    (1, 10): _("a tenth"),
+    (9, 10): _("nine tenths"),
+}
+_PERCENT = 100
+_BASES_OF_YES_VOTES = {
+    "yes+no": _("{} of yes and no votes"),
+    "yes+no+invalid": _("{} of yes, no and invalid votes"),
+    "ballots": _("{} of all votes cast"),
+    "entitled": _("{} of the votes of everybody entitled"),
+}
+_BASES_OF_CANDIDATES = _BASES_OF_YES_VOTES | {
+    "yes+no": _("{} of the valid ballots"),
+    "yes+no+invalid": _("{} of the valid and invalid ballots"),
+    "ballots": _("{} of all ballots cast"),
+}
+_ABSTENTIONS = {
+    "yes+no": _("Abstentions do not count for or against."),
+    "yes+no+invalid": _("Abstentions do not count for or against."),
+    "ballots": _("An abstention has the same effect as a no."),
+    "entitled": _("Abstaining or not voting has the same effect as a no."),
+}
+
+
+def describe_rules(
+    question: Question,
+    *,
+    weighted: bool = False,
+    entitled: Headcount | None = None,
+    gettext: Translate = untranslated,
+    names: Sequence[str] = (),
+) -> list[str]:
+    """Return a sentence for each of a question's rules; none if the most votes simply win.
+
+    Args:
+        question: the question.
+        weighted: `Definition.is_weighted(question)`.
+        entitled: the electorate, if it is known. The quorum is then also given as a number.
+        gettext: translates a text.
+        names: the choices as displayed, if that differs from `question.choices`.
+    """
+    shown = dict(zip(question.choices, names or question.choices, strict=True))
+    sentences = [*_majority_rules(question, gettext), *_choice_rules(question, shown, gettext)]
+    if question.quorum:
+        sentences += describe_quorum(question.quorum, entitled, gettext)
+    if weighted:
+        sentences.append(gettext("Each ballot counts with its voter's weight."))
+    elif question.weighted is False:
+        sentences.append(gettext("Each voter has one vote, whatever their weight."))
+    return sentences
+
+
+def describe_quorum(
+    quorum: Quorum, entitled: Headcount | None = None, gettext: Translate = untranslated
+) -> list[str]:
+    """Return the sentences for a quorum. With `entitled`, they give the number needed."""
+    threshold, rules = quorum.threshold, list[str]()
+    amount = share(threshold, gettext)
+    if quorum.by != "weight":
+        rule = gettext("{} of the voters must vote")
+        rules.append(rule.format(amount))
+    if quorum.by != "heads":
+        rule = gettext("ballots with a total weight of {} must be cast")
+        if threshold.denominator:
+            rule = gettext("{} of the total weight must be cast")
+        rules.append(rule.format(amount))
+    if entitled and threshold.denominator:
+        totals = {"heads": entitled[:1], "weight": entitled[1:], "both": entitled[:]}[quorum.by]
+        numbers = gettext("{rule}, that is {needed} of {total}")
+        rules = [
+            numbers.format(rule=rule, needed=threshold.needed(total), total=total)
+            for rule, total in zip(rules, totals, strict=True)
+        ]
+    return [
+        *(gettext("Quorum: {}.").format(rule) for rule in rules),
+        gettext("Abstentions and blank ballots count towards the quorum."),
+    ]
+
+
+def share(threshold: Threshold, gettext: Translate = untranslated, *, short: bool = False) -> str:
+    """Return a threshold in words: "at least two thirds", "more than 5%", "at least 20".
+
+    `short` leaves out "at least", except before "half", where it matters most.
+    """
+    top, bottom = threshold.numerator, threshold.denominator
+    if top == bottom:
+        return gettext("{}%").format(_PERCENT)
+    if not bottom:
+        amount = str(top)
+    elif bottom == _PERCENT:
+        amount = gettext("{}%").format(top)
+    else:
+        words = _FRACTIONS.get((top // gcd(top, bottom), bottom // gcd(top, bottom)))
+        amount = gettext(words) if words else f"{top}/{bottom}"
+    if threshold.more_than:
+        return gettext("more than {}").format(amount)
+    return amount if short and top * 2 != bottom else gettext("at least {}").format(amount)
+
+
+def majority_share(
+    question: Question, majority: Majority, gettext: Translate, *, short: bool = False
+) -> str:
+    """Return a majority with its base: "more than half of the valid ballots"."""
+    return of_base(question, majority.of, share(majority.threshold, gettext, short=short), gettext)
+
+
+def of_base(question: Question, base: Base, amount: str, gettext: Translate) -> str:
+    """Return an amount with its base, in the words for this kind of question."""
+    bases = _BASES_OF_YES_VOTES if question.counting_method.yes_or_no else _BASES_OF_CANDIDATES
+    return gettext(bases[base]).format(amount)
+
+
+def _majority_rules(question: Question, gettext: Translate) -> Iterator[str]:
+    majority, method = question.required_majority, question.counting_method
+    if majority is None:
+        return
+    needed = majority_share(question, majority, gettext)
+    if method.is_motion:
+        yield gettext("To be adopted, the motion needs {}.").format(needed)
+    elif method.yes_or_no:
+        yield gettext("To be elected, a candidate's yes votes must be {}.").format(needed)
+        yield gettext("Of the candidates who reach this, those with the most yes votes win.")
+    else:
+        yield gettext("To be elected, a candidate needs {}.").format(needed)
+    if method.yes_or_no:
+        yield gettext(_ABSTENTIONS[majority.of])
+    elif question.runoff:
+        rule = gettext("If nobody reaches this, the best {} candidates go to a run-off.")
+        if question.seats > 1:
+            rule = gettext("For each seat that stays open, the next {} candidates go to a run-off.")
+        yield rule.format(question.runoff)
+    else:
+        yield gettext("There is no run-off: a seat that nobody wins stays vacant.")
+    if question.casting_vote:
+        yield gettext("In a tie, the chair has a casting vote.")
+    elif method.is_motion and majority == Majority():
+        yield gettext("In a tie, the motion is rejected.")
+
+
+def _choice_rules(question: Question, shown: dict[str, str], gettext: Translate) -> Iterator[str]:
+    if question.none_of_the_above:
+        rule = gettext("A candidate must be ahead of “{}” to be elected.")
+        if question.counting_method.transfers_surplus:
+            rule = gettext("Each seat that “{}” wins stays vacant.")
+        yield rule.format(shown[question.none_of_the_above])
+    if question.default_option:
+        default = shown[question.default_option]
+        yield gettext("An option is dropped unless it beats “{}”.").format(default)
+        for name, (pro, con) in question.ratios:
+            rule = gettext("“{option}” must beat it by at least {pro} to {con}.")
+            yield rule.format(option=shown[name], pro=pro, con=con)
+        if question.option_quorum:
+            rule = gettext("At least {votes} votes must rank an option above “{default}”.")
+            yield rule.format(votes=question.option_quorum, default=default)
+    if question.no_opinion:
+        yield gettext("A choice that a ballot leaves unranked is not compared with the others.")
+    if question.threshold:
+        rule = gettext("A list needs {} of the valid votes to win a seat.")
+        yield rule.format(share(question.threshold, gettext))
+    if question.list_sizes:
+        yield gettext("A list wins no more seats than it has candidates.")

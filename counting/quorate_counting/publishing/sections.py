@@ -1,0 +1,107 @@
+"""The data that the templates show: the turnout, and a section for each question.
+
+The voting site, the desk, the exported page and the certificate all draw these with the macros of
+`templates/result_macros.html`, which hold no words of their own.
+"""
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from quorate_counting.display import isolated
+from quorate_counting.publishing.charts import Chart, round_charts, totals_chart
+from quorate_counting.publishing.publication import Publication
+from quorate_counting.publishing.rules import describe_rules
+from quorate_counting.publishing.sentences import (
+    CountWording,
+    Translate,
+    capitalized,
+    display_names,
+    method,
+    untranslated,
+)
+from quorate_counting.publishing.tables import Table, wide_tables
+from quorate_counting.publishing.turnout import describe_turnout
+from quorate_counting.publishing.verdict import Verdict, verdict
+from quorate_counting.questions import Question
+from quorate_counting.result import Result
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Section:
+    """One question's result, in words and charts.
+
+    Attributes:
+        tone: "decided", "rejected" or "open". It only colours what the verdict says.
+        turnout: the election's turnout, which follows the verdict if there is one question.
+        method: the counting method and the seats.
+        ballots: the valid, blank and void votes.
+        final_ties: the ties that decided a seat, or stand.
+        other_ties: the ties on the way.
+        rules: the rules as the ballot stated them.
+        labels: the headings, by key.
+    """
+
+    text: str
+    verdict: Verdict
+    tone: str
+    turnout: Sequence[str]
+    method: str
+    ballots: str
+    chart: Chart
+    rounds: Sequence[Chart]
+    tables: Sequence[Table]
+    final_ties: Sequence[str]
+    other_ties: Sequence[str]
+    rules: Sequence[str]
+    labels: dict[str, str]
+
+
+def sections(
+    publication: Publication, gettext: Translate = untranslated, name: Translate = isolated
+) -> list[Section]:
+    """Return a section for each question. `name` formats a choice for use in a sentence."""
+    return [_section(publication, *counted, gettext, name) for counted in publication.counted]
+
+
+def _section(
+    publication: Publication,
+    question: Question,
+    result: Result,
+    gettext: Translate,
+    name: Translate,
+) -> Section:
+    names = [name(each) for each in display_names(question, gettext)]
+    words = CountWording(question, result, names, gettext=gettext, name=name)
+    weighted = publication.definition.is_weighted(question)
+    final = [tie for tie in result.ties if tie.step == "elect" or not tie.chosen or not tie.round]
+    title = capitalized(method(question, gettext))
+    has_seats = not (question.counting_method.is_motion or question.default_option)
+    ballots = words.ballots()
+    return Section(
+        text=question.text,
+        verdict=verdict(words),
+        tone=_tone(question, result),
+        turnout=describe_turnout(publication, gettext),
+        method=f"{title}, {words.seats(question.seats)}" if has_seats else title,
+        ballots=gettext("{}, counted by weight").format(ballots) if weighted else ballots,
+        chart=totals_chart(words),
+        rounds=round_charts(words) if result.rounds[1:] else (),
+        tables=wide_tables(words),
+        final_ties=[words.tie(tie) for tie in final],
+        other_ties=[words.tie(tie) for tie in result.ties if tie not in final],
+        rules=describe_rules(question, weighted=weighted, gettext=gettext, names=names),
+        labels={
+            "choice": gettext("Choice"),
+            "gained": gettext("Votes gained"),
+            "lost": gettext("Votes passed on"),
+            "rounds": gettext("How the count went"),
+            "rules": gettext("The rules of this question"),
+        },
+    )
+
+
+def _tone(question: Question, result: Result) -> str:
+    if result.decision == "rejected":
+        return "rejected"
+    is_decided = result.decision == "adopted" or len(result.elected) == question.seats
+    return "decided" if is_decided else "open"

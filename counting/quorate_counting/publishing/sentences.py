@@ -1,0 +1,264 @@
+"""The wording of a count: the winners, the rounds and the ties.
+
+The texts are English format strings. For another language, pass a `gettext` function.
+"""
+
+from collections.abc import Callable, Iterable, Sequence
+
+from quorate_counting.questions import (
+    MOTION_CHOICES,
+    NO,
+    NONE_OF_THE_ABOVE,
+    YES,
+    YES_NO_GRADES,
+    Question,
+)
+from quorate_counting.registry import RoundStep
+from quorate_counting.result import Result, Round, Tie
+
+Translate = Callable[[str], str]
+
+
+def untranslated(text: str) -> str:
+    """Return a text unchanged. As `_`, it marks texts that are translated elsewhere."""
+    return text
+
+
+_ = untranslated
+_COMMON_TIE_STEPS = {"elect": _("who is elected")}
+_COMMON_TIE_BREAKS = {
+    "lot": _("the lot"),
+    "ballot-order": _("the order on the ballot"),
+    "reverse-ballot-order": _("the reversed order on the ballot"),
+}
+_BUILT_IN_NAMES = (_("Yes"), _("No"), _("Abstain"), _("None of the above"))
+"""The names that a definition has by default, listed here for the translation catalogues."""
+
+
+def outcome(
+    question: Question, result: Result, gettext: Translate = untranslated, names: Sequence[str] = ()
+) -> str:
+    """Return who is elected or what is decided, without a full stop.
+
+    `names` are the choices as displayed. `verdict.py` adds the rules.
+    """
+    return CountWording(question, result, names or question.choices, gettext=gettext).outcome()
+
+
+def display_names(question: Question, gettext: Translate) -> list[str]:
+    """Return the choices' names. Only the built-in ones are translated."""
+    built_in: tuple[str, ...] = MOTION_CHOICES if question.counting_method.is_motion else ()
+    if question.none_of_the_above == NONE_OF_THE_ABOVE:
+        built_in = (NONE_OF_THE_ABOVE,)
+    return [gettext(name) if name in built_in else name for name in question.choices]
+
+
+def capitalized(text: str) -> str:
+    """Return a text with a capital first letter, and the rest unchanged."""
+    return text[:1].upper() + text[1:]
+
+
+def decimal(amount: int, decimals: int, gettext: Translate = untranslated) -> str:
+    """Format a non-negative amount whose last digits are decimals."""
+    digits = f"{amount:0{decimals + 1}}"
+    if not decimals:
+        return digits
+    return gettext("{whole}.{decimals}").format(
+        whole=digits[:-decimals], decimals=digits[-decimals:]
+    )
+
+
+def counts_label(question: Question, gettext: Translate = untranslated) -> str:
+    """Return the label of the result's `counts`."""
+    return gettext(question.counting_method.counts_label)
+
+
+def method(question: Question, gettext: Translate = untranslated) -> str:
+    """Return the display name of the counting method."""
+    return gettext(question.counting_method.title)
+
+
+def round_step(question: Question, each: Round) -> RoundStep:
+    """Return how to show a round."""
+    return question.counting_method.round_steps.get(each.step) or RoundStep(each.step)
+
+
+def tie_subject(question: Question, tie: Tie) -> str:
+    """Return what a tie was about, in English."""
+    return {**_COMMON_TIE_STEPS, **question.counting_method.tie_steps}.get(tie.step, tie.step)
+
+
+def join_names(names: Sequence[str], gettext: Translate = untranslated) -> str:
+    """Return names as a list in a sentence: Ann, Ben and Cyn."""
+    return gettext(" and ").join(filter(None, (", ".join(names[:-1]), *names[-1:])))
+
+
+class CountWording:
+    """The sentences and figures of one count.
+
+    `names` are the choices as displayed. `decimals` is the number of decimals in the weights.
+    `name` formats a grade as `names` are formatted.
+    """
+
+    def __init__(  # noqa: PLR0913 - the last three are optional
+        self,
+        question: Question,
+        result: Result,
+        names: Sequence[str],
+        decimals: int = 0,
+        gettext: Translate = untranslated,
+        *,
+        name: Translate = untranslated,
+    ) -> None:
+        self.question = question
+        self.result = result
+        self.names = names
+        self.gettext = gettext
+        is_built_in = question.grades == YES_NO_GRADES
+        self.grades = [name(gettext(each) if is_built_in else each) for each in question.grades]
+        self._decimals = decimals
+        self._round_of, self._of_round = map(gettext, question.counting_method.round_names)
+
+    def outcome(self, *, capital: bool = False) -> str:
+        """Return who is elected or what is decided. `capital` leaves a name's spelling alone."""
+        template, values = self._decision() or self._winners()
+        sentence = (capitalized(template) if capital else template).format(*values)
+        return sentence + self._open_seats()
+
+    def _decision(self) -> tuple[str, Sequence[str]] | None:
+        """Return the template and values of an outcome that elects nobody."""
+        question, result, gettext = self.question, self.result, self.gettext
+        if result.decision == "no-quorum":
+            return gettext("no quorum: nothing is decided"), ()
+        if question.counting_method.is_motion:
+            votes = self.figure(result.counts[YES]), self.figure(result.counts[NO])
+            templates = {
+                ("adopted", ""): gettext("adopted: {} yes, {} no"),
+                ("rejected", ""): gettext("rejected: {} yes, {} no"),
+                ("tied", ""): gettext("tied: {} yes, {} no"),
+                ("adopted", "yes"): gettext("adopted by the chair's casting vote: {} yes, {} no"),
+                ("rejected", "no"): gettext("rejected by the chair's casting vote: {} yes, {} no"),
+            }
+            return templates[result.decision, result.casting_vote], votes
+        if not question.default_option:
+            return None
+        if result.decision == "adopted":
+            return gettext("adopted: “{}”"), [self.join(result.elected)]
+        if result.decision == "tied":
+            return gettext("tied: no option is adopted"), ()
+        default = self.names[question.choices.index(question.default_option)]
+        return gettext("rejected: “{}” prevails"), [default]
+
+    def _winners(self) -> tuple[str, Sequence[str]]:
+        elected, gettext = self.result.elected, self.gettext
+        if not elected:
+            return gettext("nobody is elected"), ()
+        if self.question.counting_method.lists:
+            won = (f"{self.names[each]} {elected.count(each)}" for each in dict.fromkeys(elected))
+            return gettext("seats: {}"), [", ".join(won)]
+        one, several = gettext("{} is elected"), gettext("{} are elected")
+        return several if elected[1:] else one, [self.join(elected)]
+
+    def _open_seats(self) -> str:
+        result, seats, gettext = self.result, self.question.seats, self.gettext
+        empty = seats - len(result.elected)
+        if result.runoff:
+            return gettext("; {} go to a run-off").format(self.join(result.runoff))
+        if result.decision == "vacant" and not result.elected:
+            one, several = gettext("; the seat stays vacant"), gettext("; all seats stay vacant")
+            return one if seats == 1 else several
+        if not result.elected or empty <= 0:
+            return ""
+        one = gettext("; {empty} of {seats} seats stays vacant")
+        several = gettext("; {empty} of {seats} seats stay vacant")
+        if result.decision != "vacant":
+            one = gettext("; {empty} of {seats} seats stays empty")
+            several = gettext("; {empty} of {seats} seats stay empty")
+        return (one if empty == 1 else several).format(empty=empty, seats=seats)
+
+    def join(self, choices: Iterable[int]) -> str:
+        """Return the names of some choices as a list in a sentence."""
+        return join_names([self.names[choice] for choice in choices], self.gettext)
+
+    def seats(self, number: int) -> str:
+        """Return "1 seat" or "3 seats"."""
+        one, several = self.gettext("{} seat"), self.gettext("{} seats")
+        return (one if number == 1 else several).format(number)
+
+    def round_mark(self, each: Round, choice: int) -> str:
+        """Return what a round did to a choice: "elected", "excluded" or ""."""
+        if (
+            choice in each.elected
+            and self.question.choices[choice] == self.question.none_of_the_above
+        ):
+            return self.gettext("seat stays vacant")
+        if choice in each.elected:
+            return self.gettext("elected")
+        is_excluded = each.of == choice and each.step != "surplus"
+        is_out = is_excluded and not self._excludes_later_copies(each)
+        return self.gettext("excluded") if is_out else ""
+
+    def ballots(self) -> str:
+        """Return how many answers there were, and the quota."""
+        result, gettext = self.result, self.gettext
+        valid = self.figure(result.valid)
+        one, several = gettext("{} valid vote"), gettext("{} valid votes")
+        sentence = [(one if valid == "1" else several).format(valid)]
+        sentence.append(gettext("{} blank").format(self.figure(result.blank)))
+        if result.void:
+            sentence.append(gettext("{} void").format(self.figure(result.void)))
+        if result.quota:
+            sentence.append(gettext("quota {}").format(self.figure(result.quota // result.unit)))
+        return ", ".join(sentence)
+
+    def round(self, number: int, each: Round, name: str = "") -> str:
+        """Return a round's name and step. `name` overrides the name of the choice in it."""
+        return f"{self.round_name(number)}: {self.describe_step(each, name)}"
+
+    def round_name(self, number: int) -> str:
+        """Return "Round 2", or "Stage 2" where the rules call it that."""
+        return self._round_of.format(number)
+
+    def describe_step(self, each: Round, name: str = "") -> str:
+        """Return what a round did, without its number."""
+        description = self.gettext(round_step(self.question, each).description)
+        if self._excludes_later_copies(each):
+            description = self.gettext(
+                "{} wins no further seat, and keeps the votes for those it has won"
+            )
+        return description.format(name or self.names[each.of])
+
+    def _excludes_later_copies(self, each: Round) -> bool:
+        """Return whether a round excludes none of the above after it has won a seat."""
+        question = self.question
+        if each.of < 0 or each.step == "surplus":
+            return False
+        is_none = question.choices[each.of] == question.none_of_the_above
+        return is_none and any(each.of in other.elected for other in self.result.rounds)
+
+    def tie(self, tie: Tie) -> str:
+        """Return who was tied, for what, and what broke the tie."""
+        gettext = self.gettext
+        among, chosen = self.join(tie.among), self.join(tie.chosen)
+        decided = gettext(tie_subject(self.question, tie))
+        if tie.round:
+            where = self._of_round.format(tie.round)
+            sentence = gettext("Tie in {}, {}: {}").format(where, decided, among)
+        else:
+            sentence = gettext("Tie, {}: {}").format(decided, among)
+        if not tie.chosen:
+            return gettext("{}. It stands.").format(sentence)
+        if tie.by == "all":
+            return gettext("{}. They all go on.").format(sentence)
+        tie_breaks = {**_COMMON_TIE_BREAKS, **self.question.counting_method.tie_breaks}
+        by = gettext(tie_breaks.get(tie.by, tie.by)).format(self._of_round.format(tie.earlier))
+        return gettext("{}. Broken by {}: {}.").format(sentence, by, chosen)
+
+    def figure(self, amount: int, unit: int = 1, sign: str = "") -> str:
+        """Format an amount with its decimals. `unit` is the value of one vote."""
+        digits = decimal(abs(amount), self._decimals + len(str(unit)) - 1, self.gettext)
+        return f"{'-' if amount < 0 else sign}{digits}"
+
+    def factor(self, keep: int) -> str:
+        """Format a keep factor."""
+        return decimal(keep, len(str(self.result.unit)) - 1, self.gettext)

@@ -1,0 +1,266 @@
+"""The verdict on a question: its outcome, then the rule with the number that was needed.
+
+    Adopted: 30 yes, 15 no. Two thirds of yes and no votes were needed, that is 30.
+
+Every form of a result begins with these sentences. They are derived from the result's fields, never
+from a method's name.
+"""
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+
+from quorate_counting.publishing.rules import majority_share, share
+from quorate_counting.publishing.sentences import CountWording, capitalized, counts_label
+from quorate_counting.questions import NO, YES, Question
+from quorate_counting.result import Result
+from quorate_counting.rules import Majority
+
+
+@dataclass(frozen=True, slots=True)
+class Verdict:
+    """Whole sentences on one question's result.
+
+    Attributes:
+        headline: the outcome.
+        reasons: the question's rules as they applied, and who withdrew.
+        explanation: how the counting method chose the winners.
+    """
+
+    headline: str
+    reasons: tuple[str, ...] = ()
+    explanation: tuple[str, ...] = ()
+
+    def __str__(self) -> str:
+        return " ".join((self.headline, *self.explanation, *self.reasons))
+
+
+def verdict(words: CountWording) -> Verdict:
+    """Return the verdict on a count."""
+    result, headline = words.result, words.outcome(capital=True) + "."
+    if result.decision == "no-quorum":
+        return Verdict(headline, (*_quorum(words), *_withdrawals(words)))
+    reasons = (
+        *_majority(words),
+        *_motion_tie(words),
+        *_default_option(words),
+        *_vacancies(words),
+        *_list_threshold(words),
+        *_withdrawals(words),
+        *_quorum(words),
+    )
+    return Verdict(headline, reasons, tuple(_explanation(words)))
+
+
+def brief_verdict(words: CountWording) -> str:
+    """Return the headline and the reasons in one line, or only the outcome if no rule applied."""
+    said = verdict(words)
+    return " ".join((said.headline, *said.reasons)) if said.reasons else words.outcome()
+
+
+def outcome_json(question: Question, result: Result) -> dict[str, object]:
+    """Return the decision, the winners' names and the verdict in English, for programs."""
+    return {
+        "id": question.id,
+        "decision": result.decision or None,
+        "casting_vote": result.casting_vote or None,
+        "elected": [question.choices[choice] for choice in result.elected],
+        "sentence": str(verdict(CountWording(question, result, question.choices))),
+    }
+
+
+def _quorum(words: CountWording) -> Iterator[str]:
+    quorum, check, gettext = words.question.quorum, words.result.quorum, words.gettext
+    if quorum is None or check is None:
+        return
+    heads = gettext("The quorum was {needed} voters; {voted} voted.")
+    weight = gettext("The quorum was a weight of {needed}, and {voted} was cast.")
+    if quorum.threshold.denominator:
+        heads = gettext("The quorum was {share} of {of} voters, that is {needed}; {voted} voted.")
+        weight = gettext(
+            "The quorum was {share} of the total weight of {of}, that is {needed}; "
+            "{voted} was cast."
+        )
+    for sentence, attendance in ((heads, check.heads), (weight, check.weight)):
+        if attendance:
+            voted, needed, of = map(words.figure, attendance)
+            amount = share(quorum.threshold, gettext, short=True)
+            yield sentence.format(share=amount, of=of, needed=needed, voted=voted)
+
+
+def _majority(words: CountWording) -> Iterator[str]:
+    question, result, gettext = words.question, words.result, words.gettext
+    majority = question.required_majority
+    if majority is None:
+        return
+    sentence = gettext("{share} were needed, that is {needed} of {base}.")
+    if not result.needed:
+        sentence = gettext("Each candidate needed {share}.")
+    elif not result.base or (question.counting_method.is_motion and majority.of == "yes+no"):
+        sentence = gettext("{share} were needed, that is {needed}.")
+    yield capitalized(
+        sentence.format(
+            share=majority_share(question, majority, gettext, short=True),
+            needed=words.figure(result.needed),
+            base=words.figure(result.base),
+        )
+    )
+
+
+def _motion_tie(words: CountWording) -> Iterator[str]:
+    question, result, gettext = words.question, words.result, words.gettext
+    if not question.counting_method.is_motion or result.casting_vote:
+        return
+    if result.decision == "tied":
+        yield gettext("The chair's casting vote will decide.")
+    elif 0 < result.counts[YES] == result.counts[NO] and question.required_majority == Majority():
+        yield gettext("A tied motion is rejected.")
+
+
+def _default_option(words: CountWording) -> Iterator[str]:
+    question, result, gettext = words.question, words.result, words.gettext
+    if not question.default_option or not result.pairs:
+        return
+    default = question.choices.index(question.default_option)
+    for option in (*(each for each in result.elected if each != default), *result.dropped):
+        pro, con = result.pairs[option][default], result.pairs[default][option]
+        more, fewer = dict(question.ratios).get(question.choices[option], (1, 1))
+        if option not in result.dropped:
+            sentence = gettext("“{option}” beat “{default}” by {pro} to {con}.")
+            if more != fewer:
+                sentence = gettext(
+                    "“{option}” beat “{default}” by {pro} to {con}, and needed {ratio}."
+                )
+        elif pro <= con:
+            sentence = gettext("“{option}” is dropped: it had {pro} to {con} against “{default}”.")
+        elif pro < question.option_quorum:
+            sentence = gettext(
+                "“{option}” is dropped: {pro} ranked it above “{default}”, and it needed {quorum}."
+            )
+        else:
+            sentence = gettext(
+                "“{option}” is dropped: it had {pro} to {con} against “{default}”, "
+                "and needed {ratio}."
+            )
+        yield sentence.format(
+            option=words.names[option],
+            default=words.names[default],
+            pro=words.figure(pro),
+            con=words.figure(con),
+            ratio=f"{more}:{fewer}",
+            quorum=words.figure(question.option_quorum),
+        )
+
+
+def _vacancies(words: CountWording) -> Iterator[str]:
+    question, result, gettext = words.question, words.result, words.gettext
+    if question.none_of_the_above:
+        none = question.choices.index(question.none_of_the_above)
+        if not question.counting_method.transfers_surplus:
+            yield gettext("A candidate had to be ahead of “{}”.").format(words.names[none])
+        elif won := sum(each.elected.count(none) for each in result.rounds):
+            one = gettext("“{name}” won a seat, which stays vacant.")
+            several = gettext("“{name}” won {seats} seats, which stay vacant.")
+            yield (one if won == 1 else several).format(name=words.names[none], seats=won)
+    standing = len(question.candidates) - len(result.withdrawn)
+    if result.decision == "vacant" and standing < question.seats:
+        yield gettext("There were fewer candidates than seats.")
+
+
+def _list_threshold(words: CountWording) -> Iterator[str]:
+    question, result, gettext = words.question, words.result, words.gettext
+    if question.threshold and result.needed:
+        yield gettext("A list needed {share} of the valid votes, that is {needed}.").format(
+            share=share(question.threshold, gettext, short=True), needed=words.figure(result.needed)
+        )
+        if result.dropped:
+            yield gettext("Below this threshold: {}.").format(words.join(result.dropped))
+    sizes = enumerate(zip(result.seats_by_choice, question.list_sizes, strict=False))
+    if full := [choice for choice, (won, size) in sizes if won == size < question.seats]:
+        yield gettext("No candidates left for a further seat: {}.").format(words.join(full))
+
+
+def _withdrawals(words: CountWording) -> Iterator[str]:
+    if withdrawn := words.result.withdrawn:
+        one = words.gettext("{} withdrew, and is left out of the count.")
+        several = words.gettext("{} withdrew, and are left out of the count.")
+        yield (several if withdrawn[1:] else one).format(words.join(withdrawn))
+
+
+def _explanation(words: CountWording) -> Iterator[str]:
+    question, result, gettext = words.question, words.result, words.gettext
+    method = question.counting_method
+    if method.is_motion:
+        return
+    if not result.valid:
+        yield gettext("There was no valid vote.")
+    elif method.transfers_surplus:
+        yield from _quota(words)
+    elif not result.elected or question.default_option or question.required_majority:
+        return
+    elif result.rounds:
+        yield from _final_rounds(words)
+    elif result.pairs:
+        yield _head_to_head(words)
+    elif result.grades:
+        for choice in result.elected:
+            grade = words.grades[result.middle_grade(choice)]
+            yield gettext("The middle grade of {} is “{}”.").format(words.names[choice], grade)
+    elif not method.lists:
+        yield gettext("The most {} win.").format(counts_label(question, gettext))
+
+
+def _quota(words: CountWording) -> Iterator[str]:
+    result, gettext = words.result, words.gettext
+    quotas = [each.quota or result.quota for each in result.rounds]
+    if result.quota:
+        quota = words.figure(result.quota // result.unit)
+        yield gettext("The quota for a seat was {}.").format(quota)
+    elif quotas:
+        first, last = (words.figure(quotas[at], result.unit) for at in (0, -1))
+        sentence = gettext("The quota for a seat began at {} and ended at {}.")
+        if first == last:
+            sentence = gettext("The quota for a seat was {}.")
+        yield sentence.format(first, last)
+    short = [
+        choice
+        for each, quota in zip(result.rounds, quotas, strict=True)
+        for choice in each.elected
+        if each.votes[choice] < quota and choice in result.elected
+    ]
+    if short:
+        sentence = gettext("Elected below the quota, as no other candidate was left: {}.")
+        yield sentence.format(words.join(short))
+
+
+def _final_rounds(words: CountWording) -> Iterator[str]:
+    """Yield how each winner won an instant runoff, or the runoff of STAR."""
+    result, gettext = words.result, words.gettext
+    for number, each in enumerate(result.rounds, 1):
+        total = sum(each.votes)
+        for choice in each.elected:
+            votes, name = each.votes[choice], words.names[choice]
+            if choice not in result.elected or votes * 2 <= total:
+                continue  # the sentence of a tie explains it
+            if words.question.kind == "ranking":
+                yield gettext(
+                    "More than half of the {total} votes still in the count were needed, that is "
+                    "{needed}; {name} had {votes} in round {round}."
+                ).format(
+                    total=words.figure(total),
+                    needed=words.figure(total // 2 + 1),
+                    name=name,
+                    votes=words.figure(votes),
+                    round=number,
+                )
+            elif each.step == "runoff":
+                sentence = gettext("{} won the runoff of the two with the most points by {} to {}.")
+                yield sentence.format(name, words.figure(votes), words.figure(total - votes))
+
+
+def _head_to_head(words: CountWording) -> str:
+    result, gettext = words.result, words.gettext
+    first, pairs = result.elected[0], result.pairs
+    others = set(range(len(pairs))) - {first, *result.withdrawn}
+    if len(result.elected) == 1 and all(pairs[first][n] > pairs[n][first] for n in others):
+        return gettext("{} beat every other choice head to head.").format(words.names[first])
+    return gettext("The strongest chains of head-to-head wins decide the order.")
