@@ -1,10 +1,10 @@
-"""The audit, from a checkout alone: Python, `cryptography` and `rfc8785`, and no network.
+"""Verify a sealed election offline. Needs only Python, `cryptography` and `rfc8785`.
 
-    python record/quorate_record audit board.qrecord --election UY75-BWHO-...
+    python record/quorate_record audit board.qrecord --fingerprint UY75-BWHO-...
     python record/quorate_record verify my.ballot --number 100000000007 board.qrecord
 
-`quorate audit` and `quorate verify` say the same. Exit status: 0 if it is the election that you
-named and nothing is wrong, 1 if something is, 2 if the command can't be understood.
+The output is the same as that of `quorate audit` and `quorate verify`. The exit status is 0 if this
+is the election that you named and nothing is wrong, 1 otherwise, and 2 for a usage error.
 """
 
 import sys
@@ -12,72 +12,87 @@ import time
 from argparse import ArgumentParser, Namespace, RawDescriptionHelpFormatter
 from pathlib import Path
 
-_USAGE = 2
-_ROOMS = Path(__file__).resolve().parents[2]
+_EXIT_USAGE = 2
+_CHECKOUT = Path(__file__).resolve().parents[2]
 
 
 def main(arguments: list[str] | None = None) -> int:
-    """Run a command; return how the process ends."""
-    sys.path[:0] = [str(_ROOMS / room) for room in ("record", "counting", "proto")]
-    asked = _parser().parse_args(arguments)
+    """Run a command and return its exit status."""
+    sys.path[:0] = [
+        str(_CHECKOUT / package) for package in ("record", "counting", "proto", "common")
+    ]
+    args = _parser().parse_args(arguments)
     for stream in (sys.stdout, sys.stderr):
         stream.reconfigure(errors="backslashreplace")  # type: ignore[union-attr]
     try:
-        status: int = asked.run(asked)
-    except OSError as flaw:
-        sys.stderr.write(f"error: {flaw.filename}: {flaw.strerror}\n")
-        return _USAGE
-    except ValueError as flaw:
-        sys.stderr.write(f"error: {flaw}\n")
-        return _USAGE
+        status: int = args.run(args)
+    except OSError as error:
+        sys.stderr.write(f"error: {error.filename}: {error.strerror}\n")
+        return _EXIT_USAGE
+    except ValueError as error:
+        sys.stderr.write(f"error: {error}\n")
+        return _EXIT_USAGE
+    except MemoryError:
+        sys.stderr.write("error: not enough memory for these files\n")
+        return _EXIT_USAGE
     return status
 
 
-def _audit(asked: Namespace) -> int:
-    # Only now is it known where the rooms are.
-    from quorate_record.audit import telling  # noqa: PLC0415
-    from quorate_record.auditing import Asked, answer  # noqa: PLC0415
-    from quorate_record.papers.definition import read_printed  # noqa: PLC0415
+def _audit(args: Namespace) -> int:
+    # These imports need the path that `main` sets.
+    from quorate_record import evidence  # noqa: PLC0415
+    from quorate_record.audit import report as audit_report  # noqa: PLC0415
+    from quorate_record.audit import roll  # noqa: PLC0415
+    from quorate_record.audit_request import AuditRequest, run_audit  # noqa: PLC0415
+    from quorate_record.formats import archive  # noqa: PLC0415
+    from quorate_record.formats.definition import parse_fingerprint  # noqa: PLC0415
 
-    report = answer(
-        Asked(
-            records=_files(asked.record),
-            e=read_printed(asked.election) if asked.election else b"",
-            ca=_hash(asked.ca) if asked.ca else b"",
-            letters=_files(asked.roll),
-            evidence=_files(asked.evidence),
-            receipts=_files(asked.receipt),
+    report = run_audit(
+        AuditRequest(
+            records=_read_files(args.record, archive.MAX_BYTES),
+            e=parse_fingerprint(args.fingerprint) if args.fingerprint else b"",
+            ca=_parse_ca_hash(args.ca) if args.ca else b"",
+            letters=_read_files(args.roll, roll.MAX_LIST_BYTES),
+            evidence=_read_files(args.evidence, evidence.MAX_BYTES),
+            receipts=_read_files(args.receipt, evidence.MAX_BYTES),
         )
     )
     now_us = time.time_ns() // 1000
-    as_text = telling.to_text(telling.as_json(report, now_us)) + "\n"
-    sys.stdout.write(as_text if asked.json else telling.tell(report, now_us))
-    return telling.status(report)
+    as_text = audit_report.dump_json(audit_report.as_json(report, now_us)) + "\n"
+    sys.stdout.write(as_text if args.json else audit_report.as_text(report, now_us))
+    return audit_report.exit_status(report)
 
 
-def _verify(asked: Namespace) -> int:
+def _verify(args: Namespace) -> int:
     from quorate_record.audit.audit import audit  # noqa: PLC0415
-    from quorate_record.audit.telling import to_text  # noqa: PLC0415
-    from quorate_record.files import archive  # noqa: PLC0415
-    from quorate_record.voters.ballot_file import BallotFile  # noqa: PLC0415
-    from quorate_record.voters.telling import verify  # noqa: PLC0415
+    from quorate_record.audit.report import dump_json  # noqa: PLC0415
+    from quorate_record.formats import archive  # noqa: PLC0415
+    from quorate_record.voters.ballot_file import MAX_BYTES, BallotFile  # noqa: PLC0415
+    from quorate_record.voters.verify import parse_voter_number, verify  # noqa: PLC0415
 
-    ballot = BallotFile.read(Path(asked.ballot).read_bytes())
-    report, book = audit(archive.read(Path(asked.record).read_bytes()), e=ballot.definition.e)
-    if book is None:
-        raise ValueError(f"{asked.record}: nothing can be read in this record")
-    found = verify(ballot, asked.number, book, report)
-    text = to_text(found.as_json()) if asked.json else "\n".join(found.lines())
+    ballot = BallotFile.read(_read(args.ballot, MAX_BYTES))
+    files = archive.read(_read(args.record, archive.MAX_BYTES))
+    report, record = audit(files, e=ballot.definition.e)
+    if record is None:
+        raise ValueError(f"{args.record}: nothing can be read in this record")
+    found = verify(ballot, parse_voter_number(args.number), record, report)
+    text = dump_json(found.as_json()) if args.json else "\n".join(found.lines())
     sys.stdout.write(f"{text}\n")
     return 0 if found.is_good else 1
 
 
-def _files(paths: list[str]) -> dict[str, bytes]:
-    return {path: Path(path).read_bytes() for path in paths}
+def _read_files(paths: list[str], limit: int) -> dict[str, bytes]:
+    return {path: _read(path, limit) for path in paths}
 
 
-def _hash(typed: str) -> bytes:
-    from quorate_proto.signing.writing import from_base64  # noqa: PLC0415
+def _read(path: str, limit: int) -> bytes:
+    from quorate_common.files.reading import read_bytes  # noqa: PLC0415
+
+    return read_bytes(Path(path), limit)
+
+
+def _parse_ca_hash(typed: str) -> bytes:
+    from quorate_proto.signing.encoding import from_base64  # noqa: PLC0415
 
     found = from_base64(typed)
     if len(found) != 32:  # noqa: PLR2004 - SHA-256
@@ -90,24 +105,28 @@ def _parser() -> ArgumentParser:
         "quorate_record", description=__doc__, formatter_class=RawDescriptionHelpFormatter
     )
     commands = parser.add_subparsers(required=True, metavar="COMMAND")
-    audit = commands.add_parser("audit", help="check a record from its first file to its last")
-    audit.add_argument("record", nargs="+", help="several must say the same")
-    audit.add_argument("--election", metavar="E", help="32 characters, from a letter or the link")
-    audit.add_argument("--ca", metavar="HASH", help="of the authority's key, if E is not known")
+    audit = commands.add_parser("audit", help="check every signature, rule and count in a record")
+    audit.add_argument("record", nargs="+", help="the record; several copies are compared")
+    audit.add_argument(
+        "--fingerprint", "--election", help="the election fingerprint, from a letter or the link"
+    )
+    audit.add_argument(
+        "--ca", metavar="HASH", help="the hash of the CA's key, if you have no fingerprint"
+    )
     for option, metavar, what in (
-        ("--roll", "CSV", "the registrar's list, to compare"),
-        ("--evidence", "FILE", "as `quorate complain` writes it"),
-        ("--receipt", "FILE", "of a ballot that should be on the board"),
+        ("--roll", "CSV", "the registrar's list of voters, to compare with the roll"),
+        ("--evidence", "FILE", "evidence to check, as `quorate complain` writes it"),
+        ("--receipt", "FILE", "the receipt of a ballot that should be on the board"),
     ):
         audit.add_argument(option, metavar=metavar, help=what, action="append", default=[])
     audit.set_defaults(run=_audit)
-    verify = commands.add_parser("verify", help="look for your own ballot")
+    verify = commands.add_parser("verify", help="check that your ballot was counted")
     verify.add_argument("ballot", help="the file that `quorate vote` wrote")
-    verify.add_argument("--number", type=int, required=True, help="from your letter")
-    verify.add_argument("record")
+    verify.add_argument("--number", required=True, help="your voter number, from your letter")
+    verify.add_argument("record", help="the election's record")
     verify.set_defaults(run=_verify)
     for command in (audit, verify):
-        command.add_argument("--json", action="store_true", help="for programs")
+        command.add_argument("--json", action="store_true", help="print JSON")
     return parser
 
 

@@ -1,1 +1,4 @@
-"""Judging a record: every signature, tree, chain and rule, and who is at fault."""
+"""Universal verification of a record: its signatures, trees, chains, rules and count.
+
+Start with `audit.py`. `blame.py` decides who is accountable for a finding.
+"""

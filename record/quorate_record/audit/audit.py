@@ -1,189 +1,313 @@
-"""The audit: one record, checked from its first file to its last.
+"""The audit of one record, and witnessing its steps.
 
-`audit` never stops at the first flaw: it says all that can be said, and who is at fault for what.
+It does not stop at the first problem: it reports every finding, and who is at fault for each.
+
+A node checks an audit-log row by the steps of the tally that are complete when it arrives. A record
+does not say when a step was completed, but it gives bounds: a row that names a step's hash was
+written after that step, and the outcome names the length of the log when the last step was
+complete. Only rows that these bounds prove misplaced are reported, so an honest record has none.
+
+To witness, an auditor named in the definition signs when they saw a published step. Voters check
+their ballots on the board, and again before the last layer is decrypted. Two witness signatures
+show trustees when that became possible.
 """
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 
-from quorate_record.audit import ballots
-from quorate_record.audit.acts import ActsAudit
-from quorate_record.audit.book import Book, open_book
-from quorate_record.audit.coverage import Coverage, coverage_of
+from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
+
+from quorate_proto.signing.ed25519 import is_signed
+from quorate_proto.signing.encoding import to_base64
+from quorate_record.audit.actions import ActionAuditor, ElectionHistory
+from quorate_record.audit.blame import Coverage, signature_coverage
 from quorate_record.audit.layers import (
     audit_layers,
     missing_accounts,
-    steps_of,
-    unallowed,
-    unhelped,
+    missing_overrides,
+    step_hashes,
+    unauthorized_substitutions,
 )
-from quorate_record.audit.life import Life
-from quorate_record.audit.outcome import audit_outcome, say_how_far
+from quorate_record.audit.outcome import audit_outcome, report_progress
+from quorate_record.audit.reader import Record, read_record
 from quorate_record.audit.report import Report
-from quorate_record.audit.roll import RollAudit
-from quorate_record.files import names
-from quorate_record.papers.announcement import missing, too_much
-from quorate_record.papers.definition import PRINTED_BYTES, printed
-from quorate_record.papers.messages import Head
+from quorate_record.audit.roll import RollAuditor, RollEntry
+from quorate_record.formats import archive, signed_messages
+from quorate_record.formats.ballots import BoardRow
+from quorate_record.formats.definition import FINGERPRINT_BYTES, format_fingerprint
+from quorate_record.formats.setup import announcement_extras, announcement_gaps
+from quorate_record.formats.signed_messages import Head
+
+
+def board_problems(record: Record, people: Mapping[int, RollEntry]) -> Iterator[tuple[int, str]]:
+    """Yield the index and the reason for each invalid row."""
+    before = 0
+    for place, row in enumerate(record.rows):
+        if row.number <= before:
+            yield place, "is not in ascending order of voter numbers"
+        before = row.number
+        for problem in _ballot_problems(record, row, people.get(row.number)):
+            yield place, problem
+
+
+def _ballot_problems(record: Record, row: BoardRow, person: RollEntry | None) -> Iterator[str]:
+    definition = record.definition
+    if person is None or person.is_removed:
+        yield f"number {row.number} is not on the roll"
+        return
+    if row.key != person.ballot_key:
+        yield f"the key is not the current key of number {row.number}"
+    if row.weight != person.weight:
+        yield f"number {row.number} has weight {person.weight}, not {row.weight}"
+    late = person.since >= definition.roll.count
+    weights = {each.weight for each in definition.classes}
+    if person.group not in definition.groups or person.weight not in weights:
+        yield f"number {row.number} may not vote here"
+    elif late and not definition.late_roll:
+        yield f"number {row.number} came on the roll too late"
+    if len(row.ballot) != definition.entry_bytes(0):
+        yield f"a ballot has {definition.entry_bytes(0)} bytes, and this {len(row.ballot)}"
+    message = signed_messages.ballot(definition.e, row.key, row.ballot)
+    if not is_signed(row.key, message, row.signature):
+        yield f"voter {row.number} has not signed it"
+
+
+def misplaced_rows(record: Record, steps: Sequence[bytes]) -> Iterator[tuple[int, str]]:
+    """Yield the index of each row that is too early or too late, and the reason."""
+    last = len(record.definition.trustees)
+    numbers = {to_base64(step): number for number, step in enumerate(steps)}
+    # With nothing to open, the outcome names the log as of the board, which bounds no step.
+    outcome = record.outcome if record.openings else None
+    all_opened_at = len(record.actions) if outcome is None else outcome.actions.count
+    complete, is_closed = 0, False  # layers known to be complete
+    for index, row in enumerate(record.actions):
+        if not row.is_about(record.definition.e):
+            continue
+        if index >= all_opened_at:
+            complete = last
+        layer, step = row.payload.get("layer"), numbers.get(str(row.payload.get("step")))
+        if row.what == "differs" and not is_closed:
+            yield index, "says that a ballot is missing from the board before voting has closed"
+        if isinstance(layer, int):
+            if row.what == "here" and layer <= complete:
+                yield index, f"says that a lost key was found after layer {layer} was opened"
+            if row.what == "lost" and step is not None and step < min(complete, layer - 1):
+                yield index, "names an earlier step than the last complete one"
+        is_closed |= row.what == "close"
+        complete = max(complete, step or 0)
 
 
 def audit(
     files: Mapping[str, bytes], *, e: bytes = b"", ca: bytes = b""
-) -> tuple[Report, Book | None]:
-    """Judge a record.
+) -> tuple[Report, Record | None]:
+    """Audit the files of an archive. Return the report, and the record unless it is unreadable.
 
-    Args:
-        files: as `files.archive.read` gives them.
-        e: the hash of the definition, as on the letters; what is anchored by nothing else is only
-            consistent in itself.
-        ca: the hash of the authority's key, which is less: its holder can make officers.
-
-    Returns:
-        What was found, and the documents; these are None if nothing could be said.
+    `e` is the election hash, or the prefix of it that letters show. `ca`, the hash of the CA's key,
+    is a weaker trust anchor, since the CA can create officers. Without either, the audit shows only
+    that the record is self-consistent.
     """
     report = Report()
-    book = open_book(files, report)
-    if book is None:
+    record = read_record(files, report)
+    if record is None:
         return report, None
-    report.e, report.title = book.definition.e, book.definition.title
-    _anchor(book, e, ca, report)
-    steps = steps_of(book)
-    coverage = coverage_of(book, steps[-1] if steps else b"", report)
-    roll = _audit_roll(book, coverage, report)
-    book.people = roll.people
-    if book.board is not None:
-        for place, flaw in ballots.flaws(book, roll.people):
-            report.find(f"{names.BOARD_ROWS}, row {place + 1}", flaw, coverage.board)
-        report.check("ballots", len(book.rows), "each is of one voter on the roll, signed by her")
-    audit_layers(book, report)
-    for name in missing_accounts(book):
-        report.find(name, "is missing: the layer's other weights are there")
-    life = _audit_acts(book, steps, roll, coverage, report)
-    _audit_announcement(book, life, report)
-    audit_outcome(book, steps, life, coverage, report)
-    say_how_far(book, life, steps, report)
+    report.e, report.title = record.definition.e, record.definition.title
+    _anchor(record, e, ca, report)
+    steps = step_hashes(record)
+    coverage = signature_coverage(record, steps[-1] if steps else b"", report)
+    roll = _audit_roll(record, coverage, report)
+    record.people = roll.people
+    if record.board is not None:
+        for place, problem in board_problems(record, roll.people):
+            report.add_finding(f"{archive.BOARD_ROWS}, row {place + 1}", problem, coverage.board)
+        report.add_check(
+            "ballots", len(record.rows), "each is signed by a different voter on the roll"
+        )
+    audit_layers(record, report)
+    for name in missing_accounts(record):
+        report.add_finding(name, "is missing, although the layer has other weights")
+    history = _audit_actions(record, steps, roll, coverage, report)
+    _audit_announcement(record, history, report)
+    audit_outcome(record, steps, history, coverage, report)
+    report_progress(record, history, steps, report)
     if report.is_other:
-        report.name_nobody()
-    return report, book
+        report.clear_blame()
+    return report, record
 
 
-def _anchor(book: Book, e: bytes, ca: bytes, report: Report) -> None:
-    definition = book.definition
-    if book.officers.authority != definition.ca:
-        report.find(names.CERTIFICATES, "is of another authority than the definition's")
+def _anchor(record: Record, e: bytes, ca: bytes, report: Report) -> None:
+    definition = record.definition
+    if record.officers.authority != definition.ca:
+        report.add_finding(archive.CERTIFICATES, "is from a different CA than the definition names")
     if definition.other_cas:
-        report.note(
-            f"the cluster has changed its authority: the definition names "
+        report.add_note(
+            f"the cluster has changed its CA: the definition names "
             f"{len(definition.other_cas)} more, whose officers count as well"
         )
     if e:
-        # A printed E has its first 20 bytes; nobody can make another definition with the same.
-        report.is_anchored = len(e) >= PRINTED_BYTES and definition.e.startswith(e)
+        # A fingerprint is the first 20 bytes of E, which is enough against a second preimage.
+        report.is_anchored = len(e) >= FINGERPRINT_BYTES and definition.e.startswith(e)
         report.is_other = not report.is_anchored
         report.anchor = "this is the election that you named"
         if not report.is_anchored:
-            report.anchor = "this is another election than the one that you named"
-            report.find(names.DEFINITION, f"is another election: {printed(definition.e)}")
+            report.anchor = "this is not the election that you named"
+            report.add_finding(
+                archive.DEFINITION, f"is another election: {format_fingerprint(definition.e)}"
+            )
     elif ca:
         report.is_other = definition.ca != ca
         if report.is_other:
-            report.find(names.DEFINITION, "is an election of another authority")
-        report.anchor = f"an election of this authority; compare E: {printed(definition.e)}"
+            report.add_finding(archive.DEFINITION, "is an election of another CA")
+        report.anchor = (
+            f"an election of this CA; compare its fingerprint: {format_fingerprint(definition.e)}"
+        )
     else:
         report.anchor = "consistent in itself; nothing shows that it is your election"
 
 
-def _audit_roll(book: Book, coverage: Coverage, report: Report) -> RollAudit:
-    roll = RollAudit(book.definition, book.officers)
-    frozen = book.definition.roll
-    if Head.of(book.roll[: frozen.count]) != frozen:
-        report.find(names.ROLL, "does not begin with the definition's roll")
+def _audit_roll(record: Record, coverage: Coverage, report: Report) -> RollAuditor:
+    roll = RollAuditor(record.definition, record.officers)
+    frozen = record.definition.roll
+    if Head.of(record.roll[: frozen.count]) != frozen:
+        report.add_finding(archive.ROLL, "does not begin with the definition's roll")
 
-    def judge(rows: Sequence[bytes], first: int) -> None:
-        for place, flaw in roll.flaws(rows, first):
+    def check_rows(rows: Sequence[bytes], first: int) -> None:
+        for place, problem in roll.problems(rows, first):
             at_fault = () if place in roll.unknown else coverage.board
-            report.find(f"{names.ROLL}, row {place + 1}", flaw, at_fault)
+            report.add_finding(f"{archive.ROLL}, row {place + 1}", problem, at_fault)
 
-    judge(book.roll[: frozen.count], 0)
-    if roll.classes() != {each.weight: each.holders for each in book.definition.classes}:
-        report.find(names.DEFINITION, "has other classes than the roll", coverage.board)
-    judge(book.roll[frozen.count :], frozen.count)
-    if book.board is None and len(book.roll) > frozen.count:
-        report.find(names.ROLL, "has rows after the definition's, and there is no board yet")
-    report.check("voters", len(roll.people), "a registrar signed for each of them")
+    check_rows(record.roll[: frozen.count], 0)
+    if roll.classes() != {each.weight: each.holders for each in record.definition.classes}:
+        report.add_finding(
+            archive.DEFINITION, "has weights that do not match the roll", coverage.board
+        )
+    check_rows(record.roll[frozen.count :], frozen.count)
+    if record.board is None and len(record.roll) > frozen.count:
+        report.add_finding(
+            archive.ROLL, "has rows after the definition's, and there is no board yet"
+        )
+    report.add_check("voters", len(roll.people), "a registrar signed for each of them")
     if roll.reissued or roll.added_late:
         since = f"lost letters replaced {roll.reissued}, voters added {roll.added_late}"
-        report.note(f"Since the freeze: {since}.")
+        report.add_note(f"Since the freeze: {since}.")
     return roll
 
 
-def _audit_acts(
-    book: Book, steps: list[bytes], roll: RollAudit, coverage: Coverage, report: Report
-) -> Life:
-    ballots_by_key = {row.key: row.ballot for row in book.rows}
+def _audit_actions(
+    record: Record, steps: list[bytes], roll: RollAuditor, coverage: Coverage, report: Report
+) -> ElectionHistory:
+    ballots_by_key = {row.key: row.ballot for row in record.rows}
     last_keys = {person.ballot_key for person in roll.people.values()}
 
     def cast(key: bytes) -> bytes | None:
         return ballots_by_key.get(key, b"") if key in last_keys else None
 
-    acts = ActsAudit(book.definition, book.officers, steps, cast)
-    counted = coverage.counted or len(book.actions)
+    auditor = ActionAuditor(record.definition, record.officers, steps, cast)
+    counted = coverage.counted or len(record.actions)
 
-    def judge(first: int, end: int) -> Life:
-        rows = book.actions[first:end]
-        for at, flaw in acts.flaws(rows):
-            row, where = rows[at], f"{names.ACTIONS}, row {first + at + 1}"
-            is_known = not (row.by and row.signature) or row.by in book.officers.known
-            report.find(where, flaw, coverage.of_action(first + at, row.what) if is_known else ())
-        return acts.life.copy()
+    def check_rows(first: int, end: int) -> ElectionHistory:
+        rows = record.actions[first:end]
+        for at, problem in auditor.problems(rows):
+            row, where = rows[at], f"{archive.ACTIONS}, row {first + at + 1}"
+            is_known = not (row.by and row.signature) or row.by in record.officers.known
+            report.add_finding(
+                where, problem, coverage.of_action(first + at, row.what) if is_known else ()
+            )
+        return auditor.history.copy()
 
-    ends = sorted({0, counted, coverage.signed_actions, len(book.actions)})
-    lives = {end: judge(first, end) for first, end in zip([0, *ends], ends, strict=False)}
-    then, signed, life = (lives[end] for end in (counted, coverage.signed_actions, ends[-1]))
-    _tell_restored(signed, life, report)
-    for where, flaw in unhelped(book, steps, then):
-        report.find(where, flaw, coverage.outcome)
-    for is_layer, where, flaw in unallowed(book, steps, then, life):
-        report.find(where, flaw, coverage.outcome if is_layer else ())
-    book.officers.used.update(row.by for row in book.actions)  # some did not sign what they did
-    board = book.board
+    ends = sorted({0, counted, coverage.signed_actions, len(record.actions)})
+    histories = {end: check_rows(first, end) for first, end in zip([0, *ends], ends, strict=False)}
+    then, signed, history = (histories[end] for end in (counted, coverage.signed_actions, ends[-1]))
+    for index, problem in misplaced_rows(record, steps):
+        # The order follows from the layers' files, which only the outcome's signers vouch for.
+        signers = coverage.outcome if index < coverage.counted else ()
+        report.add_finding(f"{archive.ACTIONS}, row {index + 1}", problem, signers)
+    _note_restored_nodes(signed, history, report)
+    for where, problem in unauthorized_substitutions(record, steps, then):
+        report.add_finding(where, problem, coverage.outcome)
+    for is_layer, where, problem in missing_overrides(record, steps, then, history):
+        report.add_finding(where, problem, coverage.outcome if is_layer else ())
+    record.officers.used.update(row.by for row in record.actions)  # includes unsigned actions
+    board = record.board
     if board is not None:
-        last = book.actions[board.actions.count - 1 : board.actions.count]
-        if [row.what for row in last if row.is_about(book.definition.e)] != ["close"]:
-            report.find(names.BOARD, "was not made when the election closed", coverage.board)
-    if book.officers.unused:
-        report.find(
-            names.CERTIFICATES, f"{book.officers.unused} of the certificates signed nothing"
+        last = record.actions[board.actions.count - 1 : board.actions.count]
+        if [row.what for row in last if row.is_about(record.definition.e)] != ["close"]:
+            report.add_finding(
+                archive.BOARD, "was not made when the election closed", coverage.board
+            )
+    if record.officers.unused:
+        report.add_finding(
+            archive.CERTIFICATES, f"{record.officers.unused} of the certificates signed nothing"
         )
-    loose = len(book.actions) - coverage.signed_actions
-    if loose > 0 and book.board is not None:
-        report.note(f"{loose} rows of the log of actions came after what the nodes last signed.")
-    report.check(
-        "acts", len(book.actions), "an officer has signed each, or it is the nodes' own word"
+    _note_unsigned_rows(record, history, coverage, report)
+    report.add_check(
+        "acts", len(record.actions), "each is signed by an officer, or was written by the nodes"
     )
-    return life
+    return history
 
 
-def _tell_restored(signed: Life, life: Life, report: Report) -> None:
-    """Say which nodes were restored. Such a row has no signature of its own.
-
-    `signed`: what the rows say that a majority has signed.
-    """
-    for name in dict.fromkeys(life.restored):
-        what = f"Node {name} had lost its memory of receipts, and was restored"
-        is_signed = name in signed.restored
-        doubt = "" if is_signed else ": so says a row that the nodes have yet to sign"
-        report.note(f"{what}{doubt}.", first=True)
-
-
-def _audit_announcement(book: Book, life: Life, report: Report) -> None:
-    if book.announcement is None:
+def _note_unsigned_rows(
+    record: Record, history: ElectionHistory, coverage: Coverage, report: Report
+) -> None:
+    """Note how many rows the nodes have not signed. Before the board, that is all of them."""
+    unsigned_rows = len(record.actions) - coverage.signed_actions
+    if unsigned_rows <= 0:
         return
-    for flaw in (
-        *missing(book.definition, book.announcement),
-        *too_much(book.definition, book.announcement),
+    if record.board is not None:
+        report.add_note(
+            f"{unsigned_rows} rows of the audit log came after what the nodes last signed."
+        )
+        return
+    report.add_note(f"Rows of the audit log that the nodes have not signed yet: {unsigned_rows}.")
+    if history.closed_us:
+        unsigned = "The row that closes voting has no signature yet: anybody could have added it."
+        report.add_note(unsigned, first=True)
+
+
+def _note_restored_nodes(signed: ElectionHistory, history: ElectionHistory, report: Report) -> None:
+    """Note which nodes were restored. Such a row has no signature of its own.
+
+    `signed` is the history up to the last row that a majority has signed.
+    """
+    for name in dict.fromkeys(history.restored):
+        what = f"Node {name} had lost its log of receipts, and was restored"
+        is_signed = name in signed.restored
+        doubt = "" if is_signed else ", according to a row that the nodes have yet to sign"
+        report.add_note(f"{what}{doubt}.", first=True)
+
+
+def _audit_announcement(record: Record, history: ElectionHistory, report: Report) -> None:
+    if record.announcement is None:
+        return
+    for problem in (
+        *announcement_gaps(record.definition, record.announcement),
+        *announcement_extras(record.definition, record.announcement),
     ):
-        report.find(names.ANNOUNCEMENT, flaw)
-    if book.announcement.act.written != life.announced:
-        report.find(names.ANNOUNCEMENT, "its act is not the one in the log of actions")
-    count = len(book.definition.trustees)
-    report.check("trustees", count, "each accepted, and checked what all had accepted")
+        report.add_finding(archive.ANNOUNCEMENT, problem)
+    if record.announcement.act.written != history.announced:
+        report.add_finding(archive.ANNOUNCEMENT, "its action is not the one in the audit log")
+    count = len(record.definition.trustees)
+    report.add_check("trustees", count, "each accepted, and checked what all had accepted")
+
+
+def witness(record: Record, key: Ed25519PrivateKey, now_us: int) -> dict[str, object]:
+    """Return the payload of an auditor's `seen` row, for a record that passed the audit.
+
+    Raises ValueError if the key is not an auditor's, or there is nothing to witness now.
+    """
+    definition, public = record.definition, key.public_key().public_bytes_raw()
+    keys = [auditor.key for auditor in definition.auditors]
+    if public not in keys:
+        raise ValueError("this key does not belong to an auditor of this election")
+    steps, last = step_hashes(record), len(definition.trustees)
+    if len(steps) not in (1, last):
+        raise ValueError(
+            "there is nothing to witness now: witness when voting has closed, and again before "
+            "the last trustee opens the ballots"
+        )
+    signature = key.sign(signed_messages.seen(definition.e, steps[-1], now_us))
+    return {
+        "auditor": keys.index(public) + 1,
+        "election": to_base64(definition.e),
+        "signature": to_base64(signature),
+        "step": to_base64(steps[-1]),
+        "time": now_us,
+    }

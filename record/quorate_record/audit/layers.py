@@ -1,201 +1,203 @@
-"""What trustees did with the ballots, layer by layer.
+"""Checking the decryption mix net, layer by layer, for audits and for trustees' uploads.
 
-Rule 1: a trustee answers for what she signed: the lists before and after, what did not open, what
-came more than once, and the numbers. She does not answer for a file that was altered later.
-Rule 2: whether she opened honestly can't be seen here: nobody but voters can tell, each for
-herself.
+Rule 1: a trustee is accountable for what they signed: the input and output lists, the undecryptable
+ballots, the duplicates and the totals. They are not accountable for a file that was altered later.
+Rule 2: the record cannot show that a trustee decrypted honestly. Only voters can check that, each
+for their own ballot.
 """
 
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from itertools import pairwise
 
-from quorate_proto.signing import trees
-from quorate_proto.signing.writing import digest
-from quorate_record.audit.book import Book
-from quorate_record.audit.life import Life, Loss
+from quorate_proto.signing import merkle
+from quorate_proto.signing.ed25519 import is_signed
+from quorate_proto.signing.encoding import digest
+from quorate_record.audit.actions import ActionAuditor, ElectionHistory, KeyLoss
+from quorate_record.audit.reader import Record, read_record
 from quorate_record.audit.report import Report
-from quorate_record.files import names
-from quorate_record.papers import messages, signatures
-from quorate_record.papers.announcement import trustees_as_signers
-from quorate_record.papers.openings import Opening, has_many_losses, is_ascending
-from quorate_record.papers.signatures import Signed
+from quorate_record.formats import archive, signed_messages
+from quorate_record.formats.setup import trustees_as_signers
+from quorate_record.formats.signed_messages import Signed, valid_signers
+from quorate_record.formats.tally import Opening, has_many_losses, is_ascending
 
 
-def steps_of(book: Book) -> list[bytes]:
-    """Return the hash of every step that is complete: the board's, then one for each layer."""
-    if book.board is None:
+def step_hashes(record: Record) -> list[bytes]:
+    """Return the hash of every complete step: the board's, then one for each layer."""
+    if record.board is None:
         return []
-    steps = [digest(book.board.message(book.definition.e))]
-    weights = book.weights()
-    for layer in range(1, len(book.definition.trustees) + 1):
-        accounts = [book.files.get(names.account_name(layer, weight)) for weight in weights]
+    steps = [digest(record.board.message(record.definition.e))]
+    weights = record.weights()
+    for layer in range(1, len(record.definition.trustees) + 1):
+        accounts = [record.files.get(archive.account_name(layer, weight)) for weight in weights]
         whole = [account for account in accounts if account is not None]
         if len(whole) < len(weights):
             break
-        steps.append(messages.next_step(steps[-1], whole))
+        steps.append(signed_messages.next_step(steps[-1], whole))
     return steps
 
 
-def audit_layers(book: Book, report: Report) -> None:
-    """Judge every opening by what its own signature stands for."""
-    weights, opened = book.weights(), 0
-    for (layer, weight), opening in book.openings.items():
-        name = names.account_name(layer, weight)
+def audit_layers(record: Record, report: Report) -> None:
+    """Check every opening against what its own signature covers."""
+    weights, opened = record.weights(), 0
+    for (layer, weight), opening in record.openings.items():
+        name = archive.account_name(layer, weight)
         if (opening.layer, opening.weight) != (layer, weight):
-            report.find(name, "is of another layer or weight")
+            report.add_finding(name, "is of another layer or weight")
             continue
-        by = signer_of(book, opening)
+        by = signer_of(record, opening)
         if not by:
-            report.find(name, "is not signed by its trustee for what is here before it")
+            report.add_finding(name, "is not signed by its trustee for the preceding files")
             continue
         opened += opening.taken
         if weight not in weights:
-            at_fault = [by] if layer == 1 and book.has_whole_board else []
-            report.find(name, "is of ballots that must stay sealed, or are not there", at_fault)
-        elif not book.has_list(layer, weight):
-            report.find(names.list_name(layer, weight), "is not the list that was signed")
+            at_fault = [by] if layer == 1 and record.has_intact_board else []
+            report.add_finding(
+                name, "is for ballots that must stay sealed, or do not exist", at_fault
+            )
+        elif not record.has_intact_list(layer, weight):
+            report.add_finding(archive.list_name(layer, weight), "is not the list that was signed")
         else:
-            for flaw in _flaws(book, opening):
-                report.find(name, flaw, [by])
-            _say_what_was_lost(opening, by, report)
-    if book.openings:
-        report.check("openings", opened, "every trustee signed what she took and what she gave")
+            for problem in _problems(record, opening):
+                report.add_finding(name, problem, [by])
+            _note_losses(opening, by, report)
+    if record.openings:
+        report.add_check("openings", opened, "every trustee signed their input and output lists")
 
 
-def _say_what_was_lost(opening: Opening, by: str, report: Report) -> None:
-    """It convicts nobody, and explains why there are fewer votes than ballots."""
+def _note_losses(opening: Opening, by: str, report: Report) -> None:
+    """Note dropped ballots. They blame nobody, but explain why there are fewer votes."""
     where = f"layer {opening.layer} ({by}), weight {opening.weight}"
     if opening.unopened:
-        report.note(f"Did not open in {where}, and are not counted: {len(opening.unopened):,}.")
+        report.add_note(f"Did not open in {where}, and are not counted: {len(opening.unopened):,}.")
     if opening.surplus:
-        report.note(f"Copies that were left out in {where}: {opening.surplus:,}.")
+        report.add_note(f"Copies that were left out in {where}: {opening.surplus:,}.")
 
 
-def missing_accounts(book: Book) -> Iterator[str]:
-    """Return the accounts that lack beside others of their layer: it comes off in one go."""
-    there = names.layers_in(book.files)
+def missing_accounts(record: Record) -> Iterator[str]:
+    """Yield the missing accounts of partly present layers: all weights are decrypted together."""
+    there = archive.layers_in(record.files)
     for layer in sorted({layer for layer, _ in there}):
-        for weight in book.weights():
+        for weight in record.weights():
             if (layer, weight) not in there:
-                yield names.account_name(layer, weight)
+                yield archive.account_name(layer, weight)
 
 
-def signer_of(book: Book, opening: Opening) -> str:
-    """Return who signed an opening, if it goes on from what is here before it; else ""."""
-    definition = book.definition
-    previous = _previous(book, opening.layer, opening.weight)
+def signer_of(record: Record, opening: Opening) -> str:
+    """Return who signed an opening, or "" unless it validly follows the previous step."""
+    definition = record.definition
+    previous = record.previous(opening.layer, opening.weight)
     if previous is None or opening.by > len(definition.trustees):
         return ""
-    message = opening.message(definition.e, previous)
-    signed = (Signed(opening.by, opening.signature),)
-    if not signatures.good(signed, trustees_as_signers(definition), message):
+    trustee = definition.trustees[opening.by - 1]
+    if not is_signed(
+        trustee.signing_key, opening.message(definition.e, previous), opening.signature
+    ):
         return ""
-    return f"trustee {definition.trustees[opening.by - 1].name}"
+    return f"trustee {trustee.name}"
 
 
-def openings_in(book: Book, steps: Sequence[bytes]) -> dict[tuple[int, int], Opening]:
-    """Return the openings that the steps hash. Any others somebody may have put into this copy."""
-    weights = book.weights()
+def openings_in(record: Record, steps: Sequence[bytes]) -> dict[tuple[int, int], Opening]:
+    """Return the openings that the steps hash. Anybody could have added others to this copy."""
+    weights = record.weights()
     return {
         (layer, weight): opening
-        for (layer, weight), opening in book.openings.items()
+        for (layer, weight), opening in record.openings.items()
         if layer < len(steps) and weight in weights
     }
 
 
-def unhelped(book: Book, steps: Sequence[bytes], life: Life) -> Iterator[tuple[str, str]]:
-    """Find openings by another than the layer's trustee that the log of actions does not allow.
+def unauthorized_substitutions(
+    record: Record, steps: Sequence[bytes], history: ElectionHistory
+) -> Iterator[tuple[str, str]]:
+    """Find openings by a substitute trustee that the audit log does not authorize.
 
-    `life`: as it was when the last layer was off.
+    `history` is as of the decryption of the last layer.
     """
     firsts: dict[int, Opening] = {}
-    for (layer, weight), opening in openings_in(book, steps).items():
-        name = names.account_name(layer, weight)
+    for (layer, weight), opening in openings_in(record, steps).items():
+        name = archive.account_name(layer, weight)
         first = firsts.setdefault(layer, opening)
         if first.by != opening.by:
-            yield name, "is by another trustee than the layer's other weights"
-        elif _people(first.helpers) != _people(opening.helpers):
-            yield name, "has help of others than the layer's other weights"
+            yield name, "is by a different trustee than the layer's other weights"
+        elif _signer_numbers(first.helpers) != _signer_numbers(opening.helpers):
+            yield name, "has different helpers than the layer's other weights"
         if opening.by == layer:
             if opening.helpers:
                 yield name, "has helpers, and nobody needed help"
-        elif not any(_is_helped(book, opening, loss) for loss in life.standing(layer)):
+        elif not any(
+            _has_valid_helpers(record, opening, loss) for loss in history.active_losses(layer)
+        ):
             yield name, "is by another trustee, without a loss that was declared and enough help"
         for helper in opening.helpers:
-            if has_lost(book, life, helper.by, layer):
-                yield name, f"has help of trustee {helper.by}, whose own key is lost"
+            if has_lost_key(record, history, helper.by, layer):
+                yield name, f"has help from trustee {helper.by}, whose own key is lost"
 
 
-def has_lost(book: Book, life: Life, trustee: int, layer: int) -> bool:
-    """Tell whether a trustee can't help with a layer: her own key was lost before she used it."""
-    opened = any(of == trustee and each.by == trustee for (of, _), each in book.openings.items())
-    return trustee <= layer and bool(life.standing(trustee)) and not opened
+def has_lost_key(record: Record, history: ElectionHistory, trustee: int, layer: int) -> bool:
+    """Return whether a trustee cannot help with a layer, having lost their key before using it."""
+    opened = any(of == trustee and each.by == trustee for (of, _), each in record.openings.items())
+    return trustee <= layer and bool(history.active_losses(trustee)) and not opened
 
 
-def unallowed(
-    book: Book, steps: Sequence[bytes], then: Life, life: Life
+def missing_overrides(
+    record: Record, steps: Sequence[bytes], then: ElectionHistory, history: ElectionHistory
 ) -> Iterator[tuple[bool, str, str]]:
-    """Find what went on after great losses, or against evidence, without officers' word.
+    """Find where the tally continued after heavy losses or evidence, without an override.
 
-    Yields whether it is about a layer (else about the outcome), where to look, and what is wrong.
-    `then`: the log of actions as it was when the last layer was off; `life`: as it is now.
+    Yields whether the finding concerns a layer or the outcome, its location, and its text. `then`
+    is the history as of the decryption of the last layer.
     """
-    every = openings_in(book, steps)
+    every = openings_in(record, steps)
     for layer in range(1, len(steps)):
         openings = [opening for (of, _), opening in every.items() if of == layer]
-        goes_on = layer + 1 < len(steps) or book.outcome is not None
-        is_layer = layer < len(book.definition.trustees)
-        go_ons = then.go_ons if is_layer else life.go_ons
-        allowed = any(each.layer == layer + 1 for each in go_ons)
+        goes_on = layer + 1 < len(steps) or record.outcome is not None
+        is_layer = layer < len(record.definition.trustees)
+        overrides = then.overrides if is_layer else history.overrides
+        allowed = any(each.layer == layer + 1 for each in overrides)
         if goes_on and not allowed and any(map(has_many_losses, openings)):
-            what = "lost many ballots, and officers did not let the next one go on"
+            what = "lost many ballots, and officers did not allow the opening to continue"
             yield is_layer, f"layer {layer}", what
-    let_go = {each for go_on in life.go_ons for each in go_on.evidence}
-    if book.outcome is not None and set(life.differs) - let_go:
-        what = "a ballot is missing from the board, and officers did not go into it"
-        yield False, names.ACTIONS, what
+    overridden = {each for override in history.overrides for each in override.evidence}
+    if record.outcome is not None and set(history.differs) - overridden:
+        what = "a ballot is missing from the board, and officers did not overrule that"
+        yield False, archive.ACTIONS, what
 
 
-def _previous(book: Book, layer: int, weight: int) -> bytes | None:
-    """Return what an opening's signature names as the step before."""
-    if layer == 1:
-        return None if book.board is None else book.board.message(book.definition.e)
-    return book.files.get(names.account_name(layer - 1, weight))
-
-
-def _flaws(book: Book, opening: Opening) -> Iterator[str]:
-    """Find what is wrong with what a trustee signed."""
-    taken = book.taken(opening.layer, opening.weight)
+def _problems(record: Record, opening: Opening) -> Iterator[str]:
+    """Find the errors in what a trustee signed."""
+    taken = record.layer_input(opening.layer, opening.weight)
     if taken is None:
-        return  # the list before is not here as it was: nothing can be said
-    entries = book.lists[opening.layer, opening.weight]
+        return  # the input list is missing or altered, so nothing can be checked
+    entries = record.lists[opening.layer, opening.weight]
     first = opening.layer == 1
-    before = trees.root(taken) if first else book.openings[opening.layer - 1, opening.weight].after
+    before = (
+        merkle.root(taken) if first else record.openings[opening.layer - 1, opening.weight].after
+    )
     if opening.before != before:
-        yield "took other ballots than those that were there"
+        yield "took different ballots than the previous list has"
     if not is_ascending(entries):
-        yield "gave a list that does not ascend"
+        yield "gave a list that is not in ascending order"
     if (opening.taken, opening.kept) != (len(taken), len(entries)):
-        yield "counted wrongly what she took or gave"
+        yield "miscounted the input or the output"
     if opening.taken != opening.kept + len(opening.unopened) + opening.surplus:
-        yield "gave account of more or fewer ballots than she took"
+        yield "accounted for more or fewer ballots than the input has"
     if opening.surplus != sum(copies.count - 1 for copies in opening.copies):
         yield "counted the copies wrongly"
     copied = [copies.entry for copies in opening.copies]
     if not is_ascending(copied) or not set(copied) <= set(entries):
-        yield "names copies that are not in her list"
+        yield "names copies that are not in the output"
     ascends = all(left <= right for left, right in pairwise(opening.unopened))
     if not ascends or Counter(opening.unopened) - Counter(taken):
-        yield "names ballots as unopened that she was not given"
+        yield "names ballots as unopened that are not in the input"
 
 
-def _is_helped(book: Book, opening: Opening, loss: Loss) -> bool:
-    """Tell whether exactly so many trustees as are needed gave their pieces for this loss."""
-    definition = book.definition
-    helpers = _people(opening.helpers)
-    message = messages.helps(definition.e, opening.layer, opening.by, loss.message)
-    good = signatures.good(opening.helpers, trustees_as_signers(definition), message)
+def _has_valid_helpers(record: Record, opening: Opening, loss: KeyLoss) -> bool:
+    """Return whether exactly the required number of trustees released shares for this loss."""
+    definition = record.definition
+    helpers = _signer_numbers(opening.helpers)
+    message = signed_messages.helps(definition.e, opening.layer, opening.by, loss.message)
+    good = valid_signers(opening.helpers, trustees_as_signers(definition), message)
     return (
         loss.by == opening.by
         and good == helpers
@@ -205,5 +207,44 @@ def _is_helped(book: Book, opening: Opening, loss: Loss) -> bool:
     )
 
 
-def _people(signed: Sequence[Signed]) -> frozenset[int]:
+def _signer_numbers(signed: Sequence[Signed]) -> frozenset[int]:
     return frozenset(each.by for each in signed)
+
+
+def check_next_layer(files: Mapping[str, bytes], layer: int) -> tuple[list[str], bytes]:
+    """Check a layer that a trustee uploads.
+
+    `files` are the record so far and the new layer; of the earlier lists, only the previous layer's
+    are needed. Returns the problems, and the step's hash, which is empty for an incomplete layer.
+    """
+    report, own = Report(), f"layer-{layer}/"
+    record = read_record(files, report)
+    if record is None or record.board is None:
+        return ["the record so far can't be read"], b""
+    audit_layers(record, report)
+    problems = [
+        f"{each.where} {each.what}" for each in report.findings if each.where.startswith(own)
+    ]
+    weights = record.weights()
+    given = [weight for of, weight in archive.layers_in(files) if of == layer]
+    if given != weights:
+        problems.append(f"layer {layer} must have the weights {weights}, and has {given}")
+    steps = step_hashes(record)
+    history = election_history(record, steps)
+    problems += [
+        f"{where} {what}"
+        for where, what in unauthorized_substitutions(record, steps, history)
+        if where.startswith(own)
+    ]
+    problems += [
+        f"{where} {what}" for _, where, what in missing_overrides(record, steps, history, history)
+    ]
+    return problems, steps[layer] if len(steps) > layer else b""
+
+
+def election_history(record: Record, steps: Sequence[bytes]) -> ElectionHistory:
+    """Return the history of an election whose audit log has already passed the audit."""
+    auditor = ActionAuditor(record.definition, record.officers, steps, lambda _: None)
+    for _ in auditor.problems(record.actions):
+        pass  # already reported
+    return auditor.history

@@ -1,8 +1,7 @@
-"""Who signed as an officer: certificates of the definition's authorities.
+"""Officers' certificates, checked against the definition's certificate authorities.
 
-What an officer may do stands in her certificate, as `urn:quorate:officer:ROLE`. When it was valid
-is not looked at: the cluster looked when it let her act, and no clock of an auditor can know
-better.
+A certificate states its roles as `urn:quorate:officer:ROLE`. Its validity period is not checked:
+the cluster checked it at the time of the action, and an auditor has no better clock.
 """
 
 from collections.abc import Iterable, Sequence
@@ -13,14 +12,12 @@ from cryptography.exceptions import UnsupportedAlgorithm
 from cryptography.hazmat.primitives.asymmetric.ec import SECP256R1, EllipticCurvePublicKey
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 
-from quorate_proto.signing.authorities import has_issued, name_of
-from quorate_proto.signing.canonical import from_json, to_json
-from quorate_proto.signing.members import Members
+from quorate_proto.signing.ed25519 import is_signed_by_officer
+from quorate_proto.signing.encoding import FieldReader, digest, from_json, to_base64, to_json
 from quorate_proto.signing.roll import signer_of
-from quorate_proto.signing.signatures import is_signed_by_officer
-from quorate_proto.signing.writing import digest, to_base64
+from quorate_proto.signing.x509 import ca_fingerprint, has_issued
 
-ROLE = "urn:quorate:officer:"
+ROLE_URI_PREFIX = "urn:quorate:officer:"
 REGISTRAR = "registrar"
 _UNREADABLE = (
     UnsupportedAlgorithm,
@@ -28,11 +25,11 @@ _UNREADABLE = (
     x509.InvalidVersion,
     x509.UnsupportedGeneralNameType,
 )
-"""What the library raises for certificates that are odd; none of these is a ValueError."""
+"""The library's exceptions for malformed certificates. None is a ValueError."""
 
 
 class Officer(NamedTuple):
-    """One of them. `key`: a point of P-256, uncompressed."""
+    """An officer. `key` is an uncompressed P-256 point."""
 
     name: str
     roles: frozenset[str]
@@ -54,11 +51,11 @@ class Officers:
         return len(self.known.keys() - self.used)
 
     def name(self, by: bytes) -> str:
-        """Return what an officer is called, as her certificate says."""
+        """Return the name in an officer's certificate."""
         return self.known[by].name if by in self.known else "unknown"
 
     def signed(self, by: bytes, message: bytes, signature: bytes, role: str = "") -> bool:
-        """Tell whether an officer (of that role, if it is said) has signed."""
+        """Return whether an officer signed a message, and has `role` if one is given."""
         officer = self.known.get(by)
         if officer is None or (role and role not in officer.roles):
             return False
@@ -69,26 +66,26 @@ class Officers:
 def read(written: bytes, other_cas: Sequence[bytes] = ()) -> Officers:
     """Read `certificates.json`; `other_cas` are the definition's. Raises ValueError."""
 
-    def parts(members: Members) -> Officers:
+    def parts(members: FieldReader) -> Officers:
         ca = _certificate(members.data("ca"), "ca")
-        listed = [Members({"officer": each}) for each in members.array("officers")]
+        listed = [FieldReader({"officer": each}) for each in members.array("officers")]
         officers = [each.data("officer") for each in listed]
         if officers != sorted(set(officers), key=digest):
-            raise members.flaw("officers", "must ascend by their hash, none of them twice")
+            raise members.error("officers", "must ascend by their hash, none of them twice")
         try:
             if not has_issued(ca, ca):
-                raise ValueError("the authority has not signed its own certificate")
+                raise ValueError("the CA has not signed its own certificate")
             issuers = [ca, *(_certificate(each, "other_cas") for each in other_cas)]
             known = {signer_of(each): _officer(each, issuers) for each in officers}
-            return Officers(name_of(ca), known)
+            return Officers(ca_fingerprint(ca), known)
         except _UNREADABLE:
-            raise ValueError("certificates: there is one that no officer's can be") from None
+            raise ValueError("certificates: one of them is malformed") from None
 
-    return Members.read(from_json(written), parts, "certificates")
+    return FieldReader.read(from_json(written), parts, "certificates")
 
 
 def write(ca: bytes, officers: Iterable[bytes]) -> bytes:
-    """Return `certificates.json`. Args: DER, all of them."""
+    """Return `certificates.json` for certificates in DER."""
     ascending = sorted(set(officers), key=digest)
     return to_json({"ca": to_base64(ca), "officers": list(map(to_base64, ascending))})
 
@@ -96,19 +93,24 @@ def write(ca: bytes, officers: Iterable[bytes]) -> bytes:
 def _officer(der: bytes, issuers: Sequence[x509.Certificate]) -> Officer:
     certificate = _certificate(der, "officers")
     if not any(has_issued(each, certificate) for each in issuers):
-        raise ValueError("an officer's certificate is not of this authority")
+        raise ValueError("an officer's certificate is not from this CA")
     key = certificate.public_key()
     if not isinstance(key, EllipticCurvePublicKey) or not isinstance(key.curve, SECP256R1):
-        raise ValueError("an officer's key is none of P-256")  # noqa: TRY004 - of a document
-    roles = frozenset(uri.removeprefix(ROLE) for uri in _uris(certificate) if uri.startswith(ROLE))
+        raise ValueError("an officer's key is not a P-256 key")  # noqa: TRY004 - of a document
+    roles = frozenset(
+        uri.removeprefix(ROLE_URI_PREFIX)
+        for uri in certificate_uris(certificate)
+        if uri.startswith(ROLE_URI_PREFIX)
+    )
     if not roles:
-        raise ValueError("a certificate among the officers' is no officer's")
+        raise ValueError("an officer's certificate names no role")
     names = certificate.subject.get_attributes_for_oid(x509.NameOID.COMMON_NAME)
     name = str(names[0].value) if names else "without a name"
     return Officer(name, roles, key.public_bytes(Encoding.X962, PublicFormat.UncompressedPoint))
 
 
-def _uris(certificate: x509.Certificate) -> list[str]:
+def certificate_uris(certificate: x509.Certificate) -> list[str]:
+    """Return the URIs among a certificate's alternative names."""
     try:
         names = certificate.extensions.get_extension_for_class(x509.SubjectAlternativeName).value
     except (x509.ExtensionNotFound, ValueError):
@@ -120,4 +122,4 @@ def _certificate(der: bytes, member: str) -> x509.Certificate:
     try:
         return x509.load_der_x509_certificate(der)
     except (ValueError, *_UNREADABLE):
-        raise ValueError(f"certificates.{member}: is no certificate in DER") from None
+        raise ValueError(f"certificates.{member}: is not a certificate in DER") from None

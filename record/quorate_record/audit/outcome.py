@@ -1,140 +1,212 @@
-"""The end of an audit: the opened ballots are counted again, and how far the election has come."""
+"""The last part of an audit: recounting the decrypted ballots, and reporting progress."""
 
 from collections import Counter
 from collections.abc import Iterator, Sequence
 
 from quorate_counting import Question, Result
-from quorate_counting.publishing import words
-from quorate_record.audit.acts import SECOND_US
-from quorate_record.audit.book import Book
-from quorate_record.audit.coverage import Coverage
-from quorate_record.audit.life import Life
-from quorate_record.audit.report import Report
-from quorate_record.files import names
-from quorate_record.papers import ballots, outcomes
-from quorate_record.papers.outcomes import Outcome
+from quorate_counting.decision import awaits_casting_vote, with_casting_vote
+from quorate_counting.publishing import sentences
+from quorate_counting.publishing.verdict import brief_verdict, outcome_json
+from quorate_counting.questions import YES
+from quorate_record.audit.actions import SECOND_US, ElectionHistory
+from quorate_record.audit.blame import Coverage
+from quorate_record.audit.reader import Record
+from quorate_record.audit.report import Report, format_utc
+from quorate_record.formats import archive, ballots, tally
+from quorate_record.formats.signed_messages import Head
+from quorate_record.formats.tally import Outcome
 
 DAY_US = 24 * 3600 * SECOND_US
-_MOST_COUNTS = 10  # choices in a sentence
-_MOST_VOTES = ("approval/1", "plurality/1")
+_MAX_CHOICES_SHOWN = 10  # choices in a sentence
 
 
 def audit_outcome(
-    book: Book, steps: Sequence[bytes], life: Life, coverage: Coverage, report: Report
+    record: Record,
+    steps: Sequence[bytes],
+    history: ElectionHistory,
+    coverage: Coverage,
+    report: Report,
 ) -> None:
-    """Count again, and look at what was published."""
-    outcome = book.outcome
-    if life.outcome and (outcome is None or book.outcome_signed is None):
-        report.find(names.OUTCOME_SIGNED, "or the outcome is missing, and officers published it")
-    _audit_last_word(book, life, coverage, report)
+    """Recount the ballots and check the published outcome."""
+    outcome = record.outcome
+    if history.outcome and (outcome is None or record.outcome_signed is None):
+        report.add_finding(
+            archive.OUTCOME_SIGNED, "or the outcome is missing, and officers published it"
+        )
+    _audit_final_action(record, history, coverage, report)
     if outcome is None:
         return
-    if len(steps) <= len(book.definition.trustees):
-        report.find(names.OUTCOME, "is there, and not all layers are off", coverage.outcome)
+    if len(steps) <= len(record.definition.trustees):
+        report.add_finding(
+            archive.OUTCOME, "is present before all layers were opened", coverage.outcome
+        )
         return
-    _count(book, outcome, steps[-1], coverage, report)
-    if life.outcome and life.outcome != outcome.hash:
-        report.find(names.ACTIONS, "the officers' act names another outcome than this one")
-    signed = book.outcome_signed
+    _recount(record, outcome, steps[-1], history, coverage, report)
+    if history.outcome and history.outcome != outcome.hash:
+        report.add_finding(archive.ACTIONS, "the officers' action names a different outcome")
+    signed = record.outcome_signed
     if signed is not None:
-        rows = {row.written for row in book.actions if row.is_about(book.definition.e)}
+        rows = {row.written for row in record.actions if row.is_about(record.definition.e)}
         if signed.act.what != "outcome" or signed.act.written not in rows:
-            report.find(names.OUTCOME_SIGNED, "its act is not in the log of actions")
+            report.add_finding(archive.OUTCOME_SIGNED, "its action is not in the audit log")
 
 
-def _audit_last_word(book: Book, life: Life, coverage: Coverage, report: Report) -> None:
-    """Look at the act that confirms or annuls, and for what may not come after it."""
-    if book.final is not None and book.final.act != life.last:
-        report.find(names.FINAL, "is not the first act that confirms or annuls", coverage.final)
-    if life.last is None:
+def _audit_final_action(
+    record: Record, history: ElectionHistory, coverage: Coverage, report: Report
+) -> None:
+    """Check the action that confirms or annuls, and that nothing follows it."""
+    if record.final is not None and record.final.act != history.final_action:
+        report.add_finding(
+            archive.FINAL, "is not the first action that confirms or annuls", coverage.final
+        )
+    if history.final_action is None:
         return
-    rows = book.actions.index(life.last) + 1
-    if book.final is not None and len(book.actions) > rows:
-        report.find(names.ACTIONS, f"must end with the last word, row {rows}, and goes on")
-    if life.last.what == "annul":
-        board, outcome = book.board, book.outcome
+    rows = record.actions.index(history.final_action) + 1
+    if record.final is not None and len(record.actions) > rows:
+        report.add_finding(archive.ACTIONS, f"continues after the final action, row {rows}")
+    if history.final_action.what == "annul":
+        board, outcome = record.board, record.outcome
         if board is not None and board.actions.count >= rows:
-            report.find(names.BOARD, "was signed after the election was annulled", coverage.board)
+            report.add_finding(
+                archive.BOARD, "was signed after the election was annulled", coverage.board
+            )
         if outcome is not None and outcome.actions.count >= rows:
             what = "was counted after the election was annulled"
-            report.find(names.OUTCOME, what, coverage.outcome)
+            report.add_finding(archive.OUTCOME, what, coverage.outcome)
 
 
-def say_how_far(book: Book, life: Life, steps: Sequence[bytes], report: Report) -> None:
-    """Say what has happened so far, and what a reader should know before all else."""
-    report.reached = _reached(book, life, len(steps) - 1)
-    is_waiting = life.last is None and len(steps) <= len(book.definition.trustees)
-    if book.board is not None and is_waiting:
-        report.due_us = life.closed_us + life.opening_days * DAY_US
-    if life.differs:
-        missing = f"Ballots with a receipt that are missing from the board: {len(life.differs)}."
-        report.note(missing, first=True)
-    if book.withheld():
-        weights = ", ".join(map(str, book.withheld()))
-        report.note(f"So few ballots had a weight of {weights} that they stay sealed.")
-    for name, times in Counter(name for name, _ in life.seen).items():
+def report_progress(
+    record: Record, history: ElectionHistory, steps: Sequence[bytes], report: Report
+) -> None:
+    """Report how far the election has progressed, and any irregularities."""
+    report.reached = _progress(record, history, len(steps) - 1)
+    is_waiting = history.final_action is None and len(steps) <= len(record.definition.trustees)
+    if record.board is not None and is_waiting:
+        report.due_us = history.closed_us + history.opening_days * DAY_US
+    if history.differs:
+        missing = f"Ballots with a receipt that are missing from the board: {len(history.differs)}."
+        report.add_note(missing, first=True)
+    if history.closed_early:
+        report.add_note(
+            f"An officer ended the voting early, on {format_utc(history.ends_us)}, as the "
+            "definition allows."
+        )
+    if record.definition.key_holder:
+        report.add_note(
+            f"The officer {record.definition.trustees[0].name} alone holds the key. Anyone with "
+            "that key can read how each voter voted."
+        )
+    if record.withheld():
+        weights = ", ".join(map(str, record.withheld()))
+        report.add_note(f"So few ballots had a weight of {weights} that they stay sealed.")
+    for name, times in Counter(name for name, _ in history.seen).items():
         steps_seen = "a step" if times == 1 else f"{times} steps"
-        report.note(f"Auditor {name} saw {steps_seen} when it was published.")
+        report.add_note(f"Auditor {name} saw {steps_seen} when it was published.")
 
 
-def closest(book: Book) -> list[int]:
-    """Return by how many votes the closest decision was made, where most votes decide it."""
-    if book.outcome is None:
+def closest_margin(record: Record) -> list[int]:
+    """Return a list with the smallest winning margin in votes; empty if no question has one."""
+    if record.outcome is None:
         return []
     try:
-        results = outcomes.results(book.definition, book.outcome)
+        results = tally.results(record.definition, record.outcome)
     except ValueError:
         return []
     margins: list[int] = []
-    for question, result in zip(book.definition.questions, results, strict=True):
+    for question, result in zip(record.definition.questions, results, strict=True):
         lost = [votes for at, votes in enumerate(result.counts) if at not in result.elected]
-        if question.rule in _MOST_VOTES and result.elected and lost:
+        if question.counting_method.is_motion and result.needed:
+            margins.append(
+                max(result.counts[YES] - result.needed + 1, result.needed - result.counts[YES])
+            )
+        elif question.counting_method.most_votes_win and result.elected and lost:
             margins.append(min(result.counts[at] for at in result.elected) - max(lost))
     return [min(margins)] if margins else []
 
 
-def _reached(book: Book, life: Life, layers_off: int) -> str:
-    if life.last is not None:
-        is_annulled = life.last.what == "annul"
-        if book.final is not None:
+def _progress(record: Record, history: ElectionHistory, layers_off: int) -> str:
+    if history.final_action is not None:
+        is_annulled = history.final_action.what == "annul"
+        if record.final is not None:
             return "annulled" if is_annulled else "final"
-        # Whoever cuts off an annulment, and confirms in its place, has only her own signature.
+        # An officer could have replaced an annulment with a confirmation in this copy.
         done = "annulled" if is_annulled else "confirmed"
         return f"{done} by an officer, and the nodes have not signed that yet: provisional"
-    if book.outcome is not None:
-        if life.outcome:
+    if record.outcome is not None:
+        if history.outcome:
             return "provisional: counted, and complaints may still come"
         return "counted, and not published by the officers yet"
-    if book.board is not None:
-        return f"closed; {layers_off} of {len(book.definition.trustees)} layers are off"
-    if book.announcement is None:
-        if not life.announced:
+    if record.board is not None:
+        return f"closed; {layers_off} of {len(record.definition.trustees)} layers are opened"
+    if record.announcement is None:
+        if not history.announced:
             return "defined, and not announced yet: nobody may vote"
         # Nodes publish it like this until most of them have signed, so nothing need be wrong.
         lacks = "most nodes have yet to sign that, or this copy lacks it"
         return f"an officer has announced it, and {lacks}: nobody may vote"
-    return "closed; no board yet" if life.closed_us else "announced; not closed yet"
+    return "closed; no board yet" if history.closed_us else "announced; not closed yet"
 
 
-def _count(book: Book, outcome: Outcome, step: bytes, coverage: Coverage, report: Report) -> None:
-    last = len(book.definition.trustees)
-    lists = {weight: book.lists.get((last, weight), ()) for weight in book.weights()}
-    counted = outcomes.tally(book.definition, lists, book.withheld(), (outcome.actions, step))
-    if counted.written == book.files[names.OUTCOME]:
-        results = outcomes.results(book.definition, counted)
-        report.results = list(map(_sentence, book.definition.questions, results))
-        report.check("votes", sum(map(len, lists.values())), "counted again, with the same outcome")
-        for note in _notes(book, outcome):
-            report.note(note)
-    elif outcome.step == step:  # else it was said already that the files are others
-        whole = all(book.has_list(last, weight) for weight in lists)
-        wrong = ", ".join(_differences(counted, outcome)) or "it is written in another way"
+def count_record(record: Record, history: ElectionHistory, actions: Head, step: bytes) -> Outcome:
+    """Count the opened ballots. `actions` and `step` are the outcome's fields of these names."""
+    given = tally.Circumstances(
+        record.electorate(), record.voted(), history.withdrawn, record.withheld()
+    )
+    return tally.tally(record.definition, _last_lists(record), given, (actions, step))
+
+
+def _last_lists(record: Record) -> dict[int, Sequence[bytes]]:
+    last = len(record.definition.trustees)
+    return {weight: record.lists.get((last, weight), ()) for weight in record.weights()}
+
+
+def _recount(  # noqa: PLR0913, PLR0917 - a record, and what the audit knows of it
+    record: Record,
+    outcome: Outcome,
+    step: bytes,
+    history: ElectionHistory,
+    coverage: Coverage,
+    report: Report,
+) -> None:
+    last, lists = len(record.definition.trustees), _last_lists(record)
+    counted = count_record(record, history, outcome.actions, step)
+    if counted.written == record.files[archive.OUTCOME]:
+        results = list(_decided(record, counted, history, report))
+        report.results = list(map(_sentence, record.definition.questions, results))
+        report.outcomes = list(map(outcome_json, record.definition.questions, results))
+        report.add_check(
+            "votes", sum(map(len, lists.values())), "counted again, with the same outcome"
+        )
+        for note in _notes(record, outcome):
+            report.add_note(note)
+    elif outcome.step == step:  # otherwise the mismatch is already reported
+        whole = all(record.has_intact_list(last, weight) for weight in lists)
+        wrong = ", ".join(_differences(counted, outcome)) or "its encoding is not canonical"
         at_fault = coverage.outcome if whole else ()
-        report.find(names.OUTCOME, f"was counted wrongly: {wrong}", at_fault)
+        report.add_finding(archive.OUTCOME, f"was counted wrongly: {wrong}", at_fault)
 
 
-def _notes(book: Book, outcome: Outcome) -> Iterator[str]:
-    reasons = Counter(str(ballots.read(book.definition, each)) for each in outcome.invalid)
+def _decided(
+    record: Record, outcome: Outcome, history: ElectionHistory, report: Report
+) -> Iterator[Result]:
+    """Yield the results after the casting votes, and report those that had no tie to decide."""
+    results = tally.results(record.definition, outcome)
+    for question, result in zip(record.definition.questions, results, strict=True):
+        yes = history.casting_votes.get(question.id)
+        if yes is not None and awaits_casting_vote(question, result):
+            yield with_casting_vote(question, result, yes=yes)
+            continue
+        if yes is not None:
+            what = f"has a casting vote on the question {question.id!r}, which is not tied"
+            report.add_finding(archive.ACTIONS, what)
+        yield result
+
+
+def _notes(record: Record, outcome: Outcome) -> Iterator[str]:
+    if outcome.electorate is not None and outcome.voted is not None:
+        entitled, voted = outcome.electorate.voters, outcome.voted.voters
+        yield f"By the signed roll, {entitled:,} were entitled to vote, and {voted:,} voted."
+    reasons = Counter(str(ballots.read(record.definition, each)) for each in outcome.invalid)
     for reason, times in reasons.items():
         yield f"{times} of the opened ballots are invalid, and not counted: {reason}."
     if outcome.duplicates:
@@ -142,16 +214,17 @@ def _notes(book: Book, outcome: Outcome) -> Iterator[str]:
 
 
 def _differences(counted: Outcome, outcome: Outcome) -> list[str]:
-    parts = ("duplicates", "invalid", "questions", "withheld")
+    parts = ("duplicates", "electorate", "invalid", "questions", "voted", "withheld")
     return [part for part in parts if getattr(counted, part) != getattr(outcome, part)]
 
 
 def _sentence(question: Question, result: Result) -> str:
-    """Return who is elected, and with how many votes."""
-    told = [f"{question.text or question.id} {words.outcome(question, result)}"]
-    if result.counts and len(result.counts) <= _MOST_COUNTS:
+    """Return the outcome with its rules, and the votes."""
+    said = brief_verdict(sentences.CountWording(question, result, question.choices))
+    parts = [f"{question.text or question.id} {said.removesuffix('.')}"]
+    if result.counts and len(result.counts) <= _MAX_CHOICES_SHOWN:
         counts = zip(question.choices, result.counts, strict=True)
         listed = ", ".join(f"{choice} {count:,}" for choice, count in counts)
-        told.append(f"{words.what_counts(question)}: {listed}")
-    told.append(f"{result.blank:,} blank")
-    return "; ".join(told)
+        parts.append(f"{sentences.counts_label(question)}: {listed}")
+    parts.append(f"{result.blank:,} blank")
+    return "; ".join(parts)

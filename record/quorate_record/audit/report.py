@@ -1,17 +1,26 @@
-"""What an audit says: what was checked, what is wrong and who did it, and what nobody can know.
+"""The audit report: its checks, its findings, who is at fault, and its text and JSON forms.
 
-**A finding names only those whose good signatures hash everything that it compares.** A signature,
-row or file that is false or missing in one copy convicts nobody: somebody may have altered the
-copy. Nor does a record of another election: whoever made it up gave its people their names.
+**A finding blames only parties whose valid signatures hash everything that it compares.** A false
+or missing signature, row or file blames nobody, since anybody can alter a copy. Nor does a record
+of another election, since its author chose the names in it.
+
+A report ends with what no record can prove, so that nobody overestimates it.
 """
 
-from collections.abc import Iterable
+import json
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
+from datetime import UTC, datetime
+from textwrap import wrap
 from typing import NamedTuple
+
+from quorate_counting.display import visible
+from quorate_proto.signing.encoding import to_base64
+from quorate_record.formats.definition import format_fingerprint
 
 
 class Finding(NamedTuple):
-    """Something that is wrong. `where`: the file, and the row; `parties`: who is at fault."""
+    """A problem. `where` is the file and the row; `parties` are at fault."""
 
     where: str
     what: str
@@ -20,7 +29,7 @@ class Finding(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class Check:
-    """Something that was looked at. `count`: how many; `proves`: what is known if all are right."""
+    """A check of `count` items. `proves` is what follows if all of them pass."""
 
     what: str
     count: int
@@ -29,11 +38,15 @@ class Check:
 
 @dataclass(slots=True)
 class Report:
-    """All that an audit found.
+    """The result of an audit.
 
-    `reached`: how far the election has come; `notes`: what to know; `is_anchored`: whether it is
-    the election that was asked for; `is_other`: whether it is surely not; `due_us`: when all
-    ballots should have been opened, if they are not; `results`: a sentence for each question.
+    Attributes:
+        reached: how far the election has progressed.
+        is_anchored: the record is of the requested election.
+        is_other: the record is certainly of another election.
+        due_us: the deadline for decryption, while it is incomplete.
+        results: a sentence for each question.
+        outcomes: the same as data, as in the JSON of `quorate election result`.
     """
 
     e: bytes = b""
@@ -47,30 +60,172 @@ class Report:
     findings: list[Finding] = field(default_factory=list[Finding])
     checks: list[Check] = field(default_factory=list[Check])
     notes: list[str] = field(default_factory=list[str])
+    outcomes: list[dict[str, object]] = field(default_factory=list[dict[str, object]])
 
     @property
     def is_good(self) -> bool:
-        """Whether nothing is wrong."""
+        """Whether there are no findings."""
         return not self.findings
 
     @property
     def parties(self) -> list[str]:
-        """Everybody at fault, once."""
+        """The parties at fault, without repetitions."""
         return list(dict.fromkeys(party for found in self.findings for party in found.parties))
 
-    def find(self, where: str, what: str, parties: Iterable[str] = ()) -> None:
-        """Put down what is wrong."""
+    def add_finding(self, where: str, what: str, parties: Iterable[str] = ()) -> None:
+        """Record a problem."""
         self.findings.append(Finding(where, what, tuple(parties)))
 
-    def name_nobody(self) -> None:
-        """Take back who is at fault for what was found so far."""
+    def clear_blame(self) -> None:
+        """Remove the parties from all findings so far."""
         self.findings = [found._replace(parties=()) for found in self.findings]
 
-    def check(self, what: str, count: int, proves: str) -> None:
-        """Put down what was looked at."""
+    def add_check(self, what: str, count: int, proves: str) -> None:
+        """Record a check."""
         self.checks.append(Check(what, count, proves))
 
-    def note(self, what: str, *, first: bool = False) -> None:
-        """Put down what a reader must know besides, once. `first`: before all else."""
+    def add_note(self, what: str, *, first: bool = False) -> None:
+        """Record a note for the reader, once. With `first` it goes to the top."""
         if what not in self.notes:
             self.notes.insert(0 if first else len(self.notes), what)
+
+
+COLUMNS = 80
+_MAX_FINDINGS_SHOWN = 30  # one error can invalidate every row
+EXIT_OK, EXIT_FINDINGS = 0, 1
+_CHECK_LABELS = {"acts": "actions"}  # JSON keeps the released name
+UNKNOWABLE = (
+    "that everybody on the roll exists, and got their letter",
+    "that trustees did not open ballots together, earlier or later",
+    "that the waiting periods were kept, and that voters checked in time",
+    "what a voter's device did with the vote before it was sealed",
+)
+"""What no record can prove."""
+
+
+def exit_status(report: Report) -> int:
+    """Return 0 only if the record is of the requested election and has no findings."""
+    return EXIT_OK if report.is_good and report.is_anchored else EXIT_FINDINGS
+
+
+def as_text(report: Report, now_us: int = 0) -> str:
+    """Return the report as text. `now_us` is in microseconds since 1970, or 0 if unknown."""
+    return "\n".join(_lines(report, now_us)) + "\n"
+
+
+def verdict(report: Report) -> str:
+    """Return the conclusion of the report."""
+    if report.is_good:
+        if report.is_anchored:
+            return "Nothing is wrong."
+        return "Nothing is wrong in it, but no fingerprint was compared: use --fingerprint."
+    count = len(report.findings)
+    wrong = "1 problem was found" if count == 1 else f"{count} problems were found"
+    if not report.parties:
+        return f"{wrong}. Nobody can be blamed: somebody may have altered this copy."
+    at_fault = ", ".join(report.parties)
+    if report.is_anchored:
+        return f"{wrong}. At fault: {at_fault}."
+    doubt = "No fingerprint was compared, and anybody can make up a record with these names"
+    return f"{wrong}. At fault, if it is your election: {at_fault}. {doubt}: use --fingerprint."
+
+
+def overdue(report: Report, now_us: int) -> str:
+    """Return a note if the trustees have missed their deadline, or ""."""
+    if not report.due_us or now_us <= report.due_us:
+        return ""
+    return f"Overdue: the ballots were to be opened by {format_utc(report.due_us)}."
+
+
+def format_utc(time_us: int) -> str:
+    """Return a time in microseconds since 1970, to the minute."""
+    return f"{datetime.fromtimestamp(time_us // 1_000_000, UTC):%Y-%m-%d %H:%M} UTC"
+
+
+def as_json(report: Report, now_us: int = 0) -> dict[str, object]:
+    """Return the report as JSON values."""
+    return {
+        "anchor": report.anchor,
+        "anchored": report.is_anchored,
+        "checks": [
+            {"count": each.count, "proves": each.proves, "what": each.what}
+            for each in report.checks
+        ],
+        "election": to_base64(report.e),
+        "findings": [
+            {"parties": list(found.parties), "what": found.what, "where": found.where}
+            for found in report.findings
+        ],
+        "good": report.is_good,
+        "notes": _notes(report, now_us),
+        "outcomes": report.outcomes,
+        "parties": report.parties,
+        "printed": format_fingerprint(report.e) if report.e else "",
+        "reached": report.reached,
+        "results": report.results,
+        "title": report.title,
+        "unknowable": list(UNKNOWABLE),
+    }
+
+
+def dump_json(value: object) -> str:
+    """Return JSON for a terminal or a pipe."""
+    return json.dumps(value, ensure_ascii=False, indent=2)
+
+
+def sanitize(text: str) -> str:
+    """Replace terminal control characters, since titles and names are untrusted."""
+    return visible(text, replacement="\N{REPLACEMENT CHARACTER}")
+
+
+def _lines(report: Report, now_us: int) -> Iterator[str]:
+    if report.e:
+        yield from wrapped(report.title)
+        yield f"Fingerprint: {format_fingerprint(report.e)}"
+        yield from wrapped(_sentence(report.anchor))
+        yield from wrapped(_sentence(f"stage: {report.reached}"))
+    yield from _section("Result", report.results)
+    yield from _section("Notes", _notes(report, now_us))
+    if report.checks:
+        yield from (
+            "",
+            "Checked" if report.is_good else "Checked, apart from the problems below",
+        )
+        for check in report.checks:
+            what = _CHECK_LABELS.get(check.what, check.what)
+            yield from wrapped(f"{check.count:>9,} {what}: {check.proves}", 10)
+    if report.findings:
+        yield from ("", "Problems")
+        for found in report.findings[:_MAX_FINDINGS_SHOWN]:
+            yield from wrapped(f"- {_describe_finding(found)}", 2)
+        if (more := len(report.findings) - _MAX_FINDINGS_SHOWN) > 0:
+            yield f"- and {more:,} more: --json has all of them"
+    yield from _section("What no record can show", UNKNOWABLE)
+    yield ""
+    yield from wrapped(verdict(report))
+
+
+def _notes(report: Report, now_us: int) -> list[str]:
+    late = overdue(report, now_us)
+    return [late, *report.notes] if late else list(report.notes)
+
+
+def _section(title: str, entries: Sequence[str]) -> Iterator[str]:
+    if entries:
+        yield from ("", title)
+        for entry in entries:
+            yield from wrapped(f"- {entry}", 2)
+
+
+def _describe_finding(found: Finding) -> str:
+    fault = f" At fault: {', '.join(found.parties)}." if found.parties else ""
+    return f"{found.where}: {found.what}.{fault}"
+
+
+def wrapped(text: str, indent: int = 0) -> list[str]:
+    """Return a sanitized text in lines. All but the first are indented."""
+    return wrap(sanitize(text), COLUMNS, subsequent_indent=" " * indent, break_on_hyphens=False)
+
+
+def _sentence(text: str) -> str:
+    return f"{text[:1].upper()}{text[1:]}."

@@ -1,51 +1,56 @@
-"""The roll, row by row: who stood on it, under which keys, and whether every row may stand there.
+"""Checking the signed roll row by row, and comparing it with the registrar's list of voters.
 
-Rule 1: a batch names the one before it and is signed by a registrar; new keys that a voter made are
-signed by her old ballot key and by both new ones.
-Rule 2: a number is dealt once, no key stands there twice, nothing comes after a strike.
-Rule 3: from the definition's head on only lost letters are replaced (so many of them, and never
-keys that a voter made herself) and late comers added.
+Rule 1: a batch hashes the previous one and is signed by a registrar. Keys that a voter generated
+are signed by the old ballot key and by both new keys.
+Rule 2: a number is assigned once, no key appears twice, and nothing follows a voter's removal.
+Rule 3: after the definition's head, only late voters are added and lost letters replaced.
+Replacements are limited in number, and never replace keys that a voter generated.
+
+The roll has a salted hash of each name. The salts are on the voters' letters and in the list that
+`quorate roll import --codes` wrote, so that list links numbers to names. The list is unsigned, so a
+difference blames nobody.
 """
 
-from collections.abc import Iterator, Sequence
+import csv
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from io import StringIO
 from typing import NamedTuple
 
-from quorate_proto.signing.canonical import from_json, to_json
-from quorate_proto.signing.keys import is_of_small_order
-from quorate_proto.signing.members import Members
+from quorate_common.files.reading import MIB
+from quorate_proto.signing.ed25519 import is_of_small_order, is_signed
+from quorate_proto.signing.encoding import FieldReader, digest, from_json, to_json
 from quorate_proto.signing.roll import (
-    NOTHING,
+    EMPTY_HASH,
     SIGNER_BYTES,
     Act,
     Add,
     Change,
     NewKeys,
     Reissue,
-    Strike,
+    Remove,
     batch_message,
-    read_act,
+    hash_name,
+    parse_change,
 )
-from quorate_proto.signing.signatures import is_signed
-from quorate_proto.signing.writing import digest
 from quorate_record.audit.officers import REGISTRAR, Officers
-from quorate_record.papers.definition import KEY_BYTES, Definition
+from quorate_record.formats.definition import PUBLIC_KEY_BYTES, Definition
 
 _SIGNERS = 3  # of new keys
 
 
 @dataclass(slots=True)
-class Person:
-    """Whoever has a number. `since`: the row that added her; `pairs`: of keys, so far."""
+class RollEntry:
+    """A voter on the roll. `since` is the index of the row that added the voter."""
 
     group: str
     weight: int
     ballot_key: bytes
     name: bytes
     since: int
-    pairs: int = 1
+    key_version: int = 1
     own_keys: bool = False
-    is_struck: bool = False
+    is_removed: bool = False
 
 
 class _Batch(NamedTuple):
@@ -55,69 +60,69 @@ class _Batch(NamedTuple):
     signature: bytes
 
 
-class RollAudit:
-    """Goes through the roll of one record.
+class RollAuditor:
+    """Checks the roll of one record.
 
-    `people`: by number; `reissued`, `added_late`: since the freeze; `unknown`: places of batches
-    whose signer's certificate is not here, so that nobody can say whether they are signed.
+    `people` are the voters by number. `reissued` and `added_late` count since the freeze. `unknown`
+    has the indexes of batches that cannot be verified because the signer's certificate is missing.
     """
 
     def __init__(self, definition: Definition, officers: Officers) -> None:
         self._definition = definition
         self._officers = officers
         self._keys: set[bytes] = set()
-        self._before, self._seq = NOTHING, 0
-        self.people: dict[int, Person] = {}
+        self._before, self._seq = EMPTY_HASH, 0
+        self.people: dict[int, RollEntry] = {}
         self.reissued = self.added_late = 0
         self.unknown: set[int] = set()
 
-    def flaws(self, rows: Sequence[bytes], first: int = 0) -> Iterator[tuple[int, str]]:
-        """Take more rows; yield the place and what is wrong for each that may not stand there.
+    def problems(self, rows: Sequence[bytes], first: int = 0) -> Iterator[tuple[int, str]]:
+        """Apply more rows, and yield the index and the reason for each invalid one.
 
-        `first`: the place of the first of them.
+        `first` is the index of the first row.
         """
         for place, row in enumerate(rows, first):
             try:
-                for flaw in self._take(place, row):
-                    yield place, flaw
-            except ValueError as flaw:
-                yield place, str(flaw)
+                for problem in self._check_row(place, row):
+                    yield place, problem
+            except ValueError as error:
+                yield place, str(error)
 
     def classes(self) -> dict[int, int]:
-        """Return how many who may vote have each weight."""
+        """Return the number of eligible voters with each weight."""
         held: dict[int, int] = {}
         for person in self.people.values():
-            if not person.is_struck and person.group in self._definition.groups:
+            if not person.is_removed and person.group in self._definition.groups:
                 held[person.weight] = held.get(person.weight, 0) + 1
         return held
 
-    def _take(self, place: int, row: bytes) -> Iterator[str]:
+    def _check_row(self, place: int, row: bytes) -> Iterator[str]:
         frozen = place >= self._definition.roll.count
         if row.startswith(b'{"acts"'):
             batch = self._read_batch(row)
-            yield from self._flaws_of(batch, place)
-            for act in map(read_act, batch.acts):
+            yield from self._check_batch(batch, place)
+            for act in map(parse_change, batch.acts):
                 if frozen:
-                    yield from self._late(act)
-                yield from self._do(act, place)
+                    yield from self._check_after_freeze(act)
+                yield from self._apply(act, place)
         elif frozen:
             yield "a voter's new keys, after the freeze"
         else:
             yield from self._new_keys(row)
 
     def _read_batch(self, row: bytes) -> _Batch:
-        def parts(members: Members) -> _Batch:
+        def parts(members: FieldReader) -> _Batch:
             return _Batch(
                 [to_json(each) for each in members.array("acts", 1)],
                 members.data("by", SIGNER_BYTES),
-                members.whole("seq", 1),
+                members.integer("seq", 1),
                 members.data("signature"),
             )
 
-        return Members.read(from_json(row), parts, "batch")
+        return FieldReader.read(from_json(row), parts, "batch")
 
-    def _flaws_of(self, batch: _Batch, place: int) -> Iterator[str]:
-        """Find what is wrong with a batch as a whole. Whatever it is, the next one names it."""
+    def _check_batch(self, batch: _Batch, place: int) -> Iterator[str]:
+        """Check a batch as a whole. The next batch must hash it even if it is invalid."""
         message = batch_message(self._definition.cluster, batch.seq, self._before, batch.acts)
         if batch.seq != self._seq + 1:
             yield f"is batch {batch.seq}, where {self._seq + 1} must be"
@@ -128,7 +133,7 @@ class RollAudit:
             yield "is not signed by a registrar of this cluster"
         self._seq, self._before = batch.seq, digest(message)
 
-    def _late(self, act: Act) -> Iterator[str]:
+    def _check_after_freeze(self, act: Act) -> Iterator[str]:
         if isinstance(act, Reissue):
             self.reissued += 1
             if self.reissued == self._definition.reissues + 1:
@@ -138,61 +143,132 @@ class RollAudit:
         else:
             yield f"a {type(act).__name__.lower()} of voter {act.number}, after the freeze"
 
-    def _do(self, act: Act, place: int) -> Iterator[str]:
+    def _apply(self, act: Act, place: int) -> Iterator[str]:
         person = self.people.get(act.number)
         if isinstance(act, Add):
             if person is not None:
-                yield f"number {act.number} is dealt again"
+                yield f"number {act.number} is assigned twice"
                 return
-            yield from self._enter(act.login_key, act.ballot_key)
-            self.people[act.number] = Person(act.group, act.weight, act.ballot_key, act.name, place)
+            yield from self._register_keys(act.login_key, act.ballot_key)
+            self.people[act.number] = RollEntry(
+                act.group, act.weight, act.ballot_key, act.name, place
+            )
             return
-        if person is None or person.is_struck:
+        if person is None or person.is_removed:
             yield f"number {act.number} is not on the roll"
             return
         match act:
             case Change():
                 person.group, person.weight = act.group, act.weight
-            case Strike():
-                person.is_struck = True
+            case Remove():
+                person.is_removed = True
             case Reissue():
                 if person.own_keys:
-                    yield f"voter {act.number} had made her own keys: nobody may replace them"
-                if act.version != person.pairs + 1:
-                    yield f"the keys of voter {act.number} must have version {person.pairs + 1}"
-                yield from self._enter(act.login_key, act.ballot_key)
-                person.ballot_key, person.pairs = act.ballot_key, person.pairs + 1
+                    yield f"voter {act.number} had made their own keys: nobody may replace them"
+                if act.version != (expected := person.key_version + 1):
+                    yield f"the keys of voter {act.number} must have version {expected}"
+                yield from self._register_keys(act.login_key, act.ballot_key)
+                person.ballot_key, person.key_version = act.ballot_key, person.key_version + 1
 
     def _new_keys(self, row: bytes) -> Iterator[str]:
-        def parts(members: Members) -> tuple[NewKeys, list[bytes]]:
+        def parts(members: FieldReader) -> tuple[NewKeys, list[bytes]]:
             if members.text("act") != "replace-key":
-                raise members.flaw("act", "is none of the roll")
-            ballot, login = members.data("ballot_key", KEY_BYTES), members.data("login_key")
-            keys = NewKeys(members.whole("number", 1), members.whole("version", 1), login, ballot)
-            given = [Members({"s": each}) for each in members.array("signatures", 0, _SIGNERS)]
+                raise members.error("act", "is not a change of the roll")
+            ballot, login = (
+                members.data("ballot_key", PUBLIC_KEY_BYTES),
+                members.data("login_key"),
+            )
+            keys = NewKeys(
+                members.integer("number", 1), members.integer("version", 1), login, ballot
+            )
+            given = [FieldReader({"s": each}) for each in members.array("signatures", 0, _SIGNERS)]
             return keys, [each.data("s") for each in given]
 
-        keys, signatures = Members.read(from_json(row), parts, "new keys")
+        keys, signatures = FieldReader.read(from_json(row), parts, "new keys")
         person = self.people.get(keys.number)
-        if person is None or person.is_struck:
+        if person is None or person.is_removed:
             yield f"number {keys.number} is not on the roll"
             return
-        if keys.version != person.pairs + 1:
-            yield f"the keys of voter {keys.number} must have version {person.pairs + 1}"
+        if keys.version != person.key_version + 1:
+            yield f"the keys of voter {keys.number} must have version {person.key_version + 1}"
         signers = (person.ballot_key, keys.login_key, keys.ballot_key)
         message = keys.message(self._definition.cluster)
         if len(signatures) != _SIGNERS or not all(
             is_signed(key, message, signature)
             for key, signature in zip(signers, signatures, strict=True)
         ):
-            yield f"voter {keys.number} has not signed her new keys"
-        yield from self._enter(keys.login_key, keys.ballot_key)
-        person.ballot_key, person.pairs, person.own_keys = keys.ballot_key, keys.version, True
+            yield f"voter {keys.number} has not signed their new keys"
+        yield from self._register_keys(keys.login_key, keys.ballot_key)
+        person.ballot_key, person.key_version, person.own_keys = keys.ballot_key, keys.version, True
 
-    def _enter(self, *keys: bytes) -> Iterator[str]:
+    def _register_keys(self, *keys: bytes) -> Iterator[str]:
         for key in keys:
             if key in self._keys:
-                yield "a key stands on the roll twice"
+                yield "a key is on the roll twice"
             if is_of_small_order(key):
                 yield "a key that anybody can sign for"
             self._keys.add(key)
+
+
+MAX_LIST_BYTES = 256 * MIB
+
+_REQUIRED_COLUMNS = ("number", "name", "salt")
+_FORMULA = ("'=", "'+", "'-", "'@")  # escaped against CSV injection
+
+
+class ListedVoter(NamedTuple):
+    """A row of the list. `salt` and `weight` are empty if the list lacks them."""
+
+    name: str
+    salt: bytes
+    weight: str
+
+
+def read_voter_list(text: str) -> dict[int, ListedVoter]:
+    """Parse the list, which is CSV with a header, by voter number. Raises ValueError."""
+    reader = csv.DictReader(StringIO(text.removeprefix("\ufeff"), newline=""), strict=True)
+    listed: dict[int, ListedVoter] = {}
+    try:
+        if not set(_REQUIRED_COLUMNS) <= set(reader.fieldnames or ()):
+            raise ValueError(f"the list must have the columns {', '.join(_REQUIRED_COLUMNS)}")
+        for row in reader:
+            number, person = _read_list_row(row, reader.line_num)
+            if number in listed:
+                raise ValueError(f"line {reader.line_num} of the list: {number} is there twice")
+            listed[number] = person
+    except csv.Error:
+        raise ValueError(f"line {reader.line_num + 1} of the list can't be read") from None
+    return listed
+
+
+def list_differences(
+    people: Mapping[int, RollEntry], listed: Mapping[int, ListedVoter]
+) -> Iterator[str]:
+    """Yield what differs between the roll and the list, both by number."""
+    for number, person in sorted(people.items()):
+        if person.is_removed:
+            continue
+        if number not in listed:
+            yield f"number {number} is on the roll, and not on the list"
+            continue
+        name, salt, weight = listed[number]
+        if salt and hash_name(name, number, salt) != person.name:
+            yield f"number {number} is somebody else on the roll than on the list"
+        if weight and weight != str(person.weight):
+            yield f"number {number} has weight {person.weight}, and {weight} on the list"
+    for number in sorted(listed.keys() - people.keys()):
+        yield f"number {number} is on the list, and not on the roll"
+
+
+def _read_list_row(row: Mapping[str, object], line: int) -> tuple[int, ListedVoter]:
+    cells = {name: _unescape_cell(cell) for name, cell in row.items() if isinstance(cell, str)}
+    try:
+        salt = bytes.fromhex(cells["salt"])
+        number = int(cells["number"].replace("-", ""))
+        return number, ListedVoter(cells["name"], salt, cells.get("weight", ""))
+    except (KeyError, ValueError):
+        raise ValueError(f"line {line} of the list can't be read") from None
+
+
+def _unescape_cell(cell: str) -> str:
+    return cell[1:] if cell.startswith(_FORMULA) else cell

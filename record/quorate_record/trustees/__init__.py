@@ -1,1 +1,1 @@
-"""What a trustee does: on a machine of her own, offline, with files that people hand on."""
+"""A trustee's work: setup, decryption and key recovery, offline and by exchanging files."""

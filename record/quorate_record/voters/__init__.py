@@ -1,1 +1,1 @@
-"""What a voter does herself: keep her ballot, find it in every list, complain with proof."""
+"""Individual verification: a voter keeps a ballot, finds it in every list, and can complain."""

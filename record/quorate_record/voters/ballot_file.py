@@ -1,29 +1,29 @@
-"""The voter's own file: with it she can cast her ballot again, find it in every list, and complain.
+"""The voter's ballot file, for resending the ballot, verifying it and complaining.
 
-It is written, and on the disk, before the ballot is sent for the first time; only what is in it is
-ever sent. Whoever has it and the published record sees how she voted: it belongs to her alone.
+The file is synced to disk before the ballot is first sent, and only its content is ever sent. It
+reveals the vote, so the voter must keep it secret.
 """
 
 from dataclasses import dataclass
 
-from quorate_proto.signing.canonical import from_json, to_json
-from quorate_proto.signing.members import MemberError, Members
-from quorate_proto.signing.signatures import SIGNATURE_BYTES, is_signed
-from quorate_proto.signing.writing import to_base64
-from quorate_record.papers import messages
-from quorate_record.papers.definition import KEY_BYTES, Definition
-from quorate_record.papers.receipts import Receipt
-from quorate_record.sealing.sealing import SEED_BYTES, SealedBallot, seal_ballot
+from quorate_common.files.reading import MIB
+from quorate_proto.signing.ed25519 import SIGNATURE_BYTES, is_signed
+from quorate_proto.signing.encoding import FieldReader, MemberError, from_json, to_base64, to_json
+from quorate_record.crypto.onion import SEED_BYTES, SealedBallot, seal_ballot
+from quorate_record.formats import signed_messages
+from quorate_record.formats.ballots import Receipt
+from quorate_record.formats.definition import PUBLIC_KEY_BYTES, Definition
 
 VERSION = 1
+MAX_BYTES = 4 * MIB  # the definition is in the file
 
 
 @dataclass(frozen=True, slots=True)
 class BallotFile:
-    """A ballot that was sealed and signed. `key`: her public ballot key; `answers`: her vote.
+    """An encrypted and signed ballot. `key` is the voter's public ballot key.
 
-    `number`: hers on the roll, to cast it again. Who verifies takes it from her letter, not from
-    here: somebody else may have made the file.
+    `number` is the voter's number, for resending. Verification takes the number from the letter
+    instead, since somebody else may have made the file.
     """
 
     definition: Definition
@@ -41,7 +41,7 @@ class BallotFile:
 
     @property
     def written(self) -> bytes:
-        """The file. The ballot's own bytes are in it, so that a later program sends the same."""
+        """The file. It includes the ciphertext, so that a later version sends the same bytes."""
         members: dict[str, object] = {
             "ballot": to_base64(self.sealed().cast),
             "definition": from_json(self.definition.written),
@@ -60,17 +60,17 @@ class BallotFile:
     @classmethod
     def read(cls, written: bytes) -> "BallotFile":
         """Read a file. Raises ValueError if its ballot is not what its seed and vote give."""
-        return Members.read(from_json(written), _read, "ballot file")
+        return FieldReader.read(from_json(written), _read, "ballot file")
 
 
-def _read(members: Members) -> BallotFile:
-    members.whole("version", VERSION, VERSION)
+def _read(members: FieldReader) -> BallotFile:
+    members.integer("version", VERSION, VERSION)
     definition = Definition.read(to_json(members.mapping("definition")))
     found = BallotFile(
         definition=definition,
-        number=members.whole("number", 1),
-        weight=members.whole("weight", 1),
-        key=members.data("key", KEY_BYTES),
+        number=members.integer("number", 1),
+        weight=members.integer("weight", 1),
+        key=members.data("key", PUBLIC_KEY_BYTES),
         answers=tuple(members.array("vote")),
         seed=members.data("seed", SEED_BYTES),
         signature=members.data("signature", SIGNATURE_BYTES),
@@ -80,7 +80,7 @@ def _read(members: Members) -> BallotFile:
     if found.sealed().cast != cast_bytes:
         raise MemberError("ballot", "is not what the seed and the vote give: the file was changed")
     if not is_signed(
-        found.key, messages.ballot(definition.e, found.key, cast_bytes), found.signature
+        found.key, signed_messages.ballot(definition.e, found.key, cast_bytes), found.signature
     ):
-        raise MemberError("signature", "is not good")
+        raise MemberError("signature", "is invalid")
     return found

@@ -1,0 +1,297 @@
+"""The table of actions: every kind of row in the audit log, with its fields and its wording.
+
+Nodes parse officers' actions with it, and the command line and the desk describe rows with it. The
+handlers are registered under the same names in `quorate_replication.state.commands.officers`.
+
+Names and fields are signed and stored, so they never change. The fields of an action on a sealed
+election are checked by the auditor's rules, in `quorate_record.audit.actions`.
+"""
+
+from collections.abc import Callable, Mapping
+from datetime import UTC, datetime, timedelta
+from typing import NamedTuple, cast
+
+from quorate_common.data_format import DataFormat
+from quorate_proto.signing.confusables import MAX_NAME_BYTES
+from quorate_proto.signing.encoding import MAX_JSON_INT, FieldReader, MemberError, from_json
+
+MAX_OBJECT_BYTES = 16 << 10
+MAX_SEALED_OBJECT_BYTES = 2 * MAX_OBJECT_BYTES
+"""An action on a sealed election may list evidence."""
+MAX_REASON_BYTES = 500
+MAX_GROUPS = 200
+_HASH_BYTES = 32
+
+Fields = Mapping[str, object]
+
+
+class PutDraft(NamedTuple):
+    """Store a draft in place of the one with hash `replaces`. An empty `definition` deletes it."""
+
+    name: str
+    definition: bytes
+    replaces: bytes
+
+
+class Announce(NamedTuple):
+    """Turn the draft with hash `definition` into an election."""
+
+    name: str
+    definition: bytes
+
+
+class Extend(NamedTuple):
+    """Move an election's end to a later time."""
+
+    name: str
+    ends_us: int
+
+
+class Close(NamedTuple):
+    """End an election now."""
+
+    name: str
+
+
+class Publish(NamedTuple):
+    """Publish an election's result."""
+
+    name: str
+
+
+class Annul(NamedTuple):
+    """Annul an election."""
+
+    name: str
+    reason: str
+
+
+class TakeOver(NamedTuple):
+    """Transfer an election to another voter, or to the officers if `to` is empty."""
+
+    name: str
+    to: str
+
+
+class SetCreators(NamedTuple):
+    """Set the groups whose voters may create elections. None means every voter."""
+
+    groups: tuple[str, ...] | None
+
+
+class WithdrawCandidate(NamedTuple):
+    """Take a candidate out of the count of the question with this id."""
+
+    name: str
+    question: str
+    candidate: str
+
+
+class CastingVote(NamedTuple):
+    """Decide the tied motion with this id."""
+
+    name: str
+    question: str
+    yes: bool
+
+
+class SealedAction(NamedTuple):
+    """Any action on a sealed election."""
+
+    fields: Fields
+
+
+ElectionAction = Extend | Close | Publish | TakeOver | WithdrawCandidate | CastingVote
+"""The actions that change an announced election, which is not sealed."""
+UnsealedAction = PutDraft | Announce | Annul | SetCreators | ElectionAction
+
+
+class ActionType(NamedTuple):
+    """One kind of row. Without `parse` and `sealed`, only nodes write it."""
+
+    wording: str | Callable[[Fields], str]
+    """An English template over the row's fields, or a function that chooses one."""
+    parse: Callable[[FieldReader], UnsealedAction] | None = None
+    """Reads the fields, if officers can sign it for anything but a sealed election."""
+    sealed: bool = False
+    """Whether officers can sign it for a sealed election."""
+    since: DataFormat = DataFormat.OFFICERS
+    """The first data format that has it."""
+
+
+def _(text: str) -> str:
+    """Mark a text for the translation catalogues."""
+    return text
+
+
+def _name(fields: FieldReader, field: str = "name") -> str:
+    return fields.text(field, MAX_NAME_BYTES, least=1)
+
+
+def _optional_hash(fields: FieldReader, field: str) -> bytes:
+    value = fields.data(field)
+    if len(value) not in (0, _HASH_BYTES):
+        raise fields.error(field, f"must have {_HASH_BYTES} bytes or none, not {len(value)}")
+    return value
+
+
+def _parse_creators(fields: FieldReader) -> SetCreators:
+    if not fields.has("everyone"):
+        groups = fields.array("groups", 0, MAX_GROUPS)
+        return SetCreators(tuple(_name(FieldReader({"groups": each}), "groups") for each in groups))
+    if not fields.flag("everyone"):
+        raise fields.error("everyone", "must be true, or missing")
+    return SetCreators(None)
+
+
+def read_withdrawal(fields: FieldReader) -> tuple[str, str]:
+    """Read the question's id and the candidate's name of a withdrawal."""
+    return _name(fields, "question"), _name(fields, "withdrawn")
+
+
+def read_casting_vote(fields: FieldReader) -> tuple[str, bool]:
+    """Read the question's id of a casting vote, and whether the vote is yes."""
+    if (vote := fields.text("vote")) not in ("yes", "no"):
+        raise fields.error("vote", 'must be "yes" or "no"')
+    return _name(fields, "question"), vote == "yes"
+
+
+def _word_casting_vote(fields: Fields) -> str:
+    if fields.get("vote") == "yes":
+        return _("recorded the casting vote for the motion %(question)s in %(name)s")
+    return _("recorded the casting vote against the motion %(question)s in %(name)s")
+
+
+def _word_draft(fields: Fields) -> str:
+    return _("drafted %(name)s") if fields.get("definition") else _("deleted the draft of %(name)s")
+
+
+def _word_take_over(fields: Fields) -> str:
+    if fields.get("to"):
+        return _("transferred %(name)s to %(to)s")
+    return _("transferred %(name)s to the officers")
+
+
+def _word_creators(fields: Fields) -> str:
+    if "everyone" in fields:
+        return _("allowed every voter to create elections")
+    if fields.get("groups"):
+        return _("allowed voters of %(groups)s to create elections")
+    return _("allowed only officers to create elections")
+
+
+ACTION_TYPES: Mapping[str, ActionType] = {
+    "draft": ActionType(
+        _word_draft,
+        lambda f: PutDraft(
+            _name(f), _optional_hash(f, "definition"), _optional_hash(f, "replaces")
+        ),
+    ),
+    "announce": ActionType(
+        _("announced %(name)s"),
+        lambda f: Announce(_name(f), f.data("definition", _HASH_BYTES)),
+        sealed=True,
+    ),
+    "extend": ActionType(
+        _("moved the end of %(name)s to %(ends)s"),
+        lambda f: Extend(_name(f), f.integer("ends", -MAX_JSON_INT)),
+        sealed=True,
+    ),
+    "close": ActionType(_("closed %(name)s"), lambda f: Close(_name(f))),
+    "publish": ActionType(_("published the result of %(name)s"), lambda f: Publish(_name(f))),
+    "annul": ActionType(
+        _("annulled %(name)s: %(reason)s"),
+        lambda f: Annul(_name(f), f.text("reason", MAX_REASON_BYTES, least=1)),
+        sealed=True,
+    ),
+    "take-over": ActionType(
+        _word_take_over, lambda f: TakeOver(_name(f), f.text("to", MAX_NAME_BYTES))
+    ),
+    "creators": ActionType(_word_creators, _parse_creators),
+    "withdraw-candidate": ActionType(
+        _("recorded that %(withdrawn)s withdrew from the question %(question)s in %(name)s"),
+        lambda f: WithdrawCandidate(_name(f), *read_withdrawal(f)),
+        sealed=True,
+        since=DataFormat.ELECTORATES,
+    ),
+    "casting-vote": ActionType(
+        _word_casting_vote,
+        lambda f: CastingVote(_name(f), *read_casting_vote(f)),
+        sealed=True,
+        since=DataFormat.ELECTORATES,
+    ),
+    # Sealed elections only.
+    "freeze": ActionType(_("froze the roll for a sealed election"), sealed=True),
+    "thaw": ActionType(_("unfroze the roll"), sealed=True),
+    "close-early": ActionType(
+        _("ended the voting in %(name)s early"), sealed=True, since=DataFormat.ELECTORATES
+    ),
+    "page": ActionType(_("approved the voting page of %(name)s"), sealed=True),
+    "lost": ActionType(_("declared the key of trustee %(layer)s of %(name)s lost"), sealed=True),
+    "go-on": ActionType(
+        _("let the opening of %(name)s continue with layer %(layer)s"), sealed=True
+    ),
+    "lengthen": ActionType(_("gave the trustees of %(name)s %(opening_days)s days"), sealed=True),
+    "outcome": ActionType(_("published the outcome of %(name)s"), sealed=True),
+    "confirm": ActionType(_("confirmed the outcome of %(name)s"), sealed=True),
+    # Written by nodes, for officers' unsigned calls.
+    "register": ActionType(_("registered a voter, or replaced a voter's key")),
+    "unregister": ActionType(_("removed a voter from the roll")),
+    "roll": ActionType(_("changed the signed roll")),
+    # Written by nodes, for events.
+    "count": ActionType(_("counted %(name)s")),
+    "differs": ActionType(_("a ballot with a receipt is missing from the ballots of %(name)s")),
+    "here": ActionType(_("trustee %(layer)s of %(name)s still has their key")),
+    "restored": ActionType(_("node %(node)s of %(name)s lost its log of receipts")),
+    "seen": ActionType(_("auditor %(auditor)s witnessed a step of %(name)s")),
+}
+BEFORE_ANNOUNCEMENT = ("freeze", "thaw")
+"""These name a sealed election by its `id`. All later actions name it by its hash, `election`."""
+
+
+def parse_action(name: str, data: bytes) -> UnsealedAction | SealedAction:
+    """Parse an officer's action from its name and canonical JSON. Raises MemberError."""
+    _check_size(data, MAX_SEALED_OBJECT_BYTES)
+    try:
+        value = from_json(data)
+    except ValueError as error:
+        raise MemberError("object", str(error)) from None
+    members, fields = FieldReader(value), cast("Fields", value)
+    if name in BEFORE_ANNOUNCEMENT:
+        return SealedAction(fields)
+    if members.has("election"):
+        # Every released node rejects this, and replicas must agree. Only `lost` has a field `by`.
+        if (first := next(iter(fields))) not in ("by", "election"):
+            raise members.error(first, "is not a known field")
+        return SealedAction(fields)
+    parse = ACTION_TYPES[name].parse if name in ACTION_TYPES else None
+    if parse is None:
+        known = ", ".join(each for each, kind in ACTION_TYPES.items() if kind.parse)
+        raise MemberError("what", f"must be one of {known}")
+    _check_size(data, MAX_OBJECT_BYTES)
+    return FieldReader.read(value, parse)
+
+
+def _check_size(data: bytes, limit: int) -> None:
+    if len(data) > limit:
+        raise MemberError("object", f"has {len(data)} bytes, {limit} are allowed")
+
+
+def describe_action(name: str, fields: Fields) -> tuple[str, dict[str, object]] | None:
+    """Return a row's English template and the values for it. `ends` becomes a datetime.
+
+    Returns None for a row that this version cannot describe, such as one from a newer cluster.
+    """
+    if name not in ACTION_TYPES:
+        return None
+    wording = ACTION_TYPES[name].wording
+    template = wording if isinstance(wording, str) else wording(fields)
+    values = dict(fields)
+    if isinstance(ends := fields.get("ends"), int):
+        values["ends"] = datetime.fromtimestamp(0, UTC) + timedelta(microseconds=ends)
+    if isinstance(groups := fields.get("groups"), list):
+        values["groups"] = ", ".join(map(str, cast("list[object]", groups)))
+    try:
+        return (template, values) if template % values else None
+    except KeyError:
+        return None

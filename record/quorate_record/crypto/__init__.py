@@ -1,0 +1,1 @@
+"""Ballot encryption, and the keys and key shares of trustees."""

@@ -1,1 +1,0 @@
-"""Evidence: what convicts a node or a trustee, and nobody can make up."""

@@ -1,1 +1,0 @@
-"""The record as a file: the same bytes from every node."""

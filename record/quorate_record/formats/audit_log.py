@@ -1,0 +1,72 @@
+"""The rows of the audit log: officers' signed actions, and the cluster's own rows.
+
+Rule 1: an action's id is used once. The cluster's rows have no id, signer or signature.
+Rule 2: for an action that is not about a sealed election, the audit checks the signature but not
+the payload.
+Rule 3: a row attributes to an officer only what they signed. The exceptions are a few unsigned
+calls, whose rows have an id and an officer on the nodes' word alone. In a lab nobody has a
+certificate, and rows have only an id.
+"""
+
+from collections.abc import Mapping
+from typing import NamedTuple
+
+from quorate_proto.signing.actions import ID_BYTES, action_message
+from quorate_proto.signing.encoding import FieldReader, from_json, to_base64, to_json
+from quorate_proto.signing.roll import SIGNER_BYTES
+
+UNSIGNED_ACTIONS = frozenset({"annul", "creators", "register", "roll", "unregister"})
+"""The actions that officers do not sign. None is about a sealed election."""
+
+
+class Action(NamedTuple):
+    """A row. `at_us` is the cluster's clock, and `by` identifies the signer's certificate."""
+
+    at_us: int
+    by: bytes
+    id: bytes
+    payload: Mapping[str, object]
+    signature: bytes
+    what: str
+    written: bytes
+
+    def message(self, cluster: bytes) -> bytes:
+        """Return what its officer signed."""
+        return action_message(cluster, self.id, self.what, to_json(self.payload))
+
+    @property
+    def has_required_fields(self) -> bool:
+        """Whether the row has a signer, an id and a signature, or needs none (rule 3)."""
+        if self.signature:
+            return bool(self.by and self.id)
+        return not self.by or (bool(self.id) and self.what in UNSIGNED_ACTIONS)
+
+    def is_about(self, e: bytes) -> bool:
+        """Return whether the row names this election."""
+        return self.payload.get("election") == to_base64(e)
+
+
+def read(written: bytes) -> Action:
+    """Read a row. Raises ValueError."""
+
+    def row(members: FieldReader) -> Action:
+        at_us = members.integer("at")
+        by, action_id = members.data("by"), members.data("id")
+        if len(by) not in (0, SIGNER_BYTES) or len(action_id) not in (0, ID_BYTES):
+            raise members.error("by", f"and id must have {ID_BYTES} bytes or none")
+        payload = members.mapping("object")
+        return Action(
+            at_us, by, action_id, payload, members.data("signature"), members.text("what"), written
+        )
+
+    return FieldReader.read(from_json(written), row, "row")
+
+
+def read_embedded(value: object) -> Action:
+    """Parse a row that is embedded in another document."""
+    return read(to_json(value))
+
+
+def embedded_json(action: Action) -> object:
+    """Return a row for embedding in another document."""
+    return from_json(action.written)

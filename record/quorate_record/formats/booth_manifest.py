@@ -1,0 +1,109 @@
+"""The booth's manifest: the list of its files, and the page hash.
+
+Every web server serves the same folder at `/booth/`. `/booth/files.json` lists all other files in
+canonical JSON, ascending by name: `{"files": [{"name", "sha256", "size"}], "version": 1}`. The
+*page hash* is the SHA-256 of that manifest, as `sha256sum files.json` shows. Officers sign it in
+the definition or in a `page` action.
+
+Rule 1: a name cannot leave the folder, and needs no escaping in a URL.
+Rule 2: the folder's own URL serves `index.html`.
+Rule 3: bundles are made from the folder's scripts, and are listed and served like them.
+"""
+
+import re
+from collections.abc import Iterable, Iterator, Mapping
+from pathlib import Path
+from typing import NamedTuple
+
+from quorate_common.files.reading import read_bytes
+from quorate_proto.signing.encoding import FieldReader, digest, from_json, to_base64, to_json
+from quorate_record.formats.module_bundle import with_bundles
+
+PATH = "booth/"
+"""Relative to the address of the voting site."""
+MANIFEST, INDEX = "files.json", "index.html"
+MAX_FILES = 200
+MAX_BYTES = 16 << 20
+"""For all files together."""
+MAX_MANIFEST_BYTES = 64 << 10
+_HASH_BYTES = 32
+_MAX_NAME_BYTES = 200
+_NAME = re.compile(r"[A-Za-z0-9_][A-Za-z0-9_.-]*(/[A-Za-z0-9_][A-Za-z0-9_.-]*)*")
+
+
+class PageFile(NamedTuple):
+    """One file of the page."""
+
+    name: str
+    sha256: bytes
+    size: int
+
+    @classmethod
+    def of(cls, name: str, content: bytes) -> "PageFile":
+        """Return a file by its content."""
+        return cls(name, digest(content), len(content))
+
+
+def write_manifest(contents: Mapping[str, bytes]) -> bytes:
+    """Return `files.json` for file contents by name. Raises ValueError if they are no booth."""
+    files = [PageFile.of(name, contents[name]) for name in sorted(contents)]
+    listed = [
+        {"name": file.name, "sha256": to_base64(file.sha256), "size": file.size} for file in files
+    ]
+    written = to_json({"files": listed, "version": 1})
+    read_manifest(written)
+    return written
+
+
+def read_manifest(written: bytes) -> tuple[PageFile, ...]:
+    """Parse `files.json`. Raises ValueError, which names the invalid field."""
+    if len(written) > MAX_MANIFEST_BYTES:
+        raise ValueError(f"the list of files has more than {MAX_MANIFEST_BYTES >> 10} KiB")
+    return FieldReader.read(from_json(written), _files, "page")
+
+
+def hash_of(written: bytes) -> bytes:
+    """Return the page hash of a manifest."""
+    return digest(written)
+
+
+def read_folder(folder: Path) -> dict[str, bytes]:
+    """Return the booth's files in a folder, with their bundles. Raises OSError and ValueError."""
+    sources = {
+        path.relative_to(folder).as_posix(): read_bytes(path, MAX_BYTES)
+        for path in folder.rglob("*")
+        if path.is_file() and path != folder / MANIFEST
+    }
+    return with_bundles(sources)
+
+
+def differences(wanted: Iterable[PageFile], found: Iterable[PageFile]) -> Iterator[tuple[str, str]]:
+    """Yield the name of each file that differs, and how."""
+    one, other = ({file.name: file for file in files} for files in (wanted, found))
+    for name in sorted(one | other):
+        if name not in other:
+            yield name, "is missing"
+        elif name not in one:
+            yield name, "is not a part of the page"
+        elif one[name] != other[name]:
+            yield name, "has other bytes"
+
+
+def _files(members: FieldReader) -> tuple[PageFile, ...]:
+    members.integer("version", 1, 1)
+    files = members.each("files", _file, 1, MAX_FILES)
+    names = [file.name for file in files]
+    if names != sorted(set(names)):
+        raise members.error("files", "must ascend by name, none of them twice")
+    if INDEX not in names:
+        raise members.error("files", f"have no {INDEX}")
+    if sum(file.size for file in files) > MAX_BYTES:
+        raise members.error("files", f"have more than {MAX_BYTES >> 20} MiB")
+    return files
+
+
+def _file(members: FieldReader) -> PageFile:
+    name = members.text("name", _MAX_NAME_BYTES)
+    if not _NAME.fullmatch(name) or name == MANIFEST:
+        raise members.error("name", f"can't be that of a file of the page: {name!a}")
+    return PageFile(name, members.data("sha256", _HASH_BYTES), members.integer("size"))

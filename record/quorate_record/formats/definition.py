@@ -1,0 +1,376 @@
+"""The definition of a sealed election, which all parties sign before voting opens.
+
+Rule 1: it never changes. Only the end may move, before it has passed, by an action in the audit
+log: to a later time, or to the present if the definition has `close_by_hand`.
+Rule 2: it names every party that the election depends on, with their keys: trustees, nodes and
+auditors.
+Rule 3: its hash E is on every letter, as a fingerprint. A client encrypts a ballot for no other E.
+Rule 4: all ballots are padded to one length, so that the length reveals nothing.
+"""
+
+from base64 import b32decode, b32encode
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field
+
+from quorate_counting import Question, QuestionError
+from quorate_counting.questions import MAX_TEXT_BYTES
+from quorate_proto.signing.ed25519 import is_of_small_order
+from quorate_proto.signing.encoding import FieldReader, MemberError, from_json, to_base64, to_json
+from quorate_record.formats.signed_messages import Head, Signer, election_hash
+from quorate_record.formats.x25519 import is_public_key
+
+_SAMPLE_TRACKER = "A" * 32
+
+
+def max_ballot_bytes(questions: Sequence[Question]) -> int:
+    """Return the length of the longest ballot for these questions."""
+    return len(
+        to_json({"tracker": _SAMPLE_TRACKER, "vote": [_longest_answer(each) for each in questions]})
+    )
+
+
+def _longest_answer(question: Question) -> object:
+    """Return an answer with the longest possible encoding."""
+    count = len(question.choices)
+    last = range(count - question.max, count)  # the highest numbers are the longest
+    if question.kind == "choosing":
+        return list(last)
+    if question.kind == "ranking":
+        return [[choice] for choice in last]
+    few = len(str(question.best)) < len("-1")  # then a missing score is the longer one
+    scored = question.min if few else question.max
+    return [question.best] * scored + [-1] * (count - scored)
+
+
+HASH_BYTES = PUBLIC_KEY_BYTES = 32
+ID_BYTES = 16
+SUITE = [32, 1, 1]  # of RFC 9180: X25519, HKDF-SHA256, AES-128-GCM
+MAX_TRUSTEES, MAX_NODES, MAX_AUDITORS = 7, 25, 100
+MAX_CLASSES, MAX_GROUPS, MAX_QUESTIONS = 1000, 200, 100
+MAX_OTHER_CAS = 20
+RULES_VERSION = 3
+"""The version with decision rules, descriptions, early closing and a key holder.
+
+Its outcome states the electorate.
+"""
+OFFICER = "officer"
+"""The only value of `key_holder`."""
+MAX_TITLE_BYTES, MAX_NAME_BYTES = 1000, 256
+PADDED_STEP, MAX_PADDED = 64, 4096
+SMALL_CLASS_POLICIES = ("accept", "withhold")
+FINGERPRINT_BYTES = 20
+FINGERPRINT_LENGTH = 32
+"""In characters, without the dashes."""
+
+
+@dataclass(frozen=True, slots=True)
+class Trustee:
+    """A trustee, who decrypts one layer. The keys are for this election only."""
+
+    name: str
+    opening_key: bytes
+    deposit_key: bytes
+    signing_key: bytes
+
+
+@dataclass(frozen=True, slots=True)
+class WeightClass:
+    """The number of voters who have one weight when the roll is frozen."""
+
+    weight: int
+    holders: int
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Definition:
+    """A sealed election. Times are microseconds since 1970 UTC; waits are seconds."""
+
+    auditors: tuple[Signer, ...]
+    ca: bytes
+    classes: tuple[WeightClass, ...]
+    cluster: bytes
+    complaints_s: int
+    election_id: bytes
+    ends_us: int
+    groups: tuple[str, ...]
+    late_roll: bool
+    min_cast: int
+    min_class: int
+    nodes: tuple[Signer, ...]
+    opening_days: int
+    opens_us: int
+    padded: int
+    page: bytes
+    questions: tuple[Question, ...]
+    reissues: int
+    roll: Head
+    salt: bytes
+    small: str
+    title: str
+    trustees: tuple[Trustee, ...]
+    wait_board_s: int
+    wait_last_s: int
+    other_cas: tuple[bytes, ...] = ()
+    """The certificates (DER) of the cluster's previous or next certificate authorities."""
+    description: str = ""
+    """A text in Markdown, shown above the questions."""
+    close_by_hand: bool = False
+    """Whether an officer may end the voting early."""
+    key_holder: str = ""
+    """`OFFICER` if the only trustee is the officer who runs the election, or else empty."""
+    version: int = field(init=False, compare=False)
+    """The oldest version that can express it."""
+    written: bytes = field(init=False, repr=False, compare=False)
+    """Its canonical JSON."""
+    e: bytes = field(init=False, repr=False, compare=False)
+    """The election hash."""
+
+    def __post_init__(self) -> None:
+        """Compute the version, the encoding and the hash once."""
+        version = 2 if self.other_cas else 1
+        has_new_field = self.description or self.close_by_hand or self.key_holder
+        if has_new_field or any(question.version > 1 for question in self.questions):
+            version = RULES_VERSION
+        object.__setattr__(self, "version", version)
+        object.__setattr__(self, "written", to_json(self._as_json()))
+        object.__setattr__(self, "e", election_hash(self.written))
+
+    @classmethod
+    def read(cls, written: bytes) -> "Definition":
+        """Parse canonical JSON. Raises ValueError, which names the invalid field."""
+        definition = FieldReader.read(from_json(written), _read, "definition")
+        if definition.written != written:
+            raise MemberError("definition.questions", "are not in canonical form")
+        return definition
+
+    @property
+    def majority(self) -> int:
+        """The number of nodes that must sign for the cluster."""
+        return len(self.nodes) // 2 + 1
+
+    @property
+    def helpers(self) -> int:
+        """The number of trustees needed to recover a lost key; 0 if recovery is impossible."""
+        count = len(self.trustees)
+        return count // 2 + 1 if count > 2 else 0  # noqa: PLR2004 - sharing needs three
+
+    def entry_bytes(self, layer: int) -> int:
+        """Return the length of a ballot after `layer` layers are decrypted."""
+        return self.padded + 48 * (len(self.trustees) - layer)
+
+    def _as_json(self) -> dict[str, object]:
+        members: dict[str, object] = {
+            "auditors": [{"key": to_base64(each.key), "name": each.name} for each in self.auditors],
+            "ca": to_base64(self.ca),
+            "classes": [{"holders": of.holders, "weight": of.weight} for of in self.classes],
+            "cluster": to_base64(self.cluster),
+            "complaints": self.complaints_s,
+            "election": to_base64(self.election_id),
+            "ends": self.ends_us,
+            "groups": list(self.groups),
+            "late_roll": self.late_roll,
+            "min_cast": self.min_cast,
+            "min_class": self.min_class,
+            "nodes": [{"name": n.name, "receipt_key": to_base64(n.key)} for n in self.nodes],
+            "opening_days": self.opening_days,
+            "opens": self.opens_us,
+            "padded": self.padded,
+            "questions": [question.as_json() for question in self.questions],
+            "reissues": self.reissues,
+            "roll": {"count": self.roll.count, "root": to_base64(self.roll.root)},
+            "salt": to_base64(self.salt),
+            "small": self.small,
+            "suite": SUITE,
+            "title": self.title,
+            "trustees": [trustee_json(each) for each in self.trustees],
+            "version": self.version,
+            "wait_board": self.wait_board_s,
+            "wait_last": self.wait_last_s,
+        }
+        if self.other_cas:
+            members["other_cas"] = list(map(to_base64, self.other_cas))
+        if self.description:
+            members["description"] = self.description
+        if self.close_by_hand:
+            members["close_by_hand"] = True
+        if self.key_holder:
+            members["key_holder"] = self.key_holder
+        return members | ({"page": to_base64(self.page)} if self.page else {})
+
+
+def format_fingerprint(e: bytes) -> str:
+    """Return the election fingerprint: 32 characters in groups of four, never shortened."""
+    letters = b32encode(e[:FINGERPRINT_BYTES]).decode()
+    return "-".join(letters[at : at + 4] for at in range(0, len(letters), 4))
+
+
+def parse_fingerprint(typed: str) -> bytes:
+    """Return the first 20 bytes of E from a typed fingerprint. Raises ValueError."""
+    letters = "".join(typed.replace("-", " ").split()).upper()
+    if len(letters) != FINGERPRINT_LENGTH or not letters.isascii():
+        raise ValueError(
+            f"an election fingerprint has {FINGERPRINT_LENGTH} characters, not {len(letters)}"
+        )
+    try:
+        return b32decode(letters)
+    except ValueError:
+        raise ValueError("an election fingerprint has only letters and the digits 2 to 7") from None
+
+
+read_printed = parse_fingerprint  # the released name
+
+
+def read_head(members: FieldReader) -> Head:
+    """Parse a tree head."""
+    return Head(members.integer("count"), members.data("root", HASH_BYTES))
+
+
+def trustee_json(trustee: Trustee) -> dict[str, str]:
+    """Return a trustee as JSON values."""
+    return {
+        "deposit_key": to_base64(trustee.deposit_key),
+        "name": trustee.name,
+        "opening_key": to_base64(trustee.opening_key),
+        "signing_key": to_base64(trustee.signing_key),
+    }
+
+
+def _read(members: FieldReader) -> Definition:
+    version = members.integer("version", 1, RULES_VERSION)
+    others = members.array("other_cas", 1, MAX_OTHER_CAS) if members.has("other_cas") else []
+    has_description = members.has("description")
+    if members.array("suite") != SUITE:
+        raise members.error("suite", f"must be {SUITE}: this program knows no other")
+    close_by_hand, has_key_holder = members.has("close_by_hand"), members.has("key_holder")
+    if close_by_hand and not members.flag("close_by_hand"):
+        raise members.error("close_by_hand", "must be true, or missing")
+    if has_key_holder and members.text("key_holder") != OFFICER:
+        raise members.error("key_holder", f'must be "{OFFICER}", or missing')
+    definition = Definition(
+        auditors=members.each("auditors", lambda each: _signer(each, "key"), 0, MAX_AUDITORS),
+        ca=members.data("ca", HASH_BYTES),
+        classes=members.each("classes", _class, 1, MAX_CLASSES),
+        close_by_hand=close_by_hand,
+        cluster=members.data("cluster", ID_BYTES),
+        complaints_s=members.integer("complaints"),
+        description=members.text("description", MAX_TEXT_BYTES, least=1) if has_description else "",
+        election_id=members.data("election", ID_BYTES),
+        ends_us=members.integer("ends", 1),
+        groups=tuple(_text(each, members) for each in members.array("groups", 1, MAX_GROUPS)),
+        key_holder=OFFICER if has_key_holder else "",
+        late_roll=members.flag("late_roll"),
+        min_cast=members.integer("min_cast", 1),
+        min_class=members.integer("min_class", 1),
+        nodes=members.each("nodes", lambda each: _signer(each, "receipt_key"), 1, MAX_NODES),
+        opening_days=members.integer("opening_days"),
+        opens_us=members.integer("opens"),
+        other_cas=tuple(FieldReader({"other_cas": each}).data("other_cas") for each in others),
+        padded=members.integer("padded", PADDED_STEP, MAX_PADDED),
+        page=members.data("page", HASH_BYTES) if members.has("page") else b"",
+        questions=_questions(members),
+        reissues=members.integer("reissues"),
+        roll=members.inner("roll", read_head),
+        salt=members.data("salt", ID_BYTES),
+        small=members.text("small"),
+        title=members.text("title", MAX_TITLE_BYTES, least=1),
+        trustees=members.each("trustees", read_trustee, 1, MAX_TRUSTEES),
+        wait_board_s=members.integer("wait_board"),
+        wait_last_s=members.integer("wait_last"),
+    )
+    if version != definition.version:
+        raise members.error("version", f"must be {definition.version} for what it uses")
+    for member, reason in _inconsistencies(definition):
+        raise members.error(member, reason)
+    return definition
+
+
+def _signer(members: FieldReader, key: str) -> Signer:
+    return Signer(members.text("name", MAX_NAME_BYTES, least=1), _signing_key(members, key))
+
+
+def read_trustee(members: FieldReader) -> Trustee:
+    """Parse a trustee's name and keys."""
+    return Trustee(
+        members.text("name", MAX_NAME_BYTES, least=1),
+        _encryption_key(members, "opening_key"),
+        _encryption_key(members, "deposit_key"),
+        _signing_key(members, "signing_key"),
+    )
+
+
+def _class(members: FieldReader) -> WeightClass:
+    return WeightClass(members.integer("weight", 1), members.integer("holders", 1))
+
+
+def _signing_key(members: FieldReader, member: str) -> bytes:
+    key = members.data(member, PUBLIC_KEY_BYTES)
+    if is_of_small_order(key):
+        raise members.error(member, "is a key that anybody can sign for")
+    return key
+
+
+def _encryption_key(members: FieldReader, member: str) -> bytes:
+    key = members.data(member, PUBLIC_KEY_BYTES)
+    if not is_public_key(key):
+        raise members.error(member, "is not a usable X25519 key")
+    return key
+
+
+def _text(value: object, members: FieldReader) -> str:
+    if not isinstance(value, str) or not 0 < len(value.encode()) <= MAX_NAME_BYTES:
+        raise members.error("groups", f"must be names of 1 to {MAX_NAME_BYTES} bytes")
+    return value
+
+
+def _questions(members: FieldReader) -> tuple[Question, ...]:
+    try:
+        asked = members.array("questions", 1, MAX_QUESTIONS)
+        return tuple(Question.from_json(each) for each in asked)
+    except QuestionError as error:
+        raise members.error("questions", str(error)) from None
+
+
+def _inconsistencies(definition: Definition) -> Iterator[tuple[str, str]]:
+    """Yield the fields that contradict others, with the reason."""
+    d = definition
+    weights = [each.weight for each in d.classes]
+    if weights != sorted(set(weights)):
+        yield "classes", "must ascend by weight, none of them twice"
+    if min(each.holders for each in d.classes) < d.min_class:
+        yield "classes", f"a weight has fewer than {d.min_class} holders (min_class)"
+    if list(d.groups) != sorted(set(d.groups)):
+        yield "groups", "must ascend, none of them twice"
+    if d.opens_us >= d.ends_us:
+        yield "opens", "must be before the end"
+    if d.key_holder and len(d.trustees) != 1:
+        yield "key_holder", "must be the only trustee"
+    if d.small not in SMALL_CLASS_POLICIES:
+        yield "small", f"must be {' or '.join(SMALL_CLASS_POLICIES)}"
+    if d.padded % PADDED_STEP:
+        yield "padded", f"must be a multiple of {PADDED_STEP}"
+    if d.padded < max_ballot_bytes(d.questions):
+        yield "padded", f"a ballot may have {max_ballot_bytes(d.questions)} bytes"
+    yield from _duplicates(d)
+
+
+def _duplicates(d: Definition) -> Iterator[tuple[str, str]]:
+    """Yield the fields that repeat a name, an id or a key, with the reason."""
+    named: dict[str, Sequence[Signer | Trustee]] = {
+        "auditors": d.auditors,
+        "nodes": d.nodes,
+        "trustees": d.trustees,
+    }
+    for member, people in named.items():
+        if _has_duplicates([each.name for each in people]):
+            yield member, "two have the same name"
+    if _has_duplicates([question.id for question in d.questions]):
+        yield "questions", "two have the same id"
+    keys = [each.key for each in (*d.auditors, *d.nodes)]
+    for trustee in d.trustees:
+        keys += [trustee.opening_key, trustee.deposit_key, trustee.signing_key]
+    if _has_duplicates(keys):
+        yield "trustees", "a key appears twice in the definition"
+
+
+def _has_duplicates(values: Sequence[object]) -> bool:
+    return len(set(values)) < len(values)

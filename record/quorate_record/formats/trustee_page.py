@@ -1,0 +1,61 @@
+"""The trustee's page: one HTML file that has its script, styles and texts inside.
+
+The file depends on the sources alone. So every server of one release serves the same bytes, and a
+trustee can compare the SHA-256 of a saved copy with that of any other installation.
+"""
+
+import re
+from base64 import b64encode
+from pathlib import Path
+from string import Template
+from typing import NamedTuple
+
+from quorate_proto.signing.encoding import digest
+from quorate_record.formats.module_bundle import bundle
+
+FILE_NAME = "quorate-trustee.html"
+_ANY_SITE = "https: http://127.0.0.1:* http://localhost:*"
+"""A saved file learns the site from the trustee's link."""
+_ENDS_ELEMENT = re.compile(r"</script|</style|<!--", re.IGNORECASE)
+
+
+class TrusteePage(NamedTuple):
+    """The file, and the Content Security Policy inside it."""
+
+    content: bytes
+    policy: str
+
+
+def read_sources(package: Path) -> dict[str, bytes]:
+    """Return the scripts that the page may import, by their path in the web server's package."""
+    scripts = [path for part in ("booth", "trustee") for path in (package / part).rglob("*.js")]
+    return {path.relative_to(package).as_posix(): path.read_bytes() for path in scripts}
+
+
+def build(package: Path) -> TrusteePage:
+    """Build the page from the web server's package. Raises OSError and ValueError."""
+    script = bundle("trustee/main.js", read_sources(package)).decode()
+    style = "".join(
+        (package / part / "style.css").read_text("utf-8") for part in ("booth", "trustee")
+    )
+    if found := _ENDS_ELEMENT.search(script + style):
+        raise ValueError(f"a source contains {found[0]}, which cannot stand inside the page")
+    policy = "; ".join(
+        (
+            "default-src 'none'",
+            f"script-src {_hash_source(script)}",
+            f"style-src {_hash_source(style)}",
+            "img-src data:",
+            f"connect-src {_ANY_SITE}",
+            "form-action 'none'",
+            "base-uri 'none'",
+            "require-trusted-types-for 'script'",
+        )
+    )
+    template = Template((package / "trustee/page.html").read_text("utf-8"))
+    content = template.substitute(policy=policy, script=script, style=style)
+    return TrusteePage(content.encode(), policy)
+
+
+def _hash_source(text: str) -> str:
+    return f"'sha256-{b64encode(digest(text.encode())).decode()}'"

@@ -1,1 +1,0 @@
-"""Every document of a sealed election: how it is written, what is signed, what must be true."""

@@ -1,1 +1,0 @@
-"""Ballots in layers: sealed by voters, opened by trustees one after another."""

@@ -1,0 +1,316 @@
+"""A trustee's step of the mix net: decrypting one layer, for all weights together.
+
+`require_ready` checks the conditions for decrypting, or for releasing key shares:
+
+Rule 1: the record passes the audit, it is this layer's turn, and the election is not annulled.
+Rule 2: the definition's waits have passed: for the board before the first layer, for the previous
+list before the last layer, and for a declared loss before its shares are used. A wait starts when
+the trustee first saw the item, by their own clock. It starts earlier if two auditors witnessed the
+step earlier, but never before the close.
+Rule 3: the trustee knows of no evidence against a trustee, no missing ballot with a majority's
+receipt, and no `differs` row, unless an officers' override lists it.
+Rule 4: if the previous layer dropped many ballots, officers have given an override.
+
+`begin` and `open_ballots` keep a key from being used as a decryption oracle:
+
+Rule 5: a key decrypts only one set of ballots, ever. The input's hash is recorded in the signing
+log, and by the trustee on paper, before the first ballot is decrypted.
+Rule 6: a second copy of a key knows nothing of the first. It decrypts only the input noted on
+paper, or needs the trustee's signed statement that the first copy decrypted nothing.
+Rule 7: an interrupted trustee repeats the step and gets the same bytes.
+"""
+
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
+
+from cryptography.hazmat.primitives.asymmetric.x25519 import X25519PrivateKey
+
+from quorate_proto.signing import merkle
+from quorate_proto.signing.encoding import to_base64, u64
+from quorate_record.audit.actions import SECOND_US, ElectionHistory, KeyLoss
+from quorate_record.audit.audit import audit
+from quorate_record.audit.layers import election_history, has_lost_key, step_hashes
+from quorate_record.audit.reader import Record
+from quorate_record.crypto.onion import LayerInput, open_layer
+from quorate_record.evidence import Evidence, ReceiptEvidence, evidence_hash, verify_evidence
+from quorate_record.formats import archive, signed_messages
+from quorate_record.formats.definition import Definition
+from quorate_record.formats.signed_messages import Signed
+from quorate_record.formats.tally import Copies, Opening, has_many_losses, split_entries
+from quorate_record.trustees.session import RefusedError, TooEarlyError, TrusteeSession
+
+
+@dataclass(frozen=True, slots=True)
+class AuditedRecord:
+    """A record that passed the audit. `steps` are the complete steps' hashes, from the board."""
+
+    record: Record
+    history: ElectionHistory
+    steps: Sequence[bytes]
+
+    @classmethod
+    def read(cls, files: Mapping[str, bytes], definition: Definition) -> "AuditedRecord":
+        """Audit a record. Raises RefusedError if it has findings or is of another election."""
+        report, record = audit(files, e=definition.e)
+        if record is None or report.findings:
+            where, what, _ = report.findings[0]
+            more = len(report.findings) - 1
+            rest = f", and {more} more; `quorate audit` lists all" if more else ""
+            raise RefusedError(f"something is wrong with the record: {where} {what}{rest}")
+        steps = step_hashes(record)
+        return cls(record, election_history(record, steps), steps)
+
+    @property
+    def turn(self) -> int:
+        """The next layer to decrypt: 0 before the board, n + 1 after the last layer."""
+        return len(self.steps)
+
+    @property
+    def is_over(self) -> bool:
+        """Whether the trustees' keys are no longer needed."""
+        return self.history.final_action is not None and self.record.final is not None
+
+    def layer_input(self, layer: int, weight: int) -> Sequence[LayerInput]:
+        """Return the ballots to decrypt."""
+        if layer == 1:
+            rows = self.record.rows
+            return [LayerInput(row.ballot, row.key) for row in rows if row.weight == weight]
+        return [LayerInput(entry) for entry in self.record.lists[layer - 1, weight]]
+
+    def name(self, trustee: int) -> str:
+        """Return a trustee's name."""
+        return self.record.definition.trustees[trustee - 1].name
+
+    def has_lost_key(self, trustee: int, layer: int) -> bool:
+        """Return whether a trustee cannot help with a layer, having lost their own key."""
+        return has_lost_key(self.record, self.history, trustee, layer)
+
+    def loss(self, layer: int) -> KeyLoss | None:
+        """Return a layer's active loss, if its substitute can still decrypt."""
+        standing = [
+            each
+            for each in self.history.active_losses(layer)
+            if not self.history.active_losses(each.by)
+        ]
+        return standing[-1] if standing else None
+
+    def seen_us(self, step: bytes) -> list[int]:
+        """Return when each auditor first witnessed a step, ascending."""
+        first: dict[object, int] = {}
+        for row in self.record.actions:
+            payload = row.payload
+            if row.what == "seen" and payload.get("step") == to_base64(step):
+                auditor, time_us = payload["auditor"], payload["time"]
+                if row.is_about(self.record.definition.e) and isinstance(time_us, int):
+                    first[auditor] = min(time_us, first.get(auditor, time_us))
+        return sorted(first.values())
+
+
+_MIN_WITNESSES = 2
+"""The number of auditors who must witness a step for their time to count."""
+
+
+@dataclass(frozen=True, slots=True)
+class DecryptionContext:
+    """A trustee's session and a record, with the trustee's clock and any evidence received."""
+
+    session: TrusteeSession
+    audited: AuditedRecord
+    now_us: int
+    evidence_known: Sequence[Evidence] = ()
+
+
+def require_ready(context: DecryptionContext, layer: int, loss: KeyLoss | None = None) -> None:
+    """Raise RefusedError or TooEarlyError unless a layer may be decrypted.
+
+    `loss` is given if the layer's own trustee has lost the key.
+    """
+    audited = context.audited
+    waits = list(_waits(context, layer, loss)) if audited.turn == layer else []
+    for problem in _problems(audited, layer, context.evidence_known):
+        raise RefusedError(problem)
+    for reason, from_us in sorted(waits, key=lambda wait: -wait[1]):
+        if context.now_us < from_us:
+            raise TooEarlyError(reason, from_us)
+
+
+def wait_s(definition: Definition, layer: int) -> int:
+    """Return how long a layer's input must be public before it is decrypted."""
+    waits = [definition.wait_board_s] if layer == 1 else []
+    if layer == len(definition.trustees):
+        waits.append(definition.wait_last_s)
+    return max(waits, default=0)
+
+
+def _problems(
+    audited: AuditedRecord, layer: int, evidence_known: Sequence[Evidence]
+) -> Iterator[str]:
+    if audited.history.final_action is not None:
+        yield "the election is confirmed or annulled, so no more ballots may be opened"
+    if not audited.turn:
+        yield "the record has no board yet: voting has not ended, or the nodes have yet to sign"
+    if audited.turn > layer:
+        yield "these ballots are opened already"
+    if audited.turn < layer:
+        yield f"it is the turn of {audited.name(audited.turn)}: try again with a newer record"
+    overrides = [each for each in audited.history.overrides if each.layer <= layer]
+    overridden = {each for override in overrides for each in override.evidence}
+    for evidence in evidence_known:
+        if evidence_hash(evidence) not in overridden and (
+            party := _blocking_party(audited, evidence)
+        ):
+            yield f"there is evidence against {party}, and officers have not overruled it"
+    if set(audited.history.differs) - overridden:
+        yield "a ballot with a receipt is not on the board: officers must overrule that, or annul"
+    before = [each for (of, _), each in audited.record.openings.items() if of == layer - 1]
+    allowed = any(each.layer == layer for each in overrides)
+    if any(map(has_many_losses, before)) and not allowed:
+        yield f"{audited.name(layer - 1)} lost many ballots: officers must overrule that, or annul"
+
+
+def _blocking_party(audited: AuditedRecord, evidence: Evidence) -> str:
+    """Return the parties at fault if the evidence blocks decryption, or ""."""
+    parties = verify_evidence(evidence, audited.record).parties
+    if isinstance(evidence, ReceiptEvidence):
+        definition = audited.record.definition
+        if len(evidence.receipt.signers(definition)) < definition.majority:
+            return ""
+    elif not any(party.startswith("trustee ") for party in parties):
+        return ""
+    return ", ".join(parties)
+
+
+def _waits(
+    context: DecryptionContext, layer: int, loss: KeyLoss | None
+) -> Iterator[tuple[str, int]]:
+    """Yield the reason and the end of each wait. This starts waits that have not begun."""
+    audited, definition = context.audited, context.audited.record.definition
+    step = audited.steps[layer - 1]
+    since_us, seen = _first_seen_us(context, step), audited.seen_us(step)
+    if len(seen) >= _MIN_WITNESSES:
+        since_us = min(since_us, max(seen[_MIN_WITNESSES - 1], audited.history.closed_us))
+    until_us = since_us + wait_s(definition, layer) * SECOND_US
+    yield "voters must first have time to check their ballots", until_us
+    if loss is not None:
+        until_us = _first_seen_us(context, loss.id) + definition.wait_last_s * SECOND_US
+        name = audited.name(layer)
+        yield f"{name} must first have time to object that the key is not lost", until_us
+
+
+def _first_seen_us(context: DecryptionContext, what: bytes) -> int:
+    """Return when the trustee first saw an item, and record it if that is now."""
+    log_key = f"seen {to_base64(what)}"
+    return int.from_bytes(context.session.signing_log.record_once(log_key, u64(context.now_us)))
+
+
+@dataclass(frozen=True, slots=True)
+class LayerKey:
+    """A layer's opening key, and the helpers' signatures if it was recovered."""
+
+    layer: int
+    key: X25519PrivateKey
+    helpers: tuple[Signed, ...] = ()
+
+
+def needs_statement(session: TrusteeSession, layer: int) -> bool:
+    """Return whether this is a second copy of a key, and has not begun the layer (rule 6)."""
+    return session.signing_log.is_key_copy and session.signing_log.get(_log_key(layer)) is None
+
+
+def begin(
+    context: DecryptionContext, layer: int, paper: bytes | None = None, *, first: bool = False
+) -> bytes:
+    """Record the hash of the layer's input and return it, for the trustee to note on paper.
+
+    `context` must have passed `require_ready`. `paper` is the prefix of the hash noted on paper, if
+    another copy of the key began. With `first` the trustee states that no other copy has decrypted
+    anything. Raises RefusedError if the key may not decrypt this input.
+    """
+    session, step = context.session, context.audited.steps[layer - 1]
+    log_key = _log_key(layer)
+    if paper is not None and not step.startswith(paper):
+        raise RefusedError("your paper names other ballots than these; a key may open only one set")
+    if paper is None and needs_statement(session, layer):
+        if not first:
+            raise RefusedError(
+                "this is a second copy of your key: enter what you noted when the first copy began "
+                "opening (--paper), or confirm that it opened nothing (--never-opened)"
+            )
+        statement = signed_messages.never_opened(session.definition().e, session.number)
+        session.signing_log.record_once("word", session.keys.signing.sign(statement))
+    if session.signing_log.record_once(log_key, step) != step:
+        raise RefusedError(
+            "this key has begun to open other ballots, and may open only one set: if these "
+            "are the right ones, the election must be held again"
+        )
+    return step
+
+
+def open_ballots(
+    context: DecryptionContext, layer_key: LayerKey, progress: Callable[[], object] = lambda: None
+) -> dict[str, bytes]:
+    """Decrypt a layer and return the files to upload. Raises RefusedError.
+
+    `progress` is called after each ballot.
+    """
+    session, audited, layer = context.session, context.audited, layer_key.layer
+    if session.signing_log.get(_log_key(layer)) != audited.steps[layer - 1]:
+        raise RefusedError("the ballots to open have not been recorded yet")
+    files: dict[str, bytes] = {}
+    accounts: list[bytes] = []
+    for weight in audited.record.weights():
+        entries, account = _open_weight(context, layer_key, weight, progress)
+        accounts.append(account.written)
+        files[archive.list_name(layer, weight)] = b"".join(entries)
+        files[archive.account_name(layer, weight)] = account.written
+    after = signed_messages.next_step(audited.steps[layer - 1], accounts)
+    if session.signing_log.record_once(f"opened {layer}", after) != after:
+        raise RefusedError("this is not what you signed for these ballots before")
+    return files
+
+
+def is_opened(context: DecryptionContext, layer: int, files: Mapping[str, bytes]) -> bool:
+    """Return whether these files are the trustee's output for the layer that is still next."""
+    audited, after = context.audited, context.session.signing_log.get(f"opened {layer}")
+    if after is None or audited.turn != layer:
+        return False
+    accounts: list[bytes] = []
+    for weight in audited.record.weights():
+        account = files.get(archive.account_name(layer, weight), b"")
+        entries = files.get(archive.list_name(layer, weight), b"")
+        try:
+            entry_bytes = audited.record.definition.entry_bytes(layer)
+            if merkle.root(split_entries(entries, entry_bytes)) != Opening.read(account).after:
+                return False
+        except ValueError:
+            return False
+        accounts.append(account)
+    return signed_messages.next_step(audited.steps[layer - 1], accounts) == after
+
+
+def _open_weight(
+    context: DecryptionContext, layer_key: LayerKey, weight: int, progress: Callable[[], object]
+) -> tuple[tuple[bytes, ...], Opening]:
+    """Return the output list of one weight, and its signed account."""
+    audited, layer = context.audited, layer_key.layer
+    definition, layer_input = audited.record.definition, audited.layer_input(layer, weight)
+    opened = open_layer(definition, layer, weight, layer_key.key, layer_input, progress=progress)
+    account = Opening(
+        layer=layer,
+        weight=weight,
+        before=merkle.root(each.box for each in layer_input),
+        after=merkle.root(opened.entries),
+        taken=len(layer_input),
+        kept=len(opened.entries),
+        surplus=opened.surplus,
+        unopened=opened.unopened,
+        copies=tuple(Copies(count, entry) for entry, count in opened.copies),
+        by=context.session.number,
+        helpers=layer_key.helpers,
+    )
+    message = account.message(definition.e, audited.record.previous(layer, weight) or b"")
+    return opened.entries, replace(account, signature=context.session.keys.signing.sign(message))
+
+
+def _log_key(layer: int) -> str:
+    return f"opens {layer}"

@@ -1,0 +1,282 @@
+"""Individual verification: finding a voter's ballot on the board, in every list and in the count.
+
+The search runs on the whole record, locally, so no server learns which ballot is the voter's. The
+voter number comes from the letter, which exposes a ballot file made with somebody else's key.
+"""
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+from enum import StrEnum
+from textwrap import wrap
+from typing import NamedTuple
+
+from quorate_counting.naming import describe_answer
+from quorate_record.audit.reader import Record
+from quorate_record.audit.report import COLUMNS, Report, sanitize, verdict, wrapped
+from quorate_record.evidence import Evidence, LayerEvidence, ReceiptEvidence
+from quorate_record.formats import ballots
+from quorate_record.formats.definition import format_fingerprint
+from quorate_record.voters.ballot_file import BallotFile
+
+_MAX_DIGITS = 20
+
+
+def parse_voter_number(text: str) -> int:
+    """Parse a voter's number, with or without dashes and spaces. Raises ValueError."""
+    digits = "".join(text.replace("-", " ").split())
+    if not (digits.isascii() and digits.isdigit() and len(digits) <= _MAX_DIGITS and int(digits)):
+        raise ValueError("must be the number on your letter, such as 958-863-224-031")
+    return int(digits)
+
+
+class CheckState(StrEnum):
+    """The result of one check."""
+
+    FOUND = "found"
+    NOT_YET = "not yet"
+    MISSING = "missing"
+
+
+class BallotCheck(NamedTuple):
+    """One check: what was looked for, and the result."""
+
+    what: str
+    state: CheckState
+
+
+class Complaint(NamedTuple):
+    """Evidence that a voter can submit. `shown_to` is who could read the vote from it, or ""."""
+
+    evidence: Evidence
+    shown_to: str
+
+
+def check_ballot(ballot: BallotFile, number: int, record: Record) -> Iterator[BallotCheck]:
+    """Yield the checks of a ballot, in the order of the election. Raises ValueError.
+
+    `number` is the voter's number, from the letter. The record must have been audited.
+    """
+    if ballot.definition.e != record.definition.e:
+        raise ValueError("the ballot file is from another election, not from this record")
+    yield BallotCheck(
+        f"your key is that of number {number}", _check_key(record, number, ballot.key)
+    )
+    sealed, trustees = ballot.sealed(), record.definition.trustees
+    if record.board is None:
+        yield BallotCheck("your ballot on the board", CheckState.NOT_YET)
+        return
+    on_board = any(row.key == ballot.key and row.ballot == sealed.cast for row in record.rows)
+    yield BallotCheck(
+        "your ballot on the board", CheckState.FOUND if on_board else CheckState.MISSING
+    )
+    if weight := mismatched_weight(ballot, record):
+        what = f"your ballot for weight {weight}: it was sealed for {ballot.weight}, and can't open"
+        yield BallotCheck(what, CheckState.MISSING)
+        return
+    if ballot.weight in record.withheld():
+        yield BallotCheck("so few ballots had your weight that they stay sealed", CheckState.FOUND)
+        return
+    for layer, trustee in enumerate(trustees, 1):
+        entries = record.lists.get((layer, ballot.weight))
+        last = " (your vote, as it counts)" if layer == len(trustees) else ""
+        what = f"your ballot when {trustee.name} had opened it{last}"
+        opening = record.openings.get((layer, ballot.weight))
+        if opening is not None and opening.by != layer and opening.by <= len(trustees):
+            substitute = trustees[opening.by - 1].name
+            what = f"your ballot when {substitute} had opened it for {trustee.name}{last}"
+        if entries is None:
+            yield BallotCheck(what, CheckState.NOT_YET)
+        else:
+            there = sealed.layers[layer] in entries
+            yield BallotCheck(what, CheckState.FOUND if there else CheckState.MISSING)
+
+
+def mismatched_weight(ballot: BallotFile, record: Record) -> int:
+    """Return the ballot's weight on the board if it was encrypted for another weight, or 0.
+
+    In that case the voter was given a false weight. No trustee is at fault, and there is no
+    evidence.
+    """
+    cast = ballot.sealed().cast
+    own_rows = (row for row in record.rows if row.key == ballot.key and row.ballot == cast)
+    return next((row.weight for row in own_rows if row.weight != ballot.weight), 0)
+
+
+def never_accepted(ballot: BallotFile, record: Record) -> bool:
+    """Return whether a ballot is off the board and has no receipt, and so was never cast."""
+    if record.board is None or (ballot.receipt and ballot.receipt.signers(record.definition)):
+        return False
+    cast = ballot.sealed().cast
+    return not any(row.ballot == cast for row in record.rows)
+
+
+def has_voted(record: Record, number: int) -> bool:
+    """Return whether the board has a ballot with this voter number."""
+    return any(row.number == number for row in record.rows)
+
+
+def complaint(ballot: BallotFile, record: Record) -> Complaint | None:
+    """Return the evidence that a ballot was dropped, if there is any."""
+    sealed, trustees = ballot.sealed(), record.definition.trustees
+    if record.board is None or mismatched_weight(ballot, record):
+        return None
+    if not any(row.key == ballot.key and row.ballot == sealed.cast for row in record.rows):
+        return None if ballot.receipt is None else Complaint(ReceiptEvidence(ballot.receipt), "")
+    for layer in range(1, len(trustees) + 1):
+        entries = record.lists.get((layer, ballot.weight))
+        if entries is None:
+            return None
+        if sealed.layers[layer] not in entries:
+            evidence = LayerEvidence(
+                record.definition.e,
+                layer,
+                ballot.weight,
+                sealed.layers[layer - 1],
+                sealed.layers[layer],
+                sealed.ephemerals[layer - 1],
+            )
+            later = " and ".join(trustee.name for trustee in trustees[layer:])
+            return Complaint(evidence, later or "everybody")
+    return None
+
+
+def _check_key(record: Record, number: int, key: bytes) -> CheckState:
+    person = record.people.get(number)
+    if person is not None and person.ballot_key == key:
+        return CheckState.FOUND
+    # Before the board, the record has only the frozen roll, without replaced letters.
+    return CheckState.MISSING if record.board is not None else CheckState.NOT_YET
+
+
+_WIDTH = max(map(len, CheckState)) + 2
+_WRONG_KEY = (
+    "Is that the number on your letter? Then this file was made with another key than the one that "
+    "counts for you: somebody else has made it, or your keys were replaced since."
+)
+_NEVER_ACCEPTED = (
+    "This ballot was never accepted: it has no receipt, and it is not on the board. It does not "
+    "count."
+)
+_OTHER_CAST = (
+    "Another ballot was cast under your number. Check that one with its own file. If you cast "
+    "none, tell the election officers at once."
+)
+_NONE_CAST = "No ballot was cast under your number."
+_IF_CONFIRMED = (
+    "Were you told that this very ballot was cast? Then use the file with its receipt, and tell "
+    "the election officers at once."
+)
+
+
+@dataclass(frozen=True, slots=True)
+class Verification:
+    """What became of a ballot. `tracker` and `vote` are empty until it is fully decrypted.
+
+    `vote` has one line for each question. `never_accepted` means that the ballot has no receipt and
+    is not on the board. `number_voted` means that the board has some ballot with the voter's
+    number.
+    """
+
+    title: str
+    e: bytes
+    checks: tuple[BallotCheck, ...]
+    tracker: str
+    vote: tuple[str, ...]
+    report: Report
+    never_accepted: bool = False
+    number_voted: bool = False
+
+    @property
+    def is_good(self) -> bool:
+        """Whether nothing is missing so far, and nothing is wrong with the record."""
+        return self.report.is_good and all(step.state != CheckState.MISSING for step in self.checks)
+
+    def as_json(self) -> dict[str, object]:
+        """Return the result as JSON values, including the vote as counted."""
+        return {
+            "election": format_fingerprint(self.e),
+            "findings": len(self.report.findings),
+            "good": self.is_good,
+            "looks": [{"state": step.state.value, "what": step.what} for step in self.checks],
+            "never_accepted": self.never_accepted,
+            "reached": self.report.reached,
+            "title": self.title,
+            "tracker": self.tracker,
+            "vote": list(self.vote),
+        }
+
+    def lines(self) -> Iterator[str]:
+        """Yield the result as text, with advice if something is missing."""
+        yield from wrap(sanitize(self.title), COLUMNS)
+        yield f"Fingerprint: {format_fingerprint(self.e)}"
+        yield f"Stage: {self.report.reached}."
+        yield ""
+        for step in self.checks[:1] if self.never_accepted else self.checks:
+            yield from wrapped(f"{step.state:<{_WIDTH}}{step.what}", _WIDTH)
+        if self.never_accepted:
+            other = _OTHER_CAST if self.number_voted else _NONE_CAST
+            for paragraph in (_NEVER_ACCEPTED, other, _IF_CONFIRMED):
+                yield ""
+                yield from wrapped(paragraph)
+        if self.vote:
+            yield ""
+            yield f"Your vote is in the last list under the tracker {self.tracker}:"
+            for line in self.vote:
+                yield from wrapped(f"  {line}", 4)
+        if self.checks[0].state == CheckState.MISSING:
+            yield ""
+            yield from wrapped(_WRONG_KEY)
+        if not self.report.is_good:
+            yield ""
+            yield from wrapped(f"The record itself: {verdict(self.report)}")
+
+
+def verify(ballot: BallotFile, number: int, record: Record, report: Report) -> Verification:
+    """Verify a ballot against a record and its `report`, which is anchored with the ballot's E.
+
+    `number` is the voter's, from the letter. Raises ValueError for a record of another election.
+    """
+    definition, found = ballot.definition, tuple(check_ballot(ballot, number, record))
+    sealed, lines = ballot.sealed(), tuple[str, ...]()
+    last = record.lists.get((len(definition.trustees), ballot.weight), ())
+    if sealed.layers[-1] in last:
+        vote = ballots.read(definition, sealed.layers[-1])
+        lines = (
+            (f"invalid, and not counted: {vote}",)
+            if isinstance(vote, str)
+            else _describe_vote(vote, record)
+        )
+    tracker = sealed.tracker if lines else ""
+    return Verification(
+        definition.title,
+        definition.e,
+        found,
+        tracker,
+        lines,
+        report,
+        never_accepted=never_accepted(ballot, record),
+        number_voted=has_voted(record, number),
+    )
+
+
+def check_abstention(record: Record, number: int) -> BallotCheck:
+    """Check that the board has no ballot for a voter who did not vote.
+
+    Raises ValueError for a number that is not on the roll, so that a typo does not look like
+    success.
+    """
+    if number not in record.people:
+        raise ValueError(f"nobody on the roll has number {number}; take yours from your letter")
+    what = f"nobody has voted in the name of number {number}"
+    if record.board is None:
+        return BallotCheck(what, CheckState.NOT_YET)
+    return BallotCheck(what, CheckState.MISSING if has_voted(record, number) else CheckState.FOUND)
+
+
+def _describe_vote(vote: ballots.Vote, record: Record) -> tuple[str, ...]:
+    """Return the answers in the names on the ballot, a line for each question."""
+    questions = record.definition.questions
+    return tuple(
+        f"{' '.join(question.text.split())}  {describe_answer(question, answer)}"
+        for question, answer in zip(questions, vote.answers, strict=True)
+    )
