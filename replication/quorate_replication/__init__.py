@@ -1,15 +1,17 @@
-"""The election state machine, and the one way to make it replicated and durable.
+"""The election state machine, and the Raft layer that replicates and persists it.
 
-`state` is pure: batches of commands in, outcomes out. Around it, `raft`, `storage` and `wire` make
-every member apply the same batches, and `Replica` is what a node uses: it proposes commands, reads
-the state and reports on the cluster. This room may import the protos alone. Begin with
-`state/elections.py`, then `replica.py`; docs/REPLICATION.md tells the rest.
+`state` is pure: it turns batches of commands into outcomes. `raft`, `storage` and `transport` make
+every member apply the same batches, and know nothing of elections. `machine` connects the two. A
+node uses `Replica` to propose commands, read the state and report on the cluster.
+
+This package imports `quorate_record` and the packages below it. Start with `state/machine.py`, then
+`replica.py`.
 """
 
 from quorate_replication.engine import Engine, EngineStatus, Role
 from quorate_replication.errors import ClusterError, NotCommitted, OutcomeUnknown, Overloaded
 from quorate_replication.replica import Replica
-from quorate_replication.state.elections import Elections
+from quorate_replication.state.machine import Elections
 from quorate_replication.state.outcome import Outcome
 
 __all__ = [

@@ -1,33 +1,24 @@
-"""The seam between a replica and the consensus that drives it.
+"""The interfaces of the consensus engine: to the replica above it, and to the state machine.
 
-The engine owns the log, the state and a thread of its own. Everything passed to it returns at
-once; the answers come in that thread.
+The engine owns the log, the state and a thread. Calls return at once; callbacks run in that thread.
+
+Raft treats commands, results and snapshots as opaque. `quorate_replication.machine` implements the
+interface for elections.
 """
 
 import enum
-from collections.abc import Callable
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass
-from typing import Protocol
+from typing import Any, Protocol, TypeVar
 
-from quorate_replication.errors import EngineStartError
-from quorate_replication.roster import NOBODY, Roster
-from quorate_replication.state.elections import Elections
-from quorate_replication.state.outcome import Outcome
+from quorate_replication.membership import EMPTY_CONFIG, ClusterConfig
+from quorate_replication.runtime import Job, run_job
 
-__all__ = [
-    "Committed",
-    "Engine",
-    "EngineStartError",
-    "EngineStatus",
-    "Refused",
-    "Role",
-    "Settled",
-    "Unknown",
-]
+S_co = TypeVar("S_co", covariant=True)
 
 
 class Role(enum.Enum):
-    """What a member is in the current term."""
+    """A member's role in the current term."""
 
     LEADER = "leader"
     FOLLOWER = "follower"
@@ -43,50 +34,50 @@ class EngineStatus:
     leader: str = ""
     """The leader's name; empty while it knows none."""
     first_index: int = 1
-    """Of the log: what is before it is in the snapshot."""
-    matches: tuple[tuple[str, int], ...] = ()
-    """As leader: each peer, and up to where its copy of the log is known to match."""
+    """The first index in the log. Earlier entries are in the snapshot."""
+    match_indexes: tuple[tuple[str, int], ...] = ()
+    """On a leader: each peer with its match index."""
     commit_index: int = 0
     applied_index: int = 0
     caught_up: bool = False
     """It knows a leader and has applied all that the leader had committed when last heard."""
     votes: bool = True
-    """Whether it counts in elections and commits; see `storage.membership` and `roster`."""
+    """Whether it counts in elections and commits; see `storage.identity`."""
     standing: str = "voter"
     """Or `asking` (its disk is empty), `replacing` (it catches up with a new disk), `learner` (it
     will vote in a moment)."""
-    roster: Roster = NOBODY
-    """Who the members are, as far as it knows."""
-    listing: object = None
-    """Of elections, as far as they are applied here; see `Elections.listing`."""
+    configuration: ClusterConfig = EMPTY_CONFIG
+    """The cluster configuration in effect on this member."""
+    cache_token: object = None
+    """The state machine's `cache_token` at the applied index."""
 
 
 @dataclass(frozen=True, slots=True)
 class Committed:
     """The entry is committed and applied here; `outcomes` are its commands', in order."""
 
-    outcomes: list[Outcome]
+    outcomes: Sequence[Any]
 
 
 @dataclass(frozen=True, slots=True)
-class Refused:
+class Dropped:
     """Definite: the entry is in no log, or can never be committed."""
 
     why: str
 
 
 @dataclass(frozen=True, slots=True)
-class Unknown:
+class Indeterminate:
     """Indefinite: the entry may be committed, now or later."""
 
     why: str
 
 
-Settled = Committed | Refused | Unknown
+ProposalResult = Committed | Dropped | Indeterminate
 
 
-class Engine(Protocol):
-    """Consensus over one log of batches, and the state that they made."""
+class Engine(Protocol[S_co]):
+    """Consensus on one log, and the state that results from applying it."""
 
     @property
     def status(self) -> EngineStatus:
@@ -94,38 +85,97 @@ class Engine(Protocol):
         ...
 
     @property
-    def state(self) -> Elections:
-        """The state itself, which the engine's thread may be changing; see `Replica.glance`."""
+    def state(self) -> S_co:
+        """The live state, which the engine's thread may be changing; see `Replica.peek`."""
         ...
 
     async def start(self) -> None:
         """Start; return once it listens to its peers. Raises EngineStartError."""
         ...
 
-    def submit(self, entry: bytes, done: Callable[[Settled], None]) -> None:
+    def submit(self, entry: bytes, done: Callable[[ProposalResult], None]) -> None:
         """Propose an entry; `done` is called at most once, perhaps never."""
         ...
 
-    def propose_roster(
-        self, roster: Roster, done: Callable[[Settled], None], *, forced: bool
+    def propose_config(
+        self, config: ClusterConfig, done: Callable[[ProposalResult], None], *, forced: bool
     ) -> None:
-        """Propose who the members are next; like `submit`.
+        """Propose the next cluster configuration, like `submit`.
 
-        `forced`: even if no majority of them seems to work at the moment.
+        With `forced`, propose it even if it has no live quorum.
         """
         ...
 
     def read_index(self, ready: Callable[[bool], None]) -> None:
-        """Call `ready` with True once the state here shows all that was acknowledged before.
+        """Call `ready(True)` once the local state reflects every earlier acknowledged write.
 
-        False: nobody can tell now; nothing was written.
+        `ready(False)` means that no leader could confirm this.
         """
         ...
 
-    def inspect(self, job: Callable[[Elections], None]) -> None:
-        """Run `job` on the state, between two entries; it must not change it or raise."""
+    def inspect(self, job: Callable[[S_co], None]) -> None:
+        """Run `job` on the state, between two entries; it must not change it or raise.
+
+        The engine's own callbacks may call this too.
+        """
         ...
 
     async def stop(self) -> None:
-        """Hand leadership over if it is ours, then end; takes a few seconds at most."""
+        """Transfer leadership if this member leads, then stop. Takes a few seconds at most."""
         ...
+
+
+S = TypeVar("S")
+
+
+class StateMachine(Protocol[S]):
+    """A deterministic state machine with a state of type `S`. Only the Raft thread changes it."""
+
+    state: S
+
+    @property
+    def configuration(self) -> ClusterConfig | None:
+        """The last applied cluster configuration, if there is one."""
+        ...
+
+    @property
+    def cache_token(self) -> object:
+        """An opaque value that Raft publishes as `EngineStatus.cache_token`."""
+        ...
+
+    def apply(self, entry: bytes) -> Sequence[Any]:
+        """Apply a committed entry and return its results. Raises FailStop."""
+        ...
+
+    def after_apply(self, lag: int) -> Sequence[str]:
+        """Run the side effects of the entry just applied, also when it is replayed at start.
+
+        `lag` is the number of later entries known to be committed. Returns the members that the
+        leader must notify of this commit at once.
+        """
+        ...
+
+    def apply_config(self, config: ClusterConfig) -> None:
+        """Apply a committed cluster configuration."""
+        ...
+
+    def dump(self) -> Iterator[bytes]:
+        """Return a snapshot of the current state. Any thread may consume the iterator."""
+        ...
+
+    def load(self, stream: Iterable[bytes]) -> Job[S]:
+        """Decode a snapshot without changing the current state. Raises SnapshotDamaged."""
+        ...
+
+    def restore(self, state: S) -> Job[None]:
+        """Replace the state at once, and return a job that frees the old one."""
+        ...
+
+    def leave_cluster(self) -> None:
+        """Drop everything that ties the state to its cluster, so that it can seed a new one."""
+        ...
+
+
+def load_snapshot(machine: StateMachine[Any], stream: Iterable[bytes]) -> None:
+    """Load a snapshot into the state machine in the calling thread. Raises SnapshotDamaged."""
+    machine.state = run_job(machine.load(stream))

@@ -1,48 +1,49 @@
-"""How replication can fail: towards a caller, and for a whole node.
+"""Replication errors, for one call and for the whole node.
 
-ClusterError             one call
+ClusterError             one call failed
 ├── NotCommitted         definite: it is in no log, or can never be committed
-│   └── Overloaded       definite: refused at the door
-└── OutcomeUnknown       indefinite: it may yet be committed; safe to repeat under the same id
+│   └── Overloaded       definite: refused before it was proposed
+└── OutcomeUnknown       indefinite: it may yet be committed; safe to retry with the same id
 
-FailStop                 the node: it must end at once, the others go on without it
-├── DiskFailure          its disk refuses to write, or to sync
-├── Shortage             this machine has no descriptor or memory left for its journal
-├── NotWelcome           the others know it with another disk, or write what it can't read
-└── Removed              it is no member any more
-EngineStartError         the node: it cannot start; nothing was changed
-└── RemovedError         it is no member any more
+FailStop                 the node must exit at once; the others continue without it
+├── DiskFailure          a write or sync failed
+├── ResourceExhausted    no file descriptor or memory is left for the write-ahead log
+├── RejectedByCluster    peers know it with another disk, or use a newer format
+└── Removed              it is no longer a member
+
+EngineStartError         the node cannot start; nothing was changed
+└── RemovedError         it is no longer a member
 """
 
 import errno
 
-_SHORT = {errno.EMFILE, errno.ENFILE, errno.ENOMEM, errno.ENOBUFS}
+_EXHAUSTED = {errno.EMFILE, errno.ENFILE, errno.ENOMEM, errno.ENOBUFS}
 
 
 class ClusterError(Exception):
     """The cluster did not answer a proposal or a read in time."""
 
 
-class NotCommitted(ClusterError):  # noqa: N818 - the word of docs/DESIGN.md
-    """Definitely not done."""
+class NotCommitted(ClusterError):  # noqa: N818 - a documented name
+    """Definite: the request was not applied."""
 
 
 class Overloaded(NotCommitted):
-    """Too many requests wait already; definitely not done."""
+    """Definite: too many requests are already waiting."""
 
 
-class OutcomeUnknown(ClusterError):  # noqa: N818 - the word of docs/DESIGN.md
-    """Perhaps done, perhaps not, perhaps later; repeat it with the same request id."""
+class OutcomeUnknown(ClusterError):  # noqa: N818 - a documented name
+    """Indefinite: the request may be applied, now or later. Retry with the same request id."""
 
 
-class FailStop(Exception):  # noqa: N818 - it is an order, not an error
-    """This node must stop at once: going on could lose, double or diverge.
+class FailStop(Exception):  # noqa: N818 - the standard term
+    """The node must stop at once: continuing could lose or repeat entries, or diverge.
 
-    Raised wherever that is found out; caught where the raft thread begins, which ends the process.
+    The Raft thread catches it at its entry points and ends the process.
     """
 
     exit_status = 70
-    """Of the process (sysexits: EX_SOFTWARE)."""
+    """The process's exit status (sysexits: EX_SOFTWARE)."""
 
 
 class DiskFailure(FailStop):
@@ -52,10 +53,10 @@ class DiskFailure(FailStop):
     """sysexits: EX_IOERR."""
 
 
-class Shortage(FailStop):
-    """What the journal can't do without is used up: not the disk's fault, and it may pass.
+class ResourceExhausted(FailStop):
+    """The write-ahead log ran out of descriptors or memory. The disk is fine.
 
-    Whatever else needs it is put off (`is_shortage`).
+    Other work that hits the same limit is postponed instead (`is_resource_exhaustion`).
     """
 
     exit_status = 75
@@ -70,38 +71,38 @@ class RemovedError(EngineStartError):
     """This node was removed from its cluster."""
 
 
-class NotWelcome(FailStop):
-    """The others turn this member away for good: it must not take part like this."""
+class RejectedByCluster(FailStop):
+    """The other members reject this one permanently."""
 
     exit_status = 6
-    """Of `quorate-node`: something of this machine is wrong."""
+    """`quorate-node`'s status for a problem on this machine."""
 
 
 class Removed(FailStop):
     """This member was removed from the cluster. Nothing is wrong."""
 
     exit_status = 72
-    """Of `quorate-node`; the same as when it is started again."""
+    """The same status as when a removed node is started again."""
 
 
-def is_shortage(flaw: BaseException | None) -> bool:
-    """Tell a machine that is short of descriptors or memory from a disk that fails."""
-    short_of_memory = isinstance(flaw, MemoryError)
-    return short_of_memory or (isinstance(flaw, OSError) and flaw.errno in _SHORT)
+def is_resource_exhaustion(error: BaseException | None) -> bool:
+    """Return whether the error is a lack of descriptors or memory."""
+    short_of_memory = isinstance(error, MemoryError)
+    return short_of_memory or (isinstance(error, OSError) and error.errno in _EXHAUSTED)
 
 
-def disk_failure(doing: str, path: object, flaw: OSError) -> FailStop:
-    """Return why a node must end that can't write or sync what it promises."""
-    kind = Shortage if is_shortage(flaw) else DiskFailure
-    return kind(what_failed(doing, path, flaw))
+def disk_failure(action: str, path: object, error: OSError) -> FailStop:
+    """Return the fail-stop error for a failed write or sync."""
+    kind = ResourceExhausted if is_resource_exhaustion(error) else DiskFailure
+    return kind(describe_disk_error(action, path, error))
 
 
-def what_failed(doing: str, path: object, flaw: OSError) -> str:
-    """Return what happened to a file, and what to do about it."""
-    what = f"cannot {doing} {path}: {flaw.strerror or flaw}. "
-    if is_shortage(flaw):
+def describe_disk_error(action: str, path: object, error: OSError) -> str:
+    """Return a message that says what failed and what to do."""
+    what = f"cannot {action} {path}: {error.strerror or error}. "
+    if is_resource_exhaustion(error):
         return (
-            f"{what}The disk is well, and so is what is on it: this machine ran out of file"
+            f"{what}The disk and its data are fine: this machine ran out of file"
             " descriptors or memory. Start the node again; give it more (ulimit -n, its memory"
             " limit) if this comes back"
         )
@@ -111,12 +112,12 @@ def what_failed(doing: str, path: object, flaw: OSError) -> str:
     )
 
 
-def as_fail_stop(flaw: Exception, folder: object) -> FailStop:
-    """Return why a node must end that `flaw` has befallen where nothing may go wrong."""
-    if isinstance(flaw, FailStop):
-        return flaw
-    if isinstance(flaw, OSError):
-        return disk_failure("write to or read from", flaw.filename or folder, flaw)
-    if is_shortage(flaw):
-        return Shortage("this machine has no memory left for the node; start it again")
-    return FailStop(f"a defect: {flaw!r}")
+def as_fail_stop(error: Exception, folder: object) -> FailStop:
+    """Convert any unexpected error into the reason for a fail-stop."""
+    if isinstance(error, FailStop):
+        return error
+    if isinstance(error, OSError):
+        return disk_failure("write to or read from", error.filename or folder, error)
+    if is_resource_exhaustion(error):
+        return ResourceExhausted("this machine has no memory left for the node; start it again")
+    return FailStop(f"internal error: {error!r}")

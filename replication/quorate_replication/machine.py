@@ -1,21 +1,41 @@
-"""The state as the engine drives it: entries in, outcomes out; frozen, dumped and replaced."""
+"""Adapts the election state to Raft's `StateMachine` interface."""
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterable, Iterator, Sequence
 
+from quorate_common.data_format import LATEST_FORMAT
 from quorate_replication.errors import FailStop
-from quorate_replication.roster import Roster
+from quorate_replication.membership import ClusterConfig
+from quorate_replication.runtime import Job
 from quorate_replication.state import snapshot
-from quorate_replication.state.elections import BATCH_VERSION, Elections, decode_batch
+from quorate_replication.state.ballot_box.sealed import CastBatch
+from quorate_replication.state.clock import ClusterClock
+from quorate_replication.state.limits import SnapshotError
+from quorate_replication.state.machine import Elections, decode_batch
 from quorate_replication.state.outcome import Outcome
-from quorate_replication.state.sealed.cast import Brought
+from quorate_replication.storage.snapshots import SnapshotDamaged
+
+OnCast = Callable[[CastBatch, int], Sequence[str]]
+"""Called in the Raft thread with an entry's sealed ballots and the apply lag. Returns the members
+that sign their receipts. It may take as long as one Raft step."""
 
 
-class Machine:
-    """Holds the state; used by the engine's thread only."""
+class ElectionMachine:
+    """Holds the election state. Only the Raft thread changes it."""
 
-    def __init__(self, state: Elections | None = None) -> None:
+    def __init__(self, state: Elections | None = None, on_cast: OnCast | None = None) -> None:
         self.state = Elections() if state is None else state
+        self._on_cast = on_cast
         self._proposer = ""
+
+    @property
+    def configuration(self) -> ClusterConfig | None:
+        """The last applied cluster configuration, if there is one."""
+        return self.state.cluster_config
+
+    @property
+    def cache_token(self) -> object:
+        """A value that is replaced whenever the list of elections changes."""
+        return self.state.listing_version
 
     def apply(self, entry: bytes) -> list[Outcome]:
         """Apply a committed entry.
@@ -29,26 +49,45 @@ class Machine:
         batch = decode_batch(entry)
         if batch is None:
             return []
-        if batch.version > BATCH_VERSION:
+        if batch.version > LATEST_FORMAT:
             raise FailStop(
                 f"the log holds a batch of version {batch.version}, newer than this program's "
-                f"{BATCH_VERSION}; update it"
+                f"{LATEST_FORMAT}; update it"
             )
         self._proposer = batch.proposer
         try:
             return self.state.apply(batch)
-        except Exception as flaw:
-            raise FailStop(f"the state machine raised {flaw!r}") from flaw
+        except Exception as error:
+            raise FailStop(f"the state machine raised {error!r}") from error
 
-    def take_cast(self) -> Brought | None:
-        """Return, once, the sealed ballots that the last entry has brought, if any."""
+    def after_apply(self, lag: int) -> Sequence[str]:
+        """Pass the last entry's sealed ballots to `on_cast`, and return its result."""
         cast, self.state.cast = self.state.cast, []
-        return Brought(self._proposer, cast) if cast else None
+        if not cast or self._on_cast is None:
+            return ()
+        return self._on_cast(CastBatch(self._proposer, cast), lag)
 
-    def take_roster(self, roster: Roster) -> None:
-        """Take who the members are from this entry on."""
-        self.state.take_roster(roster)
+    def apply_config(self, config: ClusterConfig) -> None:
+        """Apply a committed cluster configuration."""
+        self.state.set_cluster_config(config)
 
     def dump(self) -> Iterator[bytes]:
-        """Return the state as it is now as a snapshot stream, to be drawn in any thread."""
+        """Return a snapshot of the current state. Any thread may consume the iterator."""
         return snapshot.dump(self.state)
+
+    def load(self, stream: Iterable[bytes]) -> Job[Elections]:
+        """Decode a snapshot without changing the current state. Raises SnapshotDamaged."""
+        try:
+            return (yield from snapshot.load_steps(stream))
+        except SnapshotError as error:
+            raise SnapshotDamaged(str(error)) from error
+
+    def restore(self, state: Elections) -> Job[None]:
+        """Replace the state at once, and return a job that frees the old one."""
+        old, self.state = self.state.freeze(), state
+        return (step for step in old.dismantle())  # all at once would block every thread
+
+    def leave_cluster(self) -> None:
+        """Drop the members and their clock readings. The time stays, so nothing reopens."""
+        self.state.cluster_config = None
+        self.state.clock = ClusterClock(now_us=self.state.clock.now_us)

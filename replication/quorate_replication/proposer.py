@@ -1,11 +1,10 @@
-"""Group commit: while a batch is in flight, requests gather for the next.
+"""Group commit: requests are batched while earlier batches are in flight.
 
-Each batch costs every member the same, however many requests are in it. So the next one leaves when
-it is full, or when those have come who are worth waiting for (`runtime.crowd`).
+A batch costs about the same however many requests it holds. So the next one is sent when it is
+full, or when its `BatchWindow` closes.
 
-A batch that fails, definitely or not, gathers again with the others, under the same request
-ids, until its requests' deadlines. Whether it is tried again in the end decides nothing: the
-state machine gives a repeated request its first answer.
+The requests of a failed batch are queued again with the same ids until their deadlines. Retries are
+safe because the state machine is idempotent: a repeated request gets its first answer.
 """
 
 import asyncio
@@ -13,20 +12,85 @@ import logging
 from collections import deque
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
+from functools import partial
 from itertools import islice
+from typing import Any
 
+from quorate_common.data_format import LATEST_FORMAT
 from quorate_proto.internal import command_pb2 as pb
-from quorate_replication.engine import Committed, Engine, Refused, Settled, Unknown
+from quorate_replication.engine import Committed, Dropped, Engine, Indeterminate, ProposalResult
 from quorate_replication.errors import NotCommitted, OutcomeUnknown, Overloaded
-from quorate_replication.runtime.crowd import Crowd
-from quorate_replication.runtime.gauges import Gauges
-from quorate_replication.state.elections import BATCH_VERSION
+from quorate_replication.runtime import MetricsHooks, post, set_result
 from quorate_replication.state.outcome import Outcome
 
 log = logging.getLogger(__name__)
 
+
+MAX_OVERLAP_WAIT_S = 0.05
+MAX_LINGER_S = 0.025
+
+
+class BatchWindow:
+    """An adaptive batch window. It expects as many requests as were concurrent recently.
+
+    Rule 1: a lone request does not wait, unless there were others a moment ago.
+    Rule 2: while a round is in flight the next one waits for it, but for at most twice the last
+    round's duration. So a lost round does not block the others.
+    Rule 3: otherwise it waits as long as the last round took, and at most `MAX_LINGER_S`.
+
+    Args:
+        wake: called when the window closes.
+    """
+
+    def __init__(self, wake: Callable[[], None]) -> None:
+        self._wake = wake
+        self._active = self._expected = 0
+        self._timer: asyncio.Handle | None = None
+        self._was_overlapping = self._is_due = False
+        self.last_round_s = 0.0
+        """The duration of the last round, set by the proposer."""
+
+    def __enter__(self) -> None:
+        """Count a request as active until it is answered."""
+        self._active += 1
+        self._expected = max(self._expected, self._active)
+
+    def __exit__(self, *_: object) -> None:
+        self._active -= 1
+
+    def is_ready(self, waiting: int) -> bool:
+        """Return whether to send the waiting requests now. If not, `wake` follows."""
+        if self._is_due or waiting >= self._expected:
+            return True
+        is_overlapping = waiting < self._active
+        if self._timer is None or (self._was_overlapping and not is_overlapping):
+            self._stop_timer()
+            wait_s = (
+                min(2 * self.last_round_s, MAX_OVERLAP_WAIT_S)
+                if is_overlapping
+                else min(self.last_round_s, MAX_LINGER_S)
+            )
+            self._timer = asyncio.get_running_loop().call_later(wait_s, self._expire)
+            self._was_overlapping = is_overlapping
+        return False
+
+    def reset(self) -> None:
+        """Start a new window after a batch was sent."""
+        self._stop_timer()
+        self._expected, self._is_due = self._active, False
+
+    def _expire(self) -> None:
+        self._is_due = True
+        self._wake()
+
+    def _stop_timer(self) -> None:
+        if self._timer is not None:
+            self._timer.cancel()
+            self._timer = None
+
+
 MAX_BATCH_BYTES = 255 * 1024  # of commands: with its head a batch fits into an entry of 256 KiB
-FULL_BYTES = 32 * 1024  # beside so much work, what a batch costs by itself is nothing to wait for
+FULL_BATCH_BYTES = 32 * 1024  # at this size the per-batch overhead is negligible
 MAX_WAITING = 20_000
 MAX_IN_FLIGHT = 4  # batches: enough to keep every disk busy, few enough to gather
 BATCH_TIMEOUT_S = 2.0  # a message may be lost on its way: after this the outcome is unknown
@@ -34,8 +98,8 @@ RETRY_S = 0.03  # between tries: short, a leader election is all there is to wai
 
 
 @dataclass(eq=False, slots=True)
-class _Waiting:
-    """Commands on their way into the log, together; without any it only marks a point in it."""
+class _Request:
+    """Commands to commit together. An empty request only marks a point in the log."""
 
     commands: Sequence[pb.Command]
     answer: asyncio.Future[Sequence[Outcome]]
@@ -47,7 +111,7 @@ class _Waiting:
         self.size = sum(command.ByteSize() + 8 for command in self.commands)
 
     def expire(self) -> None:
-        """Tell the caller that the time is over, and what is certain."""
+        """Fail the request with a definite or an indefinite timeout."""
         if self.answer.done():
             return
         if self.in_flight or self.maybe_done:
@@ -59,33 +123,33 @@ class _Waiting:
 
 
 class Proposer:
-    """Makes batches and sees them through.
+    """Batches requests, submits them and retries them.
 
     Args:
-        engine: where batches go.
-        member: this member's name, the proposer of its batches.
-        clock_us: this member's clock, microseconds since 1970 UTC.
-        gauges: told of each batch that was committed.
+        engine: receives the batches.
+        member: this member's name, recorded as the proposer.
+        clock_us: this member's clock, in microseconds since 1970 UTC.
+        metrics: notified of each committed batch.
     """
 
     def __init__(
         self,
-        engine: Engine,
+        engine: Engine[Any],
         member: str,
         clock_us: Callable[[], int],
-        gauges: Gauges | None = None,
+        metrics: MetricsHooks | None = None,
     ) -> None:
-        self._engine, self._gauges = engine, gauges or Gauges()
+        self._engine, self._metrics = engine, metrics or MetricsHooks()
         self._member = member
         self._clock_us = clock_us
-        self._waiting: deque[_Waiting] = deque()
+        self._waiting: deque[_Request] = deque()
         self._waiting_bytes = 0
         self._wake = asyncio.Event()
         self._in_flight = 0
-        self._crowd = Crowd(self._wake.set)
+        self._window = BatchWindow(self._wake.set)
 
     async def propose(self, commands: Sequence[pb.Command], timeout_s: float) -> Sequence[Outcome]:
-        """Get commands through the log in one entry; none only waits until the log has passed here.
+        """Commit commands in one entry. Without commands, wait for an entry to be applied here.
 
         Raises:
             Overloaded: too many wait already, or the commands are too large. Definite.
@@ -95,46 +159,46 @@ class Proposer:
         if len(self._waiting) >= MAX_WAITING:
             raise Overloaded("too many requests are waiting; try again in a moment")
         loop = asyncio.get_running_loop()
-        waiting = _Waiting(commands, loop.create_future())
+        waiting = _Request(commands, loop.create_future())
         if waiting.size > MAX_BATCH_BYTES:
             raise Overloaded(f"the request is larger than {MAX_BATCH_BYTES} bytes")
         self._waiting.append(waiting)
         self._waiting_bytes += waiting.size
         self._wake.set()
-        over = loop.call_later(timeout_s, waiting.expire)
+        expiry = loop.call_later(timeout_s, waiting.expire)
         try:
-            with self._crowd:
+            with self._window:
                 return await waiting.answer
         finally:
-            over.cancel()
+            expiry.cancel()
 
     async def run(self) -> None:
         """Serve until cancelled."""
-        async with asyncio.TaskGroup() as flights:
+        async with asyncio.TaskGroup() as tasks:
             while True:
                 await self._wake.wait()
                 self._wake.clear()
-                while self._may_leave() and (batch := self._gather()):
+                while self._is_ready() and (batch := self._take_batch()):
                     self._in_flight += 1
-                    flights.create_task(self._fly(batch))
+                    tasks.create_task(self._run_batch(batch))
 
-    def _may_leave(self) -> bool:
-        """Tell whether the next batch has gathered; if not, look again when it has."""
+    def _is_ready(self) -> bool:
+        """Return whether the next batch can be sent now."""
         if self._in_flight >= MAX_IN_FLIGHT or not self._waiting:
             return False
-        return self._waiting_bytes >= FULL_BYTES or self._crowd.may_leave(len(self._waiting))
+        return self._waiting_bytes >= FULL_BATCH_BYTES or self._window.is_ready(len(self._waiting))
 
-    async def _fly(self, batch: list[_Waiting]) -> None:
+    async def _run_batch(self, batch: list[_Request]) -> None:
         try:
-            await self._settle(batch)
+            await self._commit(batch)
         finally:
             self._in_flight -= 1
             self._wake.set()
 
-    def _gather(self) -> list[_Waiting]:
-        """Take what fits into one batch, in order of arrival; skip what nobody waits for."""
-        batch, size = list[_Waiting](), 0
-        self._crowd.left()
+    def _take_batch(self) -> list[_Request]:
+        """Dequeue as many requests as fit into a batch, skipping expired ones."""
+        batch, size = list[_Request](), 0
+        self._window.reset()
         while self._waiting:
             first = self._waiting[0]
             if first.answer.done():
@@ -143,60 +207,57 @@ class Proposer:
             if size + first.size > MAX_BATCH_BYTES:
                 break
             size += first.size
-            first.in_flight = True  # from here on nobody is told that nothing was done
+            first.in_flight = True  # from now on a timeout is indefinite
             batch.append(self._waiting.popleft())
         self._waiting_bytes -= size
         return batch
 
-    async def _settle(self, batch: list[_Waiting]) -> None:
-        settled = await self._submit(batch)
+    async def _commit(self, batch: list[_Request]) -> None:
+        outcome = await self._submit(batch)
         for waiting in batch:  # a caller whose time is just up must not call it definite
             waiting.in_flight = False
-            waiting.maybe_done |= not isinstance(settled, Refused)
-        if isinstance(settled, Committed):
-            outcomes = iter(settled.outcomes)
+            waiting.maybe_done |= not isinstance(outcome, Dropped)
+        if isinstance(outcome, Committed):
+            outcomes = iter(outcome.outcomes)
             for waiting in batch:
                 own = list(islice(outcomes, len(waiting.commands)))
                 if not waiting.answer.done():
                     waiting.answer.set_result(own)
             return
-        log.debug("batch of %d not settled: %s", len(batch), settled.why)
+        log.debug("batch of %d not settled: %s", len(batch), outcome.why)
         self._waiting.extendleft(reversed(batch))
         self._waiting_bytes += sum(waiting.size for waiting in batch)
         await asyncio.sleep(RETRY_S)
 
-    async def _submit(self, batch: list[_Waiting]) -> Settled:
+    async def _submit(self, batch: list[_Request]) -> ProposalResult:
         status = self._engine.status
-        if status.roster.format < BATCH_VERSION and not (status.votes or status.caught_up):
-            return Refused("a new disk does not know yet by which version's rules to ask")
-        loop = asyncio.get_running_loop()
-        began = loop.time()
-        settled: asyncio.Future[Settled] = loop.create_future()
-
-        def done(result: Settled) -> None:  # in the engine's thread
-            try:
-                loop.call_soon_threadsafe(_set_once, settled, result)
-            except RuntimeError:
-                log.debug("an answer came after the loop was closed")
-
+        if status.configuration.format < LATEST_FORMAT and not (status.votes or status.caught_up):
+            return Dropped("a new disk does not know the cluster's data format yet")
+        began = asyncio.get_running_loop().time()
         entry = pb.Batch(
-            version=min(BATCH_VERSION, status.roster.format),
+            version=min(LATEST_FORMAT, status.configuration.format),
             proposer=self._member,
             clock_us=self._clock_us(),
             commands=[command for waiting in batch for command in waiting.commands],
         )
-        self._engine.submit(entry.SerializeToString(), done)
-        try:
-            async with asyncio.timeout(BATCH_TIMEOUT_S):
-                result = await settled
-        except TimeoutError:
-            return Unknown("no answer")
+        result = await await_result(
+            partial(self._engine.submit, entry.SerializeToString()), BATCH_TIMEOUT_S
+        )
         if isinstance(result, Committed):
-            self._crowd.took_s = loop.time() - began
-            self._gauges.committed(self._crowd.took_s, len(entry.commands))
+            self._window.last_round_s = asyncio.get_running_loop().time() - began
+            self._metrics.committed(self._window.last_round_s, len(entry.commands))
         return result
 
 
-def _set_once(future: asyncio.Future[Settled], result: Settled) -> None:
-    if not future.done():
-        future.set_result(result)
+async def await_result(
+    submit: Callable[[Callable[[ProposalResult], None]], None], timeout_s: float
+) -> ProposalResult:
+    """Submit a proposal, and return the result that the engine's thread reports in time."""
+    loop = asyncio.get_running_loop()
+    outcome: asyncio.Future[ProposalResult] = loop.create_future()
+    submit(lambda result: post(loop, set_result, outcome, result))
+    try:
+        async with asyncio.timeout(timeout_s):
+            return await outcome
+    except TimeoutError:
+        return Indeterminate("no answer")

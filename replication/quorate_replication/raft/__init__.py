@@ -1,5 +1,5 @@
-"""Consensus: PySyncObj's Raft skeleton, and around it what makes it safe to stake an election on.
+"""Raft consensus, built on PySyncObj's core and independent of the state machine.
 
-`core` alone knows PySyncObj. `member` is one member without thread, socket or clock of its own;
-`driver` runs it in an event loop, `thread` in a thread of its own with real parts.
+`node` is one member without a thread, socket or clock. `driver` runs it in an event loop, and
+`thread` runs that in its own thread with a real disk and network. Only `pysyncobj` knows PySyncObj.
 """

@@ -1,9 +1,9 @@
-"""The cluster clock: time for closing elections that no single machine's clock can bend.
+"""The cluster clock, which closes elections and which no single machine can move.
 
-Every batch carries its proposer's clock reading. The cluster clock is the highest value that
-the lower median of the members' newest readings has ever had. A member that never proposed
-counts as infinitely slow. So the clock passes a moment only when a majority has read it, and a
-minority of mad clocks, fast or slow, closes nothing early and keeps nothing open.
+Every batch carries its proposer's clock reading. The cluster clock is the highest value that the
+lower median of the members' latest readings has ever had. A member without a reading counts as
+infinitely slow. So the clock passes a time only when a majority has read it, and a minority of
+skewed clocks closes nothing early and keeps nothing open.
 """
 
 from dataclasses import dataclass, field, replace
@@ -11,7 +11,7 @@ from dataclasses import dataclass, field, replace
 from quorate_replication.state.limits import is_time
 
 NEVER_US = -(2**63)
-"""Before any time that a clock can read."""
+"""Earlier than any clock reading."""
 
 
 @dataclass(slots=True)
@@ -23,7 +23,7 @@ class ClusterClock:
     now_us: int = NEVER_US
 
     def copy(self) -> "ClusterClock":
-        """Return one that goes on apart from this one."""
+        """Return an independent copy."""
         return replace(self, readings=self.readings.copy())
 
     def set_members(self, members: tuple[str, ...]) -> None:
@@ -33,7 +33,7 @@ class ClusterClock:
         self._advance()
 
     def observe(self, member: str, reading_us: int) -> None:
-        """Take a member's newest reading; strangers and impossible times are ignored."""
+        """Record a member's latest reading. Non-members and invalid times are ignored."""
         if member not in self.members or not is_time(reading_us):
             return
         self.readings[member] = reading_us

@@ -1,189 +1,202 @@
-"""One election: who may vote on what until when, who has, and the tally."""
+"""One election: its end, its electorate, who has voted, and its ballot box.
+
+The electorate is everybody who was entitled to vote at any time while the election was open:
+
+Rule 1: a name counts once, however often it leaves and returns, as it has only one ballot.
+Rule 2: it counts with the greatest weight that it had while entitled, so the ballots never weigh
+        more than the electorate.
+Rule 3: after the end the electorate never changes.
+"""
 
 from dataclasses import dataclass, field, replace
+from typing import Generic, Self, TypeGuard
+
+from typing_extensions import TypeVar
 
 from quorate_counting.questions import Question
+from quorate_counting.rules import Headcount
 from quorate_replication.state import limits
-from quorate_replication.state.contests.contest import Contest
+from quorate_replication.state.ballot_box import BallotBox, VoteError, read_vote
+from quorate_replication.state.collections import SortedMap
 from quorate_replication.state.outcome import Outcome
-from quorate_replication.state.parts import ballot_paper
-from quorate_replication.state.parts.sorted_map import SortedMap
-from quorate_replication.state.sealed.sealed import Sealed
 
 
 @dataclass(slots=True)
-class Election:
-    """Participation (who) and tally (what) are kept apart and share no order.
+class Electorate:
+    """Until it is final, only its difference from the roll is stored: joining costs nothing."""
 
-    `paper` is packed (see `ballot_paper`); `tally` runs parallel to its choices. Times are
-    microseconds since 1970 UTC.
+    final: Headcount | None = None
+    """Its size, once that can no longer change."""
+    surplus: Headcount = field(default_factory=Headcount)
+    """The part of the electorate that `former` adds to the voters entitled now."""
+    former: SortedMap[int] = field(default_factory=SortedMap[int])
+    """By name, the greatest weight of each voter who now has less, or is no longer entitled."""
+
+    def copy(self) -> "Electorate":
+        """Return an independent copy."""
+        return replace(self, former=self.former.copy())
+
+    def size(self, entitled_now: Headcount) -> Headcount:
+        """Return how many voters it has, and their weight."""
+        if self.final is not None:
+            return self.final
+        return Headcount(
+            entitled_now.voters + self.surplus.voters, entitled_now.weight + self.surplus.weight
+        )
+
+    def change(self, name: str, before: int, after: int) -> None:
+        """Record that a voter's weight changed while voting is open; 0 means not entitled."""
+        counted = self.former.get(name, before)
+        greatest = max(counted, after)
+        was_gone, is_gone = counted > 0 and not before, greatest > 0 and not after
+        self.surplus = Headcount(
+            self.surplus.voters + is_gone - was_gone,
+            self.surplus.weight + (greatest - after) - (counted - before),
+        )
+        if greatest > after:
+            self.former[name] = greatest
+        elif name in self.former:
+            del self.former[name]
+
+    def finalize(self, size: Headcount) -> None:
+        """Fix its size for good, and forget the names."""
+        self.final, self.surplus, self.former = size, Headcount(), SortedMap[int]()
+
+
+Box_co = TypeVar("Box_co", bound=BallotBox, default=BallotBox, covariant=True)
+
+
+@dataclass(slots=True)
+class Election(Generic[Box_co]):
+    """An election. Who voted (`participation`) is kept apart from the answers (`box`).
+
+    `participation` maps each voter to the request id of their ballot, or to the encrypted ballot in
+    a sealed election. Times are microseconds since 1970 UTC.
     """
 
     name: str
     creator: str
     request_id: bytes
-    paper: bytes
+    box: Box_co
     end_us: int
     born_closed: bool
-    tally: list[int]
     participation: SortedMap[bytes] = field(default_factory=SortedMap[bytes])
     extensions: dict[bytes, int] = field(default_factory=dict[bytes, int])
     late: SortedMap[tuple[bytes, ...]] = field(default_factory=SortedMap[tuple[bytes, ...]])
-    """By voter, the ballots that were rejected by one clock, while the cluster's had not closed the
-    election yet: repeated through a node whose clock is slower they would be counted."""
+    """By voter, the requests that only the proposer's clock found late. They are remembered, or a
+    repeat through a node with a slower clock would be counted.
+    """
     late_extensions: tuple[bytes, ...] = ()
-    """The creator's extensions that were rejected so."""
+    """Extensions, and withdrawals of candidates, that were rejected in the same way."""
     annulled_because: str = ""
     """An officer's reason; empty unless it is annulled."""
     creator_since: int = 0
-    """The creator's `Voter.since` then: who has her name now may be somebody else."""
-    contest: Contest | None = None
-    """Its definition and answers, if an officer announced it: it has no paper and tally then."""
-    sealed: Sealed | None = None
-    """In place of both, if its ballots are sealed: `participation` has them then."""
+    """The creator's `Voter.since`, because the name may later belong to another person."""
+    electorate: Electorate | None = None
+    """None until the cluster writes format 5."""
 
-    def copy(self) -> "Election":
-        """Return one that changes apart from this one; the ballots are not copied yet."""
+    def copy(self) -> Self:
+        """Return an independent copy. Large maps are copied on write."""
         return replace(
             self,
-            tally=self.tally.copy(),
+            box=self.box.copy(),
             participation=self.participation.copy(),
             extensions=self.extensions.copy(),
             late=self.late.copy(),
-            contest=None if self.contest is None else self.contest.copy(),
-            sealed=None if self.sealed is None else self.sealed.copy(),
+            electorate=None if self.electorate is None else self.electorate.copy(),
         )
 
     @property
-    def groups(self) -> tuple[str, ...]:
-        """Who may vote."""
-        if self.sealed is not None:
-            return self.sealed.terms.groups
-        if self.contest is not None:
-            return self.contest.terms.groups
-        return ballot_paper.unpack(self.paper).groups
-
-    @property
-    def choices(self) -> tuple[str, ...]:
-        """What may be voted for, in ballot order."""
-        return ballot_paper.unpack(self.paper).choices
-
-    @property
     def questions(self) -> tuple[Question, ...]:
-        """What is asked; a course's election asks for one choice."""
-        if self.sealed is not None:
-            return self.sealed.terms.questions
-        if self.contest is not None:
-            return self.contest.terms.questions
-        return (Question(self.name, self.name, self.choices, "plurality", blank=False),)
+        """The questions on the ballot."""
+        return self.box.questions(self.name)
 
     @property
     def text_bytes(self) -> int:
-        """What its texts count for."""
-        if self.sealed is not None:
-            return len(self.name.encode()) + len(self.sealed.definition) + len(self.sealed.accepts)
-        if self.contest is not None:
-            return len(self.name.encode()) + len(self.contest.definition)
-        return ballot_paper.size_of(self.name, self.paper)
+        """The size of its texts, for quotas."""
+        return len(self.name.encode()) + self.box.text_bytes
 
     @property
     def listed_bytes(self) -> int:
-        """What it takes at most in a list that is sent."""
+        """An upper bound on its size in a list response."""
         return self.text_bytes + len((self.creator + self.annulled_because).encode()) + 40
 
     @property
-    def opens_us(self) -> int:
-        """When it opens; 0 if it was open as soon as there was one."""
-        if self.sealed is not None:
-            return self.sealed.terms.opens_us
-        return 0 if self.contest is None else self.contest.opens_us
+    def voted(self) -> Headcount:
+        """How many have voted, and the weight of their ballots where that is known."""
+        ballots = len(self.participation)
+        return Headcount(ballots, self.box.total_weight(ballots))
 
     @property
     def is_untouched(self) -> bool:
-        """Whether nobody's ballot has been counted or turned away as late."""
+        """Whether no ballot has been counted or rejected as late."""
         return not (self.participation or self.late)
 
     def is_closed(self, cluster_us: int) -> bool:
-        """Tell whether it is over by the cluster clock; once over it stays over."""
+        """Return whether it is over by the cluster clock. It never reopens."""
         over = self.born_closed or bool(self.annulled_because) or cluster_us >= self.end_us
-        held = self.sealed or self.contest
-        return over or (held is not None and held.closed)
+        return over or self.box.closed
 
-    def takes(self, cluster_us: int, reading_us: int) -> bool:
-        """Tell whether something read at `reading_us` is in time.
+    def accepts_at(self, cluster_us: int, reading_us: int) -> bool:
+        """Return whether a request that its proposer read at `reading_us` is in time.
 
-        Both clocks must be before the end: the cluster's may lag behind an outage that
-        spanned the end, and a single reading may be mad.
+        Both clocks must be before the end. The cluster clock may lag after an outage that spanned
+        the end, and a single reading may be wrong.
         """
         return not self.is_closed(cluster_us) and reading_us < self.end_us
 
     def has_counted(self, voter: str, request_id: bytes) -> bool:
-        """Tell whether that request of hers was accepted, also if she has voted again since."""
-        if self.participation.get(voter) == request_id:
-            return True
-        return self.contest is not None and request_id in self.contest.replaced.get(voter, ())
+        """Return whether the voter's request was accepted, even if they have voted again since."""
+        last = self.participation.get(voter)
+        return last is not None and (last == request_id or self.box.was_replaced(voter, request_id))
 
-    def count(self, voter: str, choice: str, request_id: bytes) -> Outcome:
-        """Count one ballot, if it is the voter's first and names a choice."""
-        if voter in self.participation:
+    def count(
+        self, voter: str, choice: str, request_id: bytes, vote: bytes = b"", weight: int = 1
+    ) -> Outcome:
+        """Count a ballot: the answers in `vote`, or one named `choice` if `vote` is empty."""
+        box, previous = self.box, self.participation.get(voter)
+        if previous is not None and not box.may_revote(voter):
             return Outcome.ALREADY_CAST
-        choices = self.choices
-        if choice not in choices:
-            return Outcome.CHOICE_NOT_FOUND
+        try:
+            packed = read_vote(self.questions, vote) if vote else box.pack_choice(choice)
+            box.add(voter, packed, weight, previous)
+        except VoteError:
+            return Outcome.VOTE_INVALID if vote else Outcome.CHOICE_NOT_FOUND
         self.participation[voter] = request_id
-        self.tally[choices.index(choice)] += 1
         return Outcome.ACCEPTED
 
-    def may_vote(self, voter: str) -> bool:
-        """Tell whether a voter has a ballot left."""
-        if voter not in self.participation:
-            return True
-        if self.contest is None or not self.contest.terms.revote:
-            return False
-        return len(self.contest.replaced.get(voter, ())) < limits.REPLACED_BALLOTS
-
-    def take_answers(
-        self, voter: str, packed: tuple[bytes, ...], weight: int, request_id: bytes
-    ) -> None:
-        """Count one ballot of a voter who has one left; every answer is good (`read_vote`)."""
-        former = self.participation.get(voter)
-        self.participation[voter] = request_id
-        if self.contest is None:
-            self.tally[packed[0][0]] += 1  # one choice of up to 200 is one byte
-            return
-        if former is not None:
-            self.contest.replaced[voter] = (*self.contest.replaced.get(voter, ()), former)
-        self.contest.count(voter, packed, weight)
-
     def extend(self, request_id: bytes, end_us: int, *, bounded: bool = True) -> Outcome:
-        """Move the end later. `bounded`: no more often than batches of version 2 may."""
-        old = limits.OLD_EXTENSIONS_PER_ELECTION
-        most = limits.EXTENSIONS_PER_ELECTION if bounded else old
+        """Move the end later. `bounded` selects the limit that applies since batch version 2."""
+        old = limits.MAX_EXTENSIONS_V1
+        limit = limits.MAX_EXTENSIONS if bounded else old
         if not limits.is_time(end_us):
             return Outcome.END_TIME_INVALID
         if end_us <= self.end_us:
             return Outcome.END_TIME_NOT_LATER
-        if len(self.extensions) >= most:
+        if len(self.extensions) >= limit:
             return Outcome.TOO_MANY_EXTENSIONS
         self.extensions[request_id] = end_us
         self.end_us = end_us
         return Outcome.ACCEPTED
 
     def annul(self, reason: str) -> None:
-        """End it for good, and let go of its ballots: nobody may ever count them."""
+        """End it for good and discard its ballots, so that nobody can count them."""
         self.annulled_because = reason
-        self.tally = [0] * len(self.tally)
         self.participation = SortedMap[bytes]()
         self.extensions = {}
         self.late = SortedMap[tuple[bytes, ...]]()
         self.late_extensions = ()
-        if self.contest is not None:
-            self.contest.annul()
+        self.box.annul()
+
+
+def holds(election: Election | None, kind: type[Box_co]) -> TypeGuard[Election[Box_co]]:
+    """Return whether there is an election, and its ballot box is of the given kind."""
+    return election is not None and type(election.box) is kind
 
 
 def was_late(request_id: bytes, late: tuple[bytes, ...]) -> bool:
-    """Tell whether a request was told that it is too late, or must be taken to have been.
+    """Return whether a request was rejected as late, or must be treated as if it was.
 
-    Only so many are remembered: whoever was late with more than that is late with everything.
+    Only a few requests are remembered. Once the limit is reached, every request counts as late.
     """
-    return request_id in late or len(late) >= limits.LATE_REQUESTS
+    return request_id in late or len(late) >= limits.MAX_LATE_REQUESTS

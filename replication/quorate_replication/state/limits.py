@@ -1,84 +1,95 @@
-"""How much of everything the state takes; what exceeds it is rejected, never truncated."""
+"""Limits of the state, and the constants that a snapshot's writer and reader share.
 
-NAME_BYTES = 256
+Input that exceeds a limit is rejected, never truncated.
+
+The numbers of entries per record are part of the format, because replicas compare digests.
+"""
+
+from collections.abc import Iterable, Iterator
+from itertools import islice
+from typing import TypeVar
+
+from quorate_proto.internal import snapshot_pb2 as pb
+from quorate_record import action_types
+
+MAX_NAME_BYTES = 256
 """UTF-8 length of any name: of a voter, a group, an election, a choice, a member."""
 
-REQUEST_ID_BYTES = 64
+MAX_REQUEST_ID_BYTES = 64
 """A request id has 1 to this many bytes (the native API asks clients for at least 16)."""
 
 PUBLIC_KEY_BYTES = 32
 """A raw Ed25519 public key (RFC 8032)."""
 
-GROUPS_PER_ELECTION = 200
-CHOICES_PER_ELECTION = 200
-BALLOT_PAPER_BYTES = 16 << 10
-"""Of an election's name, groups and choices together, as UTF-8."""
+MAX_GROUPS = action_types.MAX_GROUPS
+MAX_CHOICES = 200
+MAX_BALLOT_PAPER_BYTES = 16 << 10
+"""An election's name, groups and choices together, as UTF-8."""
 
-ELECTIONS = 10_000
-"""Of all creators, closed ones included: results stay for ever."""
-TEXT_BYTES = 32 << 20
-"""Of all ballot papers."""
-SHARE = 8
-"""A creator may hold at most an eighth of either, and less when less is left (`parts.shares`)."""
-OPEN_PER_CREATOR = 500
+MAX_ELECTIONS = 10_000
+"""Includes closed elections, because results are kept for ever."""
+MAX_TEXT_BYTES = 32 << 20
+"""All ballot papers and definitions together."""
+QUOTA_DIVISOR = 8
+"""One creator may hold at most an eighth of the two limits above (see `quotas`)."""
+MAX_OPEN_PER_CREATOR = 500
 
-EXTENSIONS_PER_ELECTION = 20
-LATE_REQUESTS = 8
-"""Requests of one voter that were late by one clock alone; after so many all of hers are late."""
+MAX_EXTENSIONS = 20
+MAX_LATE_REQUESTS = 8
+"""A voter's requests that only the proposer's clock found late. After that, all count as late."""
 
-DEFINITION_BYTES = 64 << 10
-"""Of an election that an officer announces."""
-ANNOUNCEMENT_BYTES = 160 << 10
-"""Of a sealed election: its definition, and what seven trustees have signed."""
-DRAFTS = 100
-"""Definitions that are not announced yet."""
-REPLACED_BALLOTS = 15
-"""Of one voter in one election; after so many her last one stays."""
+MAX_DEFINITION_BYTES = 64 << 10
 
-ACTS = 200_000
-ACTS_BYTES = 96 << 20
-"""Of the log of actions; a row takes some 550 bytes of memory."""
-OBJECT_BYTES = 16 << 10
-"""Of what an act says."""
-SEALED_OBJECT_BYTES = 2 * OBJECT_BYTES
-"""Of one about a sealed election, which may list evidence; a snapshot has 64 rows in a record."""
+MAX_ANNOUNCEMENT_BYTES = 160 << 10
+"""A sealed election's definition, plus the signed documents of seven trustees."""
+MAX_DRAFTS = 100
 
-REASON_BYTES = 500
-"""Of an officer who withdraws an election."""
-WITHDRAWALS = 10_000
-"""Latest withdrawals whose requests may still be repeated."""
+MAX_REPLACED_BALLOTS = 15
+"""For one voter in one election. After that, the last ballot stands."""
 
-OLD_ELECTIONS = 10_000
-OLD_EXTENSIONS_PER_ELECTION = 100
-"""What batches of version 1 were held to."""
+MAX_AUDIT_ROWS = 200_000
+MAX_AUDIT_LOG_BYTES = 96 << 20
+"""A row takes about 550 bytes of memory."""
+MAX_OBJECT_BYTES = action_types.MAX_OBJECT_BYTES
 
-ROLL_NAMES = 2_000_000
+MAX_SEALED_OBJECT_BYTES = action_types.MAX_SEALED_OBJECT_BYTES
+"""A snapshot record must hold 64 rows of this size."""
+
+MAX_REASON_BYTES = action_types.MAX_REASON_BYTES
+
+MAX_WITHDRAWALS = 10_000
+"""The latest withdrawals are remembered, so that their requests can be repeated."""
+
+MAX_ELECTIONS_V1 = 10_000
+MAX_EXTENSIONS_V1 = 100
+"""These two apply to batches of version 1."""
+
+MAX_ROLL_NAMES = 2_000_000
 """Names that were ever on the roll, unregistered ones included."""
 
-WEIGHT = 1_000_000
-"""Of one voter's ballots: 1 to this."""
+MAX_WEIGHT = 1_000_000
 
-BATCH_ACTS = 1000
-"""Of a registrar, signed at once."""
-ROLL_LOG_BYTES = 384 << 20
-"""Of the signed roll's log: a million voters take 240 MiB."""
-OWN_KEYS_BYTES = 64 << 20
-"""What keys that voters replace may take of it."""
-PAIRS = 16
-"""Of keys: a voter who has had as many replaces them no more, only a registrar does."""
-SIGNERS = 1000
-SIGNER_BYTES = 16 << 10
-ROLES = 8
 
-ANSWERS_PER_VOTER = 16
-"""Latest changes of one voter's registration whose requests may still be repeated."""
+MAX_ROLL_BATCH = 1000
+"""Changes that a registrar signs at once."""
+MAX_ROLL_LOG_BYTES = 384 << 20
+"""The signed roll's log. A million voters take 240 MiB."""
+MAX_OWN_KEYS_BYTES = 64 << 20
+"""The part of that log that voters' own key replacements may take."""
+MAX_KEY_PAIRS = 16
+"""Key replacements by a voter stop at this pair. The limit does not bind a registrar."""
+MAX_SIGNERS = 1000
+MAX_CERTIFICATE_BYTES = 16 << 10
+MAX_ROLES = 8
 
-PAGE_BYTES = 63 << 10
-LOOKED_AT = 1001
-"""Of a list: what one page has at most (64 KiB with its frame), and how many records are looked at
-for it."""
+MAX_REMEMBERED_REQUESTS = 16
+"""The latest changes of a registration are remembered, so that their requests can be repeated."""
 
-MEMBERS = 15
+MAX_PAGE_BYTES = 63 << 10
+MAX_SCANNED = 1001
+"""One page of a list has at most 64 KiB with its frame, and scans at most this many records."""
+
+MAX_MEMBERS = 15
 
 EARLIEST_US = -62_135_596_800_000_000
 """0001-01-01T00:00:00Z in microseconds since 1970, as in google.protobuf.Timestamp."""
@@ -88,10 +99,37 @@ LATEST_US = 253_402_300_799_999_999
 
 
 def is_name(text: str) -> bool:
-    """Tell whether `text` may name something: any UTF-8, not empty, not too long."""
-    return 0 < len(text.encode()) <= NAME_BYTES
+    """Return whether `text` is a valid name: any UTF-8, not empty and not too long."""
+    return 0 < len(text.encode()) <= MAX_NAME_BYTES
 
 
-def is_time(moment_us: int) -> bool:
-    """Tell whether `moment_us` (microseconds since 1970 UTC) is a time that we can print."""
-    return EARLIEST_US <= moment_us <= LATEST_US
+def is_time(time_us: int) -> bool:
+    """Return whether microseconds since 1970 UTC lie in the years 1 to 9999."""
+    return EARLIEST_US <= time_us <= LATEST_US
+
+
+SNAPSHOT_VERSION = 6
+"""The newest version that this code reads and writes."""
+PARTICIPANTS_PER_RECORD = 1000
+ANSWERED_PER_RECORD = 100
+"""One voter's answers may take 16 KiB."""
+SEALED_PER_RECORD = 100
+"""One sealed ballot may take 4.5 kB."""
+
+T = TypeVar("T")
+
+
+class SnapshotError(ValueError):
+    """The snapshot is damaged, incomplete or of an unknown version."""
+
+
+def late_chunk(known: Iterable[tuple[str, tuple[bytes, ...]]]) -> pb.LateChunk:
+    """Return a record of voters, each with some of their request ids."""
+    voters = (pb.LateVoter(voter_name=name, request_ids=ids) for name, ids in known)
+    return pb.LateChunk(voters=voters)
+
+
+def batched(entries: Iterator[T], size: int) -> Iterator[list[T]]:
+    """Yield the entries in lists of at most `size`."""
+    while some := list(islice(entries, size)):
+        yield some

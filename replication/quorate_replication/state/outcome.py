@@ -1,11 +1,11 @@
-"""What became of a command: a value, never an exception."""
+"""The outcome of a command: a value, never an exception."""
 
 import enum
 
 
 @enum.unique
 class Outcome(enum.IntEnum):
-    """Accepted, or the first rejection that applies; they stand here in the order of checking.
+    """Acceptance, or the first rejection that applies. Rejections are in the order of checking.
 
     The numbers are stored in snapshots: never renumber, only add.
     """
@@ -17,15 +17,15 @@ class Outcome(enum.IntEnum):
     """WithdrawElection: accepted, and ballots that had been cast are void."""
 
     MALFORMED = 10
-    """A request id, member list or command kind that no node of ours proposes."""
+    """A request id, member list or command that no correct node proposes."""
     REQUEST_ID_REUSED = 30
-    """The id is that of a request that was accepted, and asked for something else."""
+    """An accepted request with this id asked for something else."""
     ELECTION_WITHDRAWN = 31
     """CreateElection: this request did create it, and an officer has withdrawn it."""
     INVALID_TOKEN = 11
     """The bearer is not on the roll, or the key that the token was made for is gone."""
     NOT_A_CREATOR = 32
-    """Creating elections is kept for other groups."""
+    """Only other groups may create elections."""
     GROUPS_OR_CHOICES_MISSING = 12
     NAME_INVALID = 13
     GROUP_INVALID = 14
@@ -48,63 +48,71 @@ class Outcome(enum.IntEnum):
     TOO_MANY_ELECTIONS = 28
     TOO_MUCH_TEXT = 35
     TOO_MANY_OPEN = 36
-    """The creator has as many open elections as one may have."""
+    """The creator has reached the limit of open elections."""
     TOO_MANY_OF_CREATOR = 37
     TOO_MUCH_TEXT_OF_CREATOR = 38
-    """The creator holds her share of what belongs to all."""
+    """These two: the creator's quota is used up."""
     TOO_MANY_EXTENSIONS = 29
 
     LOG_FULL = 40
-    """The log of actions takes no more, so officers can do no more."""
+    """The audit log is full, so officers can do nothing more."""
     DRAFT_NOT_FOUND = 41
     DRAFT_CHANGED = 42
-    """It is not the draft that the officer has seen."""
+    """The draft differs from the one that the officer saw."""
     TOO_MANY_DRAFTS = 43
     END_TIME_PASSED = 44
     NOT_BY_HAND = 45
-    """The definition leaves it to the clock."""
+    """The definition does not allow closing or publishing by hand."""
     ELECTION_OPEN = 46
-    """It is not over, or not counted yet."""
+    """The election is not closed, or not counted yet."""
     ELECTION_NOT_OPEN = 47
-    """It is announced, and its time has yet to come."""
+    """The election is announced, but voting has not started."""
     VOTE_INVALID = 48
     RESULT_DIFFERS = 49
-    """RecordResult: another member has counted something else."""
+    """Another member reported a different result."""
+
+    # Withdrawals of candidates, and casting votes.
+    QUESTION_NOT_FOUND = 50
+    NOT_A_CANDIDATE = 51
+    ALREADY_WITHDRAWN = 52
+    NOT_TIED = 53
+    """The question's result does not wait for a casting vote."""
+    CASTING_VOTE_GIVEN = 54
 
     # The signed roll: its batches, and the keys that voters replace.
     CLUSTER_DIFFERS = 60
     """It was signed for another cluster."""
     SEQ_TAKEN = 61
-    """Another batch came before it: it must name that one, and be signed anew."""
+    """Another batch came first. This one must be signed again, with that one as its predecessor."""
     SIGNATURE_INVALID = 62
     ACT_INVALID = 63
-    """It is not written as an act, or says what another one of its batch has said."""
+    """A change is malformed, or its batch changes the same voter twice."""
     NUMBER_TAKEN = 64
     NUMBER_UNKNOWN = 65
-    """Nobody on the signed roll has it, or she was struck off."""
+    """No voter on the signed roll has this number now."""
     KEY_TAKEN = 66
-    """A key stands on the signed roll once, whoever had it."""
+    """A key may appear on the signed roll only once, former keys included."""
     WEIGHT_INVALID = 67
     VERSION_WRONG = 68
-    """The voter has had more pairs of keys, or fewer."""
+    """The version is not that of the voter's next key pair."""
     KEYS_ARE_HERS = 69
-    """She made them herself, and nobody else may replace them."""
+    """The voter made their own keys, and nobody else may replace them."""
     TOO_MANY_KEYS = 70
-    """She has replaced hers as often as a voter may."""
+    """The voter has reached the limit of key replacements."""
     ON_SIGNED_ROLL = 71
-    """RegisterVoter, UnregisterVoter: the registrar signs what becomes of this voter."""
+    """RegisterVoter, UnregisterVoter: only a signed batch can change this voter."""
 
     # Sealed elections.
     KEY_REPLACED = 72
-    """The ballot was signed with another key than the voter's last one."""
+    """The ballot was not signed with the voter's current key."""
     ROLL_FROZEN = 73
-    """The signed roll stands still for a sealed election."""
+    """The signed roll is frozen for a sealed election."""
     ROLL_DIFFERS = 74
-    """Something came on the roll since: it is not the one that the officer has seen."""
+    """The roll has changed since the officer saw it."""
     HAS_CAST = 76
-    """She has voted in a sealed election: her keys stay until its board stands."""
+    """The voter has cast a sealed ballot, so their keys stay until the board is attested."""
     ACT_REFUSED = 75
-    """It is against the rules of sealed elections; a node says which."""
+    """The action breaks a rule of sealed elections. The node explains which."""
 
     @property
     def is_acceptance(self) -> bool:

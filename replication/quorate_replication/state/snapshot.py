@@ -1,70 +1,336 @@
-"""The whole state as a stream of bytes, and back; equal states give equal bytes.
+"""Snapshots: the whole state as a stream of bytes, and back. Equal states give equal bytes.
 
-A stream is a sequence of frames: a 4-byte little-endian length, then a `SnapshotRecord`. The
-footer holds the number of records and the SHA-256 of their frames, so a stream that was cut or
-changed is refused.
+A stream is a sequence of frames, each a 4-byte little-endian length and a `SnapshotRecord`. The
+footer holds the number of records and the SHA-256 of their frames, so a truncated or changed stream
+is rejected.
 
-All of it may run in a thread of its own while another applies batches, on a frozen state; each
-step is short, because a single long call would keep the interpreter lock from that other thread.
+A frozen state may be dumped in one thread while another applies batches. Each step is short,
+because one long call would keep the interpreter lock from that other thread.
+
+The loader accepts only what `dump` would write: record kinds in their order, and names sorted
+without repeats. So each state has exactly one stream.
 """
 
-from collections.abc import Generator, Iterable, Iterator
+from collections.abc import Callable, Generator, Iterable, Iterator, Sequence
+from dataclasses import asdict
+from functools import reduce
 from hashlib import sha256
 from itertools import groupby
-from operator import methodcaller
+from operator import attrgetter, lt, methodcaller
 from struct import Struct
+from typing import TypeVar
 
 from google.protobuf.message import DecodeError
 
+from quorate_common.data_format import DataFormat
+from quorate_counting.rules import Headcount
 from quorate_proto.internal import snapshot_pb2 as pb
-from quorate_replication.roster import WEIGHTED, Roster
+from quorate_record.formats.signed_messages import Head
+from quorate_replication import membership
+from quorate_replication.membership import ClusterConfig
+from quorate_replication.state import limits
+from quorate_replication.state.audit_log import Withdrawal
+from quorate_replication.state.ballot_box import BallotBox
+from quorate_replication.state.ballot_box.contest import ContestBox, parse_definition
+from quorate_replication.state.ballot_box.sealed import (
+    SealedBox,
+)
+from quorate_replication.state.ballot_box.simple import SimpleBox, pack_ballot_paper
 from quorate_replication.state.clock import ClusterClock
-from quorate_replication.state.contests.records import (
+from quorate_replication.state.election import Election, Electorate
+from quorate_replication.state.limits import (
     PARTICIPANTS_PER_RECORD,
-    contest_records,
-    contest_state,
-    late_chunk,
-    pieces,
-)
-from quorate_replication.state.election import Election
-from quorate_replication.state.elections import Elections, FrozenElections
-from quorate_replication.state.parts.creators import Creators
-from quorate_replication.state.rebuild import (
     SNAPSHOT_VERSION,
-    Rebuilder,
     SnapshotError,
+    batched,
+    late_chunk,
 )
-from quorate_replication.state.sealed.records import (
-    SEALED_PER_RECORD,
-    freeze_state,
-    sealed_state,
-)
+from quorate_replication.state.machine import Elections, FrozenElections
+from quorate_replication.state.outcome import Outcome
+from quorate_replication.state.quotas import Creators
+from quorate_replication.state.roll.signed import Freeze, Signer
 
-__all__ = [
-    "MAX_RECORD_BYTES",
-    "PARTICIPANTS_PER_RECORD",
-    "SNAPSHOT_VERSION",
-    "STEP_BYTES",
-    "SnapshotError",
-    "digest",
-    "dump",
-    "load",
-    "load_steps",
-]
+_RECORD_ORDER = {
+    "header": 0,
+    "clock": 1,
+    "roster": 2,
+    "creators": 3,
+    "withdrawal": 4,
+    "acts": 5,
+    "draft": 6,
+    "signer": 7,
+    "voter": 8,
+    "signed_roll": 9,
+    "roll_row": 10,
+    "freeze": 11,
+    "election": 12,
+    "participation": 12,
+    "late": 12,
+    "former": 12,
+    "replaced": 12,
+    "answers": 12,
+    "profile": 12,
+    "relay": 13,
+}
+_ONCE = {"clock", "roster", "creators", "signed_roll"}
+
+
+class SnapshotLoader:
+    """Loads the records before the footer. `state` is valid once the footer has been checked."""
+
+    def __init__(self) -> None:
+        self.state = Elections()
+        self._election: Election | None = None
+        self._section = 0
+        self._has_header = False
+        self._last_voter = self._last_election = self._last_draft = ""
+        self._part, self._last_key, self._fresh = 0, "", True
+
+    def take(self, records: Sequence[pb.SnapshotRecord]) -> None:
+        """Load consecutive records of one kind. Raises SnapshotError."""
+        if records[0].HasField("voter") and self._section == _RECORD_ORDER["voter"]:
+            self._voters(records)
+        else:
+            for record in records:
+                self._take(record)
+
+    def _take(self, record: pb.SnapshotRecord) -> None:  # noqa: C901 - a dispatch table
+        kind = record.WhichOneof("kind")
+        if (kind == "header") is self._has_header:
+            raise SnapshotError("snapshot: does not begin with its one header")
+        if kind is None or kind == "footer":
+            raise SnapshotError("snapshot: a record of an unknown kind")
+        section = _RECORD_ORDER[kind]
+        if section < self._section or (section == self._section and kind in _ONCE):
+            raise SnapshotError(f"snapshot: a {kind} record is out of order")
+        self._section = section
+        match kind:
+            case "header":
+                self._header(record.header)
+            case "clock" | "roster":
+                self._members(record)
+            case "creators" | "withdrawal" | "acts" | "draft":
+                self._admin_record(record)
+            case "signer" | "voter" | "signed_roll" | "roll_row":
+                self._roll(record)
+            case "freeze":
+                self.state.freezes.begin(record.freeze.election_id, _freeze(record.freeze))
+            case "relay":
+                self.state.relays.load(record.relay)
+            case "election":
+                self._begin_election(record.election)
+            case _:
+                self._election_part(record)
+
+    def _header(self, header: pb.SnapshotHeader) -> None:
+        if header.version > SNAPSHOT_VERSION:
+            raise SnapshotError(
+                f"snapshot: version {header.version} is newer than this program's "
+                f"{SNAPSHOT_VERSION}; update it"
+            )
+        if header.version == 0:
+            raise SnapshotError("snapshot: the header has no version")
+        self._has_header = True
+
+    def _members(self, record: pb.SnapshotRecord) -> None:
+        """Load the cluster clock or the cluster configuration."""
+        if record.HasField("roster"):
+            self.state.cluster_config = _parsed(membership.decode_config, record.roster)
+            return
+        clock = record.clock
+        readings = {reading.member: reading.clock_us for reading in clock.readings}
+        self.state.clock = ClusterClock(tuple(clock.members), readings, clock.cluster_us)
+
+    def _admin_record(self, work: pb.SnapshotRecord) -> None:
+        if work.HasField("creators"):
+            creators = work.creators
+            self.state.creators = Creators(
+                tuple(creators.groups), tuple(creators.request_ids), creators.officers_alone
+            )
+        elif work.HasField("withdrawal"):
+            self._withdrawal(work.withdrawal)
+        elif work.HasField("draft"):
+            self._last_draft = _next(self._last_draft, work.draft.name)
+            _parsed(parse_definition, work.draft.definition)
+            self.state.drafts[work.draft.name] = work.draft.definition
+        for act in work.acts.acts:
+            self.state.audit_log.add(act.row, act.id)
+
+    def _withdrawal(self, record: pb.WithdrawalState) -> None:
+        self.state.withdrawals.add(
+            Withdrawal(
+                request_id=record.request_id,
+                name=record.name,
+                reason=record.reason,
+                creator=record.creator,
+                creation_id=record.creation_id,
+                annulled=record.annulled,
+            )
+        )
+
+    def _voters(self, records: Sequence[pb.SnapshotRecord]) -> None:
+        """Load voters in bulk, because there may be a million."""
+        voters = [record.voter for record in records]
+        if max(map(attrgetter("weight"), voters)) > limits.MAX_WEIGHT:
+            raise SnapshotError("snapshot: a weight that no voter can have")
+        if not {answer.outcome for voter in voters for answer in voter.answers[:]} <= _OUTCOMES:
+            raise SnapshotError("snapshot: an unknown outcome")
+        names = [voter.name for voter in voters]
+        self._last_voter = _last(self._last_voter, names)
+        for record, voter, name in zip(records, voters, names, strict=True):
+            record.DiscardUnknownFields()
+            if voter.number and voter.registered:
+                self.state.signed.voters.numbers.give(voter.number, name)
+        self.state.roll.load(names, voters, [record.SerializeToString() for record in records])
+
+    def _roll(self, record: pb.SnapshotRecord) -> None:
+        """Load a voter, a signer or a part of the signed roll's log."""
+        signed = self.state.signed
+        if record.HasField("voter"):
+            self._voters((record,))
+        elif record.HasField("signer"):
+            signer = record.signer
+            entered = Signer(signer.certificate, signer.key, tuple(signer.roles))
+            if signed.signers.enter(entered) is not Outcome.ACCEPTED:
+                raise SnapshotError("snapshot: a certificate that no officer signs with")
+        elif record.HasField("signed_roll"):
+            begins = record.signed_roll
+            signed.log.begin(begins.cluster, begins.seq, begins.before)
+        else:
+            _parsed(signed.load_row, record.roll_row)
+
+    def _begin_election(self, record: pb.ElectionState) -> None:
+        self._last_election = _next(self._last_election, record.name)
+        self._part, self._last_key = 0, ""
+        self._election = Election(
+            name=record.name,
+            creator=record.creator,
+            request_id=record.request_id,
+            box=_box(record),
+            end_us=record.end_us,
+            born_closed=record.born_closed,
+            extensions={known.request_id: known.end_us for known in record.extensions},
+            late_extensions=tuple(record.late_extensions),
+            annulled_because=record.annulled_because,
+            creator_since=record.creator_since,
+            electorate=_electorate(record.electorate) if record.HasField("electorate") else None,
+        )
+        self.state.add_election(self._election)
+
+    def _election_part(self, record: pb.SnapshotRecord) -> None:
+        election = self._election_of(record)
+        if record.HasField("former"):
+            self._former_voters(election.electorate, record.former)
+        else:
+            self._ballots(election, record)
+
+    def _former_voters(self, electorate: Electorate | None, chunk: pb.FormerChunk) -> None:
+        if electorate is None or electorate.final is not None:
+            raise SnapshotError("snapshot: former voters of an election that keeps none")
+        for voter in chunk.voters:
+            electorate.former[self._next_key(voter.voter_name)] = voter.weight
+
+    def _ballots(self, election: Election, record: pb.SnapshotRecord) -> None:
+        """Load participants, late requests or answers, and check their order."""
+        if voted := record.participation.participants[:]:
+            names = [each.voter_name for each in voted]
+            self._last_key = _last(self._last_key, names)
+            if election.box.is_sealed:  # saves memory where it is scarcest
+                names = self.state.roll.names.shared(names)
+            election.participation.extend(names, [each.request_id for each in voted])
+        for voter in record.late.voters:
+            election.late[self._next_key(voter.voter_name)] = tuple(voter.request_ids)
+        contest, question = election.box, record.profile.question
+        if self._part < _PARTS["replaced"]:
+            return
+        if not isinstance(contest, ContestBox) or question >= len(contest.profiles):
+            raise SnapshotError("snapshot: answers to no question")
+        for voter in record.replaced.voters:
+            contest.replaced[self._next_key(voter.voter_name)] = tuple(voter.request_ids)
+        for answer in record.answers.voters:
+            name = self._next_key(answer.voter_name)
+            kept = pb.AnswerState(packed=answer.packed, weight=answer.weight)
+            contest.answers[name] = kept.SerializeToString(deterministic=True)
+        for entry in record.profile.entries:
+            packed = self._next_key(entry.packed.decode("latin-1"), blank=True)
+            contest.profiles[question][packed] = entry.weight
+
+    def _election_of(self, record: pb.SnapshotRecord) -> Election:
+        """Return the election that a record belongs to, and check the order of its parts."""
+        part = _PARTS[str(record.WhichOneof("kind"))] + record.profile.question
+        if self._election is None or part < self._part:
+            raise SnapshotError("snapshot: participation that follows no election")
+        if part > self._part:
+            self._part, self._last_key = part, ""
+            self._fresh = True
+        return self._election
+
+    def _next_key(self, key: str, *, blank: bool = False) -> str:
+        """Return a key that comes after the last one; only the first may be blank."""
+        if key <= self._last_key and not (blank and self._fresh and not key):
+            _next(self._last_key, key)  # raises
+        self._last_key, self._fresh = key, False
+        return key
+
+
+_PARTS = {"participation": 1, "late": 2, "former": 3, "replaced": 4, "answers": 5, "profile": 6}
+_OUTCOMES = frozenset(map(int, Outcome))
+
+
+def _next(last: str, name: str) -> str:
+    if name <= last:
+        raise SnapshotError(f"snapshot: {name!r} is not in sorted order")
+    return name
+
+
+def _last(last: str, names: Sequence[str]) -> str:
+    """Return the last of the names, after checking that they ascend."""
+    return names[-1] if all(map(lt, (last, *names), names)) else reduce(_next, names, last)
+
+
+def _box(record: pb.ElectionState) -> BallotBox:
+    if record.HasField("sealed"):
+        return _parsed(SealedBox.load, record.sealed)
+    if record.HasField("contest"):
+        return _parsed(ContestBox.load, record.contest)
+    return SimpleBox(pack_ballot_paper(record.groups, record.choices), list(record.tally))
+
+
+def _freeze(record: pb.FreezeState) -> Freeze:
+    head = Head(record.roll.count, record.roll.root)
+    return Freeze(head, dict.fromkeys(record.added), record.reissued)
+
+
+def _electorate(record: pb.ElectorateState) -> Electorate:
+    heads = Headcount(record.voters, record.weight)
+    return Electorate(final=heads) if record.final else Electorate(surplus=heads)
+
+
+_Raw = TypeVar("_Raw")
+_Parsed = TypeVar("_Parsed")
+
+
+def _parsed(parse: Callable[[_Raw], _Parsed], raw: _Raw) -> _Parsed:
+    """Return `parse(raw)`, whose ValueError means a damaged snapshot."""
+    try:
+        return parse(raw)
+    except ValueError as error:
+        raise SnapshotError(f"snapshot: {error}") from None
+
 
 ACTS_PER_RECORD = 64
 
 MAX_RECORD_BYTES = 4 << 20
 STEP_BYTES = 32 << 10
-"""`load_steps` yields after about as much; a voter's record has some 130 bytes."""
+"""`load_steps` yields after about this much. A voter's record has about 130 bytes."""
 
 _LENGTH = Struct("<I")
 
 
 def dump(state: Elections | FrozenElections) -> Iterator[bytes]:
-    """Yield the state, a frame at a time, as it is at the call.
+    """Yield the state as it is at the call, one frame at a time.
 
-    Of a live state it freezes its own view, and lets go of that at the end, bit by bit.
+    A live state is frozen first, and that view is freed in short steps at the end.
     """
     if isinstance(state, Elections):
         return _dump_and_dismantle(state.freeze())
@@ -96,16 +362,16 @@ def load(chunks: Iterable[bytes]) -> Elections:
 
 
 def load_steps(chunks: Iterable[bytes]) -> Generator[None, None, Elections]:
-    """Do what `load` does, a bit at a step (a `background.Job`)."""
-    rebuilder, sha, records, footer = Rebuilder(), sha256(), 0, None
+    """Do what `load` does in short steps, as a background job."""
+    rebuilder, sha, records, footer = SnapshotLoader(), sha256(), 0, None
     for frames in _steps(chunks):
         some = list[pb.SnapshotRecord]()
         try:
             some.extend(pb.SnapshotRecord.FromString(frame[_LENGTH.size :]) for frame in frames)
         except DecodeError:
             raise SnapshotError(f"snapshot: record {records + len(some)} does not decode") from None
-        for kind, alike in groupby(some, methodcaller("WhichOneof", "kind")):
-            run = list(alike)
+        for kind, group in groupby(some, methodcaller("WhichOneof", "kind")):
+            run = list(group)
             if footer is not None or (kind == "footer" and len(run) > 1):
                 raise SnapshotError("snapshot: bytes after the footer")
             if kind == "footer":
@@ -146,36 +412,36 @@ def _framed(content: bytes) -> bytes:
 
 
 def _steps(chunks: Iterable[bytes]) -> Iterator[list[bytes]]:
-    """Yield the frames of a stream, some `STEP_BYTES` of them at a time."""
+    """Yield a stream's frames in lists of about `STEP_BYTES`."""
     rest, frames, room = b"", list[bytes](), STEP_BYTES
     head, length_at = _LENGTH.size, _LENGTH.unpack_from
     for chunk in chunks:
-        data, place, size = rest + chunk, 0, len(rest) + len(chunk)
-        while size - place >= head:
-            length = head + length_at(data, place)[0]
+        data, offset, size = rest + chunk, 0, len(rest) + len(chunk)
+        while size - offset >= head:
+            length = head + length_at(data, offset)[0]
             if length > MAX_RECORD_BYTES:
-                raise SnapshotError("snapshot: a record is longer than any that we write")
-            if size - place < length:
+                raise SnapshotError("snapshot: a record is longer than the limit")
+            if size - offset < length:
                 break
-            frames.append(data[place : place + length])
-            place, room = place + length, room - length
+            frames.append(data[offset : offset + length])
+            offset, room = offset + length, room - length
             if room <= 0:
                 yield frames
                 frames, room = list[bytes](), STEP_BYTES
-        rest = data[place:]
+        rest = data[offset:]
     yield frames
     if rest:
         raise SnapshotError("snapshot: cut off in the middle of a record")
 
 
 def _frames_of(frozen: FrozenElections) -> Iterator[bytes]:
-    version = _version_for(frozen.roster)
+    version = _version_for(frozen.cluster_config)
     yield _frame(pb.SnapshotRecord(header=pb.SnapshotHeader(version=version)))
     yield _frame(pb.SnapshotRecord(clock=_clock_record(frozen.clock)))
-    if frozen.roster is not None:
-        yield _frame(pb.SnapshotRecord(roster=frozen.roster.pack()))
+    if frozen.cluster_config is not None:
+        yield _frame(pb.SnapshotRecord(roster=frozen.cluster_config.encode()))
     if frozen.creators != Creators():
-        yield _frame(pb.SnapshotRecord(creators=_creators_record(frozen.creators)))
+        yield _frame(pb.SnapshotRecord(creators=pb.CreatorsState(**asdict(frozen.creators))))
     for withdrawal in frozen.withdrawals:
         record = pb.WithdrawalState(**withdrawal._asdict())
         yield _frame(pb.SnapshotRecord(withdrawal=record))
@@ -183,17 +449,22 @@ def _frames_of(frozen: FrozenElections) -> Iterator[bytes]:
     yield from _roll_frames(frozen)
     for _, election in frozen.elections.in_order():
         yield _frame(pb.SnapshotRecord(election=_election_record(election)))
-        size = SEALED_PER_RECORD if election.sealed is not None else PARTICIPANTS_PER_RECORD
-        for some in pieces(election.participation.in_order(), size):
+        size = election.box.participants_per_record
+        for some in batched(election.participation.in_order(), size):
             yield _frame(_participation_record(some))
-        for latecomers in pieces(election.late.in_order(), PARTICIPANTS_PER_RECORD):
+        for latecomers in batched(election.late.in_order(), PARTICIPANTS_PER_RECORD):
             yield _frame(pb.SnapshotRecord(late=late_chunk(latecomers)))
-        if election.contest is not None:
-            yield from map(_frame, contest_records(election.contest))
+        if election.electorate is not None:
+            for former in batched(election.electorate.former.in_order(), PARTICIPANTS_PER_RECORD):
+                voters = (pb.FormerVoter(voter_name=name, weight=most) for name, most in former)
+                yield _frame(pb.SnapshotRecord(former=pb.FormerChunk(voters=voters)))
+        yield from map(_frame, election.box.extra_records())
+    for relay in frozen.relays:
+        yield _frame(pb.SnapshotRecord(relay=relay.save()))
 
 
 def _acts_frames(frozen: FrozenElections) -> Iterator[bytes]:
-    for some in pieces(iter(frozen.acts), ACTS_PER_RECORD):
+    for some in batched(iter(frozen.audit_log), ACTS_PER_RECORD):
         acts = (pb.ActState(id=act_id, row=row) for act_id, row in some)
         yield _frame(pb.SnapshotRecord(acts=pb.ActChunk(acts=acts)))
     for name, definition in frozen.drafts.in_order():
@@ -203,7 +474,7 @@ def _acts_frames(frozen: FrozenElections) -> Iterator[bytes]:
 def _roll_frames(frozen: FrozenElections) -> Iterator[bytes]:
     for signer in frozen.signers:
         yield _frame(pb.SnapshotRecord(signer=pb.SignerState(**signer._asdict())))
-    for _, packed in frozen.voters.in_order():  # a voter is kept as her record
+    for _, packed in frozen.voters.in_order():  # voters are stored as snapshot records
         yield _framed(packed)
     log = frozen.roll_log
     if log.length:
@@ -212,14 +483,20 @@ def _roll_frames(frozen: FrozenElections) -> Iterator[bytes]:
         for row in log.rows:
             yield _frame(pb.SnapshotRecord(roll_row=row))
     for election_id, freeze in frozen.freezes:
-        yield _frame(pb.SnapshotRecord(freeze=freeze_state(election_id, freeze)))
+        head = pb.HeadState(count=freeze.roll.count, root=freeze.roll.root)
+        saved = pb.FreezeState(
+            election_id=election_id, roll=head, added=freeze.added, reissued=freeze.reissued
+        )
+        yield _frame(pb.SnapshotRecord(freeze=saved))
 
 
-def _version_for(roster: Roster | None) -> int:
-    """Return how a state is written: an older program may have to read it, as the roster says."""
-    if roster is None:
+def _version_for(config: ClusterConfig | None) -> int:
+    """Return the snapshot version that every member can read."""
+    if config is None:
         return 3
-    return 4 if roster.format < WEIGHTED else SNAPSHOT_VERSION
+    if config.format < DataFormat.OFFICERS:
+        return 4
+    return 5 if config.format < DataFormat.ELECTORATES else SNAPSHOT_VERSION
 
 
 def _clock_record(clock: ClusterClock) -> pb.ClockState:
@@ -231,20 +508,11 @@ def _clock_record(clock: ClusterClock) -> pb.ClockState:
     return pb.ClockState(cluster_us=clock.now_us, members=clock.members, readings=readings)
 
 
-def _creators_record(creators: Creators) -> pb.CreatorsState:
-    return pb.CreatorsState(
-        groups=creators.groups,
-        request_ids=creators.request_ids,
-        officers_alone=creators.officers_alone,
-    )
-
-
 def _election_record(election: Election) -> pb.ElectionState:
     record = pb.ElectionState(
         name=election.name,
         creator=election.creator,
         request_id=election.request_id,
-        tally=election.tally,
         end_us=election.end_us,
         born_closed=election.born_closed,
         extensions=[
@@ -255,12 +523,15 @@ def _election_record(election: Election) -> pb.ElectionState:
         annulled_because=election.annulled_because,
         creator_since=election.creator_since,
     )
-    if election.contest is not None:
-        record.contest.CopyFrom(contest_state(election.contest))
-    if election.sealed is not None:
-        record.sealed.CopyFrom(sealed_state(election.sealed))
-    record.MergeFromString(election.paper)
+    election.box.save(record)
+    if election.electorate is not None:
+        record.electorate.CopyFrom(_electorate_record(election.electorate))
     return record
+
+
+def _electorate_record(electorate: Electorate) -> pb.ElectorateState:
+    voters, weight = electorate.surplus if electorate.final is None else electorate.final
+    return pb.ElectorateState(final=electorate.final is not None, voters=voters, weight=weight)
 
 
 def _participation_record(ballots: Iterable[tuple[str, bytes]]) -> pb.SnapshotRecord:

@@ -1,1 +1,1 @@
-"""What a member keeps on its disk: the journal, the snapshot, who it is and whom it knows."""
+"""A member's persistent state: the write-ahead log, the snapshot and its identity."""

@@ -1,30 +1,30 @@
-"""Looking into a data folder: every checksum verified, nothing changed, nothing locked.
+"""Inspects a data folder and verifies every checksum, without changing or locking it.
 
-A folder whose node runs may be looked into, too: it is then read as it was at some moment, and
-the end of what is being written may show as a torn tail.
+The node may be running. A write in progress may then show as a torn tail.
 """
 
 from dataclasses import asdict, dataclass, field
 from typing import Any
 
-from quorate_replication.storage.align import missing_between
-from quorate_replication.storage.disk import Disk
-from quorate_replication.storage.files import MEMBER, SNAPSHOT, WAY_OUT
-from quorate_replication.storage.log.records import seed_of
-from quorate_replication.storage.log.recovery import Recovered, recover
-from quorate_replication.storage.log.segments import JournalError, first_sequence
-from quorate_replication.storage.member import member_file
-from quorate_replication.storage.member.folder import outdated
-from quorate_replication.storage.member.member_file import Member, MemberFileError
-from quorate_replication.storage.snapshots import SnapshotDamaged, SnapshotHeader, SnapshotStore
-from quorate_replication.wire.messages import Standing
+from quorate_replication.storage import data_dir
+from quorate_replication.storage.data_dir import MemberFile, MemberFileError, outdated_message
+from quorate_replication.storage.disk import MEMBER, REPLACE_HINT, SNAPSHOT, Disk
+from quorate_replication.storage.snapshots import (
+    SnapshotDamaged,
+    SnapshotHeader,
+    SnapshotStore,
+    find_gap,
+)
+from quorate_replication.storage.wal_format import WalError, crc_seed, first_sequence
+from quorate_replication.storage.wal_recovery import Recovered, recover
+from quorate_replication.transport.messages import Standing
 
 _ATTEMPTS = 3  # a running node may remove a segment while it is read
 
 
 @dataclass(frozen=True, slots=True)
 class MemberReport:
-    """Who the folder's member is."""
+    """The identity of the folder's member."""
 
     cluster_id: str
     name: str
@@ -32,13 +32,13 @@ class MemberReport:
     """In hexadecimal digits."""
     standing: str
     starts: int
-    """How often a node was started on it."""
+    """The number of starts on this disk."""
     known: list[str]
 
 
 @dataclass(frozen=True, slots=True)
 class SnapshotReport:
-    """What the snapshot covers."""
+    """The snapshot's position and size."""
 
     index: int
     term: int
@@ -46,8 +46,8 @@ class SnapshotReport:
 
 
 @dataclass(frozen=True, slots=True)
-class JournalReport:
-    """What the journal holds."""
+class WalReport:
+    """A summary of the write-ahead log."""
 
     segments: int
     records: int
@@ -58,17 +58,17 @@ class JournalReport:
     commit_index: int
     """A hint; it may be behind."""
     torn_bytes: int
-    """Of a write that was cut short: harmless, cut off at the next start."""
+    """The size of a torn tail. It is harmless, and truncated at the next start."""
 
 
 @dataclass(frozen=True, slots=True)
 class FolderReport:
-    """All that is known of a data folder."""
+    """The findings about a data folder."""
 
     path: str
     member: MemberReport | None = None
     snapshot: SnapshotReport | None = None
-    journal: JournalReport | None = None
+    journal: WalReport | None = None
     problems: list[str] = field(default_factory=list[str])
 
     @property
@@ -81,25 +81,25 @@ def inspect_folder(disk: Disk) -> FolderReport:
     """Read everything in a data folder. Raises OSError if it can't be read."""
     problems: list[str] = []
     names = disk.names()
-    member = _member(disk, names, problems)
-    found = _journal(disk, member, problems) if member else None
-    snapshot = _snapshot(disk, problems)  # after the journal, which may be cut meanwhile
+    member = _read_member(disk, names, problems)
+    found = _read_wal(disk, member, problems) if member else None
+    snapshot = _read_snapshot(disk, problems)  # after the log, which may be compacted meanwhile
     if found is not None and not problems:
-        flaw = missing_between(found.state.first_index, snapshot, disk.path)
-        problems.extend([flaw] if flaw else [])
+        problem = find_gap(found.state.first_index, snapshot, disk.path)
+        problems.extend([problem] if problem else [])
     if member is not None and member.standing is Standing.OUTDATED:
-        problems.append(outdated(disk.path))
+        problems.append(outdated_message(disk.path))
     return FolderReport(
         disk.path,
         _describe_member(member) if member else None,
         SnapshotReport(snapshot.index, snapshot.term, snapshot.size) if snapshot else None,
-        _describe(found) if found else None,
+        _describe_wal(found) if found else None,
         problems,
     )
 
 
 def render(report: FolderReport) -> str:
-    """Return a report for people."""
+    """Format a report as text."""
     lines = [f"Data folder {report.path}"]
     if member := report.member:
         lines += [
@@ -112,16 +112,16 @@ def render(report: FolderReport) -> str:
             f"  snapshot  up to entry {snapshot.index} of term {snapshot.term},"
             f" {snapshot.bytes} bytes, whole"
         )
-    if journal := report.journal:
+    if wal := report.journal:
         lines += [
-            f"  journal   entries {journal.first_index} to {journal.last_index}",
-            f"            committed at least up to {journal.commit_index}",
-            f"            term {journal.term}, vote {journal.voted_for or '-'}",
-            f"            {_sizes(journal)}, all intact",
+            f"  journal   entries {wal.first_index} to {wal.last_index}",
+            f"            committed at least up to {wal.commit_index}",
+            f"            term {wal.term}, vote {wal.voted_for or '-'}",
+            f"            {_sizes(wal)}, all intact",
         ]
-        if journal.torn_bytes:
+        if wal.torn_bytes:
             lines.append(
-                f"            a write was cut short: {journal.torn_bytes} bytes at the end that"
+                f"            a write was cut short: {wal.torn_bytes} bytes at the end that"
                 " were never acknowledged. Harmless; they are cut off at the next start"
             )
     lines += [f"  PROBLEM   {problem}" for problem in report.problems]
@@ -129,9 +129,9 @@ def render(report: FolderReport) -> str:
     return "\n".join(lines)
 
 
-def _sizes(journal: JournalReport) -> str:
-    records = f"{journal.records} record{'' if journal.records == 1 else 's'}"
-    return f"{records} in {journal.segments} segment{'' if journal.segments == 1 else 's'}"
+def _sizes(wal: WalReport) -> str:
+    records = f"{wal.records} record{'' if wal.records == 1 else 's'}"
+    return f"{records} in {wal.segments} segment{'' if wal.segments == 1 else 's'}"
 
 
 def as_dict(report: FolderReport) -> dict[str, Any]:
@@ -139,18 +139,18 @@ def as_dict(report: FolderReport) -> dict[str, Any]:
     return {**asdict(report), "ok": report.ok}
 
 
-def _member(disk: Disk, names: list[str], problems: list[str]) -> Member | None:
+def _read_member(disk: Disk, names: list[str], problems: list[str]) -> MemberFile | None:
     try:
-        return member_file.read(disk)
+        return data_dir.read(disk)
     except FileNotFoundError:
         if any(first_sequence(name) or name == SNAPSHOT for name in names):
-            problems.append(f"{disk.path}/{MEMBER} is missing. {WAY_OUT}.")
-    except MemberFileError as flaw:
-        problems.append(str(flaw))
+            problems.append(f"{disk.path}/{MEMBER} is missing. {REPLACE_HINT}.")
+    except MemberFileError as problem:
+        problems.append(str(problem))
     return None
 
 
-def _describe_member(member: Member) -> MemberReport:
+def _describe_member(member: MemberFile) -> MemberReport:
     return MemberReport(
         member.cluster_id,
         member.name,
@@ -161,13 +161,13 @@ def _describe_member(member: Member) -> MemberReport:
     )
 
 
-def _journal(disk: Disk, member: Member, problems: list[str]) -> Recovered | None:
-    seed = seed_of(member.incarnation)
+def _read_wal(disk: Disk, member: MemberFile, problems: list[str]) -> Recovered | None:
+    seed = crc_seed(member.incarnation)
     for _ in range(_ATTEMPTS):
         try:
-            found = recover(disk, seed, member.journal_end)
-        except JournalError as flaw:
-            problems.append(str(flaw))
+            found = recover(disk, seed, member.wal_end)
+        except WalError as problem:
+            problems.append(str(problem))
             return None
         except FileNotFoundError:
             continue
@@ -176,22 +176,22 @@ def _journal(disk: Disk, member: Member, problems: list[str]) -> Recovered | Non
     return None
 
 
-def _snapshot(disk: Disk, problems: list[str]) -> SnapshotHeader | None:
+def _read_snapshot(disk: Disk, problems: list[str]) -> SnapshotHeader | None:
     store = SnapshotStore(disk)
     try:
         header = store.header()
         if header is not None:
             for _ in store.stream():
                 pass
-    except SnapshotDamaged as flaw:
-        problems.append(str(flaw))
+    except SnapshotDamaged as problem:
+        problems.append(str(problem))
         return None
     return header
 
 
-def _describe(found: Recovered) -> JournalReport:
+def _describe_wal(found: Recovered) -> WalReport:
     state = found.state
-    return JournalReport(
+    return WalReport(
         segments=len(state.segments),
         records=found.records,
         first_index=state.first_index,

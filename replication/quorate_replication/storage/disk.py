@@ -1,14 +1,23 @@
-"""The seam to the disk: one flat folder, and only what can be made durable.
+"""The disk: one flat folder with explicit durability, its real implementation, and file helpers.
 
-Rule 1: what was appended is durable once `sync` has returned, and not before.
-Rule 2: a name that was created, renamed or removed is durable once `sync_folder` has returned.
-Rule 3: every method raises OSError as the operating system does. After an error of `append`,
-`sync` or `sync_folder` nothing more is known of the file: the node must stop (DiskFailure).
+Rule 1: appended data is durable only once `sync` has returned.
+Rule 2: a creation, rename or removal is durable only once `sync_folder` has returned.
+Rule 3: every method raises OSError. After an error of `append`, `sync` or `sync_folder` the file's
+content is unknown, and the node must stop (DiskFailure).
 
-`OsDisk` is the real one; the simulator has one that loses and tears what was not synced.
+`OsDisk` is the real implementation. The simulator's loses and tears unsynced writes.
+
+`OsDisk` does not buffer: appended data survives a kill of the process. Synced data survives a power
+cut, if the device reports syncs truthfully.
 """
 
+import os
+from collections.abc import Callable, Generator
+from contextlib import AbstractContextManager, closing, contextmanager, nullcontext
+from pathlib import Path
 from typing import Protocol
+
+from quorate_replication.runtime import DescriptorReserve
 
 
 class AppendFile(Protocol):
@@ -16,7 +25,7 @@ class AppendFile(Protocol):
 
     @property
     def size(self) -> int:
-        """Bytes, what is not synced yet included."""
+        """The size in bytes, including unsynced data."""
         ...
 
     def append(self, data: bytes | bytearray | memoryview) -> None:
@@ -28,16 +37,16 @@ class AppendFile(Protocol):
         ...
 
     def close(self) -> None:
-        """Close it; does not sync."""
+        """Close the file without syncing."""
         ...
 
 
 class ReadFile(Protocol):
-    """A file that is open for reading; it stays what it is when its name is renamed over."""
+    """A file that is open for reading. Renaming another file over it does not affect it."""
 
     @property
     def size(self) -> int:
-        """Bytes."""
+        """The size in bytes when the file was opened."""
         ...
 
     def read(self, offset: int, count: int) -> bytes:
@@ -45,7 +54,7 @@ class ReadFile(Protocol):
         ...
 
     def close(self) -> None:
-        """Close it."""
+        """Close the file."""
         ...
 
 
@@ -62,7 +71,7 @@ class Disk(Protocol):
         ...
 
     def create(self, name: str) -> AppendFile:
-        """Open a new, empty file; what had the name is emptied."""
+        """Open an empty file, truncating an existing one."""
         ...
 
     def append_to(self, name: str) -> AppendFile:
@@ -74,19 +83,19 @@ class Disk(Protocol):
         ...
 
     def truncate(self, name: str, size: int) -> None:
-        """Cut a file's end off and sync it."""
+        """Truncate a file and sync it."""
         ...
 
     def rewrite(self, name: str, offset: int) -> None:
-        """Write what a file holds from `offset` on once more, the same bytes, and sync it.
+        """Rewrite a file's bytes from `offset` on unchanged, and sync it.
 
-        After a failed sync the system may take pages for written that never were: the next
-        process reads them, syncs, and is told that all is well. Written anew they are synced.
+        After a failed sync the kernel may mark unwritten pages clean. The next process would read
+        them and sync without an error. Rewriting makes them dirty again.
         """
         ...
 
     def rename(self, old: str, new: str) -> None:
-        """Rename a file over what had the new name, atomically."""
+        """Rename a file atomically, replacing the target."""
         ...
 
     def remove(self, name: str) -> None:
@@ -96,3 +105,167 @@ class Disk(Protocol):
     def sync_folder(self) -> None:
         """Make creations, renames and removals durable."""
         ...
+
+
+SNAPSHOT = "snapshot"
+"""The file name of the current snapshot."""
+MEMBER = "member.json"
+"""The file name of the member's identity."""
+
+REPLACE_HINT = (
+    "Move this node's data folder away and start the node with --replace, so that it catches up"
+    " from the other members; never edit the folder, and never put back an older copy of it"
+)
+
+
+def read_whole(disk: Disk, name: str, limit: int) -> bytes:
+    """Return a file's content. Raises OSError, and ValueError if it is longer than `limit`."""
+    with closing(disk.open(name)) as file:
+        if file.size > limit:
+            raise ValueError(f"{disk.path}/{name} is {file.size} bytes long, {limit} are the limit")
+        return file.read(0, file.size)
+
+
+def replace_file(disk: Disk, name: str, content: bytes, partial: str = "") -> None:
+    """Replace a file durably, by way of the temporary file `partial`. Raises OSError."""
+    partial = partial or f"{name}.partial"
+    with closing(disk.create(partial)) as file:
+        file.append(content)
+        file.sync()  # before the rename: else a power cut may leave the new name with no content
+    disk.rename(partial, name)
+    disk.sync_folder()
+
+
+Timing = Callable[[], AbstractContextManager[None]]
+_REWRITE_BYTES = 1 << 20
+
+
+def _write_all(descriptor: int, data: bytes | bytearray | memoryview) -> None:
+    """Write all bytes. A nearly full disk accepts a part before it reports the error."""
+    with memoryview(data) as view:
+        written = 0
+        while written < len(view):
+            written += os.write(descriptor, view[written:])
+
+
+class OsAppendFile:
+    """A file that is open for appending."""
+
+    def __init__(
+        self, descriptors: DescriptorReserve, path: Path, flags: int, timing: Timing
+    ) -> None:
+        self._descriptors, self._timing = descriptors, timing
+        self._descriptor = descriptors.open(path, flags | os.O_WRONLY | os.O_APPEND)
+        self._size = os.fstat(self._descriptor).st_size
+
+    @property
+    def size(self) -> int:
+        return self._size
+
+    def append(self, data: bytes | bytearray | memoryview) -> None:
+        _write_all(self._descriptor, data)
+        self._size += len(data)
+
+    def sync(self) -> None:
+        with self._timing():
+            os.fdatasync(self._descriptor)  # it syncs the size, too
+
+    def close(self) -> None:
+        if self._descriptor >= 0:
+            descriptor, self._descriptor = self._descriptor, -1
+            self._descriptors.close(descriptor)
+
+
+class OsReadFile:
+    """A file that is open for reading."""
+
+    def __init__(self, descriptors: DescriptorReserve, path: Path) -> None:
+        self._descriptors = descriptors
+        self._descriptor = descriptors.open(path, os.O_RDONLY)
+        self._size = os.fstat(self._descriptor).st_size
+
+    @property
+    def size(self) -> int:
+        return self._size
+
+    def read(self, offset: int, count: int) -> bytes:
+        pieces: list[bytes] = []
+        while count > 0:
+            piece = os.pread(self._descriptor, count, offset)
+            if not piece:
+                break
+            pieces.append(piece)
+            offset += len(piece)
+            count -= len(piece)
+        return b"".join(pieces)
+
+    def close(self) -> None:
+        if self._descriptor >= 0:
+            descriptor, self._descriptor = self._descriptor, -1
+            self._descriptors.close(descriptor)
+
+
+class OsDisk:
+    """A member's data folder; it must exist.
+
+    Args:
+        folder: where it is.
+        descriptors: opens its files; none is in reserve by default.
+        timing: wraps each sync, for metrics.
+    """
+
+    def __init__(
+        self,
+        folder: Path,
+        descriptors: DescriptorReserve | None = None,
+        timing: Timing = nullcontext,
+    ) -> None:
+        self._folder, self._timing = folder, timing
+        self._descriptors = descriptors or DescriptorReserve()
+
+    @property
+    def path(self) -> str:
+        return str(self._folder)
+
+    def names(self) -> list[str]:
+        with os.scandir(self._folder) as found:
+            return sorted(item.name for item in found if item.is_file(follow_symlinks=False))
+
+    def create(self, name: str) -> OsAppendFile:
+        flags = os.O_CREAT | os.O_TRUNC
+        return OsAppendFile(self._descriptors, self._folder / name, flags, self._timing)
+
+    def append_to(self, name: str) -> OsAppendFile:
+        return OsAppendFile(self._descriptors, self._folder / name, 0, self._timing)
+
+    def open(self, name: str) -> OsReadFile:
+        return OsReadFile(self._descriptors, self._folder / name)
+
+    def truncate(self, name: str, size: int) -> None:
+        with self._synced(self._folder / name, os.O_WRONLY) as descriptor:
+            os.ftruncate(descriptor, size)
+
+    def rewrite(self, name: str, offset: int) -> None:
+        with self._synced(self._folder / name, os.O_RDWR) as descriptor:
+            while piece := os.pread(descriptor, _REWRITE_BYTES, offset):
+                offset += os.pwrite(descriptor, piece, offset)
+
+    def rename(self, old: str, new: str) -> None:
+        (self._folder / old).rename(self._folder / new)
+
+    def remove(self, name: str) -> None:
+        (self._folder / name).unlink()
+
+    def sync_folder(self) -> None:
+        with self._synced(self._folder, os.O_RDONLY | os.O_DIRECTORY):
+            pass
+
+    @contextmanager
+    def _synced(self, path: Path, flags: int) -> Generator[int]:
+        """Open a file for a block, and sync it afterwards."""
+        descriptor = self._descriptors.open(path, flags)
+        try:
+            yield descriptor
+            os.fsync(descriptor)
+        finally:
+            self._descriptors.close(descriptor)

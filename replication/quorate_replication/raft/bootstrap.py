@@ -1,0 +1,224 @@
+"""Opens a member's storage at startup. Each step relies on the one before.
+
+A new cluster may start from an initial state, taken from a backup or a recovery. It is in the file
+`beginning-INDEX-TERM-SHA256`, which the marker `newborn.json` names.
+
+Rule 1: all members start with the same state at the same entry. A replaced disk lacks that entry,
+and is sent a snapshot as usual.
+Rule 2: the file is removed last, so the next start repeats the import after a crash.
+Rule 3: the old cluster's members are dropped from the state (`StateMachine.leave_cluster`).
+
+Disaster recovery rebuilds the state from the data folder of a stopped member. A cluster that has
+lost most of its disks restarts from what one of them holds.
+
+Rule 4: every log entry is applied, committed or not. No quorum is left to tell the difference, and
+a client that got no acknowledgement must accept either outcome.
+Rule 5: a damaged log is applied up to the damage, which is reported. An older copy of a disk is a
+log that ends early.
+"""
+
+import logging
+import random
+import re
+from collections.abc import Iterator
+from contextlib import closing
+from dataclasses import dataclass
+from hashlib import sha256
+from typing import Any, NamedTuple
+
+from quorate_replication.engine import StateMachine, load_snapshot
+from quorate_replication.errors import (
+    DiskFailure,
+    EngineStartError,
+    FailStop,
+    Removed,
+    RemovedError,
+)
+from quorate_replication.membership import ClusterConfig, decode_config
+from quorate_replication.raft.membership import CONFIG_ENTRY
+from quorate_replication.raft.pysyncobj.core import NO_OP, REGULAR
+from quorate_replication.runtime import RaftOptions
+from quorate_replication.storage import data_dir
+from quorate_replication.storage.data_dir import MemberFile, MemberFileError
+from quorate_replication.storage.disk import Disk
+from quorate_replication.storage.identity import NodeIdentity
+from quorate_replication.storage.snapshots import (
+    SnapshotDamaged,
+    SnapshotStore,
+    find_gap,
+    reconcile,
+)
+from quorate_replication.storage.wal import WriteAheadLog
+from quorate_replication.storage.wal_format import WalError, crc_seed
+from quorate_replication.storage.wal_recovery import salvage
+from quorate_replication.transport.messages import Entry, Standing
+
+log = logging.getLogger(__name__)
+
+
+_NAME = re.compile(r"beginning-([1-9][0-9]{0,18})-([0-9]{1,19})-([0-9a-f]{64})")
+_READ_BYTES = 256 << 10
+
+
+def _install_initial_state(
+    disk: Disk, store: SnapshotStore, wal: WriteAheadLog, machine: StateMachine[Any]
+) -> None:
+    """Turn the initial state file, if there is one, into the first snapshot.
+
+    Raises EngineStartError, SnapshotDamaged, DiskFailure, OSError.
+    """
+    found = next((matched for name in disk.names() if (matched := _NAME.fullmatch(name))), None)
+    if found is None:
+        return
+    name, index, term, digest = found[0], int(found[1]), int(found[2]), found[3]
+    if store.header() is None:
+        load_snapshot(machine, _read_verified(disk, name, digest))
+        machine.leave_cluster()
+        if term > wal.term:
+            wal.save_vote(term, None)  # the next leader's must be a later one
+            wal.sync()
+        for _ in store.write(index, term, machine.dump()):
+            pass
+    disk.remove(name)
+    disk.sync_folder()
+
+
+def _read_verified(disk: Disk, name: str, digest: str) -> Iterator[bytes]:
+    sha, offset = sha256(), 0
+    with closing(disk.open(name)) as file:
+        while piece := file.read(offset, _READ_BYTES):
+            sha.update(piece)
+            offset += len(piece)
+            yield piece
+    if sha.hexdigest() != digest:
+        raise EngineStartError(
+            f"{disk.path}/{name} is damaged: copy this node's whole folder there once more"
+        )
+
+
+class OpenedStorage(NamedTuple):
+    """A member's storage. The log is aligned to the snapshot, and the machine loaded from it."""
+
+    identity: NodeIdentity
+    store: SnapshotStore
+    wal: WriteAheadLog
+    machine: StateMachine[Any]
+
+
+def open_storage(
+    options: RaftOptions,
+    disk: Disk,
+    machine: StateMachine[Any],
+    rng: random.Random,
+    segment_bytes: int,
+) -> OpenedStorage:
+    """Read this member's identity, snapshot and log.
+
+    Raises:
+        EngineStartError: the folder is another's, damaged, or can't be used.
+    """
+    try:
+        identity = NodeIdentity.open(
+            disk,
+            cluster_id=options.cluster_id,
+            name=options.name,
+            listed=options.members,
+            fresh_incarnation=rng.randbytes(16),
+            replacing=options.replace,
+        )
+        if options.replace and identity.standing is Standing.VOTER:
+            log.warning("--replace has no effect: %s is not empty, it is a voter's", disk.path)
+        store = SnapshotStore(disk)
+        store.clean()
+        store.header()  # a damaged one is refused before the log is touched
+        wal = WriteAheadLog.open(
+            disk,
+            key=identity.incarnation,
+            segment_bytes=segment_bytes,
+            must_exist=identity.has_known_peers,
+            min_end=identity.wal_end,
+        )
+        _install_initial_state(disk, store, wal, machine)
+        header = store.header()
+        reconcile(wal, header, disk.path)
+        if header is not None:
+            load_snapshot(machine, store.stream())
+        _warn_if_members_differ(
+            options.members, machine.configuration or identity.config, disk.path
+        )
+        if machine.configuration is not None:  # a crash came between the snapshot and this
+            identity.save_config(machine.configuration)
+        identity.record_start(rng.randbytes(16))  # last: a folder that is refused stays as it is
+    except Removed as error:
+        raise RemovedError(str(error)) from error
+    except (WalError, SnapshotDamaged) as error:
+        raise EngineStartError(str(error)) from error
+    except (OSError, DiskFailure) as error:
+        raise EngineStartError(f"cannot use the data in {disk.path}: {error}") from error
+    return OpenedStorage(identity, store, wal, machine)
+
+
+def _warn_if_members_differ(listed: ClusterConfig, known: ClusterConfig, path: str) -> None:
+    """Warn if the settings list other members than the data, which takes precedence."""
+    if listed.names != known.names:
+        log.warning(
+            "the settings list the members %s, but the data in %s say %s: the data is used. Members"
+            " are changed with `quorate member`",
+            ", ".join(listed.names),
+            path,
+            ", ".join(known.names),
+        )
+
+
+@dataclass(frozen=True, slots=True)
+class SalvagedNode:
+    """The member whose data was read, and how far its log goes."""
+
+    member: MemberFile
+    """The content of its member file."""
+    counts: bool
+    """Whether it counted in quorums. A disk that was catching up may lack any entry."""
+    index: int
+    """The last entry's index. The member with the highest term and index has the most."""
+    term: int
+    damage: str
+
+
+def salvage_node(disk: Disk, machine: StateMachine[Any]) -> SalvagedNode:
+    """Replay an unused data folder, read-only, into `machine`. Raises EngineStartError."""
+    try:
+        member = data_dir.read(disk)
+        store = SnapshotStore(disk)
+        header = store.header()
+        if header is not None:
+            load_snapshot(machine, store.stream())
+        found = salvage(disk, crc_seed(member.incarnation))
+        log = found.log
+        index, term = (1, 0) if header is None else (header.index, header.term)
+        if header is None or log.term_at(index) == term:  # else it ends before that entry
+            if error := find_gap(log.first_index, header, disk.path):
+                raise EngineStartError(error)
+            for entry in log.log[max(0, index + 1 - log.first_index) :]:
+                _apply(machine, entry)
+                index, term = entry.index, entry.term
+    except FileNotFoundError as error:
+        raise EngineStartError(f"{disk.path} holds no member's data: {error.filename}") from error
+    except (MemberFileError, SnapshotDamaged, FailStop) as error:
+        raise EngineStartError(str(error)) from error
+    except OSError as error:
+        raise EngineStartError(f"cannot read {disk.path}: {error.strerror or error}") from error
+    is_old = member.standing is Standing.OUTDATED
+    counts = is_old or member.standing.counts
+    damage = found.damage or (f"{disk.path} is an older copy of the disk" if is_old else "")
+    return SalvagedNode(member, counts, index, term, damage)
+
+
+def _apply(machine: StateMachine[Any], entry: Entry) -> None:
+    """Apply an entry as `node.Applier` does. Raises FailStop."""
+    kind, command = entry.command[:1], entry.command[1:]
+    if kind == REGULAR:
+        machine.apply(command)
+    elif kind == CONFIG_ENTRY:
+        machine.apply_config(decode_config(command))
+    elif kind != NO_OP:
+        raise FailStop(f"entry {entry.index} of the log is of no kind that we know; update Quorate")

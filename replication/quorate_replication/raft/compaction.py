@@ -1,0 +1,373 @@
+"""Log compaction: writing snapshots, sending them to followers, and installing them.
+
+Rule 1: the log is compacted only up to a durable snapshot. Entries that a connected follower is
+about to need are kept, unless they are too large.
+Rule 2: the Raft thread only freezes the state. Encoding, checking, writing and reading run in the
+background. An idle member writes no snapshot.
+Rule 3: a leader's snapshot is verified in full before it replaces ours, and is never installed over
+a newer state.
+Rule 4: snapshots can wait. Without descriptors or memory, a due snapshot is retried later and an
+incoming one is refused. The log continues.
+"""
+
+import logging
+from collections.abc import Callable, Iterable
+from dataclasses import dataclass
+from typing import Any
+
+from quorate_replication.engine import StateMachine
+from quorate_replication.errors import is_resource_exhaustion
+from quorate_replication.raft.pysyncobj.core import RaftCore, has_entry
+from quorate_replication.runtime import Job, JobRunner
+from quorate_replication.storage.disk import ReadFile
+from quorate_replication.storage.snapshots import (
+    INCOMING,
+    SnapshotDamaged,
+    SnapshotHeader,
+    SnapshotReceiver,
+    SnapshotStore,
+)
+from quorate_replication.transport.messages import AppendReply, SnapshotChunk, SnapshotReply
+
+log = logging.getLogger(__name__)
+
+
+CHUNK_BYTES = 128 * 1024
+MAX_INFLIGHT_CHUNKS = 4
+RESEND_AFTER_S = 3.0
+STALL_TIMEOUT_S = 120.0  # also how long a follower may take to check and load what has arrived
+
+
+@dataclass(slots=True)
+class _Transfer:
+    file: ReadFile
+    header: SnapshotHeader
+    sent: int = 0
+    acked: int = 0
+    last_reply_at: float = 0.0
+    last_progress_at: float = 0.0
+
+
+class SnapshotSender:
+    """The leader's side of InstallSnapshot: one transfer per follower.
+
+    Rule 1: a transfer keeps its file open, because a newer snapshot may take the name.
+    Rule 2: only a few chunks are in flight. Each acknowledgement releases more.
+    Rule 3: unacknowledged chunks are resent after a timeout. After a complete transfer the last
+    chunk is resent, and the follower replies with its position.
+    Rule 4: a refused or stalled transfer ends, and restarts after a pause. A refusal also calls
+    `refused` to request a new snapshot, because ours may be damaged.
+    """
+
+    def __init__(self, raft: RaftCore, store: SnapshotStore, refused: Callable[[], None]) -> None:
+        self._raft = raft
+        self._store = store
+        self._refused = refused
+        self._transfers: dict[str, _Transfer] = {}
+        self._refused_until: dict[str, float] = {}
+
+    @property
+    def oldest_index(self) -> int | None:
+        """The index of the oldest snapshot under way; the log behind it is still needed."""
+        return min((transfer.header.index for transfer in self._transfers.values()), default=None)
+
+    def send(self, peer: str) -> None:
+        """Start or continue a follower's transfer."""
+        transfer = self._transfers.get(peer) or self._begin(peer)
+        if transfer is None:
+            return
+        now = self._raft.now()
+        if now - transfer.last_progress_at > STALL_TIMEOUT_S:
+            self._pause(peer)
+            return
+        if now - transfer.last_reply_at > RESEND_AFTER_S:
+            transfer.last_reply_at = now
+            transfer.sent = min(transfer.acked, max(0, transfer.header.size - CHUNK_BYTES))
+        while transfer.sent < transfer.header.size and _has_room(transfer):
+            chunk = SnapshotChunk(
+                self._raft.term,
+                transfer.header.index,
+                transfer.header.term,
+                transfer.sent,
+                transfer.header.size,
+                transfer.file.read(transfer.sent, CHUNK_BYTES),
+            )
+            if not self._raft.send(peer, chunk):
+                return
+            transfer.sent += len(chunk.data)
+
+    def on_reply(self, peer: str, message: SnapshotReply) -> None:
+        """Handle a follower's progress report."""
+        transfer = self._transfers.get(peer)
+        if transfer is None or message.index != transfer.header.index:
+            return
+        if message.refused:
+            self._pause(peer)
+            self._refused()
+            return
+        transfer.last_reply_at = self._raft.now()
+        if message.offset > transfer.acked:
+            transfer.last_progress_at = transfer.last_reply_at
+        elif message.offset < transfer.acked:  # the follower has restarted the transfer
+            transfer.sent = message.offset
+        transfer.acked = message.offset
+        transfer.sent = max(transfer.sent, transfer.acked)
+        self.send(peer)
+
+    def _pause(self, peer: str) -> None:
+        self.end(peer)
+        self._refused_until[peer] = self._raft.now() + RESEND_AFTER_S
+
+    def end(self, peer: str) -> None:
+        """Close a follower's transfer, if there is one."""
+        transfer = self._transfers.pop(peer, None)
+        if transfer is not None:
+            transfer.file.close()
+
+    def end_all(self) -> None:
+        """Close all transfers, after losing leadership."""
+        for peer in list(self._transfers):
+            self.end(peer)
+
+    def _begin(self, peer: str) -> _Transfer | None:
+        if self._raft.now() < self._refused_until.get(peer, 0.0):
+            return None
+        try:
+            header, file = self._store.open()
+        except FileNotFoundError:  # a follower asks for more than was ever compacted
+            return None
+        except OSError as error:
+            if not is_resource_exhaustion(error):
+                raise
+            self._refused_until[peer] = self._raft.now() + RESEND_AFTER_S
+            return None
+        now = self._raft.now()
+        transfer = _Transfer(file, header, last_reply_at=now, last_progress_at=now)
+        self._transfers[peer] = transfer
+        return transfer
+
+
+def _has_room(stream: _Transfer) -> bool:
+    return stream.sent - stream.acked < MAX_INFLIGHT_CHUNKS * CHUNK_BYTES
+
+
+MAX_LOG_BYTES = 64 << 20
+"""A snapshot is due when the log's commands exceed this size."""
+MAX_RETAINED_BYTES = 256 << 20
+"""The most that the log retains for lagging followers."""
+RETRY_S = 5.0
+"""The delay after a snapshot failed for lack of descriptors or memory."""
+TRAILING_ENTRIES = 1000
+"""Entries kept before a snapshot, for followers that lag only slightly."""
+
+
+class Snapshotter:
+    """Writes and installs snapshots and compacts the log. Called in the Raft thread.
+
+    A snapshot is due every `entries` entries. `installed` gets the index of an installed one.
+    """
+
+    def __init__(  # noqa: PLR0913 - injected dependencies
+        self,
+        raft: RaftCore,
+        machine: StateMachine[Any],
+        store: SnapshotStore,
+        sender: SnapshotSender,
+        background: JobRunner,
+        *,
+        entries: int,
+        installed: Callable[[int], None],
+    ) -> None:
+        self._raft = raft
+        self._machine = machine
+        self._store = store
+        self._sender = sender
+        self._background = background
+        self._entries = entries
+        self._installed = installed
+        self._busy = False
+        self._forced = False
+        self._not_before = 0.0
+        self._receiver: tuple[str, SnapshotReceiver] | None = None
+        header = store.header()
+        self._index = 0 if header is None else header.index
+
+    # ------------------------------------------------------------------ ours
+
+    def tick(self) -> None:
+        """At each step: begin a snapshot if one is due."""
+        self._drop_abandoned()
+        if self._busy or self._receiver is not None or not self._is_due():
+            return  # our snapshot must not be renamed over an incoming one
+        raft = self._raft
+        if raft.now() < self._not_before:
+            return
+        index = raft.applied_index
+        term = raft.log[index - raft.log[0].index].term
+        self._busy, self._forced = True, False
+        self._background.run(self._write(index, term, self._machine.dump()), self._written)
+
+    def _write(self, index: int, term: int, state: Iterable[bytes]) -> Job[SnapshotHeader | None]:
+        """Return the current snapshot's header, or None if resources are exhausted."""
+        try:
+            return (yield from self._store.write(index, term, state))
+        except (OSError, MemoryError) as error:
+            if not is_resource_exhaustion(error):
+                raise
+            log.warning("no snapshot now, it is tried again: %s", error or "no memory left")
+            return None
+
+    def _is_due(self) -> bool:
+        raft = self._raft
+        since = raft.applied_index - self._index
+        if since >= self._entries or self._forced:
+            return True
+        full = raft.wal.content_bytes > MAX_LOG_BYTES
+        # Only if much of the log could then go: else one snapshot would follow another.
+        return full and 2 * (self._compaction_index(raft.applied_index) - raft.log[0].index) > len(
+            raft.log
+        )
+
+    def force(self) -> None:
+        """Write a new snapshot, because a follower found ours damaged."""
+        self._forced = True
+
+    def _written(self, header: SnapshotHeader | None) -> None:
+        self._busy = False
+        if header is None:
+            self._not_before = self._raft.now() + RETRY_S
+            return
+        self._index = max(self._index, header.index)
+        log.info("snapshot at index %d: %d bytes", header.index, header.size)
+        self._compact()
+
+    def _compact(self) -> None:
+        raft = self._raft
+        end = self._compaction_index(self._index)
+        if end > raft.log[0].index:
+            raft.wal.compact(end)
+
+    def _compaction_index(self, index: int) -> int:
+        """Return the first index to keep after a snapshot at `index`."""
+        raft, size = self._raft, self._raft.wal.content_bytes
+        if size > MAX_RETAINED_BYTES:
+            return index
+        needed = [self._sender.oldest_index or index]
+        if raft.is_leader:  # a follower that is catching up must not need another snapshot
+            following = (raft.next_index(p) for p in raft.peers if raft.is_connected(p))
+            needed += [following - 1 for following in following if following > raft.log[0].index]
+        if size <= MAX_LOG_BYTES // 2:
+            needed.append(index - min(TRAILING_ENTRIES, self._entries // 2))
+        return min(index, *needed)
+
+    # ------------------------------------------------------------------ the leader's
+
+    def on_chunk(self, peer: str, message: SnapshotChunk) -> None:
+        """Take a chunk from the leader of the current term."""
+        raft = self._raft
+        if self._is_obsolete(message):
+            self._drop_receiver()
+            raft.send(peer, self._progress_reply(message))
+            return
+        receiver = self._receiver_for(peer, message)
+        if receiver is None:
+            return  # still busy with the one before: the leader will repeat it
+        receiver.add(message.offset, message.data)  # an out-of-order chunk is ignored
+        raft.send(peer, SnapshotReply(raft.term, message.index, receiver.offset))
+        if receiver.offset == receiver.size:
+            self._drop_receiver()
+            self._busy = True
+            job = self._load_incoming(message.index, message.last_term)
+            self._background.run(job, lambda state: self._install(peer, message, state))
+
+    def disconnected(self, peer: str) -> None:
+        """Drop a partial transfer, since chunks may be lost with the connection."""
+        if self._receiver is not None and self._receiver[0] == peer:
+            self._drop_receiver()
+
+    def _receiver_for(self, peer: str, message: SnapshotChunk) -> SnapshotReceiver | None:
+        if self._receiver is not None:
+            known, receiver = self._receiver
+            same = (known, receiver.index, receiver.term, receiver.size) == (
+                peer,
+                message.index,
+                message.last_term,
+                message.size,
+            )
+            if same:
+                return receiver
+            self._drop_receiver()
+        if self._busy:
+            return None
+        try:
+            receiver = self._store.receiver(message.index, message.last_term, message.size)
+        except OSError as error:
+            if not is_resource_exhaustion(error):
+                raise
+            return None
+        self._receiver = (peer, receiver)
+        return receiver
+
+    def _drop_abandoned(self) -> None:
+        """Drop an incoming snapshot that is obsolete, or whose sender no longer leads."""
+        if self._receiver is not None:
+            peer, receiver = self._receiver
+            if peer != self._raft.leader or receiver.index <= self._raft.applied_index:
+                self._drop_receiver()
+
+    def _drop_receiver(self) -> None:
+        if self._receiver is not None:
+            self._receiver[1].close()
+            self._receiver = None
+
+    def _is_obsolete(self, message: SnapshotChunk) -> bool:
+        raft = self._raft
+        return message.index <= raft.applied_index or has_entry(
+            raft.log, message.index, message.last_term
+        )
+
+    def _progress_reply(self, message: SnapshotChunk) -> AppendReply:
+        """Build the reply that gives the leader the offset to continue from."""
+        raft = self._raft
+        if has_entry(raft.log, message.index, message.last_term):
+            return AppendReply(raft.term, message.index + 1, success=True, reset=False)
+        return AppendReply(raft.term, raft.commit_index + 1, success=False, reset=True)
+
+    def _load_incoming(self, index: int, term: int) -> Job[object]:
+        """Return the state in the received file, or None if it is unusable."""
+        try:
+            intact = yield from self._store.verify_incoming(index, term)
+            if not intact:
+                return None
+            return (yield from self._machine.load(self._store.stream(INCOMING)))
+        except SnapshotDamaged as error:
+            log.error("the leader's snapshot is damaged: %s", error)  # noqa: TRY400 - no traceback needed
+            return None
+        except (OSError, MemoryError) as error:
+            if not is_resource_exhaustion(error):
+                raise
+            log.warning("the leader's snapshot is not taken now: %s", error or "no memory left")
+            return None
+
+    def _install(self, peer: str, message: SnapshotChunk, state: object) -> None:
+        self._busy = False
+        raft = self._raft
+        if state is None:
+            raft.send(peer, SnapshotReply(raft.term, message.index, 0, refused=True))
+            return
+        if message.index <= raft.applied_index:
+            return
+        self._store.install_incoming()
+        if has_entry(raft.log, message.index, message.last_term):
+            raft.wal.compact(message.index)
+        else:
+            raft.wal.reset(message.index, message.last_term)
+        raft.wal.sync()
+        self._background.run(self._machine.restore(state), lambda _: None)
+        self._index = message.index
+        raft.applied_index = message.index
+        log.info("snapshot of %s installed at index %d", peer, message.index)
+        self._installed(message.index)
+        reply = AppendReply(raft.term, message.index + 1, success=True, reset=False)
+        if raft.leader == peer:
+            raft.send(peer, reply)

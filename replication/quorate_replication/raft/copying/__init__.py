@@ -1,1 +1,0 @@
-"""What followers lack, on its way to them: entries, and snapshots."""

@@ -1,0 +1,342 @@
+"""Runs a Raft node in an event loop. Every call is guarded and followed by a step.
+
+Rule 1: any exception in the node stops it. Logging it and continuing could apply entries twice or
+acknowledge what is not durable.
+Rule 2: steps are coalesced. All messages and proposals of one loop iteration share one step and one
+sync.
+Rule 3: an idle node steps only when a timer is due.
+"""
+
+import asyncio
+import logging
+import random
+from collections.abc import Callable
+from typing import Generic, ParamSpec
+
+from quorate_replication.engine import EngineStatus, ProposalResult, S, StateMachine
+from quorate_replication.errors import (
+    FailStop,
+    as_fail_stop,
+)
+from quorate_replication.membership import ClusterConfig
+from quorate_replication.raft.bootstrap import open_storage
+from quorate_replication.raft.node import RaftNode
+from quorate_replication.runtime import JobRunner, RaftOptions
+from quorate_replication.storage.disk import Disk
+from quorate_replication.storage.identity import NodeIdentity
+from quorate_replication.storage.wal import SEGMENT_BYTES, WriteAheadLog
+from quorate_replication.transport.interface import HandshakeHandler, Network, rejection_error
+from quorate_replication.transport.messages import (
+    Hello,
+    Message,
+    Rejected,
+    RejectReason,
+    RpcRequest,
+    RpcResponse,
+    Standing,
+    Welcome,
+)
+
+log = logging.getLogger(__name__)
+
+
+P = ParamSpec("P")
+TRANSFER_POLL_S = 0.02  # between checks for a new leader
+TRANSFER_TIMEOUT_S = 3.0  # how long a leader that stops waits for another to take over
+
+
+class Driver(Generic[S]):
+    """Runs one member in one event loop.
+
+    Args:
+        options: the member's identity and settings.
+        machine: the state machine to replicate.
+        disk: its data folder.
+        network: builds the transport from a handshake handler.
+        background: runs slow jobs.
+        rng: for timeouts, ids and the incarnation.
+        on_applied: called after entries were applied; must not block.
+        on_failure: called once when the node must stop; the driver does nothing afterwards.
+        on_rpc: called with each peer RPC message.
+        segment_bytes: the size of a write-ahead log segment.
+    """
+
+    def __init__(  # noqa: PLR0913 - injected dependencies
+        self,
+        options: RaftOptions,
+        machine: StateMachine[S],
+        *,
+        disk: Disk,
+        network: Callable[[HandshakeHandler], Network],
+        background: JobRunner,
+        rng: random.Random,
+        on_applied: Callable[[], None],
+        on_failure: Callable[[FailStop], None],
+        on_rpc: Callable[[str, RpcRequest | RpcResponse], None] = lambda _peer, _message: None,
+        segment_bytes: int = SEGMENT_BYTES,
+    ) -> None:
+        self._options = options
+        self._disk, self._make_network, self._background = disk, network, background
+        self._rng, self._segment_bytes = rng, segment_bytes
+        self._on_applied, self._on_failure = on_applied, on_failure
+        self._on_rpc = on_rpc
+        self._machine = machine
+        self._wal: WriteAheadLog
+        self._node: RaftNode
+        self._identity: NodeIdentity
+        self._network: Network
+        self._loop: asyncio.AbstractEventLoop
+        self._timer: asyncio.Handle | None = None
+        self._timer_at = 0.0
+        self._step_is_due = False
+        self._new_disks: set[str] = set()
+        self._logged_quorum_loss = False
+        self._stopped = True
+        self.status = EngineStatus()
+        self.last_step_at = 0.0
+        """The loop time of the last step."""
+
+    # ------------------------------------------------------------------ starting and stopping
+
+    async def start(self) -> None:
+        """Read the disk, listen and dial. Raises EngineStartError; then nothing runs."""
+        self._loop = asyncio.get_running_loop()
+        self._open()
+        self._stopped = False
+        self._publish()
+        try:
+            await self._network.start(self)
+        except BaseException:
+            self._close()
+            raise
+        self._schedule_step()
+
+    def _open(self) -> None:
+        self._identity, store, self._wal, _ = open_storage(
+            self._options, self._disk, self._machine, self._rng, self._segment_bytes
+        )
+        self._network = self._make_network(self)
+        self._node = RaftNode(
+            self._options,
+            wal=self._wal,
+            store=store,
+            machine=self._machine,
+            network=self._network,
+            background=self._background,
+            identity=self._identity,
+            rng=self._rng,
+            on_applied=self._on_applied,
+        )
+
+    async def stop(self) -> None:
+        """Transfer leadership if this member leads, then stop. After a failure, only close."""
+        if not self._stopped:
+            await self._transfer_leadership()
+        self._guarded(self._node.proposals.abort_all, "this node stops")
+        self._guarded(self._node.reads.abort_all)
+        await self._network.stop()
+        self._close()
+
+    def _close(self) -> None:
+        failed, self._stopped = self._stopped, True
+        if self._timer is not None:
+            self._timer.cancel()
+        try:
+            end = self._wal.close()
+            if end is not None and not failed:
+                self._identity.record_stop(end)
+        except FailStop as error:
+            if not failed:
+                self._on_failure(error)
+        except OSError as error:  # without it damage at the log's end passes for a torn tail
+            log.warning("could not note where the journal ends: %s", error.strerror or error)
+
+    async def _transfer_leadership(self) -> None:
+        """Transfer leadership before stopping, so that clients see no election timeout.
+
+        The transfer is retried if this member is elected again. A follower stays to vote until a
+        leader is known. Without a quorum there is nothing to wait for.
+        """
+        deadline = self._loop.time() + TRANSFER_TIMEOUT_S
+        while not self._stopped and self._loop.time() < deadline:
+            self._guarded(self._node.transfer_leadership)
+            self._schedule_step()
+            if self._stopped or not self._node.raft.voters:
+                return
+            if self.status.leader not in ("", self._options.name):
+                return
+            if not self._node.raft.hasQuorum:
+                return
+            await asyncio.sleep(TRANSFER_POLL_S)
+
+    # ------------------------------------------------------------------ requests
+
+    def submit(self, entry: bytes, done: Callable[[ProposalResult], None]) -> None:
+        self._enter(self._node.proposals.propose, entry, done)
+
+    def propose_config(
+        self, config: ClusterConfig, done: Callable[[ProposalResult], None], *, forced: bool
+    ) -> None:
+        self._enter(self._node.proposals.propose_config, config, done, forced=forced)
+
+    def read_index(self, ready: Callable[[bool], None]) -> None:
+        self._enter(self._node.reads.read_index, ready)
+
+    @property
+    def state(self) -> S:
+        """The state as it is at this moment."""
+        return self._machine.state
+
+    def inspect(self, job: Callable[[S], None]) -> None:
+        self._guarded(self._inspect, job)
+
+    def _inspect(self, job: Callable[[S], None]) -> None:
+        self._publish()  # so that the status describes this state
+        job(self._machine.state)
+
+    def send(self, peer: str, message: RpcRequest | RpcResponse) -> bool:
+        """Send a peer RPC message. Return False if it cannot be sent now."""
+        if self._stopped or not self._identity.supports_rpc(peer):
+            return False
+        if isinstance(message, RpcRequest):
+            self._guarded(self._node.send_commit, peer)
+        return self._network.send(peer, message)
+
+    # ------------------------------------------------------------------ handshakes
+
+    def hello(self, peer: str, *, up_to_date: bool) -> Hello:
+        return self._node.handshake.hello(peer, up_to_date=up_to_date)
+
+    def on_hello(self, hello: Hello) -> Welcome | Rejected:
+        answers: list[Welcome | Rejected] = [Rejected(RejectReason.NOT_A_MEMBER)]
+        self._enter(lambda: answers.append(self._node.handshake.on_hello(hello)))
+        self._check_quorum_loss(hello.name, hello.standing)
+        return answers[-1]
+
+    def on_welcome(self, peer: str, welcome: Welcome) -> bool:
+        known, asked = [False], self._identity.standing is Standing.ASKING
+        self._enter(lambda: known.append(self._node.handshake.on_welcome(peer, welcome)))
+        if asked and self._identity.counts:
+            log.warning("no other member knows this one: it starts as a new, empty member")
+        self._check_quorum_loss(peer, welcome.standing)
+        return known[-1]
+
+    def _check_quorum_loss(self, peer: str, standing: Standing) -> None:
+        """Log an error if too many disks are lost for any of them to catch up."""
+        lost = self._new_disks
+        (lost.add if standing is Standing.REPLACING else lost.discard)(peer)
+        members = len(self._node.raft.voters) + 1
+        own = self._identity.standing is Standing.REPLACING
+        if own and 2 * (members - len(lost) - 1) <= members and not self._logged_quorum_loss:
+            self._logged_quorum_loss = True
+            log.error(
+                "%d of %d members have new disks: no majority is left to catch up from; waiting "
+                "does not help, unless a lost disk is found again",
+                len(lost) + 1,
+                members,
+            )
+
+    # ------------------------------------------------------------------ network events
+
+    def connected(self, peer: str) -> None:
+        log.info("connected to %s", peer)
+        self._enter(self._node.connected, peer)
+
+    def disconnected(self, peer: str) -> None:
+        self._enter(self._node.disconnected, peer)
+
+    def received(self, peer: str, message: Message) -> None:
+        if isinstance(message, RpcRequest | RpcResponse):
+            self._on_rpc(peer, message)
+        else:
+            self._enter(self._node.received, peer, message)
+
+    def refused(self, peer: str, refusal: RejectReason) -> None:
+        """Stop, because a peer rejects this member permanently."""
+        self._guarded(self._identity.record_rejection, refusal)
+        self._fail(rejection_error(refusal, peer, self._options.name, self._disk.path))
+
+    # ------------------------------------------------------------------ running
+
+    def _enter(self, call: Callable[P, object], *args: P.args, **kwargs: P.kwargs) -> None:
+        self._guarded(call, *args, **kwargs)
+        self._schedule_step()
+
+    def _guarded(self, call: Callable[P, object], *args: P.args, **kwargs: P.kwargs) -> None:
+        """Run a call, and stop the node if it raises (rule 1)."""
+        if self._stopped:
+            return
+        try:
+            call(*args, **kwargs)
+        except Exception as error:
+            if not isinstance(error, FailStop | OSError):
+                log.exception("internal error in the Raft thread")
+            self._fail(as_fail_stop(error, self._disk.path))
+
+    def run_callback(self, call: Callable[[], object]) -> None:
+        """Run a background job's completion callback."""
+        self._enter(call)
+
+    def _fail(self, error: FailStop) -> None:
+        if not self._stopped:
+            self._stopped = True
+            self._on_failure(error)
+
+    def _schedule_step(self) -> None:
+        """Schedule the next step (rule 2)."""
+        if not self._step_is_due and not self._stopped:
+            self._step_is_due = True
+            self._loop.call_soon(self._broadcast)
+
+    def _broadcast(self) -> None:
+        """Send entries one loop iteration before the sync, so that the loop flushes them."""
+        self._guarded(self._node.broadcast)
+        self._loop.call_soon(self._step)
+
+    def _step(self) -> None:
+        self._step_is_due = False
+        self._guarded(self._step_and_publish)
+
+    def _step_and_publish(self) -> None:
+        more = self._node.step()
+        addresses = self._node.handshake.peers_to_dial()
+        if addresses is not None:
+            self._network.set_peers(addresses)
+        self.last_step_at = self._loop.time()
+        self._publish()
+        if more:
+            self._schedule_step()
+        else:
+            self._schedule_timer()
+
+    def _schedule_timer(self) -> None:
+        """Set the timer for the next step (rule 3). An early timer is harmless."""
+        idle_s = self._node.idle_s()
+        due = self._loop.time() + idle_s
+        if self._timer is not None:
+            if self._timer_at <= due:
+                return
+            self._timer.cancel()
+        self._timer, self._timer_at = self._loop.call_later(idle_s, self._on_timer), due
+
+    def _on_timer(self) -> None:
+        self._timer = None
+        self._schedule_step()
+
+    def _publish(self) -> None:
+        status, before = self._node.status, self.status
+        if status == before:
+            return
+        self.status = status
+        now, then = (
+            (view.role, view.term, view.leader, view.standing) for view in (status, before)
+        )
+        if now != then:
+            votes = "" if status.votes else f", {status.standing}: does not vote"
+            log.info(
+                "%s in term %d, leader %s%s",
+                status.role.value,
+                status.term,
+                status.leader or "?",
+                votes,
+            )

@@ -1,0 +1,130 @@
+"""The Raft node's side of the peer handshake, and peer address discovery.
+
+Rule 1: a connecting peer must have every committed entry that it has acknowledged. Otherwise it
+runs on an older copy of its folder, and could elect a leader that also lacks them.
+Rule 2: a former leader remembers those acknowledgements for as long as it runs.
+"""
+
+from collections.abc import Mapping
+from dataclasses import replace
+
+from quorate_common.data_format import DataFormat
+from quorate_replication.membership import ClusterConfig
+from quorate_replication.raft.membership import ConfigTracker
+from quorate_replication.raft.pysyncobj.core import RaftCore
+from quorate_replication.storage.identity import NodeIdentity
+from quorate_replication.transport.messages import Hello, Rejected, RejectReason, Standing, Welcome
+
+PeerAddresses = dict[str, tuple[str, ...]]
+"""Members to dial, each with its possible addresses, the likeliest first."""
+
+
+class AddressBook:
+    """The possible addresses of each peer. They are hints: certificates prove identity.
+
+    Addresses come from the configuration, the peer's handshake and the settings (`listed`). All are
+    tried, because every machine may have changed its address while the cluster was down.
+    """
+
+    def __init__(self, own: str, listed: Mapping[str, str]) -> None:
+        self._own = own
+        self._listed = listed
+        self._advertised: dict[str, tuple[int, str]] = {}
+
+    def record(self, name: str, config_number: int, address: str) -> bool:
+        """Record a peer's advertised address. Return whether it is new."""
+        if self._advertised.get(name) == (config_number, address):
+            return False
+        self._advertised[name] = (config_number, address)
+        return True
+
+    def peers_to_dial(self, configs: ConfigTracker) -> PeerAddresses:
+        """Return the other members, and peers that have a newer configuration.
+
+        Such a peer may be a member that we do not know yet, even the leader. A member that is being
+        removed stays until the removal is committed.
+        """
+        config = configs.current
+        newer = {name for name, (number, _) in self._advertised.items() if number > config.number}
+        names = sorted({*config.names, *configs.applied.names, *newer} - {self._own})
+        return {name: self._addresses_of(config, name) for name in names}
+
+    def _addresses_of(self, config: ClusterConfig, name: str) -> tuple[str, ...]:
+        member = config.get(name)
+        number, advertised = self._advertised.get(name, (0, ""))
+        configured = "" if member is None else member.peer
+        likely = (advertised, configured) if number > config.number else (configured, advertised)
+        return tuple(dict.fromkeys(each for each in (*likely, self._listed.get(name, "")) if each))
+
+
+class Handshake:
+    """Builds and checks handshake messages; see `transport.interface.HandshakeHandler`."""
+
+    def __init__(  # noqa: PLR0913 - injected dependencies
+        self,
+        raft: RaftCore,
+        configs: ConfigTracker,
+        identity: NodeIdentity,
+        *,
+        addresses: AddressBook,
+        own_address: str,
+        max_format: int,
+    ) -> None:
+        self._raft = raft
+        self._configs = configs
+        self._identity = identity
+        self._addresses = addresses
+        self._own_address = own_address
+        self._max_format = max_format
+        self._stale = True
+        self._acknowledged: dict[str, int] = {}
+
+    def hello(self, peer: str, *, up_to_date: bool) -> Hello:
+        """Return the `Hello` for a peer that this member dials."""
+        hello = self._identity.hello(peer, up_to_date=up_to_date)
+        if not hello.format or self._max_format == DataFormat.QUOTAS:  # an older protocol version
+            return replace(hello, format=0)
+        return replace(
+            hello,
+            format=self._max_format,
+            config_number=self._configs.current.number,
+            last_index=self._raft.log[-1].index,
+            address=self._own_address,
+        )
+
+    def on_hello(self, hello: Hello) -> Welcome | Rejected:
+        """Answer a caller. Raises DiskFailure."""
+        if hello.standing is Standing.REPLACING:
+            self._acknowledged.pop(hello.name, None)  # another disk promised it
+        elif self._lost_entries(hello):
+            return Rejected(RejectReason.OTHER_START)
+        answer = self._identity.on_hello(hello, self._configs.current, self._configs.applied)
+        if isinstance(answer, Welcome):
+            self._stale |= self._addresses.record(hello.name, hello.config_number, hello.address)
+        return answer
+
+    def on_welcome(self, peer: str, welcome: Welcome) -> bool:
+        """Return False if the peer is not the one we know. Raises DiskFailure."""
+        return self._identity.on_welcome(peer, welcome, self._configs.current)
+
+    def config_changed(self) -> None:
+        """Note that another configuration is in effect or applied."""
+        self._stale = True
+
+    def peers_to_dial(self) -> PeerAddresses | None:
+        """Return the peers' addresses, or None if nothing changed since the last call."""
+        if not self._stale:
+            return None
+        self._stale = False
+        return self._addresses.peers_to_dial(self._configs)
+
+    def acknowledged(self, peer: str, next_index: int) -> None:
+        """Record how much of the committed log a follower has (rule 2)."""
+        has = min(next_index - 1, self._raft.commit_index)
+        if has > self._acknowledged.get(peer, 0):
+            self._acknowledged[peer] = has
+
+    def _lost_entries(self, hello: Hello) -> bool:
+        if not hello.format or not self._identity.knows(hello.name, hello.incarnation):
+            return False
+        return hello.last_index < self._acknowledged.get(hello.name, 0)

@@ -1,0 +1,277 @@
+"""Log replication: the leader's AppendEntries, and syncing before acknowledging.
+
+Rule 1 (flow control): the bytes in flight to a follower are limited by a window and by its
+connection's send queue.
+Rule 2: a follower that needs compacted entries is sent the snapshot (`compaction.SnapshotSender`).
+Rule 3: every follower gets a heartbeat in each period. It learns of a commit at once if it waits
+for it, otherwise within `COMMIT_LAG_S`.
+Rule 4: no message is built for a follower that cannot receive it.
+"""
+
+import logging
+from collections import defaultdict, deque
+from collections.abc import Callable
+from dataclasses import dataclass, field, replace
+from heapq import heappop, heappush
+
+from quorate_replication.raft.compaction import SnapshotSender
+from quorate_replication.raft.pysyncobj.core import RaftCore
+from quorate_replication.storage.wal import WriteAheadLog
+from quorate_replication.transport.interface import Network
+from quorate_replication.transport.messages import (
+    AppendEntries,
+    AppendReply,
+    Entry,
+    Message,
+    RequestVote,
+    Vote,
+)
+
+log = logging.getLogger(__name__)
+
+
+class CommitWaiters:
+    """The indexes whose commit each follower waits for, after a proposal or a read.
+
+    These followers are notified at once. The others learn of a commit with the next entries,
+    because separate messages and replies would be half of all the work per entry.
+    """
+
+    def __init__(self) -> None:
+        self._indexes = defaultdict[str, list[int]](list)
+
+    def add(self, peer: str, index: int) -> None:
+        """Record that the follower waits for this entry's commit."""
+        heappush(self._indexes[peer], index)
+
+    def is_waiting(self, peer: str, commit_index: int) -> bool:
+        """Return whether the follower waits for an entry up to `commit_index`."""
+        indexes = self._indexes[peer]
+        return bool(indexes) and indexes[0] <= commit_index
+
+    def notified(self, peer: str, commit_index: int) -> None:
+        """Record that the follower was sent this commit index."""
+        indexes = self._indexes[peer]
+        while indexes and indexes[0] <= commit_index:
+            heappop(indexes)
+
+    def clear(self) -> None:
+        """Drop all waiters, after a change of leader or term."""
+        self._indexes.clear()
+
+
+MAX_MESSAGE_BYTES = 512 * 1024
+"""A soft limit on the entries in one message. The last batch (256 KiB) may exceed it."""
+MAX_MESSAGE_ENTRIES = 4096
+MAX_INFLIGHT_BYTES = 4 << 20
+ENTRY_OVERHEAD_BYTES = 64
+COMMIT_LAG_S = 0.01
+
+
+@dataclass(slots=True)
+class _Inflights:
+    """The messages in flight to one follower: each one's last index and size."""
+
+    sent: deque[tuple[int, int]] = field(default_factory=deque[tuple[int, int]])
+    size: int = 0
+
+    def add(self, last_index: int, size: int) -> None:
+        self.sent.append((last_index, size))
+        self.size += size
+
+    def acknowledged(self, next_index: int) -> None:
+        while self.sent and self.sent[0][0] < next_index:
+            self.size -= self.sent.popleft()[1]
+
+    def clear(self) -> None:
+        self.sent.clear()
+        self.size = 0
+
+
+class Replicator:
+    """Sends entries and heartbeats. `room` returns the free bytes in a peer's send queue."""
+
+    def __init__(
+        self,
+        raft: RaftCore,
+        snapshot_sender: SnapshotSender,
+        commit_waiters: CommitWaiters,
+        heartbeat_s: float,
+        room: Callable[[str], int],
+    ) -> None:
+        self._raft = raft
+        self._snapshot_sender = snapshot_sender
+        self._commit_waiters = commit_waiters
+        self._heartbeat_s = heartbeat_s
+        self._room = room
+        self._inflights = defaultdict[str, _Inflights](_Inflights)
+        self._last_sent: dict[str, tuple[float, int]] = {}  # time and commit index
+
+    def send(self) -> None:
+        """Send each follower its missing entries or a heartbeat."""
+        for peer in self._raft.peers:
+            if self._room(peer) > 0:
+                self._send_to(peer)
+
+    def send_commit(self, peer: str) -> None:
+        """Send a follower the commit index at once, unless it has it."""
+        commit = self._raft.commit_index
+        if self._room(peer) > 0 and self._last_sent.get(peer, (0.0, 0))[1] != commit:
+            self._commit_waiters.add(peer, commit)
+            self._send_to(peer)
+
+    def idle_s(self) -> float:
+        """Return the time until the next message is due.
+
+        An overdue follower is unreachable, and is retried with the next heartbeat.
+        """
+        commit, now = self._raft.commit_index, self._raft.now()
+        if any(sent_commit != commit for _, sent_commit in self._last_sent.values()):
+            return COMMIT_LAG_S
+        left = (when + self._heartbeat_s - now for when, _ in self._last_sent.values())
+        return min((each for each in left if each > 0), default=self._heartbeat_s)
+
+    def acknowledged(self, peer: str, next_index: int) -> None:
+        """A follower has acknowledged everything before that index."""
+        self._inflights[peer].acknowledged(next_index)
+
+    def reset_peer(self, peer: str) -> None:
+        """Forget the messages in flight to a follower: they were lost or rejected."""
+        self._inflights[peer].clear()
+        self._last_sent.pop(peer, None)
+
+    def _send_to(self, peer: str) -> None:
+        raft, inflights = self._raft, self._inflights[peer]
+        if raft.next_index(peer) <= raft.log[0].index:
+            self._snapshot_sender.send(peer)
+            self._heartbeat(peer, raft.log[0])
+            return
+        self._snapshot_sender.end(peer)
+        while raft.next_index(peer) <= raft.log[-1].index and inflights.size < MAX_INFLIGHT_BYTES:
+            if not self._send_entries(peer, inflights):
+                return
+        self._heartbeat(peer, raft.log[raft.next_index(peer) - 1 - raft.log[0].index])
+
+    def _send_entries(self, peer: str, inflights: _Inflights) -> bool:
+        raft, log = self._raft, self._raft.log
+        start = raft.next_index(peer) - log[0].index
+        entries, size = _take_entries(log, start)
+        if not self._send_append(peer, log[start - 1], entries):
+            return False
+        raft.set_next_index(peer, entries[-1].index + 1)
+        inflights.add(entries[-1].index, size)
+        return True
+
+    def _heartbeat(self, peer: str, previous: Entry) -> None:
+        """Send a heartbeat or a new commit index if one is due (rule 3)."""
+        when, sent_commit = self._last_sent.get(peer, (float("-inf"), 0))
+        silent_s, commit = self._raft.now() - when, self._raft.commit_index
+        news = sent_commit != commit and (
+            silent_s >= COMMIT_LAG_S or self._commit_waiters.is_waiting(peer, commit)
+        )
+        if news or silent_s >= self._heartbeat_s * 0.9:
+            self._send_append(peer, previous, ())
+
+    def _send_append(self, peer: str, previous: Entry, entries: tuple[Entry, ...]) -> bool:
+        raft = self._raft
+        commit = raft.commit_index
+        message = AppendEntries(raft.term, commit, previous.index, previous.term, entries)
+        if not raft.send(peer, message):
+            return False
+        self._last_sent[peer] = (raft.now(), commit)
+        self._commit_waiters.notified(peer, commit)
+        return True
+
+
+def _take_entries(log: list[Entry], start: int) -> tuple[tuple[Entry, ...], int]:
+    """Return the entries from a position on that fit into one message, and their size."""
+    size, end = 0, start
+    while end < len(log) and size < MAX_MESSAGE_BYTES and end - start < MAX_MESSAGE_ENTRIES:
+        size += len(log[end].command) + ENTRY_OVERHEAD_BYTES
+        end += 1
+    return tuple(log[start:end]), size
+
+
+WARNING_INTERVAL_S = 10.0
+
+
+class SyncGate:
+    """Holds back outgoing messages until the data that they promise is synced.
+
+    Rule 1: acknowledgements wait for the step's single sync (group commit). Only the newest per
+    peer is sent, and only if it is of the current term and not a recent duplicate.
+    Rule 2: votes and vote requests are rare, and sync at once.
+    Rule 3: the leader's own copy also counts only when synced: a step syncs before it commits.
+
+    Args:
+        wal: the log to sync.
+        network: the transport.
+        counts: whether this member's copy counts towards a commit.
+        slow_s: a longer sync logs a warning.
+        resend_s: the delay before a duplicate is sent. It must keep the leader's check-quorum
+        alive.
+    """
+
+    def __init__(
+        self,
+        wal: WriteAheadLog,
+        network: Network,
+        counts: Callable[[], bool],
+        *,
+        slow_s: float,
+        resend_s: float,
+    ) -> None:
+        self._wal = wal
+        self._network = network
+        self._counts = counts
+        self._slow_s, self._resend_s = slow_s, resend_s
+        self._quiet_until = 0.0
+        self._held: dict[str, AppendReply] = {}
+        self._last_sent: dict[str, tuple[AppendReply, float]] = {}
+
+    def send(self, peer: str, message: Message) -> bool:
+        """Send a message now, or hold it until the next sync."""
+        match message:
+            case AppendReply():
+                return self._send_reply(peer, replace(message, counts=self._counts()))
+            case RequestVote() | Vote():
+                self._wal.sync()
+            case _:
+                pass
+        return self._network.send(peer, message)
+
+    def _send_reply(self, peer: str, reply: AppendReply) -> bool:
+        if not reply.success:  # promises nothing
+            return self._network.send(peer, reply)
+        held = self._held.get(peer)
+        if held is None or (held.term, held.next_index) < (reply.term, reply.next_index):
+            self._held[peer] = reply
+        return True
+
+    def sync_and_send(self, term: int, now: Callable[[], float]) -> None:
+        """Sync the log, then send the held acknowledgements."""
+        began = now()
+        self._wal.sync()
+        self._warn_if_slow(began, now() - began)
+        held, self._held = self._held, {}
+        for peer, reply in held.items():
+            is_due = reply.term == term and self._should_send(peer, reply, now())
+            if is_due and self._network.send(peer, reply):
+                self._last_sent[peer] = reply, now()
+
+    def forget(self, peer: str) -> None:
+        """Forget the last acknowledgement sent to a peer, because it may be lost."""
+        self._last_sent.pop(peer, None)
+
+    def _should_send(self, peer: str, reply: AppendReply, now: float) -> bool:
+        last, when = self._last_sent.get(peer, (None, 0.0))
+        return reply != last or now - when >= self._resend_s
+
+    def _warn_if_slow(self, began: float, took_s: float) -> None:
+        if took_s > self._slow_s and began >= self._quiet_until:
+            self._quiet_until = began + WARNING_INTERVAL_S
+            log.warning(
+                "the disk took %.2f s to sync: near the election timeout, slow syncs cost a leader "
+                "its leadership",
+                took_s,
+            )

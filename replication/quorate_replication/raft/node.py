@@ -1,0 +1,492 @@
+"""One Raft member, without a thread, socket or clock of its own.
+
+Rule 1: when the leader or term changes, pending proposals and reads are aborted, and nothing is
+considered in flight.
+Rule 2: a message's term is checked before anything else.
+Rule 3: committed entries are applied once and in order. Any error is a `FailStop`; upstream
+PySyncObj would log it and apply the entry again.
+"""
+
+import random
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+from typing import Any
+
+from quorate_replication.engine import EngineStatus, StateMachine
+from quorate_replication.errors import FailStop
+from quorate_replication.membership import ClusterConfig
+from quorate_replication.raft.compaction import SnapshotSender, Snapshotter
+from quorate_replication.raft.handshake import AddressBook, Handshake
+from quorate_replication.raft.leader_election import LeaderElection
+from quorate_replication.raft.log_replication import CommitWaiters, Replicator, SyncGate
+from quorate_replication.raft.membership import CONFIG_ENTRY, CatchUp, ConfigChanges, ConfigTracker
+from quorate_replication.raft.proposals import Proposals
+from quorate_replication.raft.pysyncobj.core import NO_OP, REGULAR, RaftCore
+from quorate_replication.raft.pysyncobj.fixes import LogFixes
+from quorate_replication.raft.read_index import ReadIndexTracker
+from quorate_replication.runtime import JobRunner, RaftOptions
+from quorate_replication.storage.identity import NodeIdentity
+from quorate_replication.storage.snapshots import SnapshotStore
+from quorate_replication.storage.wal import WriteAheadLog
+from quorate_replication.transport import messages as m
+from quorate_replication.transport.interface import Network
+
+
+class Dispatcher:
+    """Routes each peer message to its handler."""
+
+    def __init__(  # noqa: PLR0913 - one handler each
+        self,
+        raft: RaftCore,
+        *,
+        fixes: LogFixes,
+        election: LeaderElection,
+        proposals: Proposals,
+        reads: ReadIndexTracker,
+        snapshots: Snapshotter,
+        snapshot_sender: SnapshotSender,
+        replicator: Replicator,
+        handshake: Handshake,
+    ) -> None:
+        self._raft = raft
+        self._fixes, self._election = fixes, election
+        self._proposals, self._reads = proposals, reads
+        self._snapshots, self._snapshot_sender = snapshots, snapshot_sender
+        self._replicator = replicator
+        self._handshake = handshake
+
+    def dispatch(self, peer: str, message: m.Message) -> None:  # noqa: C901, PLR0912 - a dispatch table
+        """Handle one message."""
+        match message:
+            case m.AppendEntries():
+                if self._check_request_term(peer, message.term):
+                    self._fixes.append(peer, message)
+            case m.SnapshotChunk():
+                if self._check_request_term(peer, message.term):
+                    self._raft.follow(peer, message.term)
+                    self._snapshots.on_chunk(peer, message)
+            case m.AppendReply():
+                if self._check_reply_term(peer, message.term):
+                    self._acknowledged(peer, message)
+            case m.SnapshotReply():
+                if self._check_reply_term(peer, message.term):
+                    self._snapshot_sender.on_reply(peer, message)
+            case m.RequestPreVote():
+                self._election.on_request_pre_vote(peer, message)
+            case m.PreVote():
+                self._election.on_pre_vote(peer, message)
+            case m.RequestVote():
+                self._election.on_request_vote(peer, message)
+            case m.Vote():
+                self._election.on_vote(peer, message)
+            case m.TimeoutNow():
+                self._election.on_timeout_now(peer, message)
+            case m.Propose() | m.ProposeConfig():
+                self._proposals.on_propose(peer, message)
+            case m.Proposed():
+                self._proposals.on_proposed(message)
+            case m.NotProposed():
+                self._proposals.on_not_proposed(message)
+            case m.RequestReadIndex():
+                self._reads.on_request(peer, message)
+            case m.ReadIndex() | m.NoReadIndex():
+                self._reads.on_response(message)
+            case m.ConfirmLeader():
+                self._reads.on_confirm_leader(peer, message)
+            case m.LeaderConfirmed():
+                self._reads.on_leader_confirmed(peer, message)
+            case m.RpcRequest() | m.RpcResponse():
+                pass  # peer RPC is handled by the driver
+
+    def _check_request_term(self, peer: str, term: int) -> bool:
+        """Return whether a leader's message is current. Send a stale leader our term."""
+        if term < self._raft.term:
+            self._raft.send(peer, m.AppendReply(self._raft.term, 0, success=False, reset=False))
+            return False
+        if self._raft.is_leader and term == self._raft.term:
+            raise FailStop(f"{peer} leads in term {term}, and so do we")
+        self._election.renew_lease()
+        return True
+
+    def _check_reply_term(self, peer: str, term: int) -> bool:
+        """Return whether a reply is for this member as leader of the current term."""
+        if term > self._raft.term:
+            self._raft.step_down(term)
+        return self._raft.is_leader and term == self._raft.term and peer in self._raft.peers
+
+    def _acknowledged(self, peer: str, message: m.AppendReply) -> None:
+        if message.success:
+            self._replicator.acknowledged(peer, message.next_index)
+            self._handshake.acknowledged(peer, message.next_index)
+        before = self._raft.next_index(peer)
+        self._fixes.acknowledged(peer, message)
+        if self._raft.next_index(peer) < before:
+            self._replicator.reset_peer(peer)
+
+
+MAX_APPLY_S = 0.02
+"""The time per step spent applying entries, so that heartbeats are not delayed."""
+
+
+class Applier:
+    """Applies committed entries to the state machine.
+
+    Args:
+        machine: the state machine.
+        applied: called with each entry's index, term and results.
+        after_apply: called before that with the index of each regular entry.
+        done: called after a run of entries.
+        commit_config: saves and returns the configuration at an index, before it is applied.
+    """
+
+    def __init__(
+        self,
+        machine: StateMachine[Any],
+        applied: Callable[[int, int, Sequence[Any]], None],
+        after_apply: Callable[[int], None],
+        done: Callable[[], None],
+        commit_config: Callable[[int], ClusterConfig],
+    ) -> None:
+        self._commit_config = commit_config
+        self._machine = machine
+        self._applied = applied
+        self._after_apply = after_apply
+        self._done = done
+
+    def apply(self, raft: RaftCore) -> None:
+        """Apply at least one entry, if there is one, and more while there is time."""
+        if raft.applied_index >= raft.commit_index:
+            return
+        until = raft.now() + MAX_APPLY_S
+        while True:
+            entry = raft.log[raft.applied_index + 1 - raft.log[0].index]
+            kind, command = entry.command[:1], entry.command[1:]
+            outcomes: Sequence[Any] = []
+            if kind == REGULAR:
+                outcomes = self._machine.apply(command)
+                self._after_apply(entry.index)
+            elif kind == CONFIG_ENTRY:
+                self._machine.apply_config(self._commit_config(entry.index))
+            elif kind != NO_OP:
+                raise FailStop(f"entry {entry.index} of the log is of no kind that we write")
+            raft.applied_index = entry.index
+            self._applied(entry.index, entry.term, outcomes)
+            if raft.applied_index >= raft.commit_index or raft.now() >= until:
+                break
+        self._done()
+
+
+TRANSFER_ATTEMPTS = 5
+"""The requests to take over that one follower gets before the next is asked."""
+FOREVER = float("inf")
+MIN_IDLE_S = 0.001
+TRANSFER_PAUSE_S = 0.5
+"""How long a leader that is being removed pauses proposals, so a follower catches up."""
+
+
+class RaftNode:
+    """All parts of one member, owned by the Raft thread.
+
+    `wal` and `machine` must already match the snapshot in `store`.
+    """
+
+    def __init__(  # noqa: PLR0913 - injected dependencies
+        self,
+        options: RaftOptions,
+        *,
+        wal: WriteAheadLog,
+        store: SnapshotStore,
+        machine: StateMachine[Any],
+        network: Network,
+        background: JobRunner,
+        identity: NodeIdentity,
+        rng: random.Random,
+        on_applied: Callable[[], None],
+    ) -> None:
+        self._wal, self._identity = wal, identity
+        self._on_applied = on_applied
+        self._transfer_attempts = 0
+        low, high = options.election_timeout_s
+        self._heartbeat_s = options.heartbeat_s
+        self._broadcast_index = 0
+        self._commit_waiters = CommitWaiters()
+        self._sync_gate = SyncGate(
+            wal,
+            network,
+            self._counts,
+            slow_s=low / 2,
+            resend_s=1.5 * options.heartbeat_s,  # with every other heartbeat
+        )
+        self._machine = machine
+        self._configs = ConfigTracker(
+            machine.configuration or identity.config, wal.log, self._config_changed
+        )
+        self.raft = RaftCore(
+            options.name,
+            self._configs.current,
+            wal,
+            timing=(low, high, options.heartbeat_s),
+            rng=random.Random(rng.getrandbits(64)),  # noqa: S311 - for each entry's timeout: quick
+            observer=self._configs,
+            send_out=self._send,
+            apply=lambda: self._applier.apply(self.raft),
+            replicate=self._replicate,
+        )
+        header = store.header()
+        if header is not None:
+            self.raft.applied_index = header.index
+        self.fixes = LogFixes(self.raft, resend_after_s=2 * options.heartbeat_s)
+        self.election = LeaderElection(self.raft, self._counts, lease_s=low)
+        self._changes = ConfigChanges(
+            self.raft,
+            self._configs,
+            identity.format_of,
+            options.max_format,
+            lambda: self.transfer_leadership(TRANSFER_PAUSE_S),
+        )
+        self.proposals = Proposals(
+            self.raft, rng.getrandbits(48), self._changes.accepts, self._commit_waiters
+        )
+        listed = {member.name: member.peer for member in options.members.members}
+        self.handshake = Handshake(
+            self.raft,
+            self._configs,
+            identity,
+            addresses=AddressBook(options.name, listed),
+            own_address=listed.get(options.name, ""),
+            max_format=options.max_format,
+        )
+        self.reads = ReadIndexTracker(
+            self.raft, self._counts, rng.getrandbits(48), options.heartbeat_s, self._commit_waiters
+        )
+        self._catch_up = CatchUp(self.raft, self.reads, identity, high)
+        self._applier = Applier(
+            machine, self.proposals.applied, self._after_apply, self._applied, self._commit_config
+        )
+        self._snapshot_sender = SnapshotSender(self.raft, store, self._force_snapshot)
+        self._replicator = Replicator(
+            self.raft,
+            self._snapshot_sender,
+            self._commit_waiters,
+            options.heartbeat_s,
+            network.room,
+        )
+        self._snapshots = Snapshotter(
+            self.raft,
+            machine,
+            store,
+            self._snapshot_sender,
+            background,
+            entries=options.snapshot_entries,
+            installed=self._installed,
+        )
+        self._dispatcher = Dispatcher(
+            self.raft,
+            fixes=self.fixes,
+            election=self.election,
+            proposals=self.proposals,
+            reads=self.reads,
+            snapshots=self._snapshots,
+            snapshot_sender=self._snapshot_sender,
+            replicator=self._replicator,
+            handshake=self.handshake,
+        )
+
+    def _config_changed(self) -> None:
+        """Adopt the configuration now in effect."""
+        self._identity.raise_format(self._configs.current.format)
+        gone = set(self.raft.peers)
+        self.raft.set_config(self._configs.current)
+        for peer in gone.difference(self.raft.peers):
+            self._snapshot_sender.end(peer)
+            self._replicator.reset_peer(peer)
+        self.handshake.config_changed()
+
+    def _commit_config(self, index: int) -> ClusterConfig:
+        """Save and return the committed configuration at `index`."""
+        config = self._configs.apply(index)
+        self._identity.save_config(config)
+        self.handshake.config_changed()
+        return config
+
+    def _force_snapshot(self) -> None:
+        self._snapshots.force()
+
+    def _counts(self) -> bool:
+        return self._identity.counts
+
+    # ------------------------------------------------------------------ events
+
+    def connected(self, peer: str) -> None:
+        """Messages to that peer can be sent from now on."""
+        self._sync_gate.forget(peer)
+        self.raft.connected(peer)
+        self.raft.reset_match_index(peer)
+        self.fixes.connected(peer)
+        self._replicator.reset_peer(peer)
+
+    def disconnected(self, peer: str) -> None:
+        """Handle a lost connection. Messages in flight may be lost."""
+        self.raft.disconnected(peer)
+        self._snapshot_sender.end(peer)
+        self._snapshots.disconnected(peer)
+        self._replicator.reset_peer(peer)
+        if self.raft.leader == peer:
+            self.election.on_leader_disconnected()
+            self._abort_pending("the connection to the leader broke")
+
+    def received(self, peer: str, message: m.Message) -> None:
+        """Act on a peer's message."""
+        before = self._leadership()
+        self._dispatcher.dispatch(peer, message)
+        if self._leadership() != before:
+            self._leader_changed("the leader has changed")
+
+    # ------------------------------------------------------------------ stepping
+
+    def broadcast(self) -> None:
+        """As leader, send new entries, so that the followers sync in parallel with us."""
+        if self.raft.is_leader and self.raft.log[-1].index != self._broadcast_index:
+            self._broadcast_index = self.raft.log[-1].index
+            self._replicator.send()
+
+    def send_commit(self, peer: str) -> None:
+        """As leader, send a follower the commit index ahead of an RPC that depends on it."""
+        if self.raft.is_leader and peer in self.raft.peers:
+            self._replicator.send_commit(peer)
+
+    def step(self) -> bool:
+        """Do all that is due; return whether more may be due at once."""
+        raft = self.raft
+        self._sync_gate.sync_and_send(raft.term, raft.now)
+        leadership = self._leadership()
+        self.election.before_tick()
+        before = raft.log[-1].index
+        raft.tick()
+        if self._leadership() != leadership:
+            self._leader_changed("leadership has changed")
+        self._catch_up.tick()
+        self.reads.tick()
+        self._snapshots.tick()
+        self._changes.tick()
+        after = raft.log[-1].index
+        self._replicate()
+        return before != after or self._wal.dirty or raft.applied_index < raft.commit_index
+
+    def idle_s(self) -> float:
+        """Return the time until the next step is due, if no message arrives."""
+        raft = self.raft
+        if raft.is_leader:
+            return max(self._replicator.idle_s(), MIN_IDLE_S)
+        return min(max(raft.election_deadline - raft.now(), MIN_IDLE_S), self._heartbeat_s)
+
+    def _send(self, peer: str, message: m.Message) -> bool:
+        match message:
+            case m.AppendReply():
+                message = self.fixes.reply(message)
+            case m.RequestVote():
+                message = replace(message, transfer=self.election.is_transfer)
+            case _:
+                pass
+        return self._sync_gate.send(peer, message)
+
+    def _replicate(self) -> None:
+        if self.raft.is_leader:
+            self._replicator.send()
+
+    def _leadership(self) -> tuple[str, int, bool]:
+        return self.raft.leader, self.raft.term, self.raft.is_leader
+
+    def _leader_changed(self, why: str) -> None:
+        """Reset after a change of leader or term (rule 1)."""
+        self._abort_pending(why)
+        self._commit_waiters.clear()
+        self.raft.forget_transfer()
+        if self.raft.is_leader:
+            self._wal.sync()  # its term must be durable before any follower has entries of it
+        else:
+            self._snapshot_sender.end_all()
+        for peer in self.raft.peers:
+            self._replicator.reset_peer(peer)
+
+    def _abort_pending(self, why: str) -> None:
+        self.proposals.abort_all(why)
+        self.reads.abort_all()
+
+    def _after_apply(self, index: int) -> None:
+        leader_commit = None if self.raft.is_leader else self.fixes.leader_commit
+        newest = max(self.raft.commit_index, leader_commit or 0)
+        for peer in self._machine.after_apply(newest - index):
+            if self.raft.is_leader and peer in self.raft.peers:
+                self._commit_waiters.add(peer, index)
+
+    def _applied(self) -> None:
+        self.reads.applied()
+        self._on_applied()
+
+    def _installed(self, index: int) -> None:
+        self._configs.install(self._machine.configuration, self.raft.log)
+        self._identity.save_config(self._configs.applied)
+        self._abort_pending(f"a snapshot at index {index} has passed it")
+        self._applied()
+
+    # ------------------------------------------------------------------ status
+
+    @property
+    def has_caught_up(self) -> bool:
+        """Whether the leader's last known commit index is applied here."""
+        raft = self.raft
+        if raft.is_leader:
+            return raft.applied_index >= raft.commit_index
+        leader_commit = self.fixes.leader_commit
+        return (
+            raft.leader != "" and leader_commit is not None and raft.applied_index >= leader_commit
+        )
+
+    @property
+    def status(self) -> EngineStatus:
+        """This member's own view of the cluster."""
+        raft = self.raft
+        return EngineStatus(
+            role=raft.role,
+            term=raft.term,
+            first_index=raft.log[0].index,
+            match_indexes=tuple((p, raft.match_index(p)) for p in raft.peers)
+            if raft.is_leader
+            else (),
+            leader=raft.leader,
+            commit_index=raft.commit_index,
+            applied_index=raft.applied_index,
+            caught_up=self.has_caught_up,
+            votes=self._counts() and raft.is_voter,
+            standing=self._standing,
+            configuration=self._configs.current,
+            cache_token=self._machine.cache_token,
+        )
+
+    @property
+    def _standing(self) -> str:
+        if self._counts() and not self.raft.is_voter:
+            return "learner"
+        return self._identity.standing.name.lower()
+
+    # ------------------------------------------------------------------ leaving
+
+    def transfer_leadership(self, pause_s: float = FOREVER) -> None:
+        """Pause proposals, and as leader ask an up-to-date follower to take over.
+
+        Call it repeatedly until another member leads. The followers are asked in turn.
+        """
+        self.proposals.pause(pause_s)
+        raft = self.raft
+        if not raft.is_leader:
+            return
+        last = raft.log[-1].index
+        candidates = [
+            p for p in raft.voters if raft.is_connected(p) and raft.match_index(p) == last
+        ]
+        if candidates:
+            raft.transfer_to(
+                candidates[self._transfer_attempts // TRANSFER_ATTEMPTS % len(candidates)]
+            )
+            self._transfer_attempts += 1

@@ -1,0 +1,1 @@
+"""The PySyncObj adapter, with fixes for upstream defects."""

@@ -1,0 +1,167 @@
+"""The Raft core: typed access to PySyncObj's state.
+
+PySyncObj provides leader election, the commit rule and the AppendEntries handler. The log, the
+transport, applying, sending and compaction are ours. Peers are identified by member name, and times
+are monotonic seconds.
+"""
+
+from collections.abc import Sequence
+from typing import cast
+
+from quorate_replication.engine import Role
+from quorate_replication.raft.pysyncobj import subclass
+from quorate_replication.raft.pysyncobj.subclass import EmbeddedSyncObj, TransportAdapter
+from quorate_replication.transport.messages import Entry, Message
+
+REGULAR, NO_OP = b"\x00", b"\x01"
+"""PySyncObj's command types; besides them only `CONFIG_ENTRY` may be in our log."""
+_ROLES = (Role.FOLLOWER, Role.CANDIDATE, Role.LEADER)
+
+
+class RaftCore(EmbeddedSyncObj):
+    """One member's Raft state."""
+
+    # ------------------------------------------------------------------ the view
+
+    @property
+    def role(self) -> Role:
+        """This member's role in the current term."""
+        return _ROLES[self._SyncObj__raftState]
+
+    @property
+    def is_leader(self) -> bool:
+        """Whether this member leads in the current term."""
+        return self._isLeader()
+
+    @property
+    def term(self) -> int:
+        """The current term."""
+        return self.raftCurrentTerm
+
+    @property
+    def leader(self) -> str:
+        """The current term's leader; empty while it knows none."""
+        leader = self._getLeader()
+        return "" if leader is None else leader.id
+
+    def forget_leader(self) -> None:
+        """Clear the leader until the next message from one."""
+        self._SyncObj__raftLeader = None
+
+    @property
+    def log(self) -> list[Entry]:
+        """The log; never empty."""
+        return self.wal.log
+
+    @property
+    def commit_index(self) -> int:
+        """The last entry that is known to be committed."""
+        return max(self.raftCommitIndex, self.raftLastApplied)
+
+    @property
+    def applied_index(self) -> int:
+        """The last entry in the state."""
+        return self.raftLastApplied
+
+    @applied_index.setter
+    def applied_index(self, index: int) -> None:
+        self._SyncObj__raftLastApplied = index
+        self._SyncObj__raftCommitIndex = max(self.raftCommitIndex, index)
+
+    @property
+    def has_committed_in_term(self) -> bool:
+        """Whether an entry of this member's own term as leader is committed (dissertation, 6.4)."""
+        first = self._SyncObj__noopIDx
+        return self.is_leader and first is not None and self.raftCommitIndex >= first
+
+    @property
+    def transfer_requested(self) -> bool:
+        """Whether the leader asked this member to take over, and it has not tried yet."""
+        return self._SyncObj__transferInProgress
+
+    def forget_transfer(self) -> None:
+        """Clear a stale transfer request. Upstream keeps it beyond the term."""
+        self._SyncObj__transferInProgress = False
+
+    def next_index(self, peer: str) -> int:
+        """Return the next index to send to a peer."""
+        return cast(int, self._SyncObj__raftNextIndex.get(self._nodes[peer], 0))
+
+    def set_next_index(self, peer: str, index: int) -> None:
+        """Set the next index to send to a peer."""
+        self._SyncObj__raftNextIndex[self._nodes[peer]] = index
+
+    def match_index(self, peer: str) -> int:
+        """Return the last index known to match and be durable on a peer."""
+        return cast(int, self._SyncObj__raftMatchIndex.get(self._nodes[peer], 0))
+
+    def is_connected(self, peer: str) -> bool:
+        """Return whether messages to that peer can be sent."""
+        return self.isNodeConnected(self._nodes[peer])
+
+    def reset_match_index(self, peer: str) -> None:
+        """Reset a peer's match index until its next reply, because its disk may be new."""
+        if self._nodes[peer] in self._SyncObj__raftMatchIndex:
+            self._SyncObj__raftMatchIndex[self._nodes[peer]] = 0
+
+    def send(self, peer: str, message: Message) -> bool:
+        """Send a message; False if there is no connection, or no room."""
+        return self.send_out(peer, message)
+
+    # ------------------------------------------------------------------ driving
+
+    @property
+    def adapter(self) -> TransportAdapter:
+        """The transport through which `SyncObj` gets messages and connection events."""
+        return cast(TransportAdapter, self._SyncObj__transport)
+
+    def handle(self, peer: str, message: Message) -> None:
+        """Let PySyncObj act on a message that was checked."""
+        self.adapter.on_message(self._nodes[peer], subclass.to_syncobj(message))
+
+    def follow(self, peer: str, term: int) -> None:
+        """Accept a peer as the leader of `term`, without any claim about the log."""
+        fields = {"term": term, "commit_index": 0, "serialized": None}
+        self.adapter.on_message(self._nodes[peer], {"type": "append_entries", **fields})
+
+    def step_down(self, term: int) -> None:
+        """Adopt a peer's newer term, by simulating a vote request that cannot win."""
+        losing_request = {
+            "type": "request_vote",
+            "term": term,
+            "last_log_index": 0,
+            "last_log_term": -1,
+        }
+        self.adapter.on_message(self._nodes[""], losing_request)  # it is never answered
+
+    def connected(self, peer: str) -> None:
+        """Report a new connection to that peer."""
+        self.adapter.on_connected(self._nodes[peer])
+
+    def disconnected(self, peer: str) -> None:
+        """Report a lost connection to that peer."""
+        self.adapter.on_disconnected(self._nodes[peer])
+
+    def tick(self) -> None:
+        """Do what is due: elections, commits, applying, heartbeats."""
+        self.doTick(0.0)
+
+    def next_timeout(self) -> float:
+        """Return a random election timeout, seconds."""
+        return self._SyncObj__generateRaftTimeout()
+
+    def append(self, command: bytes) -> Entry:
+        """Append to the leader's log; the caller has checked that it leads."""
+        entry = Entry(command, self.log[-1].index + 1, self.term)
+        self._log_adapter.add(*entry)
+        return entry
+
+    def transfer_to(self, peer: str) -> None:
+        """Ask that peer to take over; PySyncObj checks that it has the whole log."""
+        self.transferLeadership(self._nodes[peer])
+
+
+def has_entry(log: Sequence[Entry], index: int, term: int) -> bool:
+    """Return whether the log holds that very entry."""
+    first, last = log[0].index, log[-1].index
+    return first <= index <= last and log[index - first].term == term

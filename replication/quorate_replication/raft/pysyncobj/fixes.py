@@ -1,0 +1,126 @@
+"""Fixes for PySyncObj 0.3.17's log handling, applied between the transport and its handler.
+
+Rule 1: nothing that a message does not contradict is deleted (Raft figure 2, AppendEntries 3).
+Rule 2: an acknowledgement claims only what its message proved, counts only in its own term, and
+only as far as the leader's log goes.
+Rule 3: a message commits only what it proved.
+Rule 4: what is committed is never contradicted; a leader that does so stops the node.
+Rule 5: a gap is filled once: from the follower's own commit index on, not again for each message
+that reveals it.
+"""
+
+from dataclasses import replace
+
+from quorate_replication.errors import FailStop
+from quorate_replication.raft.pysyncobj.core import RaftCore, has_entry
+from quorate_replication.transport.messages import AppendEntries, AppendReply
+
+
+class LogFixes:
+    """Corrects the messages into and out of `SyncObj`'s log handling.
+
+    A gap that is being filled is not requested again for `resend_after_s`.
+    """
+
+    def __init__(self, raft: RaftCore, resend_after_s: float) -> None:
+        self._raft = raft
+        self._resend_after_s = resend_after_s
+        self._proven: int | None = None
+        self._resent: dict[str, tuple[int, float]] = {}
+        self.leader_commit: int | None = None
+        """The leader's last commit index. SyncObj gets only the proven part."""
+
+    # ------------------------------------------------------------------ a follower's side
+
+    def append(self, peer: str, message: AppendEntries) -> None:
+        """Pass SyncObj the new entries of a message of the current or a newer term."""
+        self.leader_commit = message.commit_index
+        log = self._raft.log
+        if not has_entry(log, message.previous_index, message.previous_term):
+            self._reject(peer, message)
+            return
+        known = self._count_known(message)
+        proven = message.previous_index + known
+        if known < len(message.entries):
+            self._check_no_conflict(proven)
+            rest = message.entries[known:]
+            proof = log[proven - log[0].index]
+            previous, entries, proven = proof, rest, rest[-1].index
+        else:  # it contradicts nothing: keep our tail
+            previous, entries = log[-1], ()
+        commit = self.commit_only_proven(message, proven)
+        trimmed = AppendEntries(message.term, commit, previous.index, previous.term, entries)
+        self._handle(peer, trimmed, proven)
+
+    def reply(self, message: AppendReply) -> AppendReply:
+        """Limit SyncObj's reply to the entries that are proven to match."""
+        if message.reset:  # everything that is committed here matches any leader
+            return replace(message, next_index=self._raft.commit_index + 1)
+        if message.success and self._proven is not None:
+            return replace(message, next_index=min(message.next_index, self._proven + 1))
+        return message
+
+    def _handle(self, peer: str, message: AppendEntries, proven: int) -> None:
+        self._proven = proven
+        try:
+            self._raft.handle(peer, message)
+        finally:
+            self._proven = None
+
+    def _reject(self, peer: str, message: AppendEntries) -> None:
+        """Let SyncObj accept the leader, and reply that there is a gap."""
+        log = self._raft.log
+        if log[0].index <= message.previous_index <= self._raft.commit_index:
+            raise FailStop(
+                f"the leader {peer} contradicts entry {message.previous_index}, which is committed"
+            )
+        beyond = replace(message, entries=(), commit_index=0, previous_index=log[-1].index + 1)
+        self._raft.handle(peer, beyond)
+
+    def _count_known(self, message: AppendEntries) -> int:
+        """Return how many of the message's first entries the log holds already."""
+        log = self._raft.log
+        known = 0
+        for entry in message.entries:
+            if not has_entry(log, entry.index, entry.term):
+                break
+            known += 1
+        return known
+
+    def _check_no_conflict(self, proven: int) -> None:
+        if proven < self._raft.commit_index and proven < self._raft.log[-1].index:
+            raise FailStop(f"the leader contradicts entry {proven + 1}, which is committed")
+
+    def commit_only_proven(self, message: AppendEntries, proven: int) -> int:
+        """Return the commit index to pass to SyncObj."""
+        return min(message.commit_index, proven)
+
+    # ------------------------------------------------------------------ a leader's side
+
+    def acknowledged(self, peer: str, message: AppendReply) -> None:
+        """Let SyncObj count an acknowledgement of the current term."""
+        message = replace(message, next_index=self._within_log(message.next_index))
+        if message.reset and self._just_resent(peer, message.next_index):
+            message = replace(message, reset=False, success=False)  # only a sign of life
+        before = self._raft.next_index(peer)
+        if message.counts:
+            self._raft.handle(peer, message)
+        elif message.success or message.reset:
+            self._raft.set_next_index(peer, message.next_index)
+        if not message.reset and self._raft.next_index(peer) < before:
+            self._raft.set_next_index(peer, before)  # an acknowledgement never rewinds
+
+    def connected(self, peer: str) -> None:
+        """Fill gaps at once on a new connection, since messages in flight were lost."""
+        self._resent.pop(peer, None)
+
+    def _within_log(self, index: int) -> int:
+        return min(index, self._raft.log[-1].index + 1)
+
+    def _just_resent(self, peer: str, index: int) -> bool:
+        """Return whether this gap is being filled already."""
+        known, now = self._resent.get(peer), self._raft.now()
+        if known is not None and known[0] == index and now - known[1] < self._resend_after_s:
+            return True
+        self._resent[peer] = (index, now)
+        return False

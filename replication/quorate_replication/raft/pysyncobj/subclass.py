@@ -1,0 +1,380 @@
+"""PySyncObj's `SyncObj` without threads, sockets, pickle or files of its own.
+
+This subclass overrides private methods, so version 0.3.17 is pinned exactly and checked at start.
+Other modules use it through `core.RaftCore`.
+
+Adapters present our messages, write-ahead log and transport to it.
+"""
+
+import random
+from collections.abc import Callable, Iterable
+from typing import Any, Protocol, overload
+from zlib import crc32
+
+from pysyncobj import SyncObj, SyncObjConf
+from pysyncobj import syncobj as stock
+from pysyncobj.node import Node
+from pysyncobj.version import VERSION
+
+from quorate_replication.errors import EngineStartError
+from quorate_replication.membership import ClusterConfig
+from quorate_replication.storage.wal import WriteAheadLog
+from quorate_replication.transport.messages import (
+    AppendEntries,
+    AppendReply,
+    Entry,
+    Message,
+    RequestVote,
+    TimeoutNow,
+    Vote,
+)
+
+SyncObjMessage = dict[str, Any]
+
+
+def to_syncobj(message: Message) -> SyncObjMessage:
+    """Translate a message for `SyncObj`. Only those that it handles have a translation."""
+    match message:
+        case AppendEntries():
+            return {
+                "type": "append_entries",
+                "term": message.term,
+                "commit_index": message.commit_index,
+                "prevLogIdx": message.previous_index,
+                "prevLogTerm": message.previous_term,
+                "entries": list(message.entries),
+            }
+        case AppendReply():
+            return {
+                "type": "next_node_idx",
+                "next_node_idx": message.next_index,
+                "reset": message.reset,
+                "success": message.success,
+            }
+        case RequestVote():
+            return {
+                "type": "request_vote",
+                "term": message.term,
+                "last_log_index": message.last_index,
+                "last_log_term": message.last_term,
+            }
+        case Vote():
+            return {"type": "response_vote", "term": message.term}
+        case TimeoutNow():
+            return {"type": "timeout_now", "term": message.term}
+        case _:
+            raise AssertionError(f"PySyncObj knows no {type(message).__name__}")
+
+
+def from_syncobj(raw: SyncObjMessage, term: int) -> Message:
+    """Return a message of `SyncObj`'s as ours; `term` is the current one, which replies lack."""
+    match raw["type"]:
+        case "next_node_idx":
+            return AppendReply(term, raw["next_node_idx"], raw["success"], raw["reset"])
+        case "request_vote":
+            return RequestVote(raw["term"], raw["last_log_index"], raw["last_log_term"])
+        case "response_vote":
+            return Vote(raw["term"])
+        case "timeout_now":
+            return TimeoutNow(raw["term"])
+        case kind:
+            raise AssertionError(f"PySyncObj must not send {kind}: sending is ours")
+
+
+class LogObserver(Protocol):
+    """Is notified of every append and truncation."""
+
+    def appended(self, entry: Entry) -> None:
+        """Note an appended entry."""
+        ...
+
+    def truncated_from(self, index: int) -> None:
+        """Note that the log was truncated from this entry on."""
+        ...
+
+
+class JournalAdapter:
+    """`pysyncobj.journal.Journal`, without importing it; positions count from the log's start."""
+
+    def __init__(self, wal: WriteAheadLog, observer: LogObserver) -> None:
+        self._wal = wal
+        self._observer = observer
+
+    def __len__(self) -> int:
+        return len(self._wal.log)
+
+    @overload
+    def __getitem__(self, position: int) -> Entry: ...
+    @overload
+    def __getitem__(self, position: slice) -> list[Entry]: ...
+    def __getitem__(self, position: int | slice) -> Entry | list[Entry]:
+        return self._wal.log[position]
+
+    def add(self, command: bytes, idx: int, term: int) -> None:
+        entry = Entry(command, idx, term)
+        self._wal.append(entry)
+        self._observer.appended(entry)
+
+    def deleteEntriesFrom(self, position: int) -> None:  # noqa: N802 - PySyncObj's name
+        """Drop the entries from a position on."""
+        if position < len(self):
+            index = self._wal.log[position].index
+            self._wal.truncate_from(index)
+            self._observer.truncated_from(index)
+
+    def setCurrentTerm(self, term: int, voted_for: str | None) -> None:  # noqa: N802 - PySyncObj's name
+        self._wal.save_vote(term, voted_for)
+
+    def getCurrentTerm(self) -> int:  # noqa: N802 - PySyncObj's name
+        return self._wal.term
+
+    def getVotedForNodeId(self) -> str | None:  # noqa: N802 - PySyncObj's name
+        return self._wal.voted_for
+
+    def setRaftCommitIndex(self, index: int) -> None:  # noqa: N802 - PySyncObj's name
+        """Save the commit index as a hint."""
+        self._wal.note_commit(index)
+
+    def getRaftCommitIndex(self) -> int:  # noqa: N802 - PySyncObj's name
+        return max(1, self._wal.commit_index)
+
+    def onOneSecondTimer(self) -> None:  # noqa: N802 - PySyncObj's name
+        """Mark the last sync, so that damage to it cannot pass for a torn tail."""
+        self._wal.mark()
+
+
+class NodeLike(Protocol):
+    """PySyncObj's `Node`."""
+
+    @property
+    def id(self) -> str:
+        """The member's name."""
+        ...
+
+
+class MessageSource(Protocol):
+    """The core that the messages come from."""
+
+    @property
+    def term(self) -> int:
+        """Its current term."""
+        ...
+
+    @property
+    def send_out(self) -> Callable[[str, Message], bool]:
+        """The callback for outgoing messages."""
+        ...
+
+
+class TransportAdapter:
+    """`SyncObj`'s transport. It passes every outgoing message to the Raft node."""
+
+    ready = True
+
+    def __init__(self, core: MessageSource, _own: NodeLike, _others: Iterable[NodeLike]) -> None:
+        self._core = core
+        self.on_message: Callable[[NodeLike, SyncObjMessage], None]
+        self.on_connected: Callable[[NodeLike], None]
+        self.on_disconnected: Callable[[NodeLike], None]
+
+    def setOnMessageReceivedCallback(  # noqa: N802 - PySyncObj's name
+        self, call: Callable[[NodeLike, SyncObjMessage], None]
+    ) -> None:
+        self.on_message = call
+
+    def setOnNodeConnectedCallback(self, call: Callable[[NodeLike], None]) -> None:  # noqa: N802 - PySyncObj's name
+        self.on_connected = call
+
+    def setOnNodeDisconnectedCallback(self, call: Callable[[NodeLike], None]) -> None:  # noqa: N802 - PySyncObj's name
+        self.on_disconnected = call
+
+    def setOnReadonlyNodeConnectedCallback(self, _call: object) -> None:  # noqa: N802 - PySyncObj's name
+        """There are no read-only members."""
+
+    setOnReadonlyNodeDisconnectedCallback = setOnReadonlyNodeConnectedCallback  # noqa: N815
+
+    def setOnUtilityMessageCallback(self, _name: str, _call: object) -> None:  # noqa: N802 - PySyncObj's name
+        """Nobody sends PySyncObj's administrative commands."""
+
+    def send(self, node: NodeLike, message: SyncObjMessage) -> bool:
+        return self._core.send_out(node.id, from_syncobj(message, self._core.term))
+
+    def destroy(self) -> None:
+        """There is nothing to close."""
+
+
+TESTED_VERSION = "0.3.17"
+NEVER = 1 << 60
+
+
+class _Peer(Node):
+    """A member to PySyncObj. Its hash does not follow PYTHONHASHSEED: sets keep their order."""
+
+    def __hash__(self) -> int:
+        return crc32(self.id.encode())
+
+
+class _Nodes(dict[str, _Peer]):
+    """PySyncObj's nodes by name, created on demand for peers outside our configuration."""
+
+    def __missing__(self, name: str) -> _Peer:
+        self[name] = _Peer(name)
+        return self[name]
+
+
+def _split_members(
+    config: ClusterConfig, name: str
+) -> tuple[tuple[str, ...], tuple[str, ...], bool]:
+    """Return the other members, those of them who vote, and whether this one does."""
+    others = tuple(peer for peer in config.names if peer != name)
+    return others, tuple(peer for peer in config.voters if peer != name), name in config.voters
+
+
+class _NoPoller:
+    """`SyncObj` has no sockets to wait for."""
+
+    def poll(self, _seconds: float) -> None:
+        """Return at once."""
+
+
+class EmbeddedSyncObj(SyncObj):
+    """One member's Raft state, driven from outside.
+
+    Args:
+        name: this member.
+        config: the cluster configuration.
+        wal: the log, already reconciled with the snapshot.
+        timing: the minimum and maximum election timeout and the heartbeat, in seconds.
+        rng: for election timeouts.
+        observer: notified of appends and truncations.
+        send_out: sends a message.
+        apply: applies committed entries.
+        replicate: sends followers their missing entries while this member leads.
+    """
+
+    def __init__(  # noqa: PLR0913 - injected dependencies
+        self,
+        name: str,
+        config: ClusterConfig,
+        wal: WriteAheadLog,
+        *,
+        timing: tuple[float, float, float],
+        rng: random.Random,
+        observer: LogObserver,
+        send_out: Callable[[str, Message], bool],
+        apply: Callable[[], None],
+        replicate: Callable[[], None],
+    ) -> None:
+        if VERSION != TESTED_VERSION:
+            raise EngineStartError(
+                f"PySyncObj {VERSION} is installed, but only {TESTED_VERSION} is known to be safe"
+            )
+        low, high, heartbeat = timing
+        self.name = name
+        self.wal = wal
+        self.peers, self.voters, self.is_voter = _split_members(config, name)
+        self.send_out = send_out
+        self._apply, self._replicate, self._rng = apply, replicate, rng
+        self.election_deadline = 0.0
+        """When this member has waited long enough for a leader."""
+        self.may_campaign = False
+        """Whether it may campaign in this tick."""
+        self._log_adapter = JournalAdapter(wal, observer)
+        self._nodes = _Nodes()
+        conf = SyncObjConf(
+            autoTick=False,  # our driver ticks
+            raftMinTimeout=low,
+            raftMaxTimeout=high,
+            leaderFallbackTimeout=max(high, 2 * low),  # check-quorum: an isolated leader steps down
+            appendEntriesPeriod=heartbeat,
+            appendEntriesUseBatch=True,  # no thread of its own that wakes it
+            connectionTimeout=max(2.0, high),  # unused, but asserted
+            commandsWaitLeader=False,
+            dynamicMembershipChange=False,  # its commands are pickles
+            fullDumpFile=None,  # snapshots are ours
+            useFork=False,
+            logCompactionMinEntries=NEVER,
+            logCompactionMinTime=NEVER,
+        )
+        try:
+            super().__init__(
+                _Peer(name),
+                [self._nodes[peer] for peer in self.voters],
+                conf=conf,
+                nodeClass=_Peer,
+                transportClass=TransportAdapter,
+            )
+        except AssertionError:
+            raise EngineStartError(
+                f"the election timeout must be longer than three heartbeats and end later than it "
+                f"begins: {low} to {high} s, heartbeat {heartbeat} s"
+            ) from None
+        self._poller = _NoPoller()
+        last = wal.log[-1].index
+        self._SyncObj__raftCommitIndex = min(self.raftCommitIndex, last)
+        self.set_config(config)
+
+    def set_config(self, config: ClusterConfig) -> None:
+        """Use this configuration from now on.
+
+        Upstream's membership changes need pickled commands. Its `otherNodes` form the quorum; its
+        `readonlyNodes` only have their indexes tracked.
+        """
+        previous = set(self.peers)
+        self.peers, self.voters, self.is_voter = _split_members(config, self.name)
+        voters = {self._nodes[peer] for peer in self.voters}
+        self._SyncObj__otherNodes = voters
+        self._SyncObj__readonlyNodes = {self._nodes[peer] for peer in self.peers} - voters
+        for peer in set(self.peers) - previous:
+            node = self._nodes[peer]
+            self._SyncObj__raftNextIndex[node] = self.wal.last_index + 1
+            self._SyncObj__raftMatchIndex[node] = 0
+            self._SyncObj__lastResponseTime[node] = self.now()
+
+    def now(self) -> float:
+        """Monotonic seconds."""
+        return stock.monotonicTime()  # looked up on each call: the simulator replaces it
+
+    # ------------------------------------------------------------------ overrides
+
+    @property
+    def _SyncObj__raftElectionDeadline(self) -> float:  # noqa: N802 - PySyncObj's name
+        """The deadline that upstream sees: never or now, as `LeaderElection` decided.
+
+        Upstream reads the clock itself. A real deadline could pass between our reading and its own,
+        and let it campaign without a pre-vote or while this member does not count.
+        """
+        return float("-inf") if self.may_campaign else float("inf")
+
+    @_SyncObj__raftElectionDeadline.setter
+    def _SyncObj__raftElectionDeadline(self, deadline: float) -> None:  # noqa: N802 - PySyncObj's name
+        self.election_deadline = deadline
+
+    @property
+    def _SyncObj__raftLog(self) -> JournalAdapter:  # noqa: N802 - PySyncObj's name
+        """Our open log, in place of the one that SyncObj would create."""
+        return self._log_adapter
+
+    @_SyncObj__raftLog.setter
+    def _SyncObj__raftLog(self, wal: object) -> None:  # noqa: N802 - PySyncObj's name
+        """Ours is open already; SyncObj would make one of its own."""
+
+    def _SyncObj__generateRaftTimeout(self) -> float:  # noqa: N802 - PySyncObj's name
+        """Use the injected random generator instead of the global one."""
+        return self._rng.uniform(self.conf.raftMinTimeout, self.conf.raftMaxTimeout)
+
+    def _SyncObj__applyLogEntries(self) -> bool:  # noqa: N802 - PySyncObj's name
+        """Apply what is committed. Upstream retries what raises, and applies it twice."""
+        self._apply()
+        return False
+
+    def _SyncObj__sendAppendEntries(self) -> None:  # noqa: N802 - PySyncObj's name
+        """Send what followers lack. Upstream knows no back-pressure and floods laggards."""
+        self._SyncObj__newAppendEntriesTime = self.now() + self.conf.appendEntriesPeriod
+        self._replicate()
+
+    def _SyncObj__tryLogCompaction(self) -> None:  # noqa: N802 - PySyncObj's name
+        """Do nothing; see `compaction.Snapshotter`."""
+
+    def _checkCommandsToApply(self) -> None:  # noqa: N802 - PySyncObj's name
+        """Do nothing; see `proposals.Proposals`."""

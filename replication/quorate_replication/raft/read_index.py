@@ -1,0 +1,234 @@
+"""ReadIndex: linearizable reads without a write (Raft dissertation, section 6.4).
+
+Rule 1: a read may proceed once the state has applied the leader's commit index as of the request.
+Rule 2: the leader knows that index only after an entry of its own term is committed, and after a
+majority confirmed its leadership later than the request. No disk is touched.
+Rule 3: followers ask the leader for the index, and wait until they have applied it.
+Rule 4: messages may be lost. An open round is resent with each heartbeat, and reads time out.
+"""
+
+from collections.abc import Callable
+from heapq import heappop, heappush
+from itertools import count
+
+from quorate_replication.raft.log_replication import CommitWaiters
+from quorate_replication.raft.pysyncobj.core import RaftCore
+from quorate_replication.transport.messages import (
+    ConfirmLeader,
+    LeaderConfirmed,
+    NoReadIndex,
+    ReadIndex,
+    RequestReadIndex,
+)
+
+Ready = Callable[[bool], None]
+READ_TIMEOUT_S = 10.0
+"""No caller of ours waits longer for one answer."""
+
+
+class ForwardedReads:
+    """Read requests forwarded to the leader, by id."""
+
+    def __init__(self, first_id: int) -> None:
+        self._id = first_id
+        self._pending: dict[int, tuple[float, Ready]] = {}  # in the order of asking
+
+    def __len__(self) -> int:
+        return len(self._pending)
+
+    def next_id(self) -> int:
+        """Return an unused request id."""
+        self._id += 1
+        return self._id
+
+    def add(self, number: int, ready: Ready, now: float) -> None:
+        """Register a request's callback."""
+        self._pending[number] = (now, ready)
+
+    def take(self, number: int) -> Ready | None:
+        """Remove and return a request's callback."""
+        return self._pending.pop(number, (0.0, None))[1]
+
+    def expire(self, now: float) -> None:
+        """Fail the requests that have timed out."""
+        while self._pending:
+            number, (asked_at, ready) = next(iter(self._pending.items()))
+            if now - asked_at < READ_TIMEOUT_S:
+                return
+            del self._pending[number]
+            ready(False)
+
+    def abort_all(self) -> None:
+        """Fail all requests."""
+        waiting, self._pending = list(self._pending.values()), {}
+        for _, ready in waiting:
+            ready(False)
+
+
+class ApplyWaiters:
+    """Reads that wait until an index is applied."""
+
+    def __init__(self) -> None:
+        self._heap: list[tuple[int, int, float, Ready]] = []
+        self._serial = count()
+        self._next_check_at = 0.0
+
+    def __len__(self) -> int:
+        return len(self._heap)
+
+    def add(self, index: int, ready: Ready, now: float) -> None:
+        """Wait until that index is applied."""
+        heappush(self._heap, (index, next(self._serial), now, ready))
+
+    def release(self, applied: int) -> None:
+        """Complete the reads whose index is applied."""
+        while self._heap and self._heap[0][0] <= applied:
+            heappop(self._heap)[3](True)
+
+    def expire(self, now: float) -> None:
+        """Fail the reads that have timed out. Checks once a second."""
+        if now < self._next_check_at:
+            return
+        self._next_check_at = now + 1.0
+        late = [each for each in self._heap if now - each[2] >= READ_TIMEOUT_S]
+        if late:
+            self._heap = [each for each in self._heap if now - each[2] < READ_TIMEOUT_S]
+            self._heap.sort(key=lambda each: each[:2])
+        for each in late:
+            each[3](False)
+
+
+OnIndex = Callable[[int | None], None]
+MAX_WAITING = 20_000
+
+
+class ReadIndexTracker:
+    """This member's pending reads. An unconfirmed round is resent after `resend_s`."""
+
+    def __init__(
+        self,
+        raft: RaftCore,
+        counts: Callable[[], bool],
+        first_id: int,
+        resend_s: float,
+        commit_waiters: CommitWaiters,
+    ) -> None:
+        self._raft = raft
+        self._commit_waiters = commit_waiters
+        self._counts = counts
+        self._resend_s = resend_s
+        self._round = 0
+        self._sent_at = 0.0
+        self._queued: list[OnIndex] = []  # for the next round of confirmation
+        self._rounds: dict[int, tuple[int, list[OnIndex]]] = {}  # round: (index, who waits)
+        self._confirmed: dict[str, int] = {}  # peer: latest round that it confirmed
+        self._forwarded = ForwardedReads(first_id)
+        self._to_apply = ApplyWaiters()
+
+    # ------------------------------------------------------------------ asking
+
+    def read_index(self, ready: Ready) -> None:
+        """See `Engine.read_index`."""
+        raft = self._raft
+        if self._is_full() or not (raft.is_leader or raft.leader):
+            ready(False)
+        elif raft.is_leader:
+            self._queued.append(lambda index: self._on_index(index, ready))
+        else:
+            number = self._forwarded.next_id()
+            if raft.send(raft.leader, RequestReadIndex(raft.term, number)):
+                self._forwarded.add(number, ready, raft.now())
+            else:
+                ready(False)
+
+    def on_request(self, peer: str, message: RequestReadIndex) -> None:
+        """Handle a follower's request for a read index."""
+        raft = self._raft
+        if not raft.is_leader or message.term != raft.term or self._is_full():
+            raft.send(peer, NoReadIndex(message.id))
+            return
+
+        def respond(index: int | None) -> None:
+            if index is None:
+                raft.send(peer, NoReadIndex(message.id))
+            else:
+                self._commit_waiters.add(peer, index)
+                raft.send(peer, ReadIndex(message.id, index))
+
+        self._queued.append(respond)
+
+    def on_response(self, message: ReadIndex | NoReadIndex) -> None:
+        """Handle the leader's response."""
+        ready = self._forwarded.take(message.id)
+        if ready is not None:
+            self._on_index(message.index if isinstance(message, ReadIndex) else None, ready)
+
+    def _on_index(self, index: int | None, ready: Ready) -> None:
+        if index is None:
+            ready(False)
+        elif self._raft.applied_index >= index:
+            ready(True)
+        else:
+            self._to_apply.add(index, ready, self._raft.now())
+
+    def applied(self) -> None:
+        """Release the reads whose index is now applied."""
+        self._to_apply.release(self._raft.applied_index)
+
+    def _is_full(self) -> bool:
+        of_rounds = len(self._queued) + sum(len(waiters) for _, waiters in self._rounds.values())
+        return of_rounds + len(self._forwarded) + len(self._to_apply) >= MAX_WAITING
+
+    # ------------------------------------------------------------------ confirming
+
+    def tick(self) -> None:
+        """At each step, start a round for the reads since the last one (rule 4)."""
+        raft = self._raft
+        now = raft.now()
+        self._forwarded.expire(now)
+        self._to_apply.expire(now)
+        if not raft.has_committed_in_term:
+            return
+        if self._queued:
+            self._round += 1
+            self._rounds[self._round] = (raft.commit_index, self._queued)
+            self._queued = []
+        elif not self._rounds or now < self._sent_at + self._resend_s:
+            return
+        self._sent_at = now
+        for peer in raft.voters:
+            raft.send(peer, ConfirmLeader(raft.term, self._round))
+        self._release()
+
+    def on_confirm_leader(self, peer: str, message: ConfirmLeader) -> None:
+        """Answer a leader's check that this member still follows it."""
+        raft = self._raft
+        if message.term == raft.term and raft.leader == peer and self._counts():
+            raft.send(peer, LeaderConfirmed(message.term, message.round))
+
+    def on_leader_confirmed(self, peer: str, message: LeaderConfirmed) -> None:
+        """Count a follower's confirmation."""
+        if message.term == self._raft.term and self._raft.is_leader:
+            self._confirmed[peer] = max(message.round, self._confirmed.get(peer, 0))
+            self._release()
+
+    def _release(self) -> None:
+        """Answer every round that a majority has confirmed; we count ourselves."""
+        peers = self._raft.voters
+        in_order = sorted((self._confirmed.get(peer, 0) for peer in peers), reverse=True)
+        needed = (len(peers) + 1) // 2  # of the others
+        latest = self._round if not needed else in_order[needed - 1]
+        for number in [number for number in self._rounds if number <= latest]:
+            index, waiting = self._rounds.pop(number)
+            for respond in waiting:
+                respond(index)
+
+    def abort_all(self) -> None:
+        """Fail all reads, after losing leadership or the connection to the leader."""
+        waiting = [
+            respond for _, waiters in self._rounds.values() for respond in waiters
+        ] + self._queued
+        self._rounds, self._queued, self._confirmed = {}, [], {}
+        for respond in waiting:
+            respond(None)
+        self._forwarded.abort_all()

@@ -1,1 +1,0 @@
-"""Linearizable reads without a write."""

@@ -1,1 +1,0 @@
-"""PySyncObj's `SyncObj`, and everything that it touches."""

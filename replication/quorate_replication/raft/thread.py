@@ -1,0 +1,199 @@
+"""The Raft thread: a member with a real disk and network, in its own event loop.
+
+Calls and callbacks cross threads with `call_soon_threadsafe`, so a slow disk and a slow client do
+not block each other.
+"""
+
+import asyncio
+import logging
+import random
+import threading
+import time
+from collections.abc import Callable, Coroutine, Generator
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
+from dataclasses import replace
+from functools import partial
+from pathlib import Path
+from typing import Generic, TypeVar
+
+import uvloop
+
+from quorate_replication.engine import EngineStatus, ProposalResult, Role, S, StateMachine
+from quorate_replication.errors import FailStop, as_fail_stop
+from quorate_replication.membership import ClusterConfig
+from quorate_replication.raft.driver import Driver
+from quorate_replication.raft.peer_rpc import RpcChannel
+from quorate_replication.runtime import (
+    RESERVED_DESCRIPTORS,
+    DescriptorReserve,
+    Job,
+    JobRunner,
+    MetricsHooks,
+    RaftOptions,
+    fail_stop,
+    post,
+)
+from quorate_replication.storage.disk import OsDisk
+from quorate_replication.transport.messages import RpcRequest, RpcResponse
+from quorate_replication.transport.tcp import TlsNetwork
+
+log = logging.getLogger(__name__)
+
+
+T = TypeVar("T")
+HANG_TIMEOUT_S = 1.0  # ten times as long as the thread sleeps at most
+
+
+class RaftEngine(Generic[S]):
+    """The Raft thread; see `engine.Engine`.
+
+    Args:
+        options: the member's identity and settings.
+        machine: the state machine to replicate.
+        on_applied: called in the Raft thread after entries were applied; must not block.
+        on_failure: called in the Raft thread when the node must stop. The default exits.
+        rpc: the node's peer RPC, which shares the Raft connections.
+        metrics: notified of the duration of each log sync.
+    """
+
+    def __init__(  # noqa: PLR0913 - injected dependencies
+        self,
+        options: RaftOptions,
+        machine: StateMachine[S],
+        on_applied: Callable[[], None],
+        on_failure: Callable[[FailStop], None] = fail_stop,
+        *,
+        rpc: RpcChannel | None = None,
+        metrics: MetricsHooks | None = None,
+    ) -> None:
+        self._metrics = metrics or MetricsHooks()
+        self._loop = uvloop.new_event_loop()
+        self._background = _Worker(self._loop, options.data, self._job_done, on_failure)
+        self._descriptors = DescriptorReserve(RESERVED_DESCRIPTORS)
+        self._driver = Driver(
+            options,
+            machine,
+            disk=OsDisk(options.data, self._descriptors, self._sync_timing),
+            network=partial(TlsNetwork, options.name, options.bind, options.tls),
+            background=self._background,
+            rng=random.SystemRandom(),
+            on_applied=on_applied,
+            on_failure=on_failure,
+            on_rpc=self._on_rpc,
+        )
+        self._rpc = rpc
+        if rpc is not None:
+            rpc.send = partial(post, self._loop, self._send)
+            rpc.send_here = self._send
+        self._thread = threading.Thread(target=self._run, name="raft", daemon=True)
+
+    @property
+    def status(self) -> EngineStatus:
+        """The latest status. If the thread hangs, on its disk perhaps, it shows no leader."""
+        status = self._driver.status
+        if time.monotonic() - self._driver.last_step_at > HANG_TIMEOUT_S:
+            return replace(status, role=Role.FOLLOWER, leader="", caught_up=False)
+        return status
+
+    @property
+    def state(self) -> S:
+        return self._driver.state
+
+    async def start(self) -> None:
+        self._thread.start()
+        try:
+            await self._in_thread(self._driver.start())
+        except BaseException:
+            await self._end_thread()
+            raise
+
+    async def stop(self) -> None:
+        await self._in_thread(self._driver.stop())
+        await self._end_thread()
+
+    def submit(self, entry: bytes, done: Callable[[ProposalResult], None]) -> None:
+        post(self._loop, self._driver.submit, entry, done)
+
+    def propose_config(
+        self, config: ClusterConfig, done: Callable[[ProposalResult], None], *, forced: bool
+    ) -> None:
+        post(self._loop, partial(self._driver.propose_config, config, done, forced=forced))
+
+    def read_index(self, ready: Callable[[bool], None]) -> None:
+        post(self._loop, self._driver.read_index, ready)
+
+    def inspect(self, job: Callable[[S], None]) -> None:
+        post(self._loop, self._driver.inspect, job)
+
+    def _job_done(self, call: Callable[[], object]) -> None:
+        self._driver.run_callback(call)
+
+    def _on_rpc(self, peer: str, message: RpcRequest | RpcResponse) -> None:
+        if self._rpc is not None:
+            self._rpc.received(peer, message)
+
+    def _send(self, peer: str, message: RpcRequest | RpcResponse) -> None:
+        if not self._driver.send(peer, message) and self._rpc is not None:
+            self._rpc.unsent(message)
+
+    @contextmanager
+    def _sync_timing(self) -> Generator[None]:
+        """Time log syncs. Snapshot syncs run in another thread and are skipped."""
+        began = time.perf_counter()
+        yield
+        if threading.current_thread() is self._thread:
+            self._metrics.synced(time.perf_counter() - began)
+
+    # ------------------------------------------------------------------ the thread
+
+    def _run(self) -> None:
+        asyncio.set_event_loop(self._loop)
+        try:
+            self._loop.run_forever()
+        finally:
+            self._loop.run_until_complete(self._loop.shutdown_default_executor())
+            self._loop.close()
+
+    async def _in_thread(self, coroutine: Coroutine[object, object, None]) -> None:
+        await asyncio.wrap_future(asyncio.run_coroutine_threadsafe(coroutine, self._loop))
+
+    async def _end_thread(self) -> None:
+        await asyncio.to_thread(self._background.close)
+        post(self._loop, self._loop.stop)
+        await asyncio.to_thread(self._thread.join)
+        self._descriptors.release()
+
+
+class _Worker(JobRunner):
+    """One thread for slow jobs; see `JobRunner`."""
+
+    def __init__(
+        self,
+        loop: asyncio.AbstractEventLoop,
+        folder: Path,
+        on_done: Callable[[Callable[[], object]], None],
+        on_failure: Callable[[FailStop], None],
+    ) -> None:
+        self._loop, self._folder = loop, folder
+        self._on_done, self._on_failure = on_done, on_failure
+        self._pool = ThreadPoolExecutor(1, thread_name_prefix="raft-background")
+        self._closed = False
+
+    def run(self, job: Job[T], done: Callable[[T], None]) -> None:
+        self._pool.submit(self._run, job, done)
+
+    def _run(self, job: Job[T], done: Callable[[T], None]) -> None:
+        try:
+            while not self._closed:
+                next(job)
+            job.close()
+        except StopIteration as end:
+            post(self._loop, self._on_done, partial(done, end.value))
+        except Exception as error:  # noqa: BLE001 - whatever it is ends the node
+            post(self._loop, self._on_failure, as_fail_stop(error, self._folder))
+
+    def close(self) -> None:
+        """Abandon the current job at its next step, and start no other."""
+        self._closed = True
+        self._pool.shutdown(wait=True, cancel_futures=True)

@@ -1,1 +1,0 @@
-"""What people do to elections, command by command, and the rows that officers leave in the log."""

@@ -1,0 +1,141 @@
+"""The audit log, an append-only row for each action, and the record of withdrawn elections.
+
+Rule 1: an action's id is used once. A repeated action gets its first answer.
+Rule 2: the log is bounded. When it is full, officers' actions are rejected, because nothing is done
+without a row. Unsigned calls may fill only half of it.
+"""
+
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass
+from itertools import islice
+from typing import NamedTuple, cast
+
+from quorate_proto.signing.encoding import from_json, to_json
+from quorate_proto.signing.merkle import MerkleTree
+from quorate_replication.state import limits
+from quorate_replication.state.outcome import Outcome
+
+
+@dataclass(frozen=True, slots=True)
+class FrozenAuditLog:
+    """An immutable view of the audit log."""
+
+    _rows: Sequence[tuple[bytes, bytes]]  # shared with the live log, which only grows
+    count: int
+
+    def __iter__(self) -> Iterator[tuple[bytes, bytes]]:
+        """Yield the id and the bytes of each row."""
+        return islice(self._rows, self.count)
+
+    def rows(self, first: int = 0, end: int | None = None) -> Iterator[bytes]:
+        """Yield the rows from `first` up to, but excluding, `end`."""
+        last = self.count if end is None else min(end, self.count)
+        return (row for _, row in islice(self._rows, first, last))
+
+
+class AuditLog:
+    """All rows, as canonical JSON. The certificates that they name are in `Signers`."""
+
+    def __init__(self) -> None:
+        self._rows: list[tuple[bytes, bytes]] = []  # with their ids
+        self._positions: dict[bytes, int] = {}  # by id; rows of the cluster have none
+        self._tree = MerkleTree()
+        self._bytes = 0
+
+    def __len__(self) -> int:
+        return len(self._rows)
+
+    def has_room(self, *, signed: bool = True) -> bool:
+        """Return whether an officer may add a row."""
+        share = 1 if signed else 2
+        return (
+            len(self._rows) < limits.MAX_AUDIT_ROWS // share
+            and self._bytes < limits.MAX_AUDIT_LOG_BYTES // share
+        )
+
+    def add(self, row: bytes, act_id: bytes) -> None:
+        """Append a row. The cluster's own rows have an empty id and always fit."""
+        if act_id:
+            self._positions[act_id] = len(self._rows)
+        self._rows.append((act_id, row))
+        self._tree.append(row)
+        self._bytes += len(row)
+
+    def has_id(self, act_id: bytes) -> bool:
+        """Return whether a row has this id."""
+        return act_id in self._positions
+
+    def time_of(self, act_id: bytes) -> int:
+        """Return the time of the row with this id, in microseconds; 0 if there is none."""
+        if act_id not in self._positions:
+            return 0
+        return cast("dict[str, int]", from_json(self._rows[self._positions[act_id]][1]))["at"]
+
+    def is_same(self, act_id: bytes, what: str, act_object: bytes) -> bool:
+        """Return whether the row with this id has this name and object."""
+        row = cast("dict[str, object]", from_json(self._rows[self._positions[act_id]][1]))
+        return row["what"] == what and to_json(row["object"]) == act_object
+
+    @property
+    def root(self) -> bytes:
+        """The Merkle root of all rows."""
+        return self._tree.root
+
+    def after(self, position: int, limit: int) -> Sequence[bytes]:
+        """Return up to `limit` rows, starting at `position`."""
+        return [row for _, row in self._rows[position : position + limit]]
+
+    def freeze(self) -> FrozenAuditLog:
+        """Return an immutable view."""
+        return FrozenAuditLog(self._rows, len(self._rows))
+
+
+class Withdrawal(NamedTuple):
+    """One election that an officer withdrew."""
+
+    request_id: bytes
+    name: str
+    reason: str
+    creator: str
+    creation_id: bytes
+    annulled: bool
+
+    @property
+    def outcome(self) -> Outcome:
+        """The answer that the officer got."""
+        return Outcome.ANNULLED if self.annulled else Outcome.ACCEPTED
+
+
+class Withdrawals:
+    """The latest withdrawals, in log order.
+
+    An election that is withdrawn before its first ballot leaves only this record. With it, a
+    repeated withdrawal gets the first answer, and a delayed request to create the election does not
+    bring it back.
+    """
+
+    def __init__(self, known: Iterable[Withdrawal] = ()) -> None:
+        self._by_request: dict[bytes, Withdrawal] = {}
+        self._creations: set[tuple[str, str, bytes]] = set()
+        for withdrawal in known:
+            self.add(withdrawal)
+
+    def add(self, withdrawal: Withdrawal) -> None:
+        """Record a withdrawal. At the limit, forget the oldest."""
+        self._by_request[withdrawal.request_id] = withdrawal
+        self._creations.add((withdrawal.name, withdrawal.creator, withdrawal.creation_id))
+        if len(self._by_request) > limits.MAX_WITHDRAWALS:
+            first = self._by_request.pop(next(iter(self._by_request)))
+            self._creations.discard((first.name, first.creator, first.creation_id))
+
+    def get(self, request_id: bytes) -> Withdrawal | None:
+        """Return the withdrawal that a request made."""
+        return self._by_request.get(request_id)
+
+    def created(self, name: str, creator: str, creation_id: bytes) -> bool:
+        """Return whether the request created an election of this name that was later withdrawn."""
+        return (name, creator, creation_id) in self._creations
+
+    def freeze(self) -> tuple[Withdrawal, ...]:
+        """Return all of them, oldest first."""
+        return tuple(self._by_request.values())

@@ -1,0 +1,143 @@
+"""Ballot boxes: the part of an election that depends on its kind.
+
+- `simple`: one choice from a list, as a voter creates it. It keeps a tally.
+- `contest`: the questions of an officer's definition. It keeps a profile of the answers.
+- `sealed`: encrypted ballots. It keeps the attestations and the decryption steps.
+
+Code that applies to every election uses the `BallotBox` interface. A command for one kind, such as
+publishing a result or attesting a board, asks for that kind's class.
+
+`read_vote` turns canonical JSON into packed answers. One invalid answer rejects the vote.
+"""
+
+import json
+import re
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from typing import ClassVar, NamedTuple, Protocol, Self, cast
+
+from quorate_counting.answers import check, pack
+from quorate_counting.definition import Definition
+from quorate_counting.questions import Question
+from quorate_proto.internal import snapshot_pb2 as pb
+
+
+class BoxSummary(NamedTuple):
+    """What queries show of a box. It takes constant time to make, and any thread may read it."""
+
+    groups: Callable[[], Sequence[str]]
+    terms: Callable[[], Definition]
+    """Parses the definition, or builds its equivalent."""
+    definition: bytes = b""
+    """An officer's definition of an unsealed election."""
+    e: bytes = b""
+    """The hash of a sealed election."""
+    counts: Sequence[int] = ()
+    """The votes for each choice, if the box keeps a tally."""
+    counted: bool = False
+    published: bool = False
+    casting_votes: Mapping[str, bool] = {}
+    """By question id, in an unsealed election. A sealed one has them in its history."""
+
+
+class BallotBox(Protocol):
+    """An election's questions and the voters' answers."""
+
+    is_sealed: ClassVar[bool]
+    logs_close: ClassVar[bool]
+    """Whether the election's end leaves a row in the audit log."""
+    participants_per_record: ClassVar[int]
+    """Part of the snapshot format."""
+
+    @property
+    def groups(self) -> tuple[str, ...]:
+        """The groups that may vote."""
+        ...
+
+    @property
+    def opens_us(self) -> int:
+        """When voting starts; 0 means at once."""
+        ...
+
+    @property
+    def closed(self) -> bool:
+        """Whether the audit log records the election's end."""
+        ...
+
+    @property
+    def text_bytes(self) -> int:
+        """The size of its texts, for quotas."""
+        ...
+
+    def questions(self, election_name: str) -> tuple[Question, ...]:
+        """Return the questions on the ballot."""
+        ...
+
+    def summary(self, election_name: str, end_us: int) -> BoxSummary:
+        """Return what queries show of the box."""
+        ...
+
+    def total_weight(self, ballots: int) -> int:
+        """Return the weight of all ballots, or their number where weights are not known."""
+        ...
+
+    def may_revote(self, voter: str) -> bool:
+        """Return whether a voter who has voted may replace their ballot."""
+        ...
+
+    def was_replaced(self, voter: str, request_id: bytes) -> bool:
+        """Return whether the request cast a ballot that a later one replaced."""
+        ...
+
+    def pack_choice(self, choice: str) -> Sequence[bytes]:
+        """Return the packed answers of a ballot that names one choice. Raises VoteError."""
+        ...
+
+    def add(self, voter: str, packed: Sequence[bytes], weight: int, replaces: bytes | None) -> None:
+        """Count valid answers. `replaces` is the request of the voter's previous ballot."""
+        ...
+
+    def annul(self) -> None:
+        """Discard the answers."""
+        ...
+
+    def copy(self) -> Self:
+        """Return an independent copy. Large maps are copied on write."""
+        ...
+
+    def dismantle(self) -> Iterator[None]:
+        """Free a copy in short steps."""
+        ...
+
+    def save(self, record: pb.ElectionState) -> None:
+        """Write the box into its election's snapshot record."""
+        ...
+
+    def extra_records(self) -> Iterator[pb.SnapshotRecord]:
+        """Yield the snapshot records that hold whatever does not fit into that one."""
+        ...
+
+
+_NUMBER = r"(?:-1|0|[1-9][0-9]{0,5})"
+_RANK = rf"(?:{_NUMBER}|\[{_NUMBER}(?:,{_NUMBER})*\])"
+_ANSWER = rf"\[(?:{_RANK}(?:,{_RANK})*)?\]"
+_VOTE = re.compile(rf"\[{_ANSWER}(?:,{_ANSWER})*\]".encode())
+"""Matches only canonical JSON, so a vote need not be encoded again for comparison."""
+
+
+class VoteError(ValueError):
+    """An invalid vote. The message never reveals a choice."""
+
+
+def read_vote(questions: Sequence[Question], vote: bytes) -> tuple[bytes, ...]:
+    """Return the answers of a vote (canonical JSON), each packed. Raises VoteError."""
+    if not _VOTE.fullmatch(vote):
+        raise VoteError("a vote is a list of answers, lists of whole numbers, in canonical JSON")
+    given: list[object] = json.loads(vote)
+    if len(given) != len(questions):
+        raise VoteError(f"there are {len(questions)} questions, and {len(given)} answers")
+    packed: list[bytes] = []
+    for number, (question, answer) in enumerate(zip(questions, given, strict=True), 1):
+        if error := check(question, answer):
+            raise VoteError(f"question {number}: {error}")
+        packed.append(pack(question, cast("Sequence[int]", answer)))
+    return tuple(packed)

@@ -1,0 +1,94 @@
+"""Writes audit log rows: for signed actions, for unsigned calls, and for the cluster's events.
+
+A voter's name in a row is hashed, salted with the secret request id. The audit log is published
+with an election's record, but the roll is not.
+"""
+
+from collections.abc import Mapping
+from hashlib import sha256
+
+from quorate_proto.internal import command_pb2 as pb
+from quorate_proto.signing.actions import ID_BYTES, encode_row
+from quorate_proto.signing.encoding import MAX_JSON_INT, tag, text, to_base64, to_json
+from quorate_replication.state.store import StateStore
+
+UNSIGNED_COMMANDS = (
+    "withdraw_election",
+    "set_creators",
+    "register_voter",
+    "unregister_voter",
+    "put_roll_batch",
+)
+"""Officers' calls that carry no signed action. Roll batches are signed in the roll's own log."""
+
+
+def action_row(state: StateStore, act: pb.Act, reading_us: int) -> bytes:
+    """Return the row that an action would leave now. `reading_us` is the proposer's clock.
+
+    The cluster clock does not advance while the cluster is idle. The proposer's clock does, and it
+    agrees with the other members' clocks. The timestamp is clamped to the range of JSON integers.
+    """
+    return encode_row(
+        at_us=min(max(state.clock.now_us, reading_us, 0), MAX_JSON_INT),
+        by=act.by,
+        act_id=act.id,
+        act_object=act.object,
+        signature=act.signature,
+        what=act.what,
+    )
+
+
+def row_id(command: pb.Command) -> bytes:
+    """Return the row id of an officer's unsigned call."""
+    return sha256(tag("request") + _request_id(command)).digest()[:ID_BYTES]
+
+
+def log_unsigned_call(state: StateStore, command: pb.Command, reading_us: int) -> None:
+    """Log an officer's unsigned call."""
+    what, fields = _describe_call(command)
+    act = pb.Act(id=row_id(command), by=command.by, what=what, object=to_json(fields))
+    state.audit_log.add(action_row(state, act, reading_us), act.id)
+
+
+def log_event(
+    state: StateStore, what: str, fields: Mapping[str, object], reading_us: int = 0
+) -> None:
+    """Log an event of the cluster."""
+    state.audit_log.add(event_row(state, what, to_json(fields), reading_us), b"")
+
+
+def event_row(state: StateStore, what: str, payload: bytes, reading_us: int) -> bytes:
+    """Return a row of the cluster itself, which has no id and no signer."""
+    return action_row(state, pb.Act(what=what, object=payload), reading_us)
+
+
+def _describe_call(command: pb.Command) -> tuple[str, dict[str, object]]:
+    """Return the kind and the object of an unsigned call's row."""
+    match command.WhichOneof("kind"):
+        case "withdraw_election":
+            withdrawal = command.withdraw_election
+            return "annul", {"name": withdrawal.name, "reason": withdrawal.reason}
+        case "set_creators":
+            creators = command.set_creators
+            if creators.groups or creators.officers_alone:
+                return "creators", {"groups": list(creators.groups)}
+            return "creators", {"everyone": True}
+        case "put_roll_batch":
+            batch = command.put_roll_batch
+            return "roll", {"acts": len(batch.acts), "seq": batch.seq}
+        case "register_voter":
+            return "register", {"voter": _hash_voter(command, command.register_voter.name)}
+        case _:
+            unregistered = command.unregister_voter.name
+            return "unregister", {"voter": _hash_voter(command, unregistered)}
+
+
+def _hash_voter(command: pb.Command, name: str) -> str:
+    return to_base64(sha256(tag("voter") + text(name) + _request_id(command)).digest())
+
+
+def _request_id(command: pb.Command) -> bytes:
+    kind = command.WhichOneof("kind")
+    if kind == "put_roll_batch":  # its sequence number is unique
+        return b"roll %d" % command.put_roll_batch.seq
+    return b"" if kind is None else getattr(getattr(command, kind), "request_id", b"")

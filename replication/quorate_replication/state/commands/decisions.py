@@ -1,0 +1,133 @@
+"""The signed actions that bear on a result: a candidate's withdrawal, and the casting vote.
+
+Rule 1: a candidate withdraws only before the close. Ballots stay as they are, and later ones may
+still name the candidate. The count skips them.
+Rule 2: a casting vote follows the committed count, which it never changes. A motion has only one.
+Rule 3: an unsealed motion is counted again here, to see that it is tied. It has at most four
+distinct answers. Of a sealed one the state has only the outcome's hash, so the proposing node
+checks the tie, and so does every audit.
+
+A sealed election keeps both actions only as rows of the audit log, which its history follows.
+"""
+
+from collections.abc import Collection, Mapping, Sequence
+
+from quorate_counting.counter import count
+from quorate_counting.decision import awaits_casting_vote
+from quorate_counting.questions import Question
+from quorate_proto.internal import command_pb2 as pb
+from quorate_proto.signing.encoding import FieldReader, from_base64
+from quorate_record.action_types import (
+    CastingVote,
+    WithdrawCandidate,
+    read_casting_vote,
+    read_withdrawal,
+)
+from quorate_record.formats.audit_log import Action
+from quorate_replication.state.ballot_box.contest import ContestBox
+from quorate_replication.state.ballot_box.sealed import SealedBox
+from quorate_replication.state.commands.sealed import history_of, log_if_allowed
+from quorate_replication.state.commands.voters import is_in_time
+from quorate_replication.state.election import Election, holds
+from quorate_replication.state.outcome import Outcome
+from quorate_replication.state.store import StateStore
+
+
+def withdrawn_from(state: StateStore, election: Election) -> Mapping[str, tuple[int, ...]]:
+    """Return the candidates who withdrew from an election of any kind, by question id."""
+    if holds(election, SealedBox):
+        return history_of(state, election.box).withdrawn
+    return election.box.withdrawn if holds(election, ContestBox) else {}
+
+
+def withdraw_candidate(
+    state: StateStore, election: Election, action: WithdrawCandidate, act: pb.Act, batch: pb.Batch
+) -> Outcome:
+    """Take a candidate out of the count of an unsealed election."""
+    if not holds(election, ContestBox):
+        return Outcome.NOT_BY_HAND
+    choice = _find_candidate(state, election, action.question, action.candidate)
+    if isinstance(choice, Outcome):
+        return choice
+    if not is_in_time(state, election, act.id, batch):
+        return Outcome.ELECTION_CLOSED
+    box = state.mutable(election).box
+    choices = tuple(sorted((*box.withdrawn.get(action.question, ()), choice)))
+    box.withdrawn = {**box.withdrawn, action.question: choices}
+    return Outcome.ACCEPTED
+
+
+def withdraw_sealed_candidate(state: StateStore, act: pb.Act, row: Action) -> Outcome:
+    """Take a candidate out of the count of a sealed election."""
+    election = state.sealed(from_base64(row.payload["election"]))
+    if election is not None and not election.annulled_because:
+        choice = _find_candidate(state, election, *read_withdrawal(FieldReader(row.payload)))
+        if isinstance(choice, Outcome):
+            return choice
+        if not election.accepts_at(state.clock.now_us, row.at_us):
+            return Outcome.ELECTION_CLOSED
+    return log_if_allowed(state, act, row)
+
+
+def give_casting_vote(
+    state: StateStore, election: Election, action: CastingVote, *_: object
+) -> Outcome:
+    """Decide a tied motion of an unsealed election."""
+    if not holds(election, ContestBox):
+        return Outcome.NOT_BY_HAND
+    box = election.box
+    motion = _find_motion(election, action.question, box.casting_votes, counted=bool(box.result))
+    if isinstance(motion, Outcome):
+        return motion
+    answers = box.profiles[box.terms.questions.index(motion)]
+    profile = {packed.encode("latin-1"): votes for packed, votes in answers.in_order()}
+    context = state.count_facts(election).context(box.terms, motion)
+    if not awaits_casting_vote(motion, count(motion, profile, b"", context)):  # it draws no lot
+        return Outcome.NOT_TIED
+    state.mutable(election).box.casting_votes = {**box.casting_votes, motion.id: action.yes}
+    return Outcome.ACCEPTED
+
+
+def give_sealed_casting_vote(state: StateStore, act: pb.Act, row: Action) -> Outcome:
+    """Decide a tied motion of a sealed election, whose outcome is published."""
+    election = state.sealed(from_base64(row.payload["election"]))
+    if election is not None and not election.annulled_because:
+        question_id, _ = read_casting_vote(FieldReader(row.payload))
+        history = history_of(state, election.box)
+        given, counted = history.casting_votes, bool(history.outcome)
+        motion = _find_motion(election, question_id, given, counted=counted)
+        if isinstance(motion, Outcome):
+            return motion
+    return log_if_allowed(state, act, row)
+
+
+def _find_candidate(
+    state: StateStore, election: Election, question_id: str, name: str
+) -> int | Outcome:
+    """Return the number of a candidate who still stands, or the rejection."""
+    question = _find_question(election.questions, question_id)
+    if question is None:
+        return Outcome.QUESTION_NOT_FOUND
+    choice = next((each for each in question.candidates if question.choices[each] == name), None)
+    if choice is None:
+        return Outcome.NOT_A_CANDIDATE
+    has_withdrawn = choice in withdrawn_from(state, election).get(question_id, ())
+    return Outcome.ALREADY_WITHDRAWN if has_withdrawn else choice
+
+
+def _find_motion(
+    election: Election, question_id: str, decided: Collection[str], *, counted: bool
+) -> Question | Outcome:
+    """Return a counted motion that the chair may decide if it is tied, or the rejection."""
+    question = _find_question(election.questions, question_id)
+    if question is None:
+        return Outcome.QUESTION_NOT_FOUND
+    if not question.casting_vote:
+        return Outcome.NOT_TIED
+    if not counted:
+        return Outcome.ELECTION_OPEN
+    return Outcome.CASTING_VOTE_GIVEN if question_id in decided else question
+
+
+def _find_question(questions: Sequence[Question], question_id: str) -> Question | None:
+    return next((each for each in questions if each.id == question_id), None)

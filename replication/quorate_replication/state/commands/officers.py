@@ -1,0 +1,250 @@
+"""Officers' signed actions: one handler for each, registered by name at the end of this file.
+
+`quorate_record.action_types` declares and parses the actions. A handler sees only the signed object
+and its attachment. The proposing node has checked the signature and the officer's role.
+"""
+
+from collections.abc import Callable, Mapping
+from contextlib import suppress
+from hashlib import sha256
+from typing import Any, TypeVar
+
+from quorate_common.data_format import DataFormat
+from quorate_proto.internal import command_pb2 as pb
+from quorate_proto.signing.actions import ID_BYTES
+from quorate_proto.signing.ed25519 import MAX_OFFICER_SIGNATURE_BYTES
+from quorate_proto.signing.encoding import FieldReader, MemberError, from_json
+from quorate_record.action_types import (
+    ACTION_TYPES,
+    Announce,
+    Annul,
+    Close,
+    ElectionAction,
+    Extend,
+    PutDraft,
+    SealedAction,
+    SetCreators,
+    TakeOver,
+    parse_action,
+)
+from quorate_record.formats.definition import RULES_VERSION
+from quorate_replication.state import limits
+from quorate_replication.state.ballot_box.contest import ContestBox, parse_definition
+from quorate_replication.state.commands import decisions, sealed
+from quorate_replication.state.commands.audit_rows import action_row
+from quorate_replication.state.commands.voters import extend, withdraw
+from quorate_replication.state.election import Election, holds
+from quorate_replication.state.outcome import Outcome
+from quorate_replication.state.store import StateStore
+
+SIGNER_BYTES = 16
+
+A = TypeVar("A")
+OnElection = TypeVar("OnElection", bound=ElectionAction)
+Handler = Callable[[StateStore, A, pb.Act, pb.Batch], Outcome]
+
+
+def apply_action(state: StateStore, act: pb.Act, batch: pb.Batch) -> Outcome:
+    """Apply an officer's action and append it to the audit log, or reject it."""
+    try:
+        action = parse_action(act.what, act.object)
+    except MemberError:
+        action = None
+    is_sealed = isinstance(action, SealedAction)
+    if not _is_well_formed(
+        act, limits.MAX_ANNOUNCEMENT_BYTES if is_sealed else limits.MAX_DEFINITION_BYTES
+    ):
+        return Outcome.MALFORMED
+    if state.audit_log.has_id(act.id):
+        if not state.audit_log.is_same(act.id, act.what, act.object):
+            return Outcome.REQUEST_ID_REUSED
+        known = state.withdrawals.get(act.id)
+        return Outcome.ACCEPTED if known is None else known.outcome
+    if action is None or needs_newer_format(state, act, batch.version):
+        return Outcome.MALFORMED  # as an older node would answer
+    if not state.audit_log.has_room():
+        return Outcome.LOG_FULL
+    if is_sealed:
+        # The auditor's rules reject an unknown name.
+        handler = SEALED_HANDLERS.get(act.what, sealed.log_if_allowed)
+        return sealed.apply_sealed_action(state, handler, act, batch)
+    outcome = HANDLERS[act.what](state, action, act, batch)
+    if outcome.is_acceptance:
+        state.audit_log.add(action_row(state, act, batch.clock_us), act.id)
+    return outcome
+
+
+def needs_newer_format(state: StateStore, act: pb.Act, data_format: int) -> bool:
+    """Return whether an action, or the definition in it, is newer than a data format."""
+    if act.what in ACTION_TYPES and ACTION_TYPES[act.what].since > data_format:
+        return True
+    if data_format >= DataFormat.ELECTORATES:
+        return False
+    with suppress(ValueError):  # the handler rejects what is malformed
+        match parse_action(act.what, act.object):
+            case PutDraft(definition=digest) if digest:
+                return parse_definition(act.attachment).version > 1
+            case Announce(name=name) if name in state.drafts:
+                return parse_definition(state.drafts[name]).version > 1
+            case SealedAction() if act.what == "announce":
+                definition = FieldReader(from_json(act.attachment)).mapping("definition")
+                return definition.get("version") == RULES_VERSION
+            case _:
+                pass
+    return False
+
+
+def _is_well_formed(act: pb.Act, max_attachment_bytes: int) -> bool:
+    """Return whether a correct node could have proposed the action. In lab mode it is unsigned."""
+    signed = (len(act.by), 0 < len(act.signature) <= MAX_OFFICER_SIGNATURE_BYTES)
+    small = (
+        len(act.attachment) <= max_attachment_bytes
+        and len(act.object) <= limits.MAX_SEALED_OBJECT_BYTES
+    )
+    return len(act.id) == ID_BYTES and signed in ((SIGNER_BYTES, True), (0, False)) and small
+
+
+def _on_election(
+    change: Callable[[StateStore, Election, OnElection, pb.Act, pb.Batch], Outcome],
+) -> Handler[OnElection]:
+    """Make a handler that first finds the election, which must be neither annulled nor sealed."""
+
+    def handle(state: StateStore, action: OnElection, act: pb.Act, batch: pb.Batch) -> Outcome:
+        election = state.elections.get(action.name)
+        if election is None:
+            return Outcome.ELECTION_NOT_FOUND
+        if election.annulled_because:
+            return Outcome.ELECTION_ANNULLED
+        if election.box.is_sealed:
+            return Outcome.ACT_REFUSED
+        return change(state, election, action, act, batch)
+
+    return handle
+
+
+def _set_creators(state: StateStore, action: SetCreators, act: pb.Act, _: pb.Batch) -> Outcome:
+    state.creators, outcome = state.creators.change(
+        act.id, action.groups or (), officers_alone=action.groups == ()
+    )
+    return outcome
+
+
+def _annul(state: StateStore, action: Annul, act: pb.Act, _: pb.Batch) -> Outcome:
+    return withdraw(state, act.id, action.name, action.reason)
+
+
+def _extend(
+    state: StateStore, election: Election, action: Extend, act: pb.Act, batch: pb.Batch
+) -> Outcome:
+    return extend(state, election, act.id, action.ends_us, batch)
+
+
+def _put_draft(state: StateStore, action: PutDraft, act: pb.Act, _: pb.Batch) -> Outcome:
+    definition = act.attachment
+    if action.name in state.elections:
+        return Outcome.NAME_TAKEN
+    present = state.drafts.get(action.name)
+    if action.replaces != (b"" if present is None else sha256(present).digest()):
+        return Outcome.DRAFT_CHANGED
+    if not action.definition:
+        if present is None:
+            return Outcome.DRAFT_NOT_FOUND
+        del state.drafts[action.name]
+        return Outcome.ACCEPTED
+    if sha256(definition).digest() != action.definition:
+        return Outcome.MALFORMED
+    try:
+        parse_definition(definition)
+    except ValueError:
+        return Outcome.MALFORMED
+    if present is None and len(state.drafts) >= limits.MAX_DRAFTS:
+        return Outcome.TOO_MANY_DRAFTS
+    state.drafts[action.name] = definition
+    return Outcome.ACCEPTED
+
+
+def _announce(state: StateStore, action: Announce, act: pb.Act, batch: pb.Batch) -> Outcome:
+    definition = state.drafts.get(action.name)
+    if definition is None:
+        return Outcome.DRAFT_NOT_FOUND
+    if sha256(definition).digest() != action.definition:
+        return Outcome.DRAFT_CHANGED
+    if action.name in state.elections:
+        return Outcome.NAME_TAKEN
+    ends_us = parse_definition(definition).ends_us
+    if ends_us <= max(state.clock.now_us, batch.clock_us):
+        return Outcome.END_TIME_PASSED
+    election: Election = Election(
+        name=action.name,
+        creator="",
+        request_id=act.id,
+        end_us=ends_us,
+        born_closed=False,
+        box=ContestBox.create(definition),
+    )
+    room = state.quotas.check_all(election.text_bytes)
+    if room is Outcome.ACCEPTED:
+        del state.drafts[action.name]
+        state.add_election(election)
+    return room
+
+
+def _close(state: StateStore, election: Election, _: Close, __: pb.Act, batch: pb.Batch) -> Outcome:
+    """End an election now. The proposer's clock counts if the cluster clock lags behind it."""
+    if state.is_closed(election):
+        return Outcome.ELECTION_CLOSED
+    if not holds(election, ContestBox) or not election.box.terms.close_by_hand:
+        return Outcome.NOT_BY_HAND
+    election = state.mutable(election)
+    now_us = max(state.clock.now_us, batch.clock_us)
+    if limits.is_time(now_us):
+        election.end_us = min(election.end_us, now_us)
+    state.close_contest(election)
+    return Outcome.ACCEPTED
+
+
+def _publish(state: StateStore, election: Election, *_: object) -> Outcome:
+    if not holds(election, ContestBox) or not election.box.terms.publish_by_hand:
+        return Outcome.NOT_BY_HAND
+    if not election.box.result:
+        return Outcome.ELECTION_OPEN
+    state.mutable(election).box.published = True
+    return Outcome.ACCEPTED
+
+
+def _take_over(state: StateStore, election: Election, action: TakeOver, *_: object) -> Outcome:
+    voter = state.roll.get(action.to)
+    if action.to and voter is None:
+        return Outcome.VOTER_NOT_FOUND
+    state.transfer(election, action.to, 0 if voter is None else voter.since)
+    return Outcome.ACCEPTED
+
+
+HANDLERS: Mapping[str, Handler[Any]] = {
+    "draft": _put_draft,
+    "announce": _announce,
+    "extend": _on_election(_extend),
+    "close": _on_election(_close),
+    "publish": _on_election(_publish),
+    "annul": _annul,
+    "take-over": _on_election(_take_over),
+    "creators": _set_creators,
+    "withdraw-candidate": _on_election(decisions.withdraw_candidate),
+    "casting-vote": _on_election(decisions.give_casting_vote),
+}
+SEALED_HANDLERS: Mapping[str, sealed.Handler] = {
+    "freeze": sealed.freeze_roll,
+    "thaw": sealed.thaw_roll,
+    "announce": sealed.announce,
+    "extend": sealed.extend,
+    "close-early": sealed.close_early,
+    "withdraw-candidate": decisions.withdraw_sealed_candidate,
+    "casting-vote": decisions.give_sealed_casting_vote,
+    "page": sealed.log_if_allowed,
+    "lost": sealed.log_if_allowed,
+    "go-on": sealed.log_if_allowed,
+    "lengthen": sealed.log_if_allowed,
+    "outcome": sealed.log_if_allowed,
+    "confirm": sealed.log_if_allowed,
+    "annul": sealed.log_if_allowed,
+}

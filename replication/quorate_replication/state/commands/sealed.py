@@ -1,0 +1,606 @@
+"""Commands on sealed elections: officers' actions, ballots, attestations and decryption steps.
+
+A row enters an election's audit log only if `quorate_record.audit.actions` allows it. The audit's
+state follows from the rows, so snapshots omit it. It is built on first use and then kept current.
+
+An officer's action names the election by its hash, or by its id before it is announced.
+
+A ballot is cast in one call, without a login:
+
+Rule 1: a signature is verified here only if the voter already has a ballot. Each node verifies it
+before signing a receipt, and no ballot with a bad signature reaches the board.
+Rule 2: if a voter has two ballots, both are verified and a forged one gives way. So a dishonest
+proposer cannot keep a voter from voting. Of two valid ballots the first stays.
+
+For each kind of attestation, the first majority that signs the same subject is committed. So all
+nodes hold the same signatures, and their records have the same bytes.
+"""
+
+import re
+from collections.abc import Callable, Mapping, Sequence
+from functools import partial
+from itertools import islice
+from typing import Any, cast
+
+from quorate_proto.internal import command_pb2 as pb
+from quorate_proto.signing.ed25519 import is_signed
+from quorate_proto.signing.encoding import (
+    FieldReader,
+    from_base64,
+    from_json,
+    to_base64,
+    to_json,
+)
+from quorate_record.action_types import BEFORE_ANNOUNCEMENT, SealedAction, parse_action
+from quorate_record.audit.actions import ActionAuditor, ElectionHistory, cluster_row_hash
+from quorate_record.formats import audit_log
+from quorate_record.formats.audit_log import Action
+from quorate_record.formats.audit_log import read as read_row
+from quorate_record.formats.definition import (
+    HASH_BYTES,
+    ID_BYTES,
+    MAX_TRUSTEES,
+    RULES_VERSION,
+    read_head,
+)
+from quorate_record.formats.setup import Accept, Announcement, trustee_gaps
+from quorate_record.formats.signed_messages import Head, read_signatures, signatures_json
+from quorate_replication.state import limits
+from quorate_replication.state.ballot_box.sealed import (
+    SIGNATURE_BYTES,
+    AcceptedBallot,
+    Attested,
+    SealedBox,
+    Step,
+    is_signed_by_voter,
+    parse_sealed_definition,
+    step_files,
+)
+from quorate_replication.state.commands.audit_rows import action_row, event_row, log_event
+from quorate_replication.state.election import Election
+from quorate_replication.state.outcome import Outcome
+from quorate_replication.state.roll.signed import Freeze, Signers
+from quorate_replication.state.roll.voters import SealedVoter, Voter
+from quorate_replication.state.store import StateStore
+
+
+class _Officers:
+    """Verifies the signature of an officer of any role."""
+
+    def __init__(self, signers: Signers) -> None:
+        self._signers = signers
+
+    def signed(self, by: bytes, message: bytes, signature: bytes) -> bool:
+        return self._signers.signed(by, "", message, signature)
+
+
+def history_of(state: StateStore, sealed: SealedBox) -> ElectionHistory:
+    """Return an election's history according to the audit log."""
+    return _audit(state, sealed).history
+
+
+def check_row(
+    state: StateStore, sealed: SealedBox, row: bytes, number: int = 0, *, takes: bool = True
+) -> str:
+    """Return why a row may not enter the log, or "" if it may.
+
+    With `takes`, the audit consumes an allowed row, so the caller must append it next. `number` is
+    the voter that a `differs` row is about.
+    """
+    audit = _audit(state, sealed)
+    audit.cast = partial(_ballot_of, state, sealed, number)
+    try:
+        error = audit.try_append(audit_log.read(row), commit=takes)
+    except ValueError as why:
+        return str(why)
+    if takes and not error:
+        state.audits[sealed.e] = (audit, len(state.audit_log) + 1)
+    return error
+
+
+def _audit(state: StateStore, sealed: SealedBox) -> ActionAuditor:
+    """Return the election's audit, updated to the last row."""
+    audit, known = state.audits.get(sealed.e, (None, 0))
+    if audit is None:
+        audit = ActionAuditor(sealed.terms, _Officers(state.signed.signers), (), _no_voter)
+    audit.steps = sealed.step_hashes()
+    for row in state.audit_log.after(known, len(state.audit_log) - known):
+        if _may_be_about(sealed, row):
+            _replay(audit, audit_log.read(row))
+    state.audits[sealed.e] = (audit, len(state.audit_log))
+    return audit
+
+
+def _no_voter(_: bytes) -> None:
+    """Find no voter for any key. This is only used to replay rows that were already checked."""
+
+
+def _replay(audit: ActionAuditor, row: Action) -> None:
+    for _ in audit.problems([row]):
+        pass  # the row was checked when it was appended
+
+
+def _may_be_about(sealed: SealedBox, row: bytes) -> bool:
+    e, election_id = to_base64(sealed.e).encode(), to_base64(sealed.terms.election_id).encode()
+    return e in row or election_id in row
+
+
+def _ballot_of(state: StateStore, sealed: SealedBox, number: int, key: bytes) -> bytes | None:
+    """Return the ballot cast with a key: b"" if there is none, None if the key is unknown.
+
+    Before the close the answer is None, because a ballot may still arrive. A ballot with a bad
+    signature does not count and reaches no board.
+    """
+    voter, election = state.signed.voters.voter(number), state.sealed(sealed.e)
+    if sealed.roll is None or voter is None or election is None:
+        return None
+    if _key_of(voter, state.signed.log.rows, sealed.roll.count) != key:
+        return None
+    held = election.participation.get(voter.name, b"")
+    return held[SIGNATURE_BYTES:] if held and is_signed_by_voter(sealed.e, key, held) else b""
+
+
+def _key_of(voter: Voter, rows: Sequence[bytes], end: int) -> bytes:
+    """Return a voter's ballot key before row `end` of the roll's log, or b"" if there was none.
+
+    A later change of keys must not change whose ballot is whose.
+    """
+    named = re.compile(b'"number":%d[,}]' % voter.number)
+    if not any(map(named.search, islice(rows, end, None))):
+        return voter.ballot_key
+    for position in reversed(range(end)):
+        if named.search(rows[position]):
+            row = cast("dict[str, Any]", from_json(rows[position]))
+            for act in row.get("acts", [row]):
+                if act["number"] == voter.number and "ballot_key" in act:
+                    return from_base64(act["ballot_key"])
+    return b""
+
+
+Handler = Callable[[StateStore, pb.Act, Action], Outcome]
+"""Applies an action, given the row that it will leave. Raises ValueError if it is malformed."""
+
+
+def apply_sealed_action(
+    state: StateStore, handler: Handler, act: pb.Act, batch: pb.Batch
+) -> Outcome:
+    """Apply an action on a sealed election and append it to the audit log, or reject it."""
+    try:
+        row = read_row(action_row(state, act, batch.clock_us))
+        outcome = handler(state, act, row)
+    except ValueError:
+        return Outcome.MALFORMED
+    if outcome.is_acceptance:
+        state.audit_log.add(row.written, act.id)
+        if act.what in ("confirm", "annul"):
+            _apply_final_action(state, row.payload)
+        elif act.what == "close-early":
+            _apply_early_close(state, row)
+    return outcome
+
+
+def explain_refusal(state: StateStore, act: pb.Act, reading_us: int) -> str:
+    """Return the rule that an action breaks, or "". Changes nothing."""
+    row = action_row(state, act, reading_us)
+    try:
+        if not isinstance(parse_action(act.what, act.object), SealedAction):
+            return "the election is sealed, so an action must name it by its hash, not by its name"
+        fields = read_row(row).payload
+        if act.what in BEFORE_ANNOUNCEMENT:
+            return _explain_freeze_refusal(state, act.what, fields)
+        if act.what == "announce":
+            return _announcement_error(state, act.attachment, row)
+        election = state.sealed(from_base64(fields.get("election")))
+        if election is None:
+            return ""
+        return check_row(state, election.box, row, takes=False)
+    except ValueError as error:
+        return str(error)
+
+
+def thaw_roll(state: StateStore, act: pb.Act, row: Action) -> Outcome:
+    """End a freeze whose election was never announced."""
+    election_id = FieldReader.read(
+        row.payload, lambda members: members.data("id", ID_BYTES), act.what
+    )
+    if election_id not in state.freezes or state.by_id(election_id) is not None:
+        return Outcome.ACT_REFUSED
+    state.freezes.end(election_id)
+    return Outcome.ACCEPTED
+
+
+def freeze_roll(state: StateStore, act: pb.Act, row: Action) -> Outcome:
+    """Freeze the signed roll at the head that the officer has seen."""
+    members = FieldReader(row.payload, act.what)
+    election_id = members.data("id", ID_BYTES)
+    frozen = members.inner("roll", read_head)
+    members.finish()
+    log = state.signed.log
+    if frozen != Head(len(log.rows), log.root) or not log.rows:
+        return Outcome.ROLL_DIFFERS
+    if state.freezes.is_full or _was_frozen(state, row.payload):
+        return Outcome.ACT_REFUSED
+    state.freezes.begin(election_id, Freeze(frozen))
+    return Outcome.ACCEPTED
+
+
+def _explain_freeze_refusal(state: StateStore, what: str, fields: Mapping[str, object]) -> str:
+    if what == "thaw":
+        announced = state.by_id(from_base64(fields.get("id"))) is not None
+        return "it is announced" if announced else "the roll is not frozen for it"
+    if _was_frozen(state, fields):
+        return "the roll was frozen for it before; a new election has a new id"
+    return "the roll is already frozen for the maximum number of elections"
+
+
+def _was_frozen(state: StateStore, fields: Mapping[str, object]) -> bool:
+    """Return whether an earlier freeze used this id."""
+    taken = b'"id":' + to_json(fields["id"])
+    rows = state.audit_log.after(0, len(state.audit_log))
+    return any(taken in row and row.endswith(b'"what":"freeze"}') for row in rows)
+
+
+def read_announcement(attachment: bytes, row: bytes) -> tuple[bytes, Announcement]:
+    """Return the definition, and the trustees' part of its announcement. Raises ValueError.
+
+    `attachment`: canonical JSON {"accepts", "checked", "definition"}, as in the record's files.
+    """
+
+    def parts(members: FieldReader) -> tuple[bytes, Announcement]:
+        definition = to_json(members.mapping("definition"))
+        accepts = members.each("accepts", Accept.read, 0, MAX_TRUSTEES)
+        checked = read_signatures(members, "checked", "trustee")
+        return definition, Announcement(accepts, read_row(row), checked, ())
+
+    return FieldReader.read(from_json(attachment), parts, "attachment")
+
+
+def _announcement_error(state: StateStore, attachment: bytes, row: bytes) -> str:
+    definition, announcement = read_announcement(attachment, row)
+    terms = parse_sealed_definition(definition)
+    freeze = state.freezes.get(terms.election_id)
+    errors = trustee_gaps(terms, announcement)
+    if freeze is not None and freeze.reissued > terms.reissues:
+        lost = f"{freeze.reissued} letters were replaced since the freeze"
+        errors.append(f"{lost}, and the definition allows {terms.reissues}")
+    return "; ".join(errors)
+
+
+def announce(state: StateStore, act: pb.Act, row: Action) -> Outcome:
+    """Create a sealed election from the definition in the attachment."""
+    if len(act.attachment) > limits.MAX_ANNOUNCEMENT_BYTES:
+        return Outcome.MALFORMED
+    definition, announcement = read_announcement(act.attachment, row.written)
+    terms = parse_sealed_definition(definition)
+    freeze = state.freezes.get(terms.election_id)
+    if from_base64(announcement.act.payload["election"]) != terms.e or not limits.is_name(
+        terms.title
+    ):
+        return Outcome.MALFORMED
+    if freeze is None or freeze.roll != terms.roll or state.by_id(terms.election_id) is not None:
+        return Outcome.ROLL_DIFFERS
+    if freeze.reissued > terms.reissues or trustee_gaps(terms, announcement):
+        return Outcome.ACT_REFUSED
+    if terms.title in state.elections:
+        return Outcome.NAME_TAKEN
+    if terms.ends_us <= announcement.act.at_us:
+        return Outcome.END_TIME_PASSED
+    election = Election(
+        name=terms.title,
+        creator="",
+        request_id=act.id,
+        end_us=terms.ends_us,
+        born_closed=False,
+        box=SealedBox(
+            definition,
+            accepts=to_json([each.as_json() for each in announcement.accepts]),
+            checked=to_json(signatures_json(announcement.checked, "trustee")),
+            act=row.written,
+        ),
+    )
+    room = state.quotas.check_all(election.text_bytes)
+    if room is Outcome.ACCEPTED:
+        state.add_election(election)
+    return room
+
+
+def log_if_allowed(state: StateStore, act: pb.Act, row: Action) -> Outcome:
+    """Accept an action on an announced election if the auditor's rules allow its row."""
+    fields = row.payload
+    election = state.sealed(from_base64(fields.get("election")))
+    if election is None:
+        return Outcome.ELECTION_NOT_FOUND
+    if election.annulled_because:
+        return Outcome.ELECTION_ANNULLED
+    if act.what == "outcome" and from_base64(fields.get("hash")) != election.box.outcome:
+        return Outcome.ELECTION_OPEN
+    if act.what == "annul" and not _is_reason(fields.get("reason")):
+        return Outcome.REASON_INVALID
+    if check_row(state, election.box, row.written):
+        return Outcome.ACT_REFUSED
+    return Outcome.ACCEPTED
+
+
+def extend(state: StateStore, act: pb.Act, row: Action) -> Outcome:
+    """Move a sealed election's end to a later time."""
+    outcome = log_if_allowed(state, act, row)
+    election = state.sealed(from_base64(row.payload["election"]))
+    if outcome is Outcome.ACCEPTED and election is not None:
+        election = state.mutable(election)
+        election.end_us = cast("int", row.payload["ends"])
+        state.end_moved(election)
+    return outcome
+
+
+def close_early(state: StateStore, act: pb.Act, row: Action) -> Outcome:
+    """Accept an officer's action that ends the voting now, if the definition allows it."""
+    election = state.sealed(from_base64(row.payload.get("election")))
+    if election is not None and not election.annulled_because:
+        if not election.accepts_at(state.clock.now_us, row.at_us):
+            return Outcome.ELECTION_CLOSED
+        if not election.box.terms.close_by_hand:
+            return Outcome.NOT_BY_HAND
+    return log_if_allowed(state, act, row)
+
+
+def _apply_early_close(state: StateStore, row: Action) -> None:
+    """Close an election, right after the officer's row was added.
+
+    This is the ordinary close, at this point of the log. So every ballot that was accepted before
+    is on the board, and no new one is accepted afterwards, whatever any clock says.
+    """
+    election = state.sealed(from_base64(row.payload["election"]))
+    if election is not None:
+        election = state.mutable(election)
+        election.end_us = row.at_us
+        close_sealed(state, election, row.at_us)
+        state.electorates.ended(election.name)
+
+
+def _is_reason(reason: object) -> bool:
+    """Return whether a reason is valid. An empty one would not mark the election as annulled."""
+    return isinstance(reason, str) and 0 < len(reason.encode()) <= limits.MAX_REASON_BYTES
+
+
+def _apply_final_action(state: StateStore, fields: Mapping[str, object]) -> None:
+    """Apply the action that confirms or annuls an election, right after its row was added."""
+    election = state.sealed(from_base64(fields["election"]))
+    if election is None or election.box.last_actions is not None:
+        return
+    changing = state.mutable(election)
+    changing.box.last_actions = _audit_head(state)
+    last = history_of(state, election.box).final_action
+    if last is not None and last.what == "annul":
+        state.annul(changing, str(last.payload["reason"]))
+        state.freezes.end(election.box.terms.election_id)
+
+
+def cast_sealed(state: StateStore, command: pb.CastSealed, batch: pb.Batch) -> Outcome:
+    """Store a sealed ballot, or reject it."""
+    found = _find_voter(state, command)
+    if isinstance(found, Outcome):
+        return found
+    election, voter = found
+    cast = command.signature + command.ballot
+    present = election.participation.get(voter.name, b"")
+    if present != cast:
+        outcome = _check_timing(state, election, batch)
+        if outcome is not Outcome.ACCEPTED:
+            return outcome
+        if present and (
+            not is_signed_by_voter(election.box.e, voter.ballot_key, cast)
+            or is_signed_by_voter(election.box.e, voter.ballot_key, present)
+        ):
+            good = is_signed_by_voter(election.box.e, voter.ballot_key, cast)
+            return Outcome.ALREADY_CAST if good else Outcome.SIGNATURE_INVALID
+        election = state.mutable(election)
+        election.participation[voter.name] = cast
+        if not present and election.box.terms.version >= RULES_VERSION:
+            election.box.weight += voter.weight
+    state.cast.append(_cast_by(command))
+    return Outcome.ACCEPTED
+
+
+def stored_ballot(state: StateStore, e: bytes, number: int) -> AcceptedBallot | None:
+    """Return a voter's stored ballot in an election."""
+    election, voter = state.sealed(e), state.signed.voters.sealed_voter(number)
+    if election is None or voter is None or voter.name not in election.participation:
+        return None
+    held = election.participation[voter.name]
+    return AcceptedBallot(
+        e, number, voter.ballot_key, held[SIGNATURE_BYTES:], held[:SIGNATURE_BYTES]
+    )
+
+
+def precheck_ballot(state: StateStore, command: pb.CastSealed) -> Outcome | None:
+    """Return a ballot's outcome if it is known without proposing it, or else None.
+
+    A ballot that is already stored is accepted. Casting needs no login, so this check keeps ballots
+    signed with unknown keys out of the log.
+    """
+    found = _find_voter(state, command)
+    if isinstance(found, Outcome):
+        return found
+    election, voter = found
+    present = election.participation.get(voter.name, b"")
+    if present == command.signature + command.ballot:
+        return Outcome.ACCEPTED
+    if election.is_closed(state.clock.now_us):
+        return Outcome.ELECTION_CLOSED
+    stays = present and is_signed_by_voter(election.box.e, voter.ballot_key, present)
+    return Outcome.ALREADY_CAST if stays else None
+
+
+def _cast_by(command: pb.CastSealed) -> AcceptedBallot:
+    return AcceptedBallot(
+        command.election, command.number, command.key, command.ballot, command.signature
+    )
+
+
+def _find_voter(
+    state: StateStore, command: pb.CastSealed
+) -> tuple[Election[SealedBox], SealedVoter] | Outcome:
+    """Return a ballot's election and voter if the voter is eligible and its size is right."""
+    election = state.sealed(command.election)
+    if election is None:
+        return Outcome.ELECTION_NOT_FOUND
+    if election.annulled_because:
+        return Outcome.ELECTION_ANNULLED
+    terms, voter = election.box.terms, state.signed.voters.sealed_voter(command.number)
+    if voter is None:
+        return Outcome.NUMBER_UNKNOWN
+    if voter.ballot_key != command.key:
+        return Outcome.KEY_REPLACED
+    weights = {each.weight for each in terms.classes}
+    freeze = state.freezes.get(terms.election_id)
+    late = freeze is not None and command.number in freeze.added
+    if voter.group not in terms.groups or voter.weight not in weights:
+        return Outcome.GROUP_NOT_ALLOWED
+    if late and not terms.late_roll:
+        return Outcome.GROUP_NOT_ALLOWED
+    well_formed = len(command.signature) == SIGNATURE_BYTES
+    if not well_formed or len(command.ballot) != terms.entry_bytes(0):
+        return Outcome.VOTE_INVALID
+    return election, voter
+
+
+def _check_timing(state: StateStore, election: Election[SealedBox], batch: pb.Batch) -> Outcome:
+    """Check that the election is open for a new ballot.
+
+    Unlike in other elections, a ballot that only the proposer's clock found late may be sent again.
+    The voter has only this ballot, and one wrong or dishonest proposer could otherwise exclude them
+    for good.
+    """
+    if not election.accepts_at(state.clock.now_us, batch.clock_us):
+        return Outcome.ELECTION_CLOSED
+    is_open = election.box.is_announced
+    if not is_open or min(state.clock.now_us, batch.clock_us) < election.box.opens_us:
+        return Outcome.ELECTION_NOT_OPEN
+    return Outcome.ACCEPTED
+
+
+_NOTES = frozenset({"restored", "differs", "seen", "here"})
+
+
+def attest(state: StateStore, command: pb.Attest) -> Outcome:
+    """Add a node's signature to an attestation."""
+    election = state.sealed(command.election)
+    if election is None:
+        return Outcome.ELECTION_NOT_FOUND
+    if command.kind in election.box.attested:
+        same = election.box.attested[command.kind].subject == command.subject
+        return Outcome.ACCEPTED if same else Outcome.RESULT_DIFFERS
+    if election.annulled_because and command.kind != pb.Attest.KIND_FINAL:
+        return Outcome.ELECTION_ANNULLED
+    terms = election.box.terms
+    message = election.box.message(command.kind, command.subject)
+    if message is None or not 0 < command.node <= len(terms.nodes):
+        return Outcome.MALFORMED
+    if not is_signed(terms.nodes[command.node - 1].key, message, command.signature):
+        return Outcome.SIGNATURE_INVALID
+    if _has_signed_another(election.box, command):
+        return Outcome.RESULT_DIFFERS
+    sealed = state.mutable(election).box
+    signed = sealed.pending.setdefault((command.kind, command.subject), {})
+    signed.setdefault(command.node, command.signature)
+    if len(signed) >= terms.majority:
+        _commit(state, sealed, command.kind, command.subject)
+    return Outcome.ACCEPTED
+
+
+def _has_signed_another(sealed: SealedBox, command: pb.Attest) -> bool:
+    """Return whether the node has signed a conflicting subject. Only its first one counts."""
+    return any(
+        kind == command.kind and subject != command.subject and command.node in signed
+        for (kind, subject), signed in sealed.pending.items()
+    )
+
+
+def close_sealed(state: StateStore, election: Election[SealedBox], reading_us: int = 0) -> None:
+    """Append the closing row, and record the heads of the roll and the audit log after it."""
+    log_event(state, "close", {"election": to_base64(election.box.e)}, reading_us)
+    sealed, log = state.mutable(election).box, state.signed.log
+    sealed.roll = Head(len(log.rows), log.root)
+    sealed.actions = _audit_head(state)
+
+
+def _audit_head(state: StateStore) -> Head:
+    return Head(len(state.audit_log), state.audit_log.root)
+
+
+def put_step(state: StateStore, command: pb.PutStep) -> Outcome:
+    """Record a decrypted layer, whose files a majority has stored."""
+    election = state.sealed(command.election)
+    if election is None or election.box.board_actions is None:
+        return Outcome.ELECTION_NOT_FOUND
+    if election.annulled_because:
+        return Outcome.ELECTION_ANNULLED
+    known = election.box.steps
+    if 0 < command.layer <= len(known):
+        same = known[command.layer - 1].step == command.step
+        return Outcome.ACCEPTED if same else Outcome.RESULT_DIFFERS
+    files = step_files(command.files)
+    weights = [of.weight for of in files]
+    hashes = [command.step, *(each for of in files for each in (of.list, of.account))]
+    layers = len(election.box.terms.trustees)
+    if command.layer != len(known) + 1 or command.layer > layers:
+        return Outcome.MALFORMED
+    if weights != sorted(set(weights)) or any(len(each) != HASH_BYTES for each in hashes):
+        return Outcome.MALFORMED
+    if not {each.weight for each in election.box.terms.classes}.issuperset(weights):
+        return Outcome.MALFORMED
+    sealed = state.mutable(election).box
+    sealed.steps = (*known, Step(command.step, files))
+    if command.layer == layers:
+        opened = any(step.files for step in sealed.steps)
+        sealed.counted_actions = _audit_head(state) if opened else sealed.board_actions
+    return Outcome.ACCEPTED
+
+
+def put_note(state: StateStore, command: pb.PutNote, reading_us: int) -> Outcome:
+    """Append a row of the cluster itself if the rules allow it. A repeat adds nothing."""
+    if command.what not in _NOTES or len(command.object) > limits.MAX_OBJECT_BYTES:
+        return Outcome.MALFORMED
+    try:
+        sealed = _box_of_note(state, command)
+    except ValueError:
+        return Outcome.MALFORMED
+    if sealed is None:
+        return Outcome.ELECTION_NOT_FOUND
+    if cluster_row_hash(command.what, command.object) in history_of(state, sealed).cluster_rows:
+        return Outcome.ACCEPTED
+    row = event_row(state, command.what, command.object, reading_us)
+    if check_row(state, sealed, row, command.number):
+        return Outcome.ACT_REFUSED
+    state.audit_log.add(row, b"")
+    return Outcome.ACCEPTED
+
+
+def check_note(state: StateStore, command: pb.PutNote) -> str:
+    """Return why a note may not enter the log, or "". Changes nothing."""
+    try:
+        sealed = _box_of_note(state, command)
+    except ValueError as error:
+        return str(error)
+    if sealed is None:
+        return "names no sealed election of this cluster"
+    if cluster_row_hash(command.what, command.object) in history_of(state, sealed).cluster_rows:
+        return ""
+    row = event_row(state, command.what, command.object, 0)
+    return check_row(state, sealed, row, command.number, takes=False)
+
+
+def _box_of_note(state: StateStore, command: pb.PutNote) -> SealedBox | None:
+    """Return the box of the election that a note is about. Raises ValueError."""
+    e = FieldReader(from_json(command.object), command.what).data("election", HASH_BYTES)
+    election = state.sealed(e)
+    return None if election is None else election.box
+
+
+def _commit(state: StateStore, sealed: SealedBox, kind: int, subject: bytes) -> None:
+    signed = sealed.pending[kind, subject]
+    sealed.attested[kind] = Attested(subject, tuple(sorted(signed.items())))
+    sealed.pending = {what: other for what, other in sealed.pending.items() if what[0] != kind}
+    if kind == pb.Attest.KIND_BOARD:
+        sealed.board_actions = _audit_head(state)
+        state.freezes.end(sealed.terms.election_id)

@@ -1,1 +1,0 @@
-"""Elections of several questions, by a definition that an officer announced."""

@@ -1,0 +1,249 @@
+"""The state machine: `apply` takes a batch and returns an outcome for each command."""
+
+from google.protobuf.message import DecodeError
+
+from quorate_common.data_format import DataFormat
+from quorate_proto.internal import command_pb2 as pb
+from quorate_proto.signing.encoding import to_base64
+from quorate_replication.membership import ClusterConfig
+from quorate_replication.state import limits
+from quorate_replication.state.ballot_box import BoxSummary
+from quorate_replication.state.ballot_box.contest import ContestBox
+from quorate_replication.state.ballot_box.sealed import SealedBox
+from quorate_replication.state.commands import audit_rows, sealed
+from quorate_replication.state.commands.officers import apply_action
+from quorate_replication.state.commands.sealed import cast_sealed, close_sealed
+from quorate_replication.state.commands.voters import (
+    cast_ballot,
+    create_election,
+    extend,
+    withdraw,
+)
+from quorate_replication.state.election import Election, holds
+from quorate_replication.state.outcome import Outcome
+from quorate_replication.state.roll.details import put_details
+from quorate_replication.state.roll.signed import Signer
+from quorate_replication.state.store import FrozenElections, StateStore
+
+__all__ = ["Elections", "FrozenElections", "decode_batch"]
+
+DIGEST_BYTES = 32
+SIGNER_BYTES = 16
+
+
+def decode_batch(entry: bytes) -> pb.Batch | None:
+    """Return the batch in a log entry, or None if it does not decode."""
+    try:
+        return pb.Batch.FromString(entry)
+    except DecodeError:
+        return None
+
+
+class Elections(StateStore):
+    """The replicated state machine: the whole state, and the only way to change it."""
+
+    def apply(self, batch: pb.Batch) -> list[Outcome]:
+        """Apply a batch; return one outcome for each of its commands, in order."""
+        self.cast.clear()
+        self.clock.observe(batch.proposer, batch.clock_us)
+        self._close_due()
+        may_start = batch.version >= DataFormat.ELECTORATES
+        self.electorates.settle(may_start=may_start)
+        outcomes = list[Outcome]()
+        for command in batch.commands:
+            if command.HasField("cast_ballot"):  # nearly all are
+                outcomes.append(self._cast_ballot(command.cast_ballot, batch))
+            else:
+                outcomes.append(self._apply_command(command, batch))
+                self.electorates.settle(may_start=may_start)
+                if not command.HasField("cast_sealed"):
+                    self.version = object()
+        return outcomes
+
+    def set_cluster_config(self, config: ClusterConfig) -> None:
+        """Apply a new cluster configuration. Its voting members drive the cluster clock."""
+        self.cluster_config, self.version = config, object()
+        self.clock.set_members(config.voters)
+        self._close_due()
+
+    def summary_of(self, election: Election) -> BoxSummary:
+        """Return what queries show of a ballot box. Counts are hidden until there is a result."""
+        summary = election.box.summary(election.name, election.end_us)
+        if holds(election, SealedBox) and election.box.outcome:  # the audit log says if published
+            return summary._replace(published=bool(sealed.history_of(self, election.box).outcome))
+        has_result = self.is_closed(election) and not election.annulled_because
+        return summary if has_result else summary._replace(counts=())
+
+    def _close_due(self) -> None:
+        """Close the elections that are over by the cluster clock, and log that."""
+        for election in self.due_to_close():
+            if holds(election, SealedBox):
+                close_sealed(self, election)
+            elif holds(election, ContestBox):
+                self.close_contest(election)
+                audit_rows.log_event(self, "close", {"name": election.name})
+
+    def _apply_command(self, command: pb.Command, batch: pb.Batch) -> Outcome:
+        """Apply a command, and log it if it is an officer's unsigned call."""
+        kind = command.WhichOneof("kind")
+        if (
+            batch.version < DataFormat.OFFICERS
+            or not command.by
+            or kind not in audit_rows.UNSIGNED_COMMANDS
+        ):
+            return self._dispatch(command, batch)
+        if len(command.by) != SIGNER_BYTES:
+            return Outcome.MALFORMED
+        known = self.audit_log.has_id(audit_rows.row_id(command))
+        if not known and not self.audit_log.has_room(signed=False):
+            return Outcome.LOG_FULL
+        outcome = self._dispatch(command, batch)
+        if outcome.is_acceptance and not known:
+            audit_rows.log_unsigned_call(self, command, batch.clock_us)
+        return outcome
+
+    def _dispatch(self, command: pb.Command, batch: pb.Batch) -> Outcome:
+        match command.WhichOneof("kind"):
+            case "register_voter" | "unregister_voter":
+                return self._change_roll(command, batch)
+            case "create_election":
+                return self._create_election(command.create_election, batch)
+            case "extend_election":
+                return self._extend_election(command.extend_election, batch)
+            case "withdraw_election":
+                return self._withdraw_election(command.withdraw_election)
+            case "set_creators":
+                return self._set_creators(command.set_creators, batch)
+            case "set_members":
+                return self._set_members(command.set_members, batch)
+            case _ if batch.version >= DataFormat.OFFICERS:
+                return self._dispatch_signed(command, batch)
+            case _:
+                return Outcome.MALFORMED  # as an older node would answer
+
+    def _dispatch_signed(self, command: pb.Command, batch: pb.Batch) -> Outcome:  # noqa: C901, PLR0911, PLR0912 - a dispatch table
+        """Apply a command that came with officers' signed actions, in format 4."""
+        match command.WhichOneof("kind"):
+            case "cast_sealed":
+                return cast_sealed(self, command.cast_sealed, batch)
+            case "attest":
+                return sealed.attest(self, command.attest)
+            case "put_step":
+                return sealed.put_step(self, command.put_step)
+            case "put_note":
+                return sealed.put_note(self, command.put_note, batch.clock_us)
+            case "act":
+                return apply_action(self, command.act, batch)
+            case "record_result":
+                return self._record_result(command.record_result, batch)
+            case "enter_signer":
+                new = command.enter_signer
+                return self.signed.signers.enter(Signer(new.certificate, new.key, tuple(new.roles)))
+            case "put_roll_batch":
+                return self.signed.put_batch(command.put_roll_batch)
+            case "replace_keys":
+                return self.signed.replace_keys(command.replace_keys)
+            case "put_voter_details" if batch.version >= DataFormat.ELECTORATES:
+                return put_details(self.signed.voters, command.put_voter_details)
+            case "put_relay" if batch.version >= DataFormat.ELECTORATES:
+                return self.relays.put(command.put_relay)
+            case "put_relay_file" if batch.version >= DataFormat.ELECTORATES:
+                return self.relays.put_file(command.put_relay_file)
+            case _:
+                return Outcome.MALFORMED
+
+    def _set_members(self, command: pb.SetMembers, batch: pb.Batch) -> Outcome:
+        members = tuple(sorted(set(command.members)))
+        sane = 0 < len(members) <= limits.MAX_MEMBERS and all(map(limits.is_name, members))
+        if not sane or len(members) < len(command.members):
+            return Outcome.MALFORMED
+        if self.cluster_config is None:  # otherwise the cluster configuration decides
+            self.clock.set_members(members)
+            self.clock.observe(batch.proposer, batch.clock_us)
+        return Outcome.ACCEPTED
+
+    def _change_roll(self, command: pb.Command, batch: pb.Batch) -> Outcome:
+        register, unregister = command.register_voter, command.unregister_voter
+        if not _is_request_id(register.request_id or unregister.request_id):
+            return Outcome.MALFORMED
+        if command.HasField("unregister_voter"):
+            return self.roll.unregister(unregister.request_id, unregister.name)
+        return self.roll.register(
+            register.request_id,
+            register.name,
+            register.group,
+            register.public_key,
+            compared=batch.version >= DataFormat.QUOTAS,
+            track_returns=batch.version >= DataFormat.OFFICERS,
+        )
+
+    def _create_election(self, command: pb.CreateElection, batch: pb.Batch) -> Outcome:
+        if not _is_request_id(command.request_id):
+            return Outcome.MALFORMED
+        return create_election(self, command, batch)
+
+    def _extend_election(self, command: pb.ExtendElection, batch: pb.Batch) -> Outcome:
+        if not _is_request_id(command.request_id):
+            return Outcome.MALFORMED
+        election = self.elections.get(command.name)
+        name = command.bearer.voter_name
+        own = election is not None and election.creator == name
+        if election is not None and own and command.request_id in election.extensions:
+            return Outcome.ACCEPTED
+        voter = self.roll.bearer(name, command.bearer.key_version)
+        if voter is None:
+            return Outcome.INVALID_TOKEN
+        if election is None:
+            return Outcome.ELECTION_NOT_FOUND
+        if election.annulled_because:
+            return Outcome.ELECTION_ANNULLED
+        if (election.creator, election.creator_since) != (voter.name, voter.since):
+            return Outcome.NOT_CREATOR
+        return extend(self, election, command.request_id, command.end_us, batch)
+
+    def _withdraw_election(self, command: pb.WithdrawElection) -> Outcome:
+        if not _is_request_id(command.request_id):
+            return Outcome.MALFORMED
+        known = self.withdrawals.get(command.request_id)
+        if known is not None:
+            return known.outcome if known.name == command.name else Outcome.REQUEST_ID_REUSED
+        return withdraw(self, command.request_id, command.name, command.reason)
+
+    def _set_creators(self, command: pb.SetCreators, batch: pb.Batch) -> Outcome:
+        if not _is_request_id(command.request_id):
+            return Outcome.MALFORMED
+        knows = batch.version >= DataFormat.OFFICERS
+        if knows and command.at_first and self.creators.request_ids:
+            return Outcome.ACCEPTED
+        groups = tuple(dict.fromkeys(command.groups))
+        alone = knows and command.officers_alone and not groups
+        self.creators, outcome = self.creators.change(
+            command.request_id, groups, officers_alone=alone
+        )
+        return outcome
+
+    def _record_result(self, command: pb.RecordResult, batch: pb.Batch) -> Outcome:
+        election = self.elections.get(command.name)
+        if not holds(election, ContestBox):
+            return Outcome.ELECTION_NOT_FOUND
+        if election.annulled_because:
+            return Outcome.ELECTION_ANNULLED
+        if not election.box.closed:
+            return Outcome.ELECTION_OPEN
+        if len(command.digest) != DIGEST_BYTES:
+            return Outcome.MALFORMED
+        if known := election.box.result:
+            return Outcome.ACCEPTED if known == command.digest else Outcome.RESULT_DIFFERS
+        self.record_result(election, command.digest)
+        fields = {"hash": to_base64(command.digest), "name": election.name}
+        audit_rows.log_event(self, "count", fields, batch.clock_us)
+        return Outcome.ACCEPTED
+
+    def _cast_ballot(self, command: pb.CastBallot, batch: pb.Batch) -> Outcome:
+        if not _is_request_id(command.request_id):
+            return Outcome.MALFORMED
+        return cast_ballot(self, command, batch)
+
+
+def _is_request_id(request_id: bytes) -> bool:
+    return 0 < len(request_id) <= limits.MAX_REQUEST_ID_BYTES

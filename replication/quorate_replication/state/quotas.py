@@ -1,0 +1,139 @@
+"""Quotas on creating elections, and the groups that may create them.
+
+Elections are kept for ever, so no voter may use up the shared capacity. A creator's quota shrinks
+with the capacity that is left: it is an eighth while nearly all is left, an eighth of half of the
+rest when half is left, and so on. One greedy voter gets a tenth of the total. Ten leave 45 percent,
+and a hundred leave 7. A voter without an election may create one until nothing is left. An election
+that is withdrawn before its first ballot is released.
+
+Usage follows from the elections, so snapshots omit it.
+"""
+
+from collections.abc import Callable
+from dataclasses import dataclass, field
+
+from quorate_replication.state import limits
+from quorate_replication.state.ballot_box.simple import are_groups
+from quorate_replication.state.clock import NEVER_US
+from quorate_replication.state.outcome import Outcome
+
+
+@dataclass(slots=True)
+class _Usage:
+    """One creator's usage."""
+
+    elections: int = 0
+    text_bytes: int = 0
+    maybe_open: set[str] = field(default_factory=set[str])
+    """All of the creator's open elections, and possibly closed ones."""
+    same_until_us: int = NEVER_US
+    """None of them ends before this time on the cluster clock."""
+
+    def count_open(self, now_us: int, open_until: Callable[[str], int | None]) -> int:
+        """Return the number of open elections.
+
+        They are scanned only if one may have closed, so that rejecting a creator at the limit again
+        and again stays cheap.
+        """
+        if now_us >= self.same_until_us:
+            ends = {name: open_until(name) for name in self.maybe_open}
+            self.maybe_open = {name for name, end_us in ends.items() if end_us is not None}
+            self.same_until_us = min(
+                (end_us for end_us in ends.values() if end_us is not None), default=NEVER_US
+            )
+        return len(self.maybe_open)
+
+
+class Quotas:
+    """Counts the elections and the bytes of their texts, by creator and in all."""
+
+    def __init__(self) -> None:
+        self._all = _Usage()
+        self._by_creator: dict[str, _Usage] = {}
+
+    def add(self, creator: str, name: str, text_bytes: int) -> None:
+        """Count an election."""
+        usage = self._by_creator.setdefault(creator, _Usage())
+        usage.maybe_open.add(name)
+        usage.same_until_us = NEVER_US
+        for each in (self._all, usage):
+            each.elections += 1
+            each.text_bytes += text_bytes
+
+    def release(self, creator: str, name: str, text_bytes: int) -> None:
+        """Stop counting an election."""
+        usage = self._by_creator[creator]
+        usage.maybe_open.discard(name)
+        for each in (self._all, usage):
+            each.elections -= 1
+            each.text_bytes -= text_bytes
+        if not usage.elections:
+            del self._by_creator[creator]
+
+    def annulled(self, creator: str, name: str) -> None:
+        """Count an election as closed before its end."""
+        self._by_creator[creator].maybe_open.discard(name)
+
+    def check_all(self, text_bytes: int) -> Outcome:
+        """Check the global limits for one more election. Officers have no other quota."""
+        if self._all.elections >= limits.MAX_ELECTIONS:
+            return Outcome.TOO_MANY_ELECTIONS
+        if self._all.text_bytes + text_bytes > limits.MAX_TEXT_BYTES:
+            return Outcome.TOO_MUCH_TEXT
+        return Outcome.ACCEPTED
+
+    def check(
+        self, creator: str, text_bytes: int, now_us: int, open_until: Callable[[str], int | None]
+    ) -> Outcome:
+        """Return ACCEPTED if one more election fits, or else the limit that it exceeds.
+
+        `now_us` is the cluster clock. `open_until` returns an election's end, or None if it is
+        over.
+        """
+        room = self.check_all(text_bytes)
+        if room is not Outcome.ACCEPTED:
+            return room
+        usage = self._by_creator.get(creator) or _Usage()
+        left = limits.MAX_ELECTIONS - self._all.elections
+        text_left = limits.MAX_TEXT_BYTES - self._all.text_bytes
+        at_limit = len(usage.maybe_open) >= limits.MAX_OPEN_PER_CREATOR
+        if at_limit and usage.count_open(now_us, open_until) >= limits.MAX_OPEN_PER_CREATOR:
+            return Outcome.TOO_MANY_OPEN
+        if usage.elections >= max(1, _quota(left, limits.MAX_ELECTIONS)):
+            return Outcome.TOO_MANY_OF_CREATOR
+        limit = max(limits.MAX_BALLOT_PAPER_BYTES, _quota(text_left, limits.MAX_TEXT_BYTES))
+        if usage.text_bytes + text_bytes > limit:
+            return Outcome.TOO_MUCH_TEXT_OF_CREATOR
+        return Outcome.ACCEPTED
+
+
+def _quota(left: int, of_all: int) -> int:
+    """Return one creator's quota, given the capacity that is left."""
+    return left * left // (limits.QUOTA_DIVISOR * of_all)
+
+
+@dataclass(frozen=True, slots=True)
+class Creators:
+    """The groups that may create elections, and the latest requests that set them.
+
+    No groups means every voter, as the course requires, unless `officers_alone` is set.
+    """
+
+    groups: tuple[str, ...] = ()
+    request_ids: tuple[bytes, ...] = ()
+    officers_alone: bool = False
+
+    def allows(self, group: str) -> bool:
+        """Return whether voters of a group may create elections."""
+        return not self.officers_alone and (not self.groups or group in self.groups)
+
+    def change(
+        self, request_id: bytes, groups: tuple[str, ...], *, officers_alone: bool = False
+    ) -> tuple["Creators", Outcome]:
+        """Return the setting after a request. A repeated request does not undo later ones."""
+        if request_id in self.request_ids:
+            return self, Outcome.ACCEPTED
+        if not are_groups(groups):
+            return self, Outcome.GROUP_INVALID
+        request_ids = (*self.request_ids, request_id)[-limits.MAX_REMEMBERED_REQUESTS :]
+        return Creators(groups, request_ids, officers_alone), Outcome.ACCEPTED

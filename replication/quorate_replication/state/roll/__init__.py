@@ -1,0 +1,1 @@
+"""The voter roll: its entries, the signed log of its changes, and freezes for sealed elections."""

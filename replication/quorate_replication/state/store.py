@@ -1,0 +1,285 @@
+"""The state's data and its queries. `machine` applies commands to it.
+
+The state is copy-on-write. `freeze` returns an immutable view almost at once, so that one thread
+can write a snapshot while another applies batches. Every change of an election must therefore start
+with `mutable`.
+"""
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+
+from quorate_record.audit.actions import ActionAuditor
+from quorate_replication.membership import ClusterConfig
+from quorate_replication.state.audit_log import AuditLog, FrozenAuditLog, Withdrawal, Withdrawals
+from quorate_replication.state.ballot_box.contest import ContestBox, CountFacts
+from quorate_replication.state.ballot_box.sealed import AcceptedBallot, SealedBox
+from quorate_replication.state.clock import ClusterClock
+from quorate_replication.state.collections import (
+    DeadlineHeap,
+    Page,
+    SortedMap,
+    SortedView,
+    paginate,
+)
+from quorate_replication.state.election import Box_co, Election, holds
+from quorate_replication.state.electorates import Electorates
+from quorate_replication.state.quotas import Creators, Quotas
+from quorate_replication.state.relays import Relay, Relays
+from quorate_replication.state.roll.signed import (
+    Freeze,
+    FreezeRules,
+    Freezes,
+    FrozenRollLog,
+    SignedRoll,
+    Signer,
+)
+from quorate_replication.state.roll.voters import Roll
+
+
+@dataclass(frozen=True, slots=True)
+class FrozenElections:
+    """An immutable view of the whole state."""
+
+    clock: ClusterClock
+    cluster_config: ClusterConfig | None
+    creators: Creators
+    withdrawals: tuple[Withdrawal, ...]
+    audit_log: FrozenAuditLog
+    drafts: SortedView[bytes]
+    voters: SortedView[bytes]
+    """Every name that was ever on the roll, with its packed entry."""
+    roll_log: FrozenRollLog
+    signers: tuple[Signer, ...]
+    freezes: tuple[tuple[bytes, Freeze], ...]
+    elections: SortedView[Election]
+    relays: tuple[Relay, ...] = ()
+
+    def dismantle(self) -> Iterator[None]:
+        """Free the view in short steps. It is unusable afterwards; shared data is not affected."""
+        elections = [election for _, election in self.elections.in_order()]
+        ballots = [election.participation.freeze() for election in elections]
+        late = [election.late.freeze() for election in elections if election.late]
+        boxes = [election.box.copy() for election in elections]
+        yield from self.elections.dismantle()
+        for view in (self.voters, *ballots):
+            yield from view.dismantle()
+        for latecomers in late:
+            yield from latecomers.dismantle()
+        for box in boxes:
+            yield from box.dismantle()
+
+
+class StateStore:
+    """The roll, the elections, the cluster clock and the officers' settings."""
+
+    def __init__(self) -> None:
+        self.clock = ClusterClock()
+        self.cluster_config: ClusterConfig | None = None
+        """The latest committed cluster configuration, if the log has one."""
+        self.roll = Roll()
+        self.freezes = Freezes()
+        self.signed = SignedRoll(self.roll, FreezeRules(self.freezes, self._sealed_ballot))
+        self.creators = Creators()
+        self.withdrawals = Withdrawals()
+        self.audit_log = AuditLog()
+        self.drafts = SortedMap[bytes]()
+        """Definitions of elections that are not announced yet, by name."""
+        self.elections = SortedMap[Election]()
+        self.relays = Relays(self._is_over)
+        self.listing_version = object()
+        """Replaced whenever an election is added or removed, to invalidate caches by name."""
+        self.version = object()
+        """Replaced by every command other than a ballot, and by a new cluster configuration."""
+        self.quotas = Quotas()
+        self.cast: list[AcceptedBallot] = []
+        """Sealed ballots that the last batch accepted. Nodes sign receipts for them."""
+        self.audits: dict[bytes, tuple[ActionAuditor, int]] = {}
+        """A cache: each sealed election's audit, and the number of rows that it has read."""
+        self._sealed: dict[bytes, str] = {}  # names by election hash
+        self._ids: dict[bytes, str] = {}  # names by election id
+        self.electorates = Electorates(
+            self.signed.voters,
+            self.freezes,
+            self.elections,
+            self.mutable,
+            lambda: self.clock.now_us,
+        )
+        self.roll.on_change = self.electorates.voter_changed
+        self.uncounted: dict[str, None] = {}
+        """Names of elections that are over, and have no result yet: an ordered set."""
+        self._ends = DeadlineHeap()
+        self._openings = DeadlineHeap()
+        self._closings = DeadlineHeap()
+        self._unshared: set[str] = set()  # elections that no frozen state has
+
+    # ------------------------------------------------------------------ changing
+
+    def add_election(self, election: Election) -> None:
+        """Add an election whose name is free."""
+        if holds(election, SealedBox):
+            self._sealed[election.box.e] = election.name
+            self._ids[election.box.terms.election_id] = election.name
+        self.elections[election.name] = election
+        self.listing_version = object()
+        self._unshared.add(election.name)
+        self.end_moved(election)
+        if election.box.opens_us:
+            self._openings.add(election.box.opens_us, election.name)
+        self.quotas.add(election.creator, election.name, election.text_bytes)
+        self._queue_for_count(election)
+
+    def remove_election(self, election: Election) -> None:
+        """Remove an election without a trace."""
+        del self.elections[election.name]
+        self.listing_version = object()
+        self._unshared.discard(election.name)
+        self.electorates.forget(election.name)
+        self.quotas.release(election.creator, election.name, election.text_bytes)
+
+    def mutable(self, election: Election[Box_co]) -> Election[Box_co]:
+        """Return the election for changing. It is copied first if a frozen view shares it."""
+        if election.name not in self._unshared:
+            election = election.copy()
+            self.elections[election.name] = election
+            self._unshared.add(election.name)
+        return election
+
+    def end_moved(self, election: Election) -> None:
+        """Index an election's new end."""
+        self._ends.add(election.end_us, election.name)
+        self.electorates.watch(election)
+        if election.box.logs_close and not election.box.closed:
+            self._closings.add(election.end_us, election.name)
+
+    def due_to_close(self) -> list[Election]:
+        """Return the elections that have ended since the last call, in the order of their ends.
+
+        The heap also holds former ends, but not after a restart, so these must not affect the
+        result.
+        """
+        names = set(self._closings.passed(self.clock.now_us))
+        over = [self.elections[name] for name in names if name in self.elections]
+        in_order = sorted(over, key=lambda election: (election.end_us, election.name))
+        return [election for election in in_order if self._must_close(election)]
+
+    def _must_close(self, election: Election) -> bool:
+        if election.annulled_because:
+            return False
+        return election.box.logs_close and not election.box.closed and self.is_closed(election)
+
+    def close_contest(self, election: Election[ContestBox]) -> None:
+        """Close an election for good, and forget who answered what."""
+        election = self.mutable(election)
+        election.box.close()
+        self.electorates.ended(election.name)
+        self._queue_for_count(election)
+
+    def record_result(self, election: Election[ContestBox], digest: bytes) -> None:
+        """Store the digest of an election's result."""
+        self.mutable(election).box.record(digest)
+        self.uncounted.pop(election.name, None)
+
+    def annul(self, election: Election, reason: str) -> None:
+        """End an election for good, without a result."""
+        self.mutable(election).annul(reason)
+        self.electorates.ended(election.name)
+        self.quotas.annulled(election.creator, election.name)
+        self.uncounted.pop(election.name, None)
+
+    def _queue_for_count(self, election: Election) -> None:
+        if not holds(election, ContestBox) or election.annulled_because:
+            return
+        if election.box.closed and not election.box.result:
+            self.uncounted[election.name] = None
+
+    def transfer(self, election: Election, to: str, since: int) -> None:
+        """Make another voter the election's creator. An empty name means nobody."""
+        election = self.mutable(election)
+        self.quotas.release(election.creator, election.name, election.text_bytes)
+        election.creator, election.creator_since = to, since
+        self.quotas.add(to, election.name, election.text_bytes)
+
+    # ------------------------------------------------------------------ reading
+
+    def sealed(self, e: bytes) -> Election[SealedBox] | None:
+        """Return the sealed election with this election hash."""
+        return self._sealed_named(self._sealed.get(e, ""))
+
+    def all_sealed(self) -> list[Election[SealedBox]]:
+        """Return every sealed election, the oldest first."""
+        return list(filter(None, map(self.sealed, self._sealed)))
+
+    def _sealed_ballot(self, election_id: bytes, voter: str) -> tuple[SealedBox | None, bytes]:
+        election = self.by_id(election_id)
+        if election is None:
+            return None, b""
+        return election.box, election.participation.get(voter, b"")
+
+    def by_id(self, election_id: bytes) -> Election[SealedBox] | None:
+        """Return the sealed election that was announced under an id."""
+        return self._sealed_named(self._ids.get(election_id, ""))
+
+    def _is_over(self, election_id: bytes) -> bool:
+        election = self.by_id(election_id)
+        return election is not None and bool(election.annulled_because or election.box.last_actions)
+
+    def _sealed_named(self, name: str) -> Election[SealedBox] | None:
+        election = self.elections.get(name)
+        return election if holds(election, SealedBox) else None
+
+    def freeze(self) -> FrozenElections:
+        """Return an immutable view, which another thread may read while this one applies."""
+        self._unshared.clear()
+        return FrozenElections(
+            self.clock.copy(),
+            self.cluster_config,
+            self.creators,
+            self.withdrawals.freeze(),
+            self.audit_log.freeze(),
+            self.drafts.freeze(),
+            self.roll.freeze(),
+            self.signed.log.freeze(),
+            self.signed.signers.freeze(),
+            self.freezes.frozen(),
+            self.elections.freeze(),
+            self.relays.freeze(),
+        )
+
+    def is_closed(self, election: Election) -> bool:
+        """Return whether an election is over by the cluster clock."""
+        return election.is_closed(self.clock.now_us)
+
+    def count_facts(self, election: Election[ContestBox]) -> CountFacts:
+        """Return what an election's count needs besides its box. The close fixes all of it."""
+        return CountFacts(election.voted, self.electorates.size(election), election.box.withdrawn)
+
+    def open_until(self, name: str) -> int | None:
+        """Return the end of the election of that name; None if it is over, or there is none."""
+        election = self.elections.get(name)
+        return None if election is None or self.is_closed(election) else election.end_us
+
+    def page(self, after: str, size: int) -> Page[Election]:
+        """Return up to `size` elections whose names come after `after`, in order."""
+        return paginate(((e.name, e, e.listed_bytes) for e in self.elections.after(after)), size)
+
+    def records(self) -> int:
+        """Return the state's approximate size: names on the roll, elections and ballots."""
+        cast = sum(len(election.participation) for election in self.elections.values())
+        return len(self.roll) + len(self.elections) + cast
+
+    def in_order(self) -> list[Election]:
+        """Return every election by name."""
+        return [election for _, election in self.elections.in_order()]
+
+    def next_end_us(self) -> int | None:
+        """Return when the next election opens or ends, in microseconds, or None."""
+        times = (self._ends.first(self._is_open_until), self._openings.first(self._opens_at))
+        return min((time_us for time_us in times if time_us is not None), default=None)
+
+    def _opens_at(self, name: str, opens_us: int) -> bool:
+        election = self.elections.get(name)
+        waits = election is not None and not self.is_closed(election)
+        return waits and opens_us > self.clock.now_us
+
+    def _is_open_until(self, name: str, end_us: int) -> bool:
+        return self.open_until(name) == end_us

@@ -1,0 +1,325 @@
+"""A member's persistent identity, and what it knows of its peers' disks.
+
+Each data folder is an *incarnation*, identified by 16 random bytes. A member whose disk was wiped
+has forgotten its votes. Under its old name it could vote twice in a term, or let a commit rest on
+entries that it has lost.
+
+Rule 1: an unknown incarnation of a known member is rejected unless it declares itself new, and then
+replaces the known one. It declares this until every peer has met it, so that a peer that was down
+does not reject it later.
+Rule 2: only the latest known start of an incarnation, or a successor, is accepted. Each start lists
+the run ids of earlier ones. This detects a restored older copy and a second running copy, however
+often they were started. A rejected folder records this and never starts again.
+Rule 3: an empty folder bootstraps a cluster with the members that its marker names. Without a
+marker it does so only if there are other members and none of them knew another incarnation. A new
+member counts once it has everything committed, including the configuration.
+Rule 4: what a member learns, and its own start, is on disk before anything depends on it. A crash
+in between only skips a start number.
+Rule 5: the log defines the members, and this folder does until then. Settings only help to find
+them, because two lists could form two majorities.
+Rule 6: a disk that counts keeps its membership entry. If the log adds its name again, that is for
+another disk: this one was declared lost, and stops even without a new handshake.
+"""
+
+from dataclasses import replace
+
+from quorate_common.data_format import LATEST_FORMAT, DataFormat
+from quorate_replication.errors import EngineStartError, describe_disk_error, disk_failure
+from quorate_replication.membership import ClusterConfig
+from quorate_replication.storage import data_dir
+from quorate_replication.storage.data_dir import (
+    BOOTSTRAP_MARKER,
+    KnownPeer,
+    MemberFile,
+    MemberFileError,
+    check_version,
+    create_member,
+    load_member,
+)
+from quorate_replication.storage.disk import MEMBER, Disk
+from quorate_replication.transport.interface import rejection_error
+from quorate_replication.transport.messages import (
+    INCARNATION_BYTES,
+    MAX_PREVIOUS_RUNS,
+    Hello,
+    Rejected,
+    RejectReason,
+    Standing,
+    Welcome,
+)
+
+
+def build_hello(member: MemberFile, run: bytes, peer: str, version: int) -> Hello:
+    """Return the `Hello` of this `run`, for a peer that supports format `version`."""
+    hello = Hello(member.cluster_id, member.name, member.incarnation, member.standing)
+    if version >= DataFormat.QUOTAS:
+        hello = replace(hello, starts=member.starts, run=run)
+    if version > DataFormat.QUOTAS:
+        hello = replace(hello, format=LATEST_FORMAT, previous_runs=_previous_runs(member, peer))
+    return hello
+
+
+def _previous_runs(member: MemberFile, peer: str) -> tuple[bytes, ...]:
+    """Return the runs by which a peer may know this disk; an answer may have been lost."""
+    known = member.known.get(peer)
+    if known is None or not known.answered:
+        return ()
+    return (known.answered, *member.runs[:-1])
+
+
+def peer_format(hello: Hello) -> int:
+    """Return the newest format that the sender of a `Hello` supports."""
+    return hello.format or (DataFormat.QUOTAS if hello.starts else DataFormat.INITIAL)
+
+
+def check_caller(
+    member: MemberFile, hello: Hello, current: ClusterConfig, applied: ClusterConfig
+) -> RejectReason | None:
+    """Return why a peer is rejected, or None if it is a member or has a newer configuration."""
+    if hello.cluster_id != member.cluster_id:
+        return RejectReason.WRONG_CLUSTER
+    if hello.name == member.name:
+        return RejectReason.NOT_A_MEMBER
+    if current.format > max(hello.format, DataFormat.QUOTAS):
+        return RejectReason.TOO_OLD if hello.format else RejectReason.NOT_A_MEMBER
+    if hello.config_number > current.number:
+        return None
+    entry = current.get(hello.name) or applied.get(hello.name)
+    new = hello.standing is Standing.REPLACING
+    if entry is not None and (new or hello.config_number >= entry.since):
+        return None
+    if entry is not None and hello.standing is Standing.ASKING:
+        return RejectReason.OTHER_INCARNATION  # an emptied disk, not a removed member's
+    was_member = not new and hello.format and hello.config_number <= applied.number > 0
+    return RejectReason.REMOVED if was_member else RejectReason.NOT_A_MEMBER
+
+
+class NodeIdentity:
+    """This member's persistent identity.
+
+    Open it before the write-ahead log, which creates files. Accept no handshake until the log is
+    open: a member with known peers must have a log.
+    """
+
+    def __init__(self, disk: Disk, member: MemberFile) -> None:
+        """Use `open`."""
+        self._disk = disk
+        self._member = member
+        self._welcomed_by: set[str] = set()
+        self._run = bytes(INCARNATION_BYTES)
+        self._peer_formats: dict[str, int] = {}  # from each peer's last handshake
+
+    @classmethod
+    def open(  # noqa: PLR0913 - each is a setting of its own
+        cls,
+        disk: Disk,
+        *,
+        cluster_id: str,
+        name: str,
+        listed: ClusterConfig,
+        fresh_incarnation: bytes,
+        replacing: bool,
+    ) -> "NodeIdentity":
+        """Read or create the identity. Raises EngineStartError.
+
+        `listed` holds the members in the settings. `fresh_incarnation` and `replacing` apply only
+        to an empty folder.
+        """
+        try:
+            names = set(disk.names())
+            check_version(disk, names)
+            if MEMBER in names:
+                member = load_member(
+                    disk,
+                    names,
+                    cluster_id=cluster_id,
+                    name=name,
+                    listed=listed,
+                    replacing=replacing,
+                )
+            else:
+                member = create_member(
+                    disk,
+                    names,
+                    cluster_id=cluster_id,
+                    name=name,
+                    listed=listed,
+                    incarnation=fresh_incarnation,
+                    replacing=replacing,
+                )
+                data_dir.write(disk, member)
+            if BOOTSTRAP_MARKER in names:
+                disk.remove(BOOTSTRAP_MARKER)  # bootstrap only once
+                disk.sync_folder()
+        except MemberFileError as error:
+            raise EngineStartError(str(error)) from error
+        except OSError as error:
+            raise EngineStartError(
+                describe_disk_error("use", f"{disk.path}/{MEMBER}", error)
+            ) from error
+        return cls(disk, member)
+
+    def record_start(self, run: bytes) -> None:
+        """Count this start before any message is sent. `run` is 16 random bytes. Raises OSError."""
+        runs = (*self._member.runs, run)[-MAX_PREVIOUS_RUNS:]
+        member = replace(self._member, starts=self._member.starts + 1, runs=runs, wal_end=None)
+        data_dir.write(self._disk, member)
+        self._member, self._run = member, run
+
+    def record_stop(self, wal_end: tuple[str, int]) -> None:
+        """Record where the log ends at a clean shutdown. Raises OSError."""
+        data_dir.write(self._disk, replace(self._member, wal_end=wal_end))
+
+    # ------------------------------------------------------------------ this member
+
+    @property
+    def wal_end(self) -> tuple[str, int] | None:
+        """Where the log ended when the node was last stopped; None after a crash."""
+        return self._member.wal_end
+
+    @property
+    def standing(self) -> Standing:
+        """Whether this member votes and counts, and why not."""
+        return self._member.standing
+
+    @property
+    def counts(self) -> bool:
+        """Whether this member may vote, and its copies count towards a commit."""
+        return self.standing.counts
+
+    @property
+    def incarnation(self) -> bytes:
+        """The id of this member's disk."""
+        return self._member.incarnation
+
+    @property
+    def config(self) -> ClusterConfig:
+        """The newest configuration committed here, or the initial one."""
+        return self._member.config
+
+    def save_config(self, config: ClusterConfig) -> None:
+        """Save a committed configuration, unless a later one is saved (replay at start).
+
+        Raises DiskFailure, and Removed (rule 6).
+        """
+        saved, name = self._member.config, self._member.name
+        if config == saved or config.number < saved.number:
+            return
+        ours, now = saved.get(name), config.get(name)
+        if self.counts and ours is not None and now is not None and now.since > ours.since:
+            self.record_rejection(RejectReason.REMOVED)
+            raise rejection_error(RejectReason.REMOVED, "the log", name, self._disk.path)
+        self._save(replace(self._member, config=config))
+
+    def raise_format(self, newest: int) -> None:
+        """Record the log's newest format before the log is synced. Raises DiskFailure."""
+        if newest > self._member.version:
+            self._save(replace(self._member, log_format=newest))
+
+    def caught_up(self) -> None:
+        """Let a new disk count, now that it has all committed entries. Raises DiskFailure."""
+        if self.standing is Standing.REPLACING and self.config.number:
+            standing = Standing.VOTER if self._all_know_us(self.config) else Standing.REPLACED
+            self._save(self._member.with_standing(standing))
+
+    def record_rejection(self, refusal: RejectReason) -> None:
+        """Record a rejection that no restart can undo. Raises DiskFailure."""
+        if refusal in _PERMANENT:
+            self._save(self._member.with_standing(_PERMANENT[refusal]))
+
+    # ------------------------------------------------------------------ the others
+
+    @property
+    def has_known_peers(self) -> bool:
+        """Whether this member has ever completed a handshake, which implies that it has a log."""
+        return bool(self._member.known)
+
+    def hello(self, peer: str = "", *, up_to_date: bool = False) -> Hello:
+        """Return the `Hello` for a peer, in the protocol version that it last used.
+
+        An `up_to_date` peer gets the newest version. Otherwise two upgraded peers would keep
+        answering each other in the old one.
+        """
+        version = LATEST_FORMAT if up_to_date else self._peer_formats.get(peer, LATEST_FORMAT)
+        return build_hello(self._member, self._run, peer, version)
+
+    def supports_rpc(self, peer: str) -> bool:
+        """Return whether the peer's version supports peer RPC."""
+        return self._peer_formats.get(peer, LATEST_FORMAT) >= DataFormat.QUOTAS
+
+    def format_of(self, peer: str) -> int:
+        """Return the newest data format that a peer supports, or 0 before its first handshake."""
+        return self._peer_formats.get(peer, 0)
+
+    def knows(self, peer: str, incarnation: bytes) -> bool:
+        """Return whether the peer is known with this disk."""
+        known = self._member.known.get(peer)
+        return known is not None and known.incarnation == incarnation
+
+    def on_hello(
+        self, hello: Hello, current: ClusterConfig, applied: ClusterConfig
+    ) -> Welcome | Rejected:
+        """Answer a caller, by the configuration in effect and the newest that is applied.
+
+        Raises DiskFailure.
+        """
+        refusal = check_caller(self._member, hello, current, applied)
+        if refusal is not None:
+            return Rejected(refusal)
+        self._peer_formats[hello.name] = peer_format(hello)
+        if not self._accept(hello.name, hello.incarnation, hello.standing):
+            return Rejected(RejectReason.OTHER_INCARNATION)
+        if not self._is_latest(hello):
+            return Rejected(
+                RejectReason.OTHER_START if hello.starts else RejectReason.OTHER_INCARNATION
+            )
+        return Welcome(self._member.incarnation, self.standing)
+
+    def on_welcome(self, peer: str, welcome: Welcome, current: ClusterConfig) -> bool:
+        """Return False if the peer is not the one we know. Raises DiskFailure."""
+        if not self._accept(peer, welcome.incarnation, welcome.standing):
+            return False
+        self._welcomed_by.add(peer)
+        known = self._member.known[peer]
+        if known.answered != self._run:
+            self._save(self._member.with_peer(peer, replace(known, answered=self._run)))
+        waiting = self.standing in (Standing.ASKING, Standing.REPLACED)
+        if waiting and self._all_know_us(current):
+            self._save(self._member.with_standing(Standing.VOTER))
+        return True
+
+    def _all_know_us(self, config: ClusterConfig) -> bool:
+        return self._welcomed_by >= set(config.names) - {self._member.name}
+
+    def _accept(self, peer: str, incarnation: bytes, standing: Standing) -> bool:
+        known = self._member.known.get(peer)
+        if known is not None and known.incarnation == incarnation:
+            return True
+        if known is not None and not standing.is_new_disk:
+            return False
+        self._save(self._member.with_peer(peer, KnownPeer(incarnation)))
+        return True
+
+    def _is_latest(self, hello: Hello) -> bool:
+        """Return whether this run follows the disk's latest known one; record it (rule 2)."""
+        known = self._member.known[hello.name]
+        if (hello.starts, hello.run) == (known.starts, known.run):
+            return True
+        if hello.starts <= known.starts:
+            return False
+        if known.starts and hello.previous_runs and known.run not in hello.previous_runs:
+            return False
+        self._save(
+            self._member.with_peer(hello.name, replace(known, starts=hello.starts, run=hello.run))
+        )
+        return True
+
+    def _save(self, member: MemberFile) -> None:
+        try:
+            data_dir.write(self._disk, member)
+        except OSError as error:
+            raise disk_failure("write", f"{self._disk.path}/{MEMBER}", error) from error
+        self._member = member
+
+
+_PERMANENT = {RejectReason.REMOVED: Standing.REMOVED, RejectReason.OTHER_START: Standing.OUTDATED}

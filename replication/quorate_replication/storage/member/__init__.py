@@ -1,1 +1,0 @@
-"""Who this member is, on which disk, and whom it knows."""

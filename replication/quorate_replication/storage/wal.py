@@ -1,0 +1,352 @@
+"""The write-ahead log: Raft's log, term and vote, append-only and checksummed.
+
+Its files and user-facing messages call it the journal.
+
+Rule 1: a write is durable only once `sync` has returned.
+Rule 2: a file is changed only by appending, and by truncating a torn tail when it is opened.
+Rule 3: the files alone always determine the log, whichever unsynced bytes and whichever last
+unsynced creation or removal reached the disk.
+Rule 4: after a disk error the files' content is unknown, and the log refuses any use.
+
+Damage to an entry synced since the last `mark` looks like an unfinished write. Calling `mark` once
+a second and at close keeps that window short.
+"""
+
+from collections.abc import Generator
+from contextlib import contextmanager
+
+from quorate_replication.errors import DiskFailure, FailStop, disk_failure
+from quorate_replication.storage.disk import REPLACE_HINT, AppendFile, Disk
+from quorate_replication.storage.wal_format import (
+    Begin,
+    Body,
+    Commit,
+    Mark,
+    Reset,
+    SaveVote,
+    Truncate,
+    WalError,
+    crc_seed,
+    encode,
+    encode_header,
+    segment_name,
+)
+from quorate_replication.storage.wal_recovery import Recovered, recover
+from quorate_replication.transport.messages import Entry
+
+
+class SegmentWriter:
+    """Numbers and buffers records, appends them to the newest segment, and rotates segments."""
+
+    def __init__(self, disk: Disk, found: Recovered, seed: int) -> None:
+        self._disk = disk
+        self._seed = seed
+        self._sequence = found.next_sequence
+        self._synced = found.next_sequence - 1
+        self._durable = found.durable  # according to the last record
+        self._content = found.last_content  # the last record whose loss would matter
+        self._buffer = bytearray()
+        self._name = ""
+        self._file: AppendFile | None = None
+        self._failure: str | None = None
+
+    @property
+    def dirty(self) -> bool:
+        """Whether records wait for a flush."""
+        return bool(self._buffer)
+
+    @property
+    def size(self) -> int:
+        """Bytes in the newest segment's file."""
+        return 0 if self._file is None else self._file.size
+
+    @property
+    def needs_mark(self) -> bool:
+        """Whether a sync has happened that no record proves yet."""
+        return not self._buffer and self._durable < self._content
+
+    @property
+    def usable(self) -> bool:
+        """Whether it is open, and the disk has not failed."""
+        return self._file is not None and self._failure is None
+
+    def check_usable(self) -> None:
+        """Raise DiskFailure after an error, ValueError after `close`."""
+        if self._failure is not None:
+            raise DiskFailure(self._failure)
+        if self._file is None:
+            raise ValueError("the journal is closed")
+
+    def encode(self, body: Body) -> bytes:
+        """Return the next record. Raises ValueError if it is too large."""
+        self.check_usable()
+        return encode(body, self._sequence, self._synced, self._seed)
+
+    def add(self, body: Body, record: bytes) -> None:
+        """Buffer the record that `encode` has just returned."""
+        self._buffer += record
+        if not isinstance(body, Commit | Mark):
+            self._content = self._sequence
+        self._durable = self._synced
+        self._sequence += 1
+
+    def reopen(self, name: str) -> None:
+        """Open the existing newest segment. Raises OSError."""
+        self._disk.rewrite(name, 0)  # what was read from it may be in the system's cache only
+        self._name, self._file = name, self._disk.append_to(name)
+
+    def begin(self, body: Begin) -> str:
+        """Create the next segment, durably, and return its name. Raises OSError.
+
+        A crash in here leaves one that `wal_recovery` calls incomplete.
+        """
+        if self._file is not None:
+            self._file.close()
+        self._name = segment_name(self._sequence)
+        self._file = self._disk.create(self._name)
+        record = encode(body, self._sequence, self._synced, self._seed)
+        self._file.append(encode_header(self._sequence) + record)
+        self._file.sync()
+        self._disk.sync_folder()
+        self._content, self._durable = self._sequence, self._synced
+        self._synced = self._sequence
+        self._sequence += 1
+        return self._name
+
+    def flush(self) -> None:
+        """Write and sync the buffered records. Raises DiskFailure."""
+        self.check_usable()
+        buffer, self._buffer = self._buffer, bytearray()
+        if self._file is not None:
+            with self.guarded("write to", self._name):
+                self._file.append(buffer)
+            with self.guarded("sync", self._name):
+                self._file.sync()
+        self._synced = self._sequence - 1
+
+    def next_name(self) -> str:
+        """Return the next segment's file name."""
+        return segment_name(self._sequence)
+
+    def close(self) -> None:
+        """Close the file."""
+        if self._file is not None:
+            self._file.close()
+            self._file = None
+
+    @contextmanager
+    def guarded(self, action: str, name: str) -> Generator[None, None, None]:
+        """Turn an OSError into DiskFailure, and refuse any further use."""
+        try:
+            yield
+        except OSError as error:
+            failure = disk_failure(action, f"{self._disk.path}/{name}", error)
+            self._failure = str(failure)
+            raise failure from error
+
+
+SEGMENT_BYTES = 16 << 20
+
+
+class WriteAheadLog:
+    """The log, term, vote and commit index of one member."""
+
+    def __init__(self, disk: Disk, found: Recovered, segment_bytes: int, seed: int) -> None:
+        """Use `open`."""
+        self._disk = disk
+        self._state = found.state
+        self._writer = SegmentWriter(disk, found, seed)
+        self._segment_bytes = segment_bytes
+        self._committed = found.state.commit_index  # according to the records
+
+    @classmethod
+    def open(
+        cls,
+        disk: Disk,
+        *,
+        key: bytes = b"",
+        segment_bytes: int = SEGMENT_BYTES,
+        must_exist: bool = False,
+        min_end: tuple[str, int] | None = None,
+    ) -> "WriteAheadLog":
+        """Recover what is there and go on behind it, or begin a log.
+
+        `key` seeds the checksums: the member's incarnation (`wal_format`, rule 3). `min_end` is
+        what `close` returned when the node was stopped: then nothing before it is a torn tail.
+
+        Raises WalError if acknowledged data is damaged, or if there is none though it
+        `must_exist`; OSError as the disk does.
+        """
+        found = recover(disk, crc_seed(key), min_end)
+        if must_exist and not found.state.segments:
+            raise WalError(f"the journal in {disk.path} is empty, but it was not. {REPLACE_HINT}.")
+        if found.torn:
+            disk.truncate(found.torn.name, found.torn.keep)
+        if found.incomplete:
+            disk.remove(found.incomplete)
+        disk.sync_folder()  # before anything is appended to the segment in front of it
+        wal = cls(disk, found, segment_bytes, crc_seed(key))
+        if found.state.segments:
+            wal._writer.reopen(found.state.segments[-1].name)
+        else:
+            wal._begin_segment()
+        return wal
+
+    # ------------------------------------------------------------------ queries
+
+    @property
+    def log(self) -> list[Entry]:
+        """The entries; not to be changed. The first may be a sentinel: never send it on."""
+        return self._state.log
+
+    @property
+    def first_index(self) -> int:
+        """The first index, or 1 if the log is empty."""
+        return self._state.first_index
+
+    @property
+    def last_index(self) -> int:
+        """The last index, or 0 if the log is empty."""
+        return self._state.last_index
+
+    @property
+    def content_bytes(self) -> int:
+        """The total size of the commands in the log."""
+        return self._state.content_bytes
+
+    @property
+    def term(self) -> int:
+        """The current term."""
+        return self._state.term
+
+    @property
+    def voted_for(self) -> str | None:
+        """The candidate that this member voted for in the current term."""
+        return self._state.voted_for
+
+    @property
+    def commit_index(self) -> int:
+        """The highest index known to be committed. After a restart it may lag."""
+        return self._state.commit_index
+
+    @property
+    def dirty(self) -> bool:
+        """Whether there is something to sync."""
+        return self._writer.dirty
+
+    def term_at(self, index: int) -> int | None:
+        """Return an entry's term; None if the log doesn't hold it."""
+        return self._state.term_at(index)
+
+    # ------------------------------------------------------------------ changes
+
+    def append(self, entry: Entry) -> None:
+        """Append an entry. Raises ValueError if it can't follow, or is too large."""
+        self._write(entry)
+
+    def truncate_from(self, index: int) -> None:
+        """Drop an entry and all after it. Raises FailStop if it is committed."""
+        self._writer.check_usable()
+        state = self._state
+        committed = max(state.floor, state.commit_index, state.first_index - 1)
+        if index <= committed:
+            raise FailStop(
+                f"entry {index} was to be dropped, but entries up to {committed} are committed"
+            )
+        if index <= self.last_index:
+            self._write(Truncate(index))
+
+    def reset(self, index: int, term: int) -> None:
+        """Replace the log with a durable snapshot that ends with this entry. Raises DiskFailure."""
+        self._write(Reset(index, term))
+        self.compact(index)
+
+    def compact(self, index: int) -> None:
+        """Forget the entries before `index`: a snapshot that ends with it, or later, is on disk.
+
+        Removes the segments that aren't needed any more. Raises ValueError if the log does not
+        hold the entry, DiskFailure.
+        """
+        self._writer.check_usable()
+        self._state.compact(index)
+        segments = self._state.segments
+        while self._state.can_remove_oldest():
+            self.sync()  # what makes it unneeded must be durable first
+            with self._writer.guarded("remove", segments[0].name):
+                self._disk.remove(segments[0].name)
+                self._disk.sync_folder()  # each: if only a newer one were gone, there'd be a gap
+            del segments[0]
+
+    def save_vote(self, term: int, voted_for: str | None) -> None:
+        """Set the current term and the vote in it; `sync` before anyone hears of it.
+
+        Raises FailStop for an older term, or another vote in the same term.
+        """
+        self._writer.check_usable()
+        if (term, voted_for) == (self.term, self.voted_for):
+            return
+        if term < self.term or (term == self.term and self.voted_for is not None):
+            raise FailStop(
+                f"a vote for {voted_for} in term {term} was to replace the one for"
+                f" {self.voted_for} in term {self.term}"
+            )
+        self._write(SaveVote(term, voted_for))
+
+    def note_commit(self, index: int) -> None:
+        """Note that entries up to `index` are committed; it is written with a later flush."""
+        self._writer.check_usable()
+        self._state.commit_index = max(self.commit_index, min(index, self.last_index))
+
+    # ------------------------------------------------------------------ durability
+
+    def mark(self) -> None:
+        """Have the next `sync` record that the last flush is durable.
+
+        This does nothing if that is already recorded, so an idle member writes nothing.
+        """
+        self._writer.check_usable()
+        if self._committed != self.commit_index:
+            self._write_commit()
+        elif self._writer.needs_mark:
+            self._write(Mark())
+
+    def sync(self) -> None:
+        """Make all changes durable with one write and one sync. Raises DiskFailure."""
+        self._writer.check_usable()
+        if not self.dirty:
+            return
+        if self._committed != self.commit_index:
+            self._write_commit()
+        self._writer.flush()
+        if self._writer.size > self._segment_bytes:
+            with self._writer.guarded("begin", self._writer.next_name()):
+                self._begin_segment()
+
+    def close(self) -> tuple[str, int] | None:
+        """Sync, mark and close the file. After a failure, only close it. Raises DiskFailure.
+
+        Returns the newest segment and its durable length, or None after a failure.
+        """
+        try:
+            if not self._writer.usable:
+                return None
+            self.sync()
+            self.mark()
+            self.sync()
+            return self._state.segments[-1].name, self._writer.size
+        finally:
+            self._writer.close()
+
+    def _write(self, body: Body) -> None:
+        record = self._writer.encode(body)
+        self._state.apply(body)
+        self._writer.add(body, record)
+
+    def _write_commit(self) -> None:
+        self._committed = self.commit_index
+        self._write(Commit(self.commit_index))
+
+    def _begin_segment(self) -> None:
+        body = self._state.begin_record()
+        self._state.begin(self._writer.begin(body), body)
+        self._committed = body.commit_index

@@ -1,0 +1,1 @@
+"""The peer transport: Raft messages over TCP with mutual TLS."""

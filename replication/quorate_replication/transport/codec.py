@@ -1,0 +1,507 @@
+"""The wire format of peer messages, without pickle.
+
+A frame is a four-byte length, a type byte, fixed fields and an optional tail. A type's byte and
+fields never change; a change needs a new type or a new PROTOCOL_VERSION.
+
+Rule 1: numbers are big-endian, flags are 0 or 1, and enum values are known. All else is refused.
+Rule 2: a length never causes an allocation: the bytes that it counts must be in the frame.
+Rule 3: no bytes may follow the message.
+Rule 4: `encode` refuses whatever `decode` would, so a member never sends an invalid message.
+"""
+
+import struct
+from collections.abc import Callable
+from typing import Any, NamedTuple, Protocol
+
+from quorate_replication.membership import decode_config
+from quorate_replication.transport.messages import (
+    INCARNATION_BYTES,
+    MAX_ADDRESS_BYTES,
+    MAX_CHUNK_BYTES,
+    MAX_CONFIG_BYTES,
+    MAX_ENTRY_BYTES,
+    MAX_FRAME_BYTES,
+    MAX_NAME_BYTES,
+    MAX_NUMBER,
+    MAX_PREVIOUS_RUNS,
+    MAX_PROPOSAL_BYTES,
+    MAX_RPC_BYTES,
+    MAX_SNAPSHOT_BYTES,
+    PROTOCOL_VERSION,
+    AppendEntries,
+    AppendReply,
+    ConfirmLeader,
+    Entry,
+    HandshakeMessage,
+    Hello,
+    LeaderConfirmed,
+    Message,
+    NoReadIndex,
+    NotProposed,
+    PreVote,
+    Propose,
+    ProposeConfig,
+    Proposed,
+    ReadIndex,
+    Rejected,
+    RejectReason,
+    RequestPreVote,
+    RequestReadIndex,
+    RequestVote,
+    RpcRequest,
+    RpcResponse,
+    SnapshotChunk,
+    SnapshotReply,
+    Standing,
+    TimeoutNow,
+    Vote,
+    Welcome,
+    WireError,
+)
+
+_ENTRY = struct.Struct(">QI")  # ENTRY_OVERHEAD_BYTES
+
+
+class Field(NamedTuple):
+    """A fixed field: its `struct` code, and a check that applies when sending and receiving."""
+
+    code: str
+    convert: Callable[[Any], Any]
+
+
+def _number(value: int) -> int:
+    if value > MAX_NUMBER:
+        raise WireError("a number is higher than any that is used")
+    return value  # `struct` rejects negative numbers
+
+
+def _flag(value: int) -> bool:
+    if value not in (0, 1):
+        raise WireError("a flag is neither 0 nor 1")
+    return value == 1
+
+
+def _incarnation(value: bytes) -> bytes:
+    if len(value) != INCARNATION_BYTES:
+        raise WireError(f"an incarnation is not {INCARNATION_BYTES} bytes long")
+    return value
+
+
+NUMBER = Field("Q", _number)
+FLAG = Field("B", _flag)
+INCARNATION = Field(f"{INCARNATION_BYTES}s", _incarnation)
+STANDING = Field("B", Standing)
+REFUSAL = Field("B", RejectReason)
+
+
+class TailCodec(Protocol):
+    """Encodes the bytes after the fixed fields."""
+
+    def pack(self, message: Any) -> bytes:  # noqa: ANN401 - the layout knows its own messages
+        """Return the bytes."""
+        ...
+
+    def unpack(self, frame: bytes, at: int, found: dict[str, Any]) -> dict[str, Any]:
+        """Return the message's further attributes; `found` are those of the fixed fields."""
+        ...
+
+
+class Blob(NamedTuple):
+    """All the rest, as bytes."""
+
+    name: str
+
+    def pack(self, message: Any) -> bytes:  # noqa: ANN401
+        data: bytes = getattr(message, self.name)
+        return data
+
+    def unpack(self, frame: bytes, at: int, found: dict[str, Any]) -> dict[str, Any]:  # noqa: ARG002
+        return {self.name: frame[at:]}
+
+
+class Names(NamedTuple):
+    """Short texts, each a length byte and UTF-8; the last may be an address, which may be empty.
+
+    `runs`: what follows them, `INCARNATION_BYTES` each, up to the end.
+    """
+
+    names: tuple[str, ...]
+    address: str = ""
+    runs: str = ""
+
+    def pack(self, message: Any) -> bytes:  # noqa: ANN401
+        parts: list[bytes] = []
+        for name in self._all():
+            text = str(getattr(message, name)).encode()
+            self._check(name, text)
+            parts += (bytes((len(text),)), text)
+        if self.runs:
+            runs: tuple[bytes, ...] = getattr(message, self.runs)
+            parts += map(_incarnation, _check_runs(runs))
+        return b"".join(parts)
+
+    def unpack(self, frame: bytes, at: int, found: dict[str, Any]) -> dict[str, Any]:  # noqa: ARG002
+        texts: dict[str, Any] = {}
+        for name in self._all():
+            start = at + 1
+            length = frame[at] if at < len(frame) else 0
+            at = start + length
+            self._check(name, frame[start:at])
+            texts[name] = _check_complete(frame[start:at], length).decode()
+        if self.runs:
+            starts = range(at, len(frame), INCARNATION_BYTES)
+            runs = (_incarnation(frame[each : each + INCARNATION_BYTES]) for each in starts)
+            texts[self.runs] = _check_runs(tuple(runs))
+        elif at != len(frame):
+            raise WireError("bytes follow its end")
+        return texts
+
+    def _all(self) -> tuple[str, ...]:
+        return (*self.names, self.address) if self.address else self.names
+
+    def _check(self, name: str, text: bytes) -> None:
+        minimum, maximum = (0, MAX_ADDRESS_BYTES) if name == self.address else (1, MAX_NAME_BYTES)
+        if not minimum <= len(text) <= maximum:
+            what = "an address" if name == self.address else "a name"
+            raise WireError(f"{what} is not {minimum} to {maximum} bytes long")
+
+
+class Entries(NamedTuple):
+    """Log entries up to the end: term, length, command. Their indexes follow one another."""
+
+    name: str
+
+    def pack(self, message: Any) -> bytes:  # noqa: ANN401
+        entries: tuple[Entry, ...] = getattr(message, self.name)
+        parts: list[bytes] = []
+        for command, _, term in entries:
+            parts += (_ENTRY.pack(term, len(command)), command)
+        return b"".join(parts)
+
+    def unpack(self, frame: bytes, at: int, found: dict[str, Any]) -> dict[str, Any]:
+        index = found["previous_index"]
+        entries: list[Entry] = []
+        while at < len(frame):
+            term, length = _ENTRY.unpack_from(frame, at)
+            at += _ENTRY.size
+            command = _check_complete(frame[at : at + length], length)
+            at += length
+            index += 1
+            entries.append(Entry(command, index, term))
+        return {self.name: tuple(entries)}
+
+
+class Version(NamedTuple):
+    """The version of a message type whose frames carry one."""
+
+    number: int
+    previous: "Layout | None" = None
+    """The layout of the previous version."""
+
+
+class Layout:
+    """One kind of message; `fields` in the order of the wire.
+
+    Args:
+        kind: its type byte; never given to another kind.
+        make: its class.
+        tail: what follows the fixed fields.
+        check: raises WireError for a message that must be neither sent nor taken.
+        version: follows the type byte; a frame with a newer one is refused.
+    """
+
+    def __init__(
+        self,
+        kind: int,
+        make: Callable[..., Message | HandshakeMessage],
+        tail: TailCodec | None = None,
+        check: Callable[[Any], None] | None = None,
+        version: "Version | None" = None,
+        **fields: Field,
+    ) -> None:
+        self.kind = kind
+        self.make = make
+        self._tail = tail
+        self._check = check
+        self._version = version
+        self._fields = tuple(fields.items())
+        self._preamble = (kind,) if version is None else (kind, version.number)
+        start = ">B" if version is None else ">BH"
+        self._start = struct.Struct(start)
+        self._head = struct.Struct(start + "".join(field.code for field in fields.values()))
+
+    def pack(self, message: Message | HandshakeMessage) -> bytes:
+        """Return a message's frame. Raises ValueError or struct.error if it may not be sent."""
+        if self._check is not None:
+            self._check(message)
+        values = (field.convert(getattr(message, name)) for name, field in self._fields)
+        head = self._head.pack(*self._preamble, *values)
+        return head if self._tail is None else head + self._tail.pack(message)
+
+    def unpack(self, frame: bytes) -> Message | HandshakeMessage:
+        """Return a frame's message. Raises ValueError or struct.error if it is malformed."""
+        if self._version is not None:
+            announced = self._start.unpack_from(frame)[1]
+            _check_version(announced, self._version.number)
+            if announced < self._version.number and self._version.previous is not None:
+                return self._version.previous.unpack(frame)
+        values = self._head.unpack_from(frame)[len(self._preamble) :]
+        found = {
+            name: field.convert(value)
+            for (name, field), value in zip(self._fields, values, strict=True)
+        }
+        if self._tail is not None:
+            found |= self._tail.unpack(frame, self._head.size, found)
+        elif len(frame) != self._head.size:
+            raise WireError("bytes follow its end")
+        message = self.make(**found)
+        if self._check is not None:
+            self._check(message)
+        return message
+
+
+def _check_version(announced: int, own: int) -> None:
+    if announced > own:
+        raise WireError(
+            f"the peer speaks version {announced} of the protocol, this member only up to {own}: "
+            "upgrade this member"
+        )
+    if announced < 1:
+        raise WireError("there is no version 0 of the protocol")
+
+
+def _check_runs(runs: tuple[bytes, ...]) -> tuple[bytes, ...]:
+    if len(runs) > MAX_PREVIOUS_RUNS:
+        raise WireError(f"it tells more than {MAX_PREVIOUS_RUNS} former starts")
+    return runs
+
+
+def _check_complete(data: bytes, length: int) -> bytes:
+    if len(data) != length:
+        raise WireError("it is cut short")
+    return data
+
+
+_CONFIG_ENTRY = 2
+_COMMANDS = (0, 1, _CONFIG_ENTRY)
+"""PySyncObj's regular and no-op commands, and our own. It would unpickle its other types."""
+
+
+def encode(message: Message | HandshakeMessage) -> bytes:
+    """Return a message's frame. Raises WireError if it may not be sent."""
+    layout = _BY_CLASS.get(type(message))
+    if layout is None:
+        raise WireError(f"{type(message).__name__} is no message")
+    if isinstance(message, Hello) and not message.format:
+        layout = _HELLO_V2 if message.starts else _HELLO_V1
+    try:
+        frame = layout.pack(message)
+    except (struct.error, ValueError) as error:
+        raise WireError(f"bad {type(message).__name__}: {error}") from None
+    if len(frame) > MAX_FRAME_BYTES:
+        raise WireError(f"bad {type(message).__name__}: longer than {MAX_FRAME_BYTES} bytes")
+    return frame
+
+
+def decode(frame: bytes) -> Message | HandshakeMessage:
+    """Return a frame's message. Raises WireError, and nothing else, if it is malformed."""
+    if not 1 <= len(frame) <= MAX_FRAME_BYTES:
+        raise WireError(f"a frame is not 1 to {MAX_FRAME_BYTES} bytes long")
+    layout = _BY_KIND.get(frame[0])
+    if layout is None:
+        raise WireError(f"{frame[0]} is no kind of message")
+    try:
+        return layout.unpack(frame)
+    except (struct.error, ValueError) as error:
+        name = getattr(layout.make, "__name__", "message")
+        raise WireError(f"bad {name}: {error}") from None
+
+
+# ------------------------------------------------------------------ validation
+
+
+def _check_entries(message: AppendEntries) -> None:
+    index, term = message.previous_index, message.previous_term
+    for entry in message.entries:
+        index += 1
+        if entry.index != index:
+            raise WireError("its entries do not follow one another")
+        if entry.term < term:
+            raise WireError("the terms of its entries fall")
+        term = entry.term
+        _check_length(entry.command, 1, MAX_ENTRY_BYTES)
+        if entry.command[0] not in _COMMANDS:
+            raise WireError(f"a command of type {entry.command[0]} is not admitted")
+        if entry.command[0] == _CONFIG_ENTRY:
+            decode_config(entry.command[1:])
+    if term > message.term:
+        raise WireError("an entry's term is later than its own")
+    if index > MAX_NUMBER:
+        raise WireError("an entry's index is too high")
+
+
+def _check_chunk(message: SnapshotChunk) -> None:
+    _check_length(message.data, 0, MAX_CHUNK_BYTES)
+    if not 0 < message.size <= MAX_SNAPSHOT_BYTES:
+        raise WireError("no snapshot has that size")
+    if message.offset + len(message.data) > message.size:
+        raise WireError("its data goes beyond the snapshot's size")
+    if message.last_term > message.term:
+        raise WireError("the snapshot's term is later than its own")
+
+
+def _check_proposal(message: Propose) -> None:
+    _check_length(message.entry, 1, MAX_PROPOSAL_BYTES)
+
+
+def _check_config(message: ProposeConfig) -> None:
+    _check_length(message.config, 1, MAX_CONFIG_BYTES)
+    decode_config(message.config)
+
+
+def _check_content(message: RpcRequest | RpcResponse) -> None:
+    _check_length(message.content, 0, MAX_RPC_BYTES)
+
+
+def _check_length(data: bytes, minimum: int, maximum: int) -> None:
+    if not minimum <= len(data) <= maximum:
+        raise WireError(f"{len(data)} bytes, not {minimum} to {maximum}")
+
+
+# ------------------------------------------------------------------ all kinds
+
+_HELLO_V1 = Layout(
+    0x01,
+    Hello,
+    tail=Names(("cluster_id", "name")),
+    version=Version(1),
+    incarnation=INCARNATION,
+    standing=STANDING,
+)
+_HELLO_V2 = Layout(
+    0x01,
+    Hello,
+    tail=Names(("cluster_id", "name")),
+    version=Version(2, _HELLO_V1),
+    incarnation=INCARNATION,
+    standing=STANDING,
+    starts=NUMBER,
+    run=INCARNATION,
+)
+_LAYOUTS = (
+    Layout(
+        0x01,
+        Hello,
+        tail=Names(("cluster_id", "name"), "address", "previous_runs"),
+        version=Version(PROTOCOL_VERSION, _HELLO_V2),
+        incarnation=INCARNATION,
+        standing=STANDING,
+        starts=NUMBER,
+        run=INCARNATION,
+        format=NUMBER,
+        config_number=NUMBER,
+        last_index=NUMBER,
+    ),
+    Layout(0x02, Welcome, incarnation=INCARNATION, standing=STANDING),
+    Layout(0x03, Rejected, refusal=REFUSAL),
+    Layout(0x10, RequestVote, term=NUMBER, last_index=NUMBER, last_term=NUMBER, transfer=FLAG),
+    Layout(0x11, Vote, term=NUMBER),
+    Layout(0x12, RequestPreVote, term=NUMBER, last_index=NUMBER, last_term=NUMBER),
+    Layout(0x13, PreVote, term=NUMBER),
+    Layout(0x14, TimeoutNow, term=NUMBER),
+    Layout(
+        0x20,
+        AppendEntries,
+        tail=Entries("entries"),
+        check=_check_entries,
+        term=NUMBER,
+        commit_index=NUMBER,
+        previous_index=NUMBER,
+        previous_term=NUMBER,
+    ),
+    Layout(
+        0x21,
+        AppendReply,
+        term=NUMBER,
+        next_index=NUMBER,
+        success=FLAG,
+        reset=FLAG,
+        counts=FLAG,
+    ),
+    Layout(
+        0x22,
+        SnapshotChunk,
+        tail=Blob("data"),
+        check=_check_chunk,
+        term=NUMBER,
+        index=NUMBER,
+        last_term=NUMBER,
+        offset=NUMBER,
+        size=NUMBER,
+    ),
+    Layout(0x23, SnapshotReply, term=NUMBER, index=NUMBER, offset=NUMBER, refused=FLAG),
+    Layout(0x30, Propose, tail=Blob("entry"), check=_check_proposal, term=NUMBER, id=NUMBER),
+    Layout(
+        0x33,
+        ProposeConfig,
+        tail=Blob("config"),
+        check=_check_config,
+        term=NUMBER,
+        id=NUMBER,
+        forced=FLAG,
+    ),
+    Layout(0x31, Proposed, id=NUMBER, index=NUMBER, term=NUMBER),
+    Layout(0x32, NotProposed, id=NUMBER),
+    Layout(0x40, RequestReadIndex, term=NUMBER, id=NUMBER),
+    Layout(0x41, ReadIndex, id=NUMBER, index=NUMBER),
+    Layout(0x42, NoReadIndex, id=NUMBER),
+    Layout(0x43, ConfirmLeader, term=NUMBER, round=NUMBER),
+    Layout(0x44, LeaderConfirmed, term=NUMBER, round=NUMBER),
+    Layout(
+        0x50,
+        RpcRequest,
+        tail=Blob("content"),
+        check=_check_content,
+        id=NUMBER,
+        timeout_ms=NUMBER,
+    ),
+    Layout(0x51, RpcResponse, tail=Blob("content"), check=_check_content, id=NUMBER),
+)
+_BY_KIND = {layout.kind: layout for layout in _LAYOUTS}
+_BY_CLASS = {layout.make: layout for layout in _LAYOUTS}
+
+
+_LENGTH_BYTES = 4
+
+
+def framed(frame: bytes) -> bytes:
+    """Return a frame with its length before it."""
+    return len(frame).to_bytes(_LENGTH_BYTES, "big") + frame
+
+
+class Deframer:
+    """Cuts a stream into frames; does no I/O. Holds at most one frame and what was last fed."""
+
+    def __init__(self) -> None:
+        self._buffer = bytearray()
+
+    def feed(self, data: bytes) -> None:
+        """Buffer bytes for `next_frame`."""
+        self._buffer += data
+
+    def next_frame(self) -> bytes | None:
+        """Return the next frame, or None until more is fed.
+
+        Raises WireError as soon as a length is out of bounds.
+        """
+        if len(self._buffer) < _LENGTH_BYTES:
+            return None
+        length = int.from_bytes(self._buffer[:_LENGTH_BYTES], "big")
+        if not 1 <= length <= MAX_FRAME_BYTES:
+            raise WireError(f"a frame of {length} bytes, not 1 to {MAX_FRAME_BYTES}")
+        end = _LENGTH_BYTES + length
+        if len(self._buffer) < end:
+            return None
+        frame = bytes(memoryview(self._buffer)[_LENGTH_BYTES:end])
+        del self._buffer[:end]
+        return frame

@@ -1,0 +1,386 @@
+"""Outbound connections: dials a peer, reconnects with backoff, and sends to it.
+
+The name is resolved for every attempt, so a peer is found after it has moved.
+
+Rule 1: messages may be sent once the certificate, the `Welcome` and our handshake handler agree on
+the peer's identity.
+Rule 2: only the reply to `Hello` is ever received here.
+Rule 3: `connected` is reported once, then `disconnected` once, unless we stop.
+"""
+
+import asyncio
+import logging
+import random
+import socket
+from collections import deque
+from collections.abc import Callable
+from contextlib import suppress
+
+from quorate_common.address import split_address
+from quorate_common.logs import RateLimitedLog
+from quorate_replication.transport.codec import encode, framed
+from quorate_replication.transport.connection import (
+    Connection,
+    LocalNode,
+    ResolvedAddress,
+    Resolver,
+    bind_source,
+    describe_error,
+    reject_self_connection,
+    set_socket_options,
+)
+from quorate_replication.transport.interface import REJECTION_SUMMARIES, is_permanent
+from quorate_replication.transport.messages import (
+    HandshakeMessage,
+    Message,
+    Rejected,
+    RejectReason,
+    Welcome,
+)
+from quorate_replication.transport.tls import PeerContexts, is_up_to_date
+
+log = logging.getLogger(__name__)
+
+
+MAX_QUEUED_BYTES = 8 << 20
+WRITE_CHUNK_BYTES = 64 << 10  # the size of one write, and the transport's high-water mark
+
+
+class SendQueue:
+    """A bounded queue of frames for one connection, with back-pressure.
+
+    It writes small pieces, so that even a slow link drains the transport within seconds. If the
+    peer reads nothing for `stall_s`, `stalled` is called once.
+    """
+
+    def __init__(
+        self, transport: asyncio.Transport, stall_s: float, stalled: Callable[[], None]
+    ) -> None:
+        self._transport = transport
+        self._stall_s = stall_s
+        self._stalled = stalled
+        self._queue: deque[memoryview] = deque()
+        self._queued = 0
+        self._stall_timer: asyncio.TimerHandle | None = None
+        self._closing = False
+        transport.set_write_buffer_limits(high=WRITE_CHUNK_BYTES)
+
+    @property
+    def room(self) -> int:
+        """Bytes that may be added now."""
+        return 0 if self._closing else MAX_QUEUED_BYTES - self._queued
+
+    def add(self, data: bytes) -> bool:
+        """Queue `data`; False if there is no room."""
+        if len(data) > self.room:
+            return False
+        self._queue.append(memoryview(data))
+        self._queued += len(data)
+        self._pump()
+        return True
+
+    def pause(self) -> None:
+        """Stop writing to the transport."""
+        if self._stall_timer is None:
+            loop = asyncio.get_running_loop()
+            self._stall_timer = loop.call_later(self._stall_s, self._stalled)
+
+    def resume(self) -> None:
+        """Resume writing to the transport."""
+        self._cancel_stall_timer()
+        self._pump()
+
+    def close(self) -> None:
+        """Close the transport once all is sent; add nothing more."""
+        self._closing = True
+        self._pump()
+
+    def drop(self) -> None:
+        """Discard the queue after the connection is lost."""
+        self._closing = True
+        self._cancel_stall_timer()
+        self._queue.clear()
+        self._queued = 0
+
+    def _pump(self) -> None:
+        while self._queue and self._stall_timer is None:  # writing may pause us
+            piece = self._queue.popleft()
+            if len(piece) > WRITE_CHUNK_BYTES:
+                self._queue.appendleft(piece[WRITE_CHUNK_BYTES:])
+                piece = piece[:WRITE_CHUNK_BYTES]
+            self._queued -= len(piece)
+            self._transport.write(piece)
+        if self._closing and not self._queue:
+            self._transport.close()
+
+    def _cancel_stall_timer(self) -> None:
+        if self._stall_timer is not None:
+            self._stall_timer.cancel()
+            self._stall_timer = None
+
+
+class OutboundConnection(Connection):
+    """A connection to a dialed peer, from the TLS handshake to its end."""
+
+    def __init__(self, local: LocalNode, peer: str, sock: socket.socket) -> None:
+        super().__init__(sock, local)
+        self.established = False
+        self.rejected = False
+        """It turned us away, or we it: there is no hurry to dial again."""
+        self.why = ""
+        """Why it ended."""
+        self._local = local
+        self._peer = peer
+        self._send_queue: SendQueue | None = None
+        self._deadline: asyncio.TimerHandle | None = None
+
+    @property
+    def room(self) -> int:
+        """Bytes that may be sent now; 0 until it is welcomed."""
+        return 0 if self.closed or self._send_queue is None else self._send_queue.room
+
+    def send(self, message: Message) -> bool:
+        """Queue a message; False if there is no room for it, or it has ended."""
+        if self.closed or self._send_queue is None:
+            return False
+        return self._send_queue.add(framed(encode(message)))
+
+    def finish(self) -> None:
+        """Close it once what is queued is sent; report no further events."""
+        send_queue = None if self.closed else self._send_queue
+        self.closed = True
+        self.established = False
+        if send_queue is not None:
+            send_queue.close()
+        else:
+            self.abort()
+
+    def identified(self, name: str | None) -> None:
+        if name != self._peer:
+            self.disconnect(f"its certificate is of {name or 'no member'}")
+            return
+        self._send_hello()
+        loop = asyncio.get_running_loop()
+        limit_s = self._local.timeouts.handshake_s
+        self._deadline = loop.call_later(limit_s, self.disconnect, "the handshake timed out")
+
+    def on_message(self, message: Message | HandshakeMessage) -> None:
+        if self.established or not isinstance(message, Welcome | Rejected):
+            self.disconnect(f"it said {type(message).__name__} out of turn")
+        elif isinstance(message, Rejected):
+            self._on_rejected(message.refusal)
+        elif not self._local.handshake.on_welcome(self._peer, message):
+            self.rejected = True
+            self.disconnect("it has another disk than the one known for it")
+        else:
+            self._connected()
+
+    def disconnect(self, why: str) -> None:
+        self.why = self.why or why
+        self.abort()
+
+    def lost(self, error: Exception | None) -> None:
+        self._cancel_deadline()
+        self.why = self.why or ("it hung up" if error is None else describe_error(error))
+        if self._send_queue is not None:
+            self._send_queue.drop()
+        if self.established:
+            self._local.events.disconnected(self._peer)
+
+    def pause_writing(self) -> None:
+        if self._send_queue is not None:
+            self._send_queue.pause()
+
+    def resume_writing(self) -> None:
+        if self._send_queue is not None:
+            self._send_queue.resume()
+
+    # ------------------------------------------------------------------ handshake
+
+    def _send_hello(self) -> None:
+        if self.transport is not None:
+            up_to_date = is_up_to_date(self.transport.get_extra_info("ssl_object"))
+            hello = self._local.handshake.hello(self._peer, up_to_date=up_to_date)
+            self.transport.write(framed(encode(hello)))
+
+    def _cancel_deadline(self) -> None:
+        if self._deadline is not None:
+            self._deadline.cancel()
+
+    def _connected(self) -> None:
+        self._cancel_deadline()
+        if self.transport is None:
+            return
+        limit_s = self._local.timeouts.stall_s
+        self._send_queue = SendQueue(
+            self.transport, limit_s, lambda: self.disconnect(f"it has read nothing for {limit_s} s")
+        )
+        self.established = True
+        self._local.events.connected(self._peer)
+
+    def _on_rejected(self, refusal: RejectReason) -> None:
+        self.rejected = True
+        self.disconnect(f"it rejects this member: {REJECTION_SUMMARIES[refusal]}")
+        if is_permanent(refusal):
+            self._local.events.refused(self._peer, refusal)
+
+
+MAX_LOGGED_REASONS = 5  # per outage
+RESOLVER_DESCRIPTORS = 3  # descriptors: files and sockets of the system's resolver
+
+
+class Dialer:
+    """Keeps one connection to one other member."""
+
+    def __init__(
+        self,
+        local: LocalNode,
+        tls: PeerContexts,
+        peer: str,
+        addresses: tuple[str, ...],
+        resolver: Resolver,
+    ) -> None:
+        self._local = local
+        self._tls = tls
+        self._peer = peer
+        self.addresses = addresses
+        """Where it may be; each is tried in turn."""
+        self._resolver = resolver
+        self._loop = asyncio.get_running_loop()
+        self._connection: OutboundConnection | None = None
+        self._in_tls_handshake = False
+        self._stopping = False
+        self._address = ""
+        self._logged: set[str] = set()
+        self._log = RateLimitedLog(log, self._loop.time)
+        self._task = self._loop.create_task(self._run())
+
+    @property
+    def room(self) -> int:
+        """Bytes that may be sent now."""
+        return 0 if self._connection is None else self._connection.room
+
+    def send(self, message: Message) -> bool:
+        """Queue a message; False if there is no connection, or no room."""
+        connection = self._connection
+        return connection is not None and connection.send(message)
+
+    async def leave(self) -> None:
+        """Disconnect from a removed member, and report it like any other disconnection."""
+        if self._connection is not None and self._connection.established:
+            self._connection.disconnect("it is no longer a member")
+        await self.close()
+
+    async def close(self) -> None:
+        """Stop dialing, and send queued messages for at most `flush_s`."""
+        self._stopping = True
+        connection = self._connection
+        if self._in_tls_handshake and connection is not None:
+            connection.abort()  # asyncio forgets a handshake that is cancelled: let it fail
+        else:
+            self._task.cancel()
+        await asyncio.gather(self._task, return_exceptions=True)
+        if connection is None or connection.transport is None:
+            return
+        connection.finish()
+        with suppress(TimeoutError):
+            await asyncio.wait_for(connection.ended.wait(), self._local.timeouts.flush_s)
+        connection.abort()
+        await connection.ended.wait()
+
+    # ------------------------------------------------------------------ dialing
+
+    async def _run(self) -> None:
+        failures = 0
+        while not self._stopping:
+            slowly = False
+            try:
+                connection = await self._dial(failures)
+            except Exception as error:  # noqa: BLE001 - whatever it is, it must dial again
+                # ValueError: no name that could be looked up; RuntimeError: no thread to do it in
+                self._log_failure(describe_error(error))
+                failures += 1
+            else:
+                await connection.ended.wait()
+                failures = 0 if connection.established else failures + 1
+                slowly = connection.rejected
+                self._log_end(connection)
+            if not self._stopping:
+                await asyncio.sleep(self._backoff_s(failures, slowly=slowly))
+
+    def _backoff_s(self, failures: int, *, slowly: bool) -> float:
+        least, most = self._local.timeouts.redial_s
+        limit = min(most, least * (2 << min(failures, 16)))
+        if slowly:
+            limit = self._local.timeouts.slow_redial_s
+        return limit * random.uniform(0.5, 1.0)  # noqa: S311 - apart from the others, no secret
+
+    async def _dial(self, failures: int) -> OutboundConnection:
+        """Resolve and dial one of the peer's addresses, and the next one after a failure."""
+        timeouts = self._local.timeouts
+        if not self.addresses:
+            raise OSError("its address is not known yet")
+        self._address = self.addresses[failures % len(self.addresses)]
+        with self._local.descriptors.lend(RESOLVER_DESCRIPTORS):
+            async with asyncio.timeout(timeouts.resolve_s):
+                resolved = await self._resolver(*split_address(self._address))
+        failures //= len(self.addresses)
+        last_error = OSError("its name has no address")
+        first = failures % max(1, len(resolved))
+        for each in resolved[first:] + resolved[:first]:
+            try:
+                sock = await self._connect(each)
+            except OSError as error:
+                last_error = error
+            else:
+                return await self._start_tls(sock)
+        raise last_error
+
+    async def _connect(self, resolved: ResolvedAddress) -> socket.socket:
+        family, address = resolved
+        sock = self._local.descriptors.obtain(lambda: socket.socket(family, socket.SOCK_STREAM))
+        try:
+            sock.setblocking(False)
+            set_socket_options(sock)
+            if self._local.source is not None:
+                bind_source(sock, self._local.source, address)
+            async with asyncio.timeout(self._local.timeouts.connect_s):
+                await self._loop.sock_connect(sock, address)
+            reject_self_connection(sock)
+        except BaseException:
+            sock.close()
+            raise
+        return sock
+
+    async def _start_tls(self, sock: socket.socket) -> OutboundConnection:
+        connection = self._connection = OutboundConnection(self._local, self._peer, sock)
+        self._in_tls_handshake = True
+        try:
+            await self._loop.create_connection(
+                lambda: connection,
+                sock=sock,
+                ssl=self._tls.client,
+                server_hostname=self._peer,
+                ssl_handshake_timeout=self._local.timeouts.handshake_s,
+            )
+        finally:
+            self._in_tls_handshake = False
+        if connection.transport is None:
+            raise ConnectionResetError("it hung up")
+        return connection
+
+    # ------------------------------------------------------------------ logging
+
+    def _log_end(self, connection: OutboundConnection) -> None:
+        if connection.established:
+            self._logged.clear()
+            log.warning("lost the connection to %s: %s", self._peer, connection.why)
+        else:
+            self._log_failure(connection.why)
+
+    def _log_failure(self, why: str) -> None:
+        # Once, not at every dial: while a machine is away, "no answer" and "no route" take turns.
+        if why in self._logged or len(self._logged) == MAX_LOGGED_REASONS or self._stopping:
+            return
+        self._logged.add(why)
+        self._log.warning(f"cannot connect to {self._peer} at {self._address}: {why}")

@@ -1,0 +1,106 @@
+"""The real transport: TLS 1.3 over TCP. See `interface` for its rules.
+
+Nothing is sent or received without TLS, and no connection error escapes. The `events` and
+`handshake` callbacks must not raise.
+"""
+
+import asyncio
+from collections.abc import Callable, Mapping
+from functools import partial
+
+from quorate_replication.runtime import RESERVED_DESCRIPTORS, DescriptorReserve, PeerTls
+from quorate_replication.transport.connection import (
+    LocalNode,
+    Resolver,
+    Timeouts,
+    listen,
+    resolve,
+    source_address,
+)
+from quorate_replication.transport.dialer import Dialer
+from quorate_replication.transport.interface import HandshakeHandler, NetworkEvents
+from quorate_replication.transport.listener import Listener
+from quorate_replication.transport.messages import Message
+from quorate_replication.transport.tls import PeerContexts, check_own_name
+
+
+class TlsNetwork:
+    """Connections to the other members. `bind` is the host:port to listen on."""
+
+    def __init__(  # noqa: PLR0913 - the last two are for tests
+        self,
+        name: str,
+        bind: str,
+        tls: PeerTls,
+        handshake: HandshakeHandler,
+        *,
+        resolver: Resolver = resolve,
+        timeouts: Timeouts | None = None,
+    ) -> None:
+        self._name = name
+        self._bind = bind
+        self._tls = tls
+        self._handshake = handshake
+        self._resolver = resolver
+        self._timeouts = timeouts or Timeouts()
+        self._listener: Listener | None = None
+        self._dialers: dict[str, Dialer] = {}
+        self._make_dialer: Callable[[str, tuple[str, ...]], Dialer]
+        self._closing: set[asyncio.Task[None]] = set()
+        self._stopping = False
+        self._descriptors = DescriptorReserve()
+        self.port = 0
+        """The port that it listens on, once it does."""
+
+    async def start(self, events: NetworkEvents) -> None:
+        check_own_name(self._tls, self._name)
+        tls = PeerContexts(self._tls)
+        sockets = await listen(self._bind)
+        self.port = sockets[0].getsockname()[1]
+        source = source_address(self._bind)
+        self._descriptors = DescriptorReserve(RESERVED_DESCRIPTORS)
+        local = LocalNode(
+            self._name,
+            self._handshake,
+            events,
+            self._timeouts,
+            source,
+            self._descriptors,
+            self._tls.is_revoked,
+        )
+        self._listener = Listener(local, tls)
+        self._listener.open(sockets)
+        self._make_dialer = partial(Dialer, local, tls, resolver=self._resolver)
+
+    def set_peers(self, peers: Mapping[str, tuple[str, ...]]) -> None:
+        if self._listener is None or self._stopping:
+            return
+        for peer, addresses in peers.items():
+            dialer = self._dialers.get(peer)
+            if dialer is None:
+                self._dialers[peer] = self._make_dialer(peer, addresses)
+            else:
+                dialer.addresses = addresses
+        for peer in self._dialers.keys() - peers.keys():
+            closing = asyncio.get_running_loop().create_task(self._dialers.pop(peer).leave())
+            self._closing.add(closing)
+            closing.add_done_callback(self._closing.discard)
+        self._listener.keep_only(peers)
+
+    def send(self, peer: str, message: Message) -> bool:
+        """See `Network`. Raises WireError for a message that may not be sent."""
+        dialer = self._dialers.get(peer)
+        return dialer is not None and dialer.send(message)
+
+    def room(self, peer: str) -> int:
+        dialer = self._dialers.get(peer)
+        return 0 if dialer is None else dialer.room
+
+    async def stop(self) -> None:
+        """See `Network`. No event is reported once this has begun."""
+        self._stopping = True
+        if self._listener is not None:
+            await self._listener.close()
+        dialers = (dialer.close() for dialer in self._dialers.values())
+        await asyncio.gather(*dialers, *self._closing)
+        self._descriptors.release()

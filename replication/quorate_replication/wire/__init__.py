@@ -1,1 +1,0 @@
-"""Between members: the messages, their bytes, and the connections that carry them."""

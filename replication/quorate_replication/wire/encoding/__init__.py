@@ -1,1 +1,0 @@
-"""Messages to bytes and back."""

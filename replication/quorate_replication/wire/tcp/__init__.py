@@ -1,1 +1,0 @@
-"""The real network: mutual TLS over TCP."""
