@@ -1,14 +1,15 @@
 """A node: one server process of the cluster.
 
-It takes calls (`services`), knows who calls (`identity`), does what is asked (`application.py`)
-through the replicated state, and looks after its members' clocks (`members`). This room may import
-replication and the protos, never a client. Begin with `process.py`, a node's life from its start to
-its end.
+A call passes `admission`, is authenticated by `auth`, translated by `services`, and carried out by
+`application` on the replicated state. `cluster`, `counting`, `sealed` and `monitoring` run in the
+background. `process` wires them together and is the place to start reading.
+
+This package imports common, proto, counting, record and replication, but never the client.
 """
 
 import os
 
-# gRPC's core has a log of its own, which it writes to standard error past ours: a line for every
-# failed handshake, several a second while a stranger calls. It reads this once, when it is
-# imported: so here, before anything imports grpc. Whoever looks for a fault sets it otherwise.
+# gRPC core logs every failed handshake to standard error, bypassing our rate limit. It reads
+# this variable once, on import, so it is set before anything imports grpc. Set it in the
+# environment to debug gRPC.
 os.environ.setdefault("GRPC_VERBOSITY", "NONE")

@@ -1,20 +1,31 @@
-"""What can be wrong with a node's surroundings, and what it refuses a caller.
+"""Startup errors with their exit statuses, and refusals of calls.
 
-SetupError            6   somebody has to mend it: the same start fails for ever
-├── NotYetError       75  it may mend itself: the same start may go well in a moment
-├── DiskError         74  the disk takes nothing
-└── RemovedNodeError  72  it is no member any more: nothing is wrong
+SetupError                6  needs an operator: restarting does not help
+├── TransientSetupError  75  may resolve itself: restart shortly
+├── DiskError            74  the disk is full or failing
+└── RemovedNodeError     72  the node is no longer a member
+
+`abort` ends a call with a gRPC status, a message, and whether anything may have been done.
+
+The trailing metadata has the same as google.rpc error details (https://google.aip.dev/193).
 """
 
+import asyncio
 import errno
 import socket
-from typing import NamedTuple
+from collections.abc import Awaitable, Callable, Generator
+from contextlib import contextmanager
+from functools import lru_cache
+from typing import Any, NamedTuple, NoReturn, cast
 
 import grpc
+from google.protobuf.duration_pb2 import Duration
+from google.protobuf.message import Message
+from google.rpc import error_details_pb2, status_pb2
 
-_OF_THE_DISK = {errno.ENOSPC, errno.EDQUOT, errno.EIO, errno.EROFS}
-_PASSING = {
-    errno.EADDRINUSE,  # whoever had the port is just ending
+_DISK_ERRNOS = {errno.ENOSPC, errno.EDQUOT, errno.EIO, errno.EROFS}
+_TRANSIENT_ERRNOS = {
+    errno.EADDRINUSE,  # the previous process may still be exiting
     errno.EADDRNOTAVAIL,  # the network is not up yet
     errno.ENETDOWN,
     errno.EMFILE,
@@ -30,68 +41,164 @@ class SetupError(Exception):
     exit_status = 6
 
 
-class NotYetError(SetupError):
-    """Something is not as it should be, and may be so by itself in a moment, as after a boot."""
+class TransientSetupError(SetupError):
+    """A problem that may resolve itself shortly, as after a boot."""
 
     exit_status = 75
     """sysexits: EX_TEMPFAIL."""
 
 
 class DiskError(SetupError):
-    """The disk takes nothing, or fails: the same start may go well once that is mended."""
+    """The disk is full or failing."""
 
     exit_status = 74
-    """sysexits: EX_IOERR; the same as when it happens to a node that runs."""
+    """sysexits: EX_IOERR, as for a running node."""
 
 
 class RemovedNodeError(SetupError):
-    """This node was removed from its cluster; it is not to be started again."""
+    """This node was removed from its cluster and must not be restarted."""
 
     exit_status = 72
-    """The same as when it is told so while it runs."""
+    """The same as for a running node."""
 
 
 def setup_error(message: str, cause: BaseException | None) -> SetupError:
-    """Return the error that tells `message`, of the kind that its cause makes it."""
+    """Return the kind of SetupError that fits the cause."""
     if isinstance(cause, socket.gaierror):
-        return NotYetError(message)  # a name: there is no resolver yet, or it does not know it yet
+        # DNS may not be available yet.
+        return TransientSetupError(message)
     number = cause.errno if isinstance(cause, OSError) else None
-    kind = (
-        DiskError if number in _OF_THE_DISK else NotYetError if number in _PASSING else SetupError
-    )
-    return kind(message)
+    if number in _DISK_ERRNOS:
+        return DiskError(message)
+    return TransientSetupError(message) if number in _TRANSIENT_ERRNOS else SetupError(message)
 
 
-class Flaw(NamedTuple):
-    """What is wrong with one field of a request, `questions[0].choices` for example."""
+@contextmanager
+def setup_errors(what: str) -> Generator[None]:
+    """Turn an OSError in a block into the SetupError that fits it."""
+    try:
+        yield
+    except OSError as error:
+        raise setup_error(f"{what}: {error.strerror}", error) from None
+
+
+class FieldViolation(NamedTuple):
+    """An invalid field of a request, such as `questions[0].choices`."""
 
     field: str
     description: str
 
 
-class Refusal(Exception):  # noqa: N818 - it is an answer
-    """A call that is answered with a gRPC status; certainly nothing was done.
+class Refusal(Exception):  # noqa: N818 - a response, not a failure
+    """A call is answered with a gRPC error status, and definitely did nothing.
 
-    Args:
-        code: the gRPC status code.
-        message: one line for the caller.
-        reason: the same for programs, in capitals; the code's name if there is no better one.
-        flaws: which fields are wrong, if any are.
+    `reason` is a constant for programs; the default is the code's name.
     """
 
     def __init__(
-        self, code: grpc.StatusCode, message: str, *, reason: str = "", flaws: tuple[Flaw, ...] = ()
+        self,
+        code: grpc.StatusCode,
+        message: str,
+        *,
+        reason: str = "",
+        violations: tuple[FieldViolation, ...] = (),
     ) -> None:
         super().__init__(message)
         self.code = code
         self.reason = reason or code.name
-        self.flaws = flaws
+        self.violations = violations
 
 
-def wrong_field(field: str, description: str) -> Refusal:
+def invalid(what: str) -> Refusal:
+    """Return the refusal of a malformed request."""
+    return Refusal(grpc.StatusCode.INVALID_ARGUMENT, what)
+
+
+def invalid_token() -> Refusal:
+    """Return the refusal of a token that is not valid."""
+    why = "the token is invalid or has expired: log in again"
+    return Refusal(grpc.StatusCode.UNAUTHENTICATED, why)
+
+
+def login_failed() -> Refusal:
+    """Return the refusal of a login. It is the same whatever the cause."""
+    why = (
+        "the roll has no voter of this name with this key or code, or the login took over a minute"
+    )
+    return Refusal(grpc.StatusCode.UNAUTHENTICATED, why)
+
+
+def invalid_field(field: str, description: str) -> Refusal:
     """Return the refusal of a request with one wrong field."""
     return Refusal(
         grpc.StatusCode.INVALID_ARGUMENT,
         f"{field}: {description}",
-        flaws=(Flaw(field, description),),
+        violations=(FieldViolation(field, description),),
     )
+
+
+DOMAIN = "quorate"
+DETAILS_KEY = "grpc-status-details-bin"
+RETRY_S = 1
+_CACHE_SIZE = 256  # a flood causes the same refusal thousands of times a second
+_BUSY = (grpc.StatusCode.RESOURCE_EXHAUSTED, grpc.StatusCode.UNAVAILABLE)
+
+
+def error_details(refusal: Refusal) -> bytes:
+    """Return a serialized google.rpc.Status with the reason, field violations and retry delay."""
+    return _details(refusal.code, str(refusal), refusal.reason, tuple(refusal.violations))
+
+
+@lru_cache(_CACHE_SIZE)
+def _details(
+    code: grpc.StatusCode, message: str, reason: str, violations: tuple[tuple[str, str], ...]
+) -> bytes:
+    number: int = code.value[0]
+    status = status_pb2.Status(code=number, message=message)
+    found: list[Message] = [error_details_pb2.ErrorInfo(reason=reason, domain=DOMAIN)]
+    if violations:
+        fields = [
+            error_details_pb2.BadRequest.FieldViolation(field=field, description=description)
+            for field, description in violations
+        ]
+        found.append(error_details_pb2.BadRequest(field_violations=fields))
+    if code in _BUSY:
+        found.append(error_details_pb2.RetryInfo(retry_delay=Duration(seconds=RETRY_S)))
+    for detail in found:
+        status.details.add().Pack(detail)
+    return status.SerializeToString()
+
+
+Context = grpc.aio.ServicerContext[Any, Any]
+Method = Callable[[object, Context], Awaitable[object]]
+Trailers = tuple[tuple[str, str | bytes], ...]
+
+LEADER_KEY = "quorate-leader"
+MEMBERS_KEY = "quorate-members"
+OUTCOME_KEY, DEFINITE, INDEFINITE = "quorate-outcome", "definite", "indefinite"
+
+
+async def refuse(context: Context, refusal: Refusal, hint: Trailers) -> NoReturn:
+    """Abort a call that definitely did nothing."""
+    try:
+        await abort(context, refusal, hint, DEFINITE)
+    except grpc.aio.AbortError:
+        raise
+    except Exception:  # noqa: BLE001 - gRPC's own error has no public name
+        raise asyncio.CancelledError from None  # the client has disconnected
+
+
+async def abort(context: Context, refusal: Refusal, trailers: Trailers, outcome: str) -> NoReturn:
+    """Abort a call. `outcome` is DEFINITE or INDEFINITE."""
+    metadata = (*trailers, (OUTCOME_KEY, outcome), (DETAILS_KEY, error_details(refusal)))
+    try:
+        await context.abort(refusal.code, str(refusal), trailing_metadata=metadata)
+    except grpc.aio.AbortError as error:
+        error.args = (refusal.code, outcome)
+        raise
+    raise AssertionError  # `abort` always raises, but its type does not say so
+
+
+def abort_status(error: grpc.aio.AbortError) -> tuple[grpc.StatusCode, str]:
+    """Return the code and the outcome that `abort` ended a call with."""
+    return cast(tuple[grpc.StatusCode, str], error.args)

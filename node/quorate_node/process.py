@@ -1,4 +1,4 @@
-"""A node's life: start, say when it is ready, stop gracefully."""
+"""A node's lifecycle: startup, background tasks and graceful shutdown."""
 
 import asyncio
 import logging
@@ -6,46 +6,56 @@ import signal
 import time
 from collections.abc import Sequence
 from contextlib import AsyncExitStack
-from dataclasses import replace as changed
 
-from quorate_node.application.application import Application
-from quorate_node.beat import next_beat
-from quorate_node.errors import DiskError, NotYetError, RemovedNodeError, SetupError, setup_error
-from quorate_node.identity.certificates import Certificates
-from quorate_node.identity.credentials import Credentials, load_credentials
-from quorate_node.identity.identity import Identity
-from quorate_node.identity.renewal import compare_secrets, keep_secrets
-from quorate_node.members.asking import Questions
-from quorate_node.members.closer import announce_members, close_on_time
-from quorate_node.members.formats import mention_formats
-from quorate_node.members.founding import settle_creators
-from quorate_node.members.own_seat import keep_own_seat, listed_members, own_seat
-from quorate_node.members.own_status import OwnStatus
-from quorate_node.members.peers import Peers
-from quorate_node.sealed.announced import Own
-from quorate_node.sealed.record.keeping import Keeper
-from quorate_node.sealed.work import SealedWork
-from quorate_node.services.server import Servers, check_address
-from quorate_node.settings.config import NodeConfig
-from quorate_node.settings.data_folder import open_data_folder
-from quorate_node.settings.secrets_file import ClusterSecret, read_secrets
-from quorate_node.watching.being_watched import be_watched
-from quorate_node.watching.metrics import Metrics
-from quorate_proto.running.own_process import prepare_process
+from quorate_common.process import prepare_process
+from quorate_node.application.voting import Application
+from quorate_node.auth.secrets import ClusterSecret, compare_secrets, read_secrets, reload_secrets
+from quorate_node.auth.tls import CertificateReloader, Credentials, load_credentials
+from quorate_node.auth.tokens import TokenIssuer
+from quorate_node.cluster.bootstrap import (
+    init_creators,
+    listed_members,
+    own_member,
+    publish_own_addresses,
+)
+from quorate_node.cluster.peer_rpc import PeerRpc
+from quorate_node.cluster.peers import PeerMonitor, log_format_upgrades
+from quorate_node.cluster.status import StatusReporter
+from quorate_node.config import NodeConfig, lock_data_dir
+from quorate_node.errors import (
+    DiskError,
+    RemovedNodeError,
+    SetupError,
+    TransientSetupError,
+    setup_error,
+)
+from quorate_node.monitoring.http import serve_monitoring
+from quorate_node.monitoring.metrics import Metrics
+from quorate_node.sealed.attestation import NodeInfo
+from quorate_node.sealed.receipt_key import was_exported
+from quorate_node.sealed.record.sync_task import RecordStore
+from quorate_node.sealed.service import SealedServices
+from quorate_node.services.server import Servers, check_bindable
+from quorate_node.timers import announce_members, close_on_time, next_tick
 from quorate_replication import Replica
-from quorate_replication.errors import DiskFailure, EngineStartError, RemovedError, Shortage
-from quorate_replication.raft.running.inquiries import Inquiries
-from quorate_replication.raft.running.thread import RaftEngine
-from quorate_replication.roster import Seat
-from quorate_replication.runtime.memory import calm_collector, paused_collector
-from quorate_replication.runtime.options import PeerTls, RaftOptions
-from quorate_replication.state.sealed.cast import Brought
+from quorate_replication.errors import (
+    DiskFailure,
+    EngineStartError,
+    RemovedError,
+    ResourceExhausted,
+)
+from quorate_replication.machine import ElectionMachine
+from quorate_replication.membership import ClusterMember
+from quorate_replication.raft.peer_rpc import RpcChannel
+from quorate_replication.raft.thread import RaftEngine
+from quorate_replication.runtime import PeerTls, RaftOptions, freeze_gc, gc_paused
+from quorate_replication.state.ballot_box.sealed import CastBatch
 
 log = logging.getLogger(__name__)
 
-GRACE_S = 5.0  # for calls under way when the node is told to stop
-DRAIN_S = 0.5  # before that, new calls are sent elsewhere: closed connections tell callers less
-READINESS_S = 0.1  # how often readiness is looked at
+GRACE_S = 5.0  # for calls in progress at shutdown
+DRAIN_S = 0.5  # new calls are redirected first: a closed connection tells clients less
+READINESS_POLL_S = 0.1
 
 
 def clock_us() -> int:
@@ -53,14 +63,14 @@ def clock_us() -> int:
     return time.time_ns() // 1000
 
 
-# Operators send it by habit; and systemd would not start a node again that has died of it.
+# Operators send SIGHUP out of habit, and systemd would not restart a node that it killed.
 _NO_RELOAD = (
     "SIGHUP changes nothing: new certificates and secrets are taken without it, new settings at the"
     " next start"
 )
 
 
-def check(config: NodeConfig) -> tuple[tuple[ClusterSecret, ...], Credentials]:
+def check_setup(config: NodeConfig) -> tuple[tuple[ClusterSecret, ...], Credentials]:
     """Return the cluster's secrets and this node's credentials. Raises SetupError."""
     if config.tls.key.exists() and config.tls.key.stat().st_mode & 0o077:
         raise SetupError(f"others can read this node's private key: run chmod 600 {config.tls.key}")
@@ -70,9 +80,7 @@ def check(config: NodeConfig) -> tuple[tuple[ClusterSecret, ...], Credentials]:
 async def serve(config: NodeConfig, *, replace: bool = False) -> None:
     """Run a node until SIGTERM or SIGINT.
 
-    Args:
-        config: the node's settings.
-        replace: its disk was lost, and its data folder is empty: it catches up before it votes.
+    With `replace`, the empty data folder replaces a lost disk: the node catches up before it votes.
 
     Raises:
         SetupError: a file, certificate, setting or port is wrong; nothing was started.
@@ -81,11 +89,11 @@ async def serve(config: NodeConfig, *, replace: bool = False) -> None:
     for number in (signal.SIGTERM, signal.SIGINT):
         asyncio.get_running_loop().add_signal_handler(number, stop.set)
     asyncio.get_running_loop().add_signal_handler(signal.SIGHUP, log.info, _NO_RELOAD)
-    secrets, credentials = check(config)
-    certificates = Certificates(config.tls, config.name, credentials)
+    secrets, credentials = check_setup(config)
+    certificates = CertificateReloader(config.tls, config.name, credentials)
     options = _raft_options(config, certificates, replace=replace)
     prepare_process()
-    with open_data_folder(config.data_dir):
+    with lock_data_dir(config.data_dir):
         async with AsyncExitStack() as stack:
             await _run(config, options, (secrets, certificates), stop, stack)
     log.info("stopped")
@@ -94,86 +102,89 @@ async def serve(config: NodeConfig, *, replace: bool = False) -> None:
 async def _run(
     config: NodeConfig,
     options: RaftOptions,
-    checked: tuple[tuple[ClusterSecret, ...], Certificates],
+    checked: tuple[tuple[ClusterSecret, ...], CertificateReloader],
     stop: asyncio.Event,
     stack: AsyncExitStack,
 ) -> None:
     secrets, certificates = checked
-    check_address(config.listen.peer, "peers")
-    inquiries = Inquiries()
+    check_bindable(config.listen.peer, "peers")
+    inquiries = RpcChannel()
 
-    def others() -> list[Seat]:
-        return [seat for seat in replica.status.roster.seats if seat.name != config.name]
+    def others() -> list[ClusterMember]:
+        return [
+            member for member in replica.status.configuration.members if member.name != config.name
+        ]
 
-    peers = Peers(others, inquiries.ask, clock_us, int(config.max_clock_offset_s * 1e6))
+    peers = PeerMonitor(others, inquiries.ask, clock_us, int(config.max_clock_offset_s * 1e6))
     metrics = Metrics()
 
-    def on_cast(brought: Brought, later: int) -> Sequence[str]:
-        return sealed.notary.applied(brought, later)
+    def on_cast(entry_ballots: CastBatch, later: int) -> Sequence[str]:
+        return sealed.eager_signer.applied(entry_ballots, later)
 
-    options = changed(options, on_cast=on_cast)
+    machine = ElectionMachine(on_cast=on_cast)
     replica = Replica(
-        lambda applied: RaftEngine(options, applied, inquiries=inquiries, gauges=metrics),
+        lambda applied: RaftEngine(options, machine, applied, rpc=inquiries, metrics=metrics),
         config.name,
         peers.reading_us,
         metrics,
     )
-    own = OwnStatus(config, replica, peers, clock_us)
-    questions = Questions(inquiries, own.answer)
-    keeper = Keeper(
-        config.name, config.data_dir, replica, questions, lambda: certificates.current.ca, clock_us
+    own = StatusReporter(config, replica, peers, clock_us)
+    rpc = PeerRpc(inquiries, own.answer)
+    record_store = RecordStore(
+        config.name, config.data_dir, replica, rpc, lambda: certificates.current.ca, clock_us
     )
-    this = Own(config.name, lambda: certificates.current.authorities)
-    sealed = SealedWork(replica, questions, keeper, this, peers.clock_is_sane)
+    node_info = NodeInfo(config.name, lambda: certificates.current.authorities)
+    sealed = SealedServices(replica, rpc, record_store, node_info, peers.clock_is_sane)
     authorities = (None,) if config.lab else certificates.current.authorities
-    identity = Identity(secrets, config.cluster_id, *authorities)
-    own.secret_fingerprint = lambda: identity.fingerprint(clock_us())
-    own.certificates, own.certificate_flaw = certificates.report, certificates.flaw
+    tokens = TokenIssuer(secrets, config.cluster_id, *authorities)
+    own.secret_fingerprint = lambda: tokens.fingerprint(clock_us())
+    own.certificates, own.certificate_problem = certificates.report, certificates.problem
 
     application = Application(
         replica,
-        identity,
+        tokens,
         clock_us,
         peers.clock_is_sane,
         course_login=config.course_login,
     )
     application.on_outcome = metrics.rejected
-    application.results.keeper = keeper
-    servers = Servers(config, certificates, application, own, peers, sealed, metrics.ended)
+    application.results.record_store = record_store
+    servers = Servers(config, certificates, application, own, peers, sealed, metrics.call_observer)
     await _start(replica)
     stack.push_async_callback(replica.stop)
-    sealed.open(config.data_dir)  # not before the folder is known to be this node's
+    sealed.open(config.data_dir)  # only now is the folder known to be this node's
     own.receipt_key = sealed.receipts.public_key
+    own.receipt_key_exported = lambda: was_exported(config.data_dir, own.receipt_key)
     await servers.start()
-    calm_collector()
-    _say_hello(config)
+    freeze_gc()
+    _log_startup(config)
 
-    async def renewed(former: Credentials) -> None:
+    async def on_reload(previous: Credentials) -> None:
         if not config.lab:
-            identity.go_by(*certificates.current.authorities)
-            if not former.shows_the_same_as(certificates.current):
-                await servers.renew()
+            tokens.set_authorities(*certificates.current.authorities)
+            if not previous.has_same_tls_files(certificates.current):
+                await servers.reload_tls()
 
     async with asyncio.TaskGroup() as tasks:
         running = [
-            tasks.create_task(announce_members(replica, peers), name="members"),
-            tasks.create_task(
-                settle_creators(replica, voters_create=config.voters_create), name="founding"
-            ),
-            tasks.create_task(keep_own_seat(replica, own_seat(config)), name="own seat"),
-            tasks.create_task(mention_formats(replica, peers.last_told), name="formats"),
-            tasks.create_task(close_on_time(replica, config.name, peers), name="closer"),
-            tasks.create_task(application.results.counter.run(), name="counter"),
-            tasks.create_task(sealed.run(), name="sealed elections"),
-            tasks.create_task(peers.run(), name="peers"),
-            tasks.create_task(keep_secrets(config.secret_file, secrets, identity), name="secrets"),
-            tasks.create_task(certificates.keep(renewed), name="certificates"),
-            tasks.create_task(compare_secrets(peers.ask, identity, clock_us), name="one secret"),
-            tasks.create_task(_tell_readiness(own, servers), name="readiness"),
-            tasks.create_task(
-                be_watched(config, metrics, replica=replica, own=own, peers=peers, servers=servers),
-                name="monitoring",
-            ),
+            tasks.create_task(task, name=getattr(task, "__qualname__", None))
+            for task in (
+                announce_members(replica, peers),
+                init_creators(replica, voters_create=config.voters_create),
+                publish_own_addresses(replica, own_member(config)),
+                log_format_upgrades(replica, peers.last_statuses),
+                close_on_time(replica, config.name, peers),
+                application.results.counter.run(),
+                sealed.run(),
+                peers.run(),
+                reload_secrets(config.secret_file, secrets, tokens.set_secrets),
+                certificates.run(on_reload),
+                compare_secrets(peers.poll, lambda other: tokens.accepts(other, clock_us())),
+                _publish_readiness(own, servers),
+                serve_monitoring(
+                    config, metrics, replica=replica, own=own, peers=peers, servers=servers
+                ),
+            )
         ]
         await stop.wait()
         log.info("stopping: no new calls, %g s for those under way", GRACE_S)
@@ -187,30 +198,32 @@ async def _run(
 
 async def _start(replica: Replica) -> None:
     try:
-        with paused_collector():
+        with gc_paused():
             await replica.start()
-    except RemovedError as flaw:
-        raise RemovedNodeError(str(flaw)) from None
-    except EngineStartError as flaw:
-        if isinstance(flaw.__cause__, DiskFailure):
-            raise DiskError(str(flaw)) from None
-        if isinstance(flaw.__cause__, Shortage):
-            raise NotYetError(str(flaw)) from None
-        raise setup_error(str(flaw), flaw.__cause__) from None
+    except RemovedError as error:
+        raise RemovedNodeError(str(error)) from None
+    except EngineStartError as error:
+        if isinstance(error.__cause__, DiskFailure):
+            raise DiskError(str(error)) from None
+        if isinstance(error.__cause__, ResourceExhausted):
+            raise TransientSetupError(str(error)) from None
+        raise setup_error(str(error), error.__cause__) from None
 
 
-async def _tell_readiness(own: OwnStatus, servers: Servers) -> None:
-    said: str | None = None
+async def _publish_readiness(own: StatusReporter, servers: Servers) -> None:
+    reported: str | None = None
     while True:
         reason = own.not_ready_reason()
-        if reason != said:
+        if reason != reported:
             log.info("ready" if not reason else f"not ready: {reason}")
             servers.set_ready(ready=not reason)
-            said = reason
-        await next_beat(READINESS_S)
+            reported = reason
+        await next_tick(READINESS_POLL_S)
 
 
-def _raft_options(config: NodeConfig, certificates: Certificates, *, replace: bool) -> RaftOptions:
+def _raft_options(
+    config: NodeConfig, certificates: CertificateReloader, *, replace: bool
+) -> RaftOptions:
     return RaftOptions(
         cluster_id=config.cluster_id,
         name=config.name,
@@ -234,7 +247,7 @@ def _raft_options(config: NodeConfig, certificates: Certificates, *, replace: bo
     )
 
 
-def _say_hello(config: NodeConfig) -> None:
+def _log_startup(config: NodeConfig) -> None:
     log.info(
         "node %s of cluster %s: clients at %s, officers at %s, peers at %s",
         config.name,

@@ -1,1 +1,1 @@
-"""What a node does for its callers, in the words of neither API."""
+"""The application layer: what a node does for its callers, independent of the gRPC APIs."""

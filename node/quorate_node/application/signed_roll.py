@@ -1,26 +1,24 @@
-"""What a node does for the signed roll: it hands on what others have signed, and shows its log."""
+"""The signed roll: proposes the changes that registrars and voters sign, and serves its log."""
 
 from collections.abc import Callable
-from datetime import UTC, datetime, timedelta
 from typing import NamedTuple
 
-import grpc
-
-from quorate_node.errors import Refusal
-from quorate_node.identity.identity import Identity
-from quorate_node.identity.signing import OfficerKey
+from quorate_common.data_format import DataFormat
+from quorate_node.application.queries import fit_page, format_time
+from quorate_node.auth.officers import OfficerKey
+from quorate_node.auth.tokens import TokenIssuer
+from quorate_node.errors import invalid_token
 from quorate_proto.internal import command_pb2 as pb
 from quorate_replication import Elections, NotCommitted, Outcome, Replica
-from quorate_replication.roster import WEIGHTED
 from quorate_replication.state import limits
-from quorate_replication.state.voter import Voter
+from quorate_replication.state.roll.voters import Voter
 
-PAGE_BYTES = 250 << 10
-"""Of the log's rows: one may have nearly as much."""
+MAX_PAGE_BYTES = 250 << 10
+"""A single row may be nearly this long."""
 
 
 class RollHead(NamedTuple):
-    """Where the log stands: see `quorate.v1.GetRollHeadResponse`."""
+    """The head of the roll's log; see `quorate.v1.GetRollHeadResponse`."""
 
     cluster: bytes
     seq: int
@@ -29,127 +27,141 @@ class RollHead(NamedTuple):
     root: bytes
 
 
-class SignedRollDesk:
-    """One node's part in it.
+class SignedRollApplication:
+    """Carries out requests about the signed roll.
 
-    Args:
-        replica: the replicated state.
-        identity: tokens, and which cluster this is.
-        clock_us: this machine's clock, microseconds since 1970 UTC.
-        check_clock: raises NotCommitted if that clock cannot be trusted.
+    `check_clock` raises NotCommitted if this machine's clock, `clock_us`, cannot be trusted.
     """
 
     def __init__(
         self,
         replica: Replica,
-        identity: Identity,
+        tokens: TokenIssuer,
         clock_us: Callable[[], int],
         check_clock: Callable[[], None],
     ) -> None:
         self._replica = replica
-        self._identity = identity
+        self._tokens = tokens
         self._clock_us = clock_us
         self._check_clock = check_clock
-        self._cluster = bytes.fromhex(identity.cluster_id)
+        self._cluster = bytes.fromhex(tokens.cluster_id)
+        self._first_cluster = b""  # cached: once the roll has an id, it never changes
 
-    async def signed_for(self) -> bytes:
-        """Return the id that officers sign for: the roll's first one outlives a recovery."""
-        return await self._replica.read(lambda state: state.signed.log.cluster) or self._cluster
+    async def signing_cluster_id(self) -> bytes:
+        """Return the cluster id that officers sign for. The roll's first id survives a recovery."""
+        if not self._first_cluster:
+            self._first_cluster = await self._replica.read(lambda state: state.signed.log.cluster)
+        return self._first_cluster or self._cluster
 
     async def head(self, timeout_s: float) -> RollHead:
-        """Return where the log stands. Raises NotCommitted."""
+        """Return the head of the roll's log. Raises NotCommitted."""
 
-        def look(state: Elections) -> RollHead:
+        def query(state: Elections) -> RollHead:
             log = state.signed.log
             cluster = log.cluster or self._cluster
             return RollHead(cluster, log.seq, log.before, len(log.rows), log.root)
 
-        return await self._replica.read_latest(look, timeout_s)
+        return await self._replica.read_latest(query, timeout_s)
 
     async def put_batch(
         self, batch: pb.PutRollBatch, signer: OfficerKey, timeout_s: float
     ) -> tuple[Outcome, int]:
-        """Do what a registrar has signed; return also the act that it fails by, or 0.
+        """Apply a registrar's batch. Raises ClusterError.
 
-        Raises ClusterError.
+        Returns the outcome, and the position of the entry that caused a rejection, or 0.
         """
-        self._check()
-        if not await self._replica.read(lambda state: signer.by in state.signed.signers):
-            entry = pb.EnterSigner(**signer._asdict())
-            await self._replica.propose(pb.Command(enter_signer=entry), timeout_s)
-        if batch.cluster != await self.signed_for():
+        self._check_writable()
+        await enter_signer(self._replica, signer, timeout_s)
+        if batch.cluster != await self.signing_cluster_id():
             return Outcome.CLUSTER_DIFFERS, 0
         command = pb.Command(put_roll_batch=batch, by=signer.by)
         outcome = await self._replica.propose(command, timeout_s)
         if outcome is Outcome.ACCEPTED:
             return outcome, 0
-        verdict = await self._replica.read(lambda state: state.signed.judge(batch))
-        return outcome, verdict.place if verdict.outcome is outcome else 0
+        verdict = await self._replica.read(lambda state: state.signed.check(batch))
+        return outcome, verdict.position if verdict.outcome is outcome else 0
 
-    async def replace_keys(self, wish: pb.ReplaceKeys, timeout_s: float) -> Outcome:
-        """Give a voter the keys that she has made. Raises ClusterError.
+    @property
+    def takes_details(self) -> bool:
+        """Whether every node can store voters' details."""
+        return self._replica.status.configuration.format >= DataFormat.ELECTORATES
 
-        Whether it can be is looked at here first: strangers may ask for it, and fill no log.
+    async def put_details(self, command: pb.PutVoterDetails, timeout_s: float) -> Outcome:
+        """Store display names and the lookup keys of codes. Raises ClusterError."""
+        self._check_clock()
+        if not self.takes_details:
+            raise NotCommitted(
+                "display names and logins by code alone need data format 5, which the cluster "
+                "enables once every node runs version 0.3 or newer; nothing was done"
+            )
+        return await self._replica.propose(pb.Command(put_voter_details=command), timeout_s)
+
+    async def replace_keys(self, command: pb.ReplaceKeys, timeout_s: float) -> Outcome:
+        """Replace a voter's keys with ones they generated. Raises ClusterError.
+
+        The request is checked before it is proposed, so anonymous clients cannot fill the log.
         """
-        self._check()
+        self._check_writable()
         verdict = await self._replica.read_latest(
-            lambda state: state.signed.judge_keys(wish), timeout_s
+            lambda state: state.signed.check_keys(command), timeout_s
         )
         if verdict is not Outcome.ACCEPTED:
             return verdict
-        return await self._replica.propose(pb.Command(replace_keys=wish), timeout_s)
+        return await self._replica.propose(pb.Command(replace_keys=command), timeout_s)
 
-    async def why_still(self, outcome: Outcome) -> str:
-        """Return for which elections the roll stands still, and until when; "" if it does not."""
+    async def why_frozen(self, outcome: Outcome) -> str:
+        """Return for which elections the roll is frozen and until when, or ""."""
         if outcome not in (Outcome.ROLL_FROZEN, Outcome.HAS_CAST):
             return ""
-        return await self._replica.read(_why_still)
+        return await self._replica.read(_describe_freezes)
 
     async def rows(self, after: int, timeout_s: float) -> tuple[list[bytes], int]:
-        """Return a page of the log, and where the next one begins (0: nowhere)."""
+        """Return a page of the log, and the start of the next page or 0."""
 
-        def look(state: Elections) -> tuple[list[bytes], int]:
-            rows, room = list[bytes](), PAGE_BYTES
+        def query(state: Elections) -> tuple[list[bytes], int]:
             log = state.signed.log.rows
-            for row in log[after : after + limits.LOOKED_AT]:
-                room -= len(row)
-                if rows and room < 0:
-                    break
-                rows.append(row)
+            rows = fit_page(log[after : after + limits.MAX_SCANNED], MAX_PAGE_BYTES, len)
             end = after + len(rows)
             return rows, end if end < len(log) else 0
 
-        return await self._replica.read_latest(look, timeout_s)
+        return await self._replica.read_latest(query, timeout_s)
 
     async def entry(self, token: bytes, timeout_s: float) -> Voter:
-        """Return the voter whose token it is. Raises Refusal and NotCommitted."""
+        """Return the voter that a token belongs to. Raises Refusal and NotCommitted."""
         self._check_clock()
-        bearer = self._identity.bearer(token, self._clock_us())
+        bearer = self._tokens.bearer(token, self._clock_us())
         found = None
         if bearer is not None:
             found = await self._replica.read_latest(
                 lambda state: state.roll.bearer(bearer.voter_name, bearer.key_version), timeout_s
             )
         if found is None:
-            raise Refusal(grpc.StatusCode.UNAUTHENTICATED, "the token is nobody's on the roll")
+            raise invalid_token()
         return found
 
-    def _check(self) -> None:
-        self._check_clock()  # a reading goes with everything that is proposed
-        if self._replica.status.roster.format < WEIGHTED:
+    def _check_writable(self) -> None:
+        self._check_clock()  # every proposal carries a clock reading
+        if self._replica.status.configuration.format < DataFormat.OFFICERS:
             raise NotCommitted(
                 "the signed roll is switched on once every node runs this version: see"
                 " `quorate status`; nothing was done"
             )
 
 
-def _why_still(state: Elections) -> str:
+async def enter_signer(replica: Replica, signer: OfficerKey, timeout_s: float) -> bytes:
+    """Return the id of an officer's certificate, adding it to the state if it is new."""
+    if not await replica.read(lambda state: signer.by in state.signed.signers):
+        entry = pb.EnterSigner(**signer._asdict())
+        await replica.propose(pb.Command(enter_signer=entry), timeout_s)
+    return signer.by
+
+
+def _describe_freezes(state: Elections) -> str:
     waits: list[str] = []
     for election_id, _ in state.freezes:
         election = state.by_id(election_id)
         if election is None:
             waits.append("until officers announce what it was frozen for, or thaw it")
         else:
-            end = datetime.fromtimestamp(0, UTC) + timedelta(microseconds=election.end_us)
-            waits.append(f"until the end of {election.name}, {end:%Y-%m-%d %H:%M} UTC")
+            waits.append(f"until the end of {election.name}, {format_time(election.end_us)}")
     return "; ".join(waits)

@@ -1,1 +1,1 @@
-"""The other things that one node needs, each a command of `quorate-node`."""
+"""The subcommands of `quorate-node`."""

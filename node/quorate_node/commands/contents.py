@@ -1,12 +1,11 @@
-"""`quorate-node contents`: what a state holds, in numbers; for `quorate restore` and `recover`.
+"""`quorate-node contents`: summarize a state, for `quorate restore` and `quorate recover`.
 
-The state is a backup's, from standard input, or that of a node that is down. It is read from its
-first to its last byte as a node would read it, so what this takes a node takes.
+The state comes from a backup on standard input, or from a stopped node. It is loaded in full, as a
+node would load it, so a node accepts whatever this command accepts.
 """
 
-import argparse
 import json
-import os
+import re
 import sys
 from collections.abc import Iterator
 from dataclasses import asdict
@@ -15,67 +14,67 @@ from hashlib import sha256
 from pathlib import Path
 from typing import BinaryIO
 
-from quorate_node.commands import outputs
+from quorate_common.files.writing import atomic_write
+from quorate_node.commands import streams
+from quorate_node.config import lock_data_dir
 from quorate_node.errors import SetupError
-from quorate_node.settings.data_folder import open_data_folder
 from quorate_replication.errors import EngineStartError
-from quorate_replication.raft.running.remains import remains_of
-from quorate_replication.roster import NOBODY, Seat
+from quorate_replication.machine import ElectionMachine
+from quorate_replication.membership import EMPTY_CONFIG, ClusterMember
+from quorate_replication.raft.bootstrap import salvage_node
 from quorate_replication.state import snapshot
 from quorate_replication.state.clock import NEVER_US
 from quorate_replication.state.election import Election
-from quorate_replication.state.elections import Elections
-from quorate_replication.storage.os_disk import OsDisk
+from quorate_replication.state.limits import SnapshotError
+from quorate_replication.state.machine import Elections
+from quorate_replication.storage.disk import OsDisk
 
 READ_BYTES = 1 << 20
 _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
+_TOO_NEW = re.compile(r"\bupdate (it|Quorate)\b|\bnewer (than|version)\b|\bit is too old\b")
 _EPILOG = """\
 exit status:
-  0   here it is
-  6   it is damaged, newer than this program, or can't be read
+  0   the summary was printed
+  6   it is newer than this program, can't be read, or is damaged (--of then prints
+      {"damaged": true})
   75  the node still runs
 """
 
 
 def main(arguments: list[str]) -> int:
     """Print one JSON document, and return the exit status."""
-    parser = argparse.ArgumentParser(
-        prog="quorate-node contents",
-        description="Tell as JSON what a state holds. Nothing is changed.",
-        epilog=_EPILOG,
-        formatter_class=argparse.RawDescriptionHelpFormatter,
-    )
+    description = "Summarize a backup's or a stopped node's state as JSON. Changes nothing."
+    parser = streams.make_parser("quorate-node contents", description, _EPILOG)
     parser.add_argument(
-        "--of", metavar="DIR", type=Path, help="a stopped node's data; else standard input"
+        "--of", metavar="DIR", type=Path, help="a stopped node's data folder (default: stdin)"
     )
     parser.add_argument("--to", metavar="FILE", type=Path, help="with --of: write the state there")
-    given = parser.parse_args(arguments)
-    try:
-        told = _read(sys.stdin.buffer) if given.of is None else _remains(given.of, given.to)
-    except SetupError as flaw:
-        outputs.complain(f"error: {flaw}\n")
-        return flaw.exit_status
-    outputs.tell(json.dumps(told) + "\n")
+    args = parser.parse_args(arguments)
+    summary = _read(sys.stdin.buffer) if args.of is None else _read_data_dir(args.of, args.to)
+    streams.print_result(json.dumps(summary) + "\n")
     return 0
 
 
 def _read(stream: BinaryIO) -> dict[str, object]:
     try:
         return _summary(snapshot.load(iter(lambda: stream.read(READ_BYTES), b"")))
-    except snapshot.SnapshotError as flaw:
-        raise SetupError(str(flaw)) from None
+    except SnapshotError as error:
+        raise SetupError(str(error)) from None
 
 
-def _remains(data: Path, target: Path | None) -> dict[str, object]:
+def _read_data_dir(data: Path, target: Path | None) -> dict[str, object]:
     if not data.is_dir():
         raise SetupError(f"{data} is not a folder")
-    with open_data_folder(data):
+    machine = ElectionMachine()
+    with lock_data_dir(data):
         try:
-            found = remains_of(OsDisk(data))
-        except EngineStartError as flaw:
-            raise SetupError(str(flaw)) from None
+            found = salvage_node(OsDisk(data), machine)
+        except EngineStartError as error:
+            if _is_damage(error):
+                streams.print_result(json.dumps({"damaged": True}) + "\n")
+            raise SetupError(str(error)) from None
         if target is not None:
-            _write(target, snapshot.dump(found.state))
+            _write(target, snapshot.dump(machine.state))
     member = found.member
     return {
         "cluster_id": member.cluster_id,
@@ -84,24 +83,29 @@ def _remains(data: Path, target: Path | None) -> dict[str, object]:
         "index": found.index,
         "term": found.term,
         "damage": found.damage,
-        "since": (member.roster.get(member.name) or Seat(member.name)).since,
+        "since": (member.config.get(member.name) or ClusterMember(member.name)).since,
         "incarnation": None if member.standing.is_new_disk else member.incarnation.hex(),
         "met": {name: known.incarnation.hex() for name, known in member.known.items()},
-        "seats": [asdict(seat) for seat in (found.state.roster or NOBODY).seats],
-        **_summary(found.state),
+        "seats": [
+            asdict(entry) for entry in (machine.state.cluster_config or EMPTY_CONFIG).members
+        ],
+        **_summary(machine.state),
     }
+
+
+def _is_damage(error: EngineStartError) -> bool:
+    """Return whether the data is at fault, rather than access to it or this program's age."""
+    cause = error.__cause__
+    if isinstance(cause, OSError):
+        return isinstance(cause, FileNotFoundError)
+    return not _TOO_NEW.search(str(error))
 
 
 def _write(target: Path, stream: Iterator[bytes]) -> None:
     try:
-        descriptor = os.open(target, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
-        with os.fdopen(descriptor, "wb") as file:
-            for piece in stream:
-                file.write(piece)
-            file.flush()
-            os.fsync(descriptor)
-    except OSError as flaw:
-        raise SetupError(f"cannot write {target}: {flaw.strerror}") from None
+        atomic_write(target, stream, replace=False)
+    except OSError as error:
+        raise SetupError(f"cannot write {target}: {error.strerror}") from None
 
 
 def _summary(state: Elections) -> dict[str, object]:
@@ -136,8 +140,6 @@ def _election(state: Elections, election: Election) -> dict[str, object]:
     }
 
 
-def _time(moment_us: int) -> str | None:
-    """Write a time as ISO 8601; None for none."""
-    if moment_us == NEVER_US:
-        return None
-    return (_EPOCH + timedelta(microseconds=moment_us)).isoformat()
+def _time(time_us: int) -> str | None:
+    """Format a time as ISO 8601, or return None if it is not set."""
+    return None if time_us == NEVER_US else (_EPOCH + timedelta(microseconds=time_us)).isoformat()

@@ -1,7 +1,7 @@
-"""`quorate-node examine DIR...`: whether nodes could start, for `quorate doctor`.
+"""`quorate-node examine DIR...`: check whether nodes could start, for `quorate doctor`.
 
-One process for all of them, since its start takes longer than most of what it does. It prints a
-line of JSON for each answer, at once: the settings of all first, which is quick, then the data.
+One process checks all folders, since startup dominates the cost. It prints a line of JSON for each
+result at once: first for all settings, which is quick, then for the data.
 """
 
 import argparse
@@ -9,11 +9,11 @@ import json
 from collections.abc import Callable
 from pathlib import Path
 
-from quorate_node.commands import outputs
-from quorate_node.commands.check_folder import CONFIG, look_into
+from quorate_node.commands import streams
+from quorate_node.commands.check import CONFIG, inspect_data_dir
+from quorate_node.config import load_config
 from quorate_node.errors import SetupError
-from quorate_node.process import check
-from quorate_node.settings.config import load_config
+from quorate_node.process import check_setup
 
 
 def main(arguments: list[str]) -> int:
@@ -26,24 +26,24 @@ def main(arguments: list[str]) -> int:
     )
     parser.add_argument("folders", metavar="DIR", type=Path, nargs="+", help="a node's folder")
     folders: list[Path] = parser.parse_args(arguments).folders
-    looks: dict[str, Callable[[Path], list[str]]] = {"settings": _settings, "data": _data}
-    for subject, look in looks.items():
+    checks: dict[str, Callable[[Path], list[str]]] = {"settings": _settings, "data": _data}
+    for subject, check in checks.items():
         for folder in folders:
             try:
-                problems = look(folder)
-            except SetupError as flaw:
-                problems = [str(flaw)]
-            told = {"folder": str(folder), "subject": subject, "problems": problems}
-            outputs.tell(json.dumps(told) + "\n")
+                problems = check(folder)
+            except SetupError as error:
+                problems = [str(error)]
+            entry = {"folder": str(folder), "subject": subject, "problems": problems}
+            streams.print_result(json.dumps(entry) + "\n")
     return 0
 
 
 def _settings(folder: Path) -> list[str]:
-    """Raises SetupError if a start would end with it."""
-    check(load_config(folder / CONFIG, {}))
+    """Raise SetupError if the settings would prevent a start."""
+    check_setup(load_config(folder / CONFIG, {}))
     return []
 
 
 def _data(folder: Path) -> list[str]:
-    """Raises SetupError if there are none."""
-    return look_into(folder).problems
+    """Return the problems in the data. Raises SetupError if there is no data."""
+    return inspect_data_dir(folder).problems

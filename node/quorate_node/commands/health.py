@@ -1,14 +1,12 @@
-"""`quorate-node health`: ask the node of this machine whether it should get ballots now.
+"""`quorate-node health`: ask the local node whether it is ready.
 
-For a container's health check, which runs it every few seconds: nothing heavy is imported. It goes
-through the node's own health service, at the officers' port with the node's certificate: strangers
-who crowd the voters' port must not make a node look ill. Lab mode has one port for all.
+A container's health check runs this every few seconds, so it imports nothing heavy. It calls the
+health service at the officers' port with the node's certificate, so that a flood at the voters'
+port cannot make the node look unhealthy. Lab mode has only one port.
 """
 
-import argparse
 import os
 import sys
-import tomllib
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Self
@@ -16,13 +14,17 @@ from typing import Any, Self
 import grpc
 from grpc_health.v1 import health_pb2
 
-from quorate_node.commands import outputs
-from quorate_node.services.health_names import READINESS
+from quorate_common.address import format_address, split_address
+from quorate_common.files.parsing import parse_toml
+from quorate_common.files.reading import read_bytes
+from quorate_node.commands import streams
+from quorate_node.services import READINESS
 
 EXIT_READY, EXIT_NOT_READY, EXIT_UNFIT = 0, 1, 6
 ADDRESS_VARIABLE = "QUORATE_NODE_LISTEN__{}"
 TIMEOUT_S = 5.0
-_DIRECT = (  # never through a proxy of the environment: http_proxy..., GRPC_ADDRESS_HTTP_PROXY
+# Ignore proxy settings in the environment.
+_DIRECT = (
     ("grpc.enable_http_proxy", 0),
     ("grpc.address_http_proxy_enabled_addresses", ""),
 )
@@ -36,12 +38,12 @@ exit status:
 
 
 class HealthError(Exception):
-    """It can't be asked; the message says why, in one line."""
+    """The node's settings or credentials cannot be read."""
 
 
 @dataclass(frozen=True, slots=True)
-class _Door:
-    """Where this node listens, and how it and we know one another."""
+class _Target:
+    """The node's address, name and TLS credentials."""
 
     address: str
     name: str
@@ -51,23 +53,23 @@ class _Door:
     def of(cls, config: Path) -> Self:
         """Read the node's settings. Raises HealthError."""
         try:
-            settings = tomllib.loads(config.read_text(encoding="utf-8"))
+            settings = parse_toml(read_bytes(config))
             port = "client" if settings.get("lab") else "officer"
             variable = ADDRESS_VARIABLE.format(port.upper())
             address = os.environ.get(variable) or _text(settings["listen"][port])
             credentials = None
             if not settings.get("lab"):
                 files = (settings["tls"][name] for name in ("ca", "key", "certificate"))
-                pems = ((config.parent / _text(file)).read_bytes() for file in files)
+                pems = (read_bytes(config.parent / _text(file)) for file in files)
                 credentials = grpc.ssl_channel_credentials(*pems)
-            return cls(_dialled(address), _text(settings["name"]), credentials)
-        except OSError as flaw:
-            raise HealthError(f"cannot read {flaw.filename}: {flaw.strerror}") from None
+            return cls(_dial_address(address), _text(settings["name"]), credentials)
+        except OSError as error:
+            raise HealthError(f"cannot read {error.filename}: {error.strerror}") from None
         except (ValueError, KeyError, TypeError):
             raise HealthError(f"{config} is not a node's configuration") from None
 
     def open(self) -> grpc.Channel:
-        """Return a channel to it."""
+        """Open a channel to the node."""
         if self.credentials is None:
             return grpc.insecure_channel(self.address, _DIRECT)
         # A certificate names its node, whatever address is dialled.
@@ -77,25 +79,21 @@ class _Door:
 
 def main(arguments: list[str]) -> int:
     """Print one line, and return the exit status."""
-    parser = argparse.ArgumentParser(
-        prog="quorate-node health",
-        description="Ask a node that runs on this machine whether it should get ballots now.",
-        epilog=_EPILOG,
-        formatter_class=argparse.RawDescriptionHelpFormatter,
-    )
+    description = "Ask a node on this machine whether it is ready for ballots."
+    parser = streams.make_parser("quorate-node health", description, _EPILOG)
     parser.add_argument("--config", type=Path, required=True, help="the node's TOML file")
-    given = parser.parse_args(arguments)
+    args = parser.parse_args(arguments)
     try:
-        ready, told = _ask(_Door.of(given.config))
-    except HealthError as flaw:
-        outputs.complain(f"error: {flaw}\n")
+        ready, message = _ask(_Target.of(args.config))
+    except HealthError as error:
+        streams.print_error(f"error: {error}\n")
         return EXIT_UNFIT
-    outputs.tell(f"{told}\n")
+    streams.print_result(f"{message}\n")
     return EXIT_READY if ready else EXIT_NOT_READY
 
 
-def _ask(door: _Door) -> tuple[bool, str]:
-    with door.open() as channel:
+def _ask(target: _Target) -> tuple[bool, str]:
+    with target.open() as channel:
         check: grpc.UnaryUnaryMultiCallable[Any, Any] = channel.unary_unary(
             "/grpc.health.v1.Health/Check",
             request_serializer=health_pb2.HealthCheckRequest.SerializeToString,
@@ -103,23 +101,23 @@ def _ask(door: _Door) -> tuple[bool, str]:
         )
         try:
             reply = check(health_pb2.HealthCheckRequest(service=READINESS), timeout=TIMEOUT_S)
-        except grpc.RpcError as flaw:
-            return False, f"{door.name} does not answer at {door.address}: {_reason(flaw)}"
+        except grpc.RpcError as error:
+            return False, f"{target.name} does not answer at {target.address}: {_reason(error)}"
     ready = reply.status == health_pb2.HealthCheckResponse.SERVING
-    return ready, f"{door.name} is {'ready' if ready else 'not ready; its log says why'}"
+    return ready, f"{target.name} is {'ready' if ready else 'not ready; its log says why'}"
 
 
-def _reason(flaw: grpc.RpcError) -> str:
-    if "certificate has expired" in (flaw.details() or ""):  # gRPC has no code for it
+def _reason(error: grpc.RpcError) -> str:
+    if "certificate has expired" in (error.details() or ""):  # gRPC has no code for it
         return "its certificate has expired; renew it: quorate certificate renew DIR"
-    return str(flaw.code().name)
+    return str(error.code().name)
 
 
-def _dialled(listened: str) -> str:
-    """Return the address to dial for one that is listened on: any of this machine's is its own."""
-    host, _, port = listened.rpartition(":")
-    loopback = {"0.0.0.0": "127.0.0.1", "[::]": "127.0.0.1"}  # noqa: S104 - read, not bound
-    return f"{loopback.get(host, host)}:{port}"
+def _dial_address(listen_address: str) -> str:
+    """Return the address to dial for a listen address. A wildcard becomes loopback."""
+    host, port = split_address(listen_address)
+    loopback = {"0.0.0.0": "127.0.0.1", "::": "127.0.0.1"}  # noqa: S104 - compared, not bound
+    return format_address(loopback.get(host, host), port)
 
 
 def _text(value: object) -> str:

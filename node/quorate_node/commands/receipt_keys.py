@@ -1,24 +1,24 @@
-"""`quorate-node receipt-key`: takes a node's key for receipts out of its folder, or puts it in.
+"""`quorate-node receipt-key`: export or import a node's receipt key.
 
-Rule 1: outside of the folder the key is encrypted, with a passphrase that comes on standard input.
-Rule 2: a key that is replaced stays beside the new one: a definition may name it.
+Rule 1: outside the data folder the key is encrypted, with a passphrase from standard input.
+Rule 2: a replaced key is kept beside the new one, because a definition may name it.
 """
 
-import argparse
-import os
 import sys
 from pathlib import Path
 
-from quorate_node.commands import outputs
+from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
+
+from quorate_common.files.reading import MIB, format_size, read_bytes
+from quorate_common.files.writing import atomic_write
+from quorate_node.commands import streams
+from quorate_node.config import load_config, lock_data_dir
 from quorate_node.errors import SetupError
 from quorate_node.sealed import receipt_key
-from quorate_node.settings.config import load_config
-from quorate_node.settings.data_folder import open_data_folder
-from quorate_replication.storage.files import replace
-from quorate_replication.storage.os_disk import OsDisk
+from quorate_replication.storage.disk import OsDisk, replace_file
 
-SHORTEST = 12
-"""Characters of a passphrase: whoever finds the file may try as many as she likes."""
+MIN_PASSPHRASE_CHARACTERS = 12
+"""An exported file can be attacked offline."""
 _EPILOG = """\
 The passphrase is the first line of standard input; `quorate node` asks for it.
 
@@ -30,72 +30,78 @@ exit status:
 
 
 def main(arguments: list[str]) -> int:
-    """Do it; return the exit status."""
-    parser = argparse.ArgumentParser(
-        prog="quorate-node receipt-key",
-        description="Export the key that a node signs receipts with, or bring it back after its"
-        " disk was lost. Definitions of sealed elections name it.",
-        epilog=_EPILOG,
-        formatter_class=argparse.RawDescriptionHelpFormatter,
+    """Export or import the key, and return the exit status."""
+    description = (
+        "Export the key that a node signs receipts with, or bring it back after its disk was lost."
+        " Definitions of sealed elections name it."
     )
+    parser = streams.make_parser("quorate-node receipt-key", description, _EPILOG)
     parser.add_argument("action", choices=["export", "import"])
     parser.add_argument("file", type=Path, help="the encrypted key (PEM)")
     parser.add_argument("--config", type=Path, required=True, help="the node's TOML file")
     given = parser.parse_args(arguments)
-    try:
-        config = load_config(given.config, {})
-        if given.action == "export":
-            told = _export(config.data_dir, given.file)
-        else:
-            with open_data_folder(config.data_dir):
-                told = _import(config.data_dir, given.file)
-    except SetupError as flaw:
-        outputs.complain(f"error: {flaw}\n")
-        return flaw.exit_status
-    outputs.tell(f"{config.name}: {told}\n")
+    config = load_config(given.config, {})
+    if given.action == "export":
+        message = _export(config.data_dir, given.file)
+    else:
+        with lock_data_dir(config.data_dir):
+            message = _import(config.data_dir, given.file)
+    streams.print_result(f"{config.name}: {message}\n")
     return 0
 
 
 def _export(data: Path, target: Path) -> str:
     if not receipt_key.has_key(data):
-        raise SetupError(f"{data} has no key for receipts: the node makes it at its first start")
+        raise SetupError(f"{data} has no receipt key yet: the node creates it on its first start")
     if target.exists():
-        raise SetupError(f"{target} is there already; give another name")
-    key, passphrase = receipt_key.own_key(data), _passphrase()
+        raise SetupError(f"{target} already exists; choose another name")
+    key, passphrase = receipt_key.load_or_create_key(data), _passphrase()
     try:
-        with os.fdopen(os.open(target, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "wb") as file:
-            file.write(receipt_key.encrypted(key, passphrase))
-            file.flush()
-            os.fsync(file.fileno())
-    except OSError as flaw:
-        raise SetupError(f"cannot write {target}: {flaw.strerror}") from None
-    return f"its key for receipts is in {target}; keep it away from this machine"
+        atomic_write(target, receipt_key.to_encrypted_pem(key, passphrase), replace=False)
+    except OSError as error:
+        raise SetupError(f"cannot write {target}: {error.strerror}") from None
+    _note_exported(data, key)
+    return f"its receipt key is in {target}; keep it away from this machine"
 
 
 def _import(data: Path, source: Path) -> str:
     try:
-        with source.open("rb") as file:
-            pem = file.read(receipt_key.MOST_BYTES)
-    except OSError as flaw:
-        raise SetupError(f"cannot read {source}: {flaw.strerror}") from None
-    key = receipt_key.read(pem, _passphrase(), str(source))
+        pem = read_bytes(source, receipt_key.MAX_KEY_BYTES)
+    except OSError as error:
+        raise SetupError(f"cannot read {source}: {error.strerror}") from None
+    key = receipt_key.from_pem(pem, _passphrase(), str(source))
     try:
         if receipt_key.has_key(data):
-            present = receipt_key.own_key(data)
+            present = receipt_key.load_or_create_key(data)
             if present.private_bytes_raw() == key.private_bytes_raw():
-                return "it has this key for receipts already"
+                _note_exported(data, key)
+                return "it already has this receipt key"
             former = f"former-{present.public_key().public_bytes_raw().hex()[:16]}.pem"
-            disk = OsDisk(receipt_key.folder_in(data))
-            replace(disk, former, (data / receipt_key.FOLDER / receipt_key.NAME).read_bytes())
-        receipt_key.keep(data, key)
-    except OSError as flaw:
-        raise SetupError(f"cannot write in {data}: {flaw.strerror}") from None
-    return "it has its key for receipts back"
+            disk = OsDisk(receipt_key.receipts_dir(data))
+            replace_file(disk, former, read_bytes(data / receipt_key.FOLDER / receipt_key.NAME))
+        receipt_key.save_key(data, key)
+    except OSError as error:
+        raise SetupError(f"cannot write in {data}: {error.strerror}") from None
+    _note_exported(data, key)
+    return "its receipt key is restored"
+
+
+def _note_exported(data: Path, key: Ed25519PrivateKey) -> None:
+    try:
+        receipt_key.mark_exported(data, key.public_key().public_bytes_raw())
+    except OSError as error:  # the export itself succeeded
+        streams.print_error(
+            f"warning: cannot record in {data} that a copy exists: {error.strerror}\n"
+        )
 
 
 def _passphrase() -> str:
-    """Read it. Raises SetupError."""
-    given = sys.stdin.readline().rstrip("\n")
-    if len(given) < SHORTEST:
-        raise SetupError(f"a passphrase has {SHORTEST} characters or more")
+    """Read the passphrase from standard input. Raises SetupError."""
+    given = sys.stdin.readline(MIB + 1).rstrip("\n")
+    if len(given) > MIB:
+        raise SetupError(f"the passphrase is longer than {format_size(MIB)}")
+    if len(given) < MIN_PASSPHRASE_CHARACTERS:
+        raise SetupError(
+            f"the passphrase must have at least {MIN_PASSPHRASE_CHARACTERS} characters"
+        )
     return given

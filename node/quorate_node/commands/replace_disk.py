@@ -1,28 +1,25 @@
-"""`quorate-node replace`: say once that a node's disk was lost, for the start that comes next.
+"""`quorate-node replace`: mark an empty data folder as the replacement of a lost disk.
 
-For nodes that something else starts, with a command line that stays the same (a container, a
-service of the system). It is what `quorate-node --replace` does first, and then ends.
+It does the first step of `quorate-node --replace` and exits. This suits containers and system
+services, whose command line is fixed.
 """
 
-import argparse
 import secrets
 from pathlib import Path
 
-from quorate_node.commands import outputs
+from quorate_node.cluster.bootstrap import listed_members
+from quorate_node.commands import streams
+from quorate_node.config import NodeConfig, load_config, lock_data_dir
 from quorate_node.errors import SetupError
-from quorate_node.members.own_seat import listed_members
-from quorate_node.process import check
-from quorate_node.settings.config import NodeConfig, load_config
-from quorate_node.settings.data_folder import open_data_folder
+from quorate_node.process import check_setup
 from quorate_replication.errors import EngineStartError
-from quorate_replication.storage.member.folder import NEWBORN
-from quorate_replication.storage.member.member_file import INCARNATION_BYTES
-from quorate_replication.storage.member.membership import Membership
-from quorate_replication.storage.os_disk import OsDisk
-from quorate_replication.wire.messages import Standing
+from quorate_replication.storage.data_dir import BOOTSTRAP_MARKER
+from quorate_replication.storage.disk import OsDisk
+from quorate_replication.storage.identity import NodeIdentity
+from quorate_replication.transport.messages import INCARNATION_BYTES, Standing
 
 _EPILOG = """\
-Never where the old disk may come back, and with one node at a time while the others are well.
+Never use this if the old disk may come back. Replace one node at a time, with the others ready.
 
 exit status:
   0   done, or it was done before
@@ -33,45 +30,38 @@ exit status:
 
 def main(arguments: list[str]) -> int:
     """Mark an empty data folder; return the exit status."""
-    parser = argparse.ArgumentParser(
-        prog="quorate-node replace",
-        description="Mark a node's empty data folder as the replacement of a disk that was lost: "
-        "once it is started, the node gets everything from the others, and votes when it has it.",
-        epilog=_EPILOG,
-        formatter_class=argparse.RawDescriptionHelpFormatter,
+    description = (
+        "Mark a node's empty data folder as the replacement of a disk that was lost: on its next "
+        "start the node copies everything from the others, and votes once caught up."
     )
+    parser = streams.make_parser("quorate-node replace", description, _EPILOG)
     parser.add_argument("--config", type=Path, required=True, help="the node's TOML file")
-    given = parser.parse_args(arguments)
-    try:
-        config = load_config(given.config, {})
-        check(config)
-        with open_data_folder(config.data_dir):
-            _mark(config)
-    except SetupError as flaw:
-        outputs.complain(f"error: {flaw}\n")
-        return flaw.exit_status
-    outputs.tell(f"{config.name} has a new disk: it will catch up before it votes\n")
+    config = load_config(parser.parse_args(arguments).config, {})
+    check_setup(config)
+    with lock_data_dir(config.data_dir):
+        _mark(config)
+    streams.print_result(f"{config.name} has a new disk: it will catch up before it votes\n")
     return 0
 
 
 def _mark(config: NodeConfig) -> None:
-    """Raises SetupError if the folder holds what counts."""
+    """Mark the folder. Raises SetupError if it already holds a member's data."""
     disk = OsDisk(config.data_dir)
-    if NEWBORN in disk.names():
-        raise SetupError(f"{config.data_dir} is new, no replacement: start {config.name} as it is")
+    if BOOTSTRAP_MARKER in disk.names():
+        raise SetupError(f"{config.data_dir} is new and replaces no disk: just start {config.name}")
     try:
-        membership = Membership.open(
+        membership = NodeIdentity.open(
             disk,
             cluster_id=config.cluster_id,
             name=config.name,
             listed=listed_members(config),
             fresh_incarnation=secrets.token_bytes(INCARNATION_BYTES),
-            replace=True,
+            replacing=True,
         )
-    except EngineStartError as flaw:
-        raise SetupError(str(flaw)) from None
+    except EngineStartError as error:
+        raise SetupError(str(error)) from None
     if membership.standing is not Standing.REPLACING:
         raise SetupError(
-            f"{config.data_dir} is not empty: it holds what {config.name} votes with; nothing was"
+            f"{config.data_dir} is not empty: it holds the data of {config.name}; nothing was"
             " changed"
         )

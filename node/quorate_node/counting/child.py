@@ -1,36 +1,89 @@
-"""What counts one election: its parts come in on standard input, its result goes out.
+"""The child process that counts one election, at low priority, without blocking the node.
 
-Each part has its length before it (4 bytes): the definition, the number of ballots (as text), and
-then what was answered, as in a snapshot. It never holds up the node, nor takes a core from it.
+Standard input has the definition, its `CountFacts` as JSON, and the answers in snapshot
+format. Each part has a 4-byte length prefix. The result goes to standard output.
+
+The result is canonical JSON: the same bytes for node and auditor.
 """
 
+import json
 import os
 import sys
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
+from hashlib import sha256
 from struct import Struct
 from typing import BinaryIO
 
-from quorate_node.counting.outcome import result_of
+from quorate_counting.answers import Profile
+from quorate_counting.counter import count
+from quorate_counting.definition import Definition
+from quorate_counting.rules import Headcount
 from quorate_proto.internal.snapshot_pb2 import ProfileChunk
-from quorate_replication.state.contests.terms import terms
+from quorate_proto.signing.encoding import to_base64, to_json
+from quorate_replication.state.ballot_box.contest import CountFacts, parse_definition
+
+
+def result_of(
+    definition: bytes, terms: Definition, profiles: Sequence[Profile], facts: CountFacts
+) -> bytes:
+    """Count every question of an election. `terms` is the parsed `definition`.
+
+    Lots are seeded with the hash of the definition, which is fixed, and the hash of all answers,
+    which nobody knows before the last ballot.
+    """
+    named = sha256(definition).digest()
+    counted = [
+        count(question, profile, named, facts.context(terms, question)).as_json(question)
+        for question, profile in zip(terms.questions, profiles, strict=True)
+    ]
+    return encode_result(named, terms, counted, facts.voted, facts.electorate)
+
+
+def encode_result(
+    named: bytes,
+    terms: Definition,
+    counted: Sequence[Mapping[str, object]],
+    voted: Headcount,
+    electorate: Headcount,
+) -> bytes:
+    """Return the result of the election whose definition has the hash `named`.
+
+    Only a definition of version 2 states the electorate. If it uses no weights, all of them are 1.
+    """
+    fields = {"definition": to_base64(named), "questions": list(counted), "voted": voted.voters}
+    if terms.version == 1:
+        return to_json(fields)
+    if not terms.uses_weights:
+        voted, electorate = (Headcount(each.voters, each.voters) for each in (voted, electorate))
+    return to_json(fields | {"electorate": electorate._asdict(), "voted_weight": voted.weight})
+
 
 LENGTH = Struct("<I")
 NICE = 10
 
 
 def main() -> None:
-    """Count what comes in."""
-    with suppress(OSError):  # where a service may not even do that
+    """Count the election on standard input."""
+    with suppress(OSError):  # a sandbox may forbid it
         os.nice(NICE)
     parts = _parts(sys.stdin.buffer)
-    definition, voted = next(parts), int(next(parts))
-    questions = terms(definition).questions
-    profiles = [dict[bytes, int]() for _ in questions]
+    definition, facts = next(parts), _read_facts(next(parts))
+    terms = parse_definition(definition)
+    profiles = [dict[bytes, int]() for _ in terms.questions]
     for part in parts:
         chunk = ProfileChunk.FromString(part)
         profiles[chunk.question].update((each.packed, each.weight) for each in chunk.entries)
-    sys.stdout.buffer.write(result_of(definition, questions, profiles, voted))
+    sys.stdout.buffer.write(result_of(definition, terms, profiles, facts))
+
+
+def _read_facts(written: bytes) -> CountFacts:
+    # A running node of release 0.2 starts this module once its package is upgraded. It sends only
+    # the number of ballots, which is all that its elections need.
+    if written.isdigit():
+        return CountFacts(Headcount(int(written), int(written)), Headcount(), {})
+    voted, electorate, withdrawn = json.loads(written)
+    return CountFacts(Headcount(*voted), Headcount(*electorate), withdrawn)
 
 
 def _parts(stream: BinaryIO) -> Iterator[bytes]:

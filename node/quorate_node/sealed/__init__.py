@@ -1,1 +1,1 @@
-"""Sealed elections at a node: what it signs, and the files beside the log."""
+"""A node's part in sealed elections: receipts, attestations and the record."""

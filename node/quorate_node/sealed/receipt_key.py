@@ -1,10 +1,11 @@
-"""The key that a node signs receipts with, and all else that it says of sealed elections.
+"""The Ed25519 key with which a node signs receipts and attestations.
 
-It is no TLS key, which is renewed: definitions name this one for as long as their elections last.
-So it outlives a lost disk, when the operator has exported it and brings it back.
+Unlike the TLS key it is never renewed, because definitions name it for as long as their elections
+last. It survives a lost disk only if the operator has exported it.
 """
 
 import logging
+import os
 from pathlib import Path
 
 from cryptography.exceptions import UnsupportedAlgorithm
@@ -18,75 +19,92 @@ from cryptography.hazmat.primitives.serialization import (
     load_pem_private_key,
 )
 
-from quorate_node.errors import SetupError, setup_error
-from quorate_replication.storage.files import read_whole, replace
-from quorate_replication.storage.os_disk import OsDisk
+from quorate_node.errors import SetupError, setup_error, setup_errors
+from quorate_replication.storage.disk import OsDisk, read_whole, replace_file
 
 log = logging.getLogger(__name__)
 
 FOLDER = "receipts"
-"""In the data folder: what this node has signed, and with which key."""
+"""The subfolder of the data folder with the key and the signed log."""
 NAME = "key.pem"
-MOST_BYTES = 4096
+MAX_KEY_BYTES = 4096
 
 
-def folder_in(data: Path) -> Path:
-    """Return the folder for a node's receipts; it is made if it is not there. Raises SetupError."""
+def receipts_dir(data: Path) -> Path:
+    """Return the receipts folder, creating it if necessary. Raises SetupError."""
     folder = data / FOLDER
-    try:
+    with setup_errors(f"cannot make {folder}"):
         if not folder.is_dir():
             folder.mkdir(mode=0o700)
             OsDisk(data).sync_folder()
-    except OSError as flaw:
-        raise setup_error(f"cannot make {folder}: {flaw.strerror}", flaw) from None
     return folder
 
 
-def own_key(data: Path) -> Ed25519PrivateKey:
-    """Return the node's key; at its first start it is made. Raises SetupError."""
-    disk = OsDisk(folder_in(data))
+def load_or_create_key(data: Path) -> Ed25519PrivateKey:
+    """Return the node's key, generating it on the first start. Raises SetupError."""
+    disk = OsDisk(receipts_dir(data))
     try:
         if NAME not in disk.names():
-            keep(data, Ed25519PrivateKey.generate())
+            save_key(data, Ed25519PrivateKey.generate())
             log.info(
-                "this node has a new key for receipts: keep a copy, for when its disk is lost"
+                "this node has a new receipt key: keep a copy in case its disk is lost"
                 " (quorate node export-receipt-key)"
             )
-        return read(read_whole(disk, NAME, MOST_BYTES), None, f"{disk.path}/{NAME}")
-    except (OSError, ValueError) as flaw:
-        raise setup_error(f"cannot use {disk.path}/{NAME}: {flaw}", flaw) from None
+        return from_pem(read_whole(disk, NAME, MAX_KEY_BYTES), None, f"{disk.path}/{NAME}")
+    except (OSError, ValueError) as error:
+        raise setup_error(f"cannot use {disk.path}/{NAME}: {error}", error) from None
 
 
 def has_key(data: Path) -> bool:
-    """Tell whether a data folder has a key for receipts."""
+    """Return whether a data folder has a key for receipts."""
     return (data / FOLDER / NAME).exists()
 
 
-def keep(data: Path, key: Ed25519PrivateKey) -> None:
-    """Put a key into a data folder; it is there for good when this returns. Raises OSError."""
-    folder = folder_in(data)
-    replace(OsDisk(folder), NAME, written(key, NoEncryption()))
+def save_key(data: Path, key: Ed25519PrivateKey) -> None:
+    """Write a key durably into a data folder. Raises OSError."""
+    folder = receipts_dir(data)
+    replace_file(OsDisk(folder), NAME, to_pem(key, NoEncryption()))
 
 
-def written(key: Ed25519PrivateKey, encryption: KeySerializationEncryption) -> bytes:
+def mark_exported(data: Path, public_key: bytes) -> None:
+    """Record that a copy of this key exists outside the data folder. Raises OSError."""
+    marker = _export_marker(data, public_key)
+    marker.touch(0o600)
+    if os.geteuid() == 0:  # leave no file of root's in another user's folder
+        owner = marker.parent.stat()
+        os.chown(marker, owner.st_uid, owner.st_gid, follow_symlinks=False)
+
+
+def was_exported(data: Path, public_key: bytes) -> bool:
+    """Return whether `mark_exported` was called for this key."""
+    return os.path.lexists(_export_marker(data, public_key))
+
+
+def _export_marker(data: Path, public_key: bytes) -> Path:
+    return data / FOLDER / f"exported-{public_key.hex()[:16]}"
+
+
+def to_pem(key: Ed25519PrivateKey, encryption: KeySerializationEncryption) -> bytes:
     """Return a key as PEM."""
     return key.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, encryption)
 
 
-def encrypted(key: Ed25519PrivateKey, passphrase: str) -> bytes:
-    """Return a key as PEM that only the passphrase opens."""
-    return written(key, BestAvailableEncryption(passphrase.encode()))
+def to_encrypted_pem(key: Ed25519PrivateKey, passphrase: str) -> bytes:
+    """Return a key as PEM, encrypted with the passphrase."""
+    return to_pem(key, BestAvailableEncryption(passphrase.encode()))
 
 
-def read(pem: bytes, passphrase: str | None, where: str) -> Ed25519PrivateKey:
+def from_pem(pem: bytes, passphrase: str | None, where: str) -> Ed25519PrivateKey:
     """Return the key in a PEM file. Raises SetupError."""
     try:
         key = load_pem_private_key(pem, None if passphrase is None else passphrase.encode())
     except TypeError:
-        raise SetupError(f"{where}: a key that is encrypted, or is not, where it should") from None
+        raise SetupError(
+            f"{where}: the key must be encrypted for an import, and unencrypted in the data folder"
+        ) from None
     except (ValueError, UnsupportedAlgorithm):
         wrong = "" if passphrase is None else ", or the passphrase is wrong"
-        raise SetupError(f"{where}: no key of a node that can be read{wrong}") from None
+        raise SetupError(f"{where}: not a readable receipt key{wrong}") from None
     if not isinstance(key, Ed25519PrivateKey):
-        raise SetupError(f"{where}: a key of another kind, not one for receipts (Ed25519)")
+        raise SetupError(f"{where}: not a receipt key (Ed25519)")
     return key

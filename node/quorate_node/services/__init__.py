@@ -1,1 +1,10 @@
-"""The gRPC services of a node: the course's and the native ones."""
+"""The gRPC services of a node: the course's and the native ones.
+
+The names for health checks are here, with no imports, so that the health command starts quickly.
+"""
+
+LIVENESS = ""
+"""The process is running."""
+
+READINESS = "quorate.v1.BallotService"
+"""The node should get ballots now."""

@@ -1,94 +1,93 @@
-"""`quorate.v1.BallotService`: casting ballots, and asking what became of one."""
+"""`quorate.v1.BallotService` and `SealedBallotService`: casting ballots and checking their status.
 
+Casting a sealed ballot needs no login:
+
+Rule 1: a caller without a validly signed ballot learns nothing about anybody's ballot.
+Rule 2: an invalid signature is refused here and never reaches the log.
+"""
+
+import asyncio
 from collections.abc import AsyncIterator, Sequence
 from typing import TypeVar
 
-from quorate_node.application.application import Application
-from quorate_node.application.papers import Ballot
+from quorate_node.application.voting import Application, Ballot
 from quorate_node.errors import Refusal
-from quorate_node.services.calls import (
+from quorate_node.sealed.receipts import ReceiptCollector, has_valid_signature
+from quorate_node.services.common import (
     Context,
-    answers,
+    call_timeout,
+    check_count,
     check_request_id,
     check_well_formed,
-    time_for,
+    outcome_table,
+    streaming_rpc,
+    unary_rpc,
 )
-from quorate_node.services.many import check_count, talks
+from quorate_proto.internal import command_pb2 as commands
 from quorate_proto.v1 import ballot_pb2 as pb
-from quorate_proto.v1 import ballot_pb2_grpc
-from quorate_replication import NotCommitted, Outcome, OutcomeUnknown
+from quorate_proto.v1 import ballot_pb2_grpc, sealed_pb2, sealed_pb2_grpc
+from quorate_replication import ClusterError, NotCommitted, Outcome, OutcomeUnknown
+from quorate_replication.state.ballot_box.sealed import AcceptedBallot
 
 Answers = TypeVar("Answers", pb.BatchCastBallotsResponse, pb.CastBallotsResponse)
 
-_CAST = {
-    Outcome.ACCEPTED: pb.CAST_BALLOT_OUTCOME_COUNTED,
-    Outcome.INVALID_TOKEN: pb.CAST_BALLOT_OUTCOME_INVALID_TOKEN,
-    Outcome.ELECTION_NOT_FOUND: pb.CAST_BALLOT_OUTCOME_ELECTION_NOT_FOUND,
-    Outcome.GROUP_NOT_ALLOWED: pb.CAST_BALLOT_OUTCOME_GROUP_NOT_ALLOWED,
-    Outcome.ELECTION_CLOSED: pb.CAST_BALLOT_OUTCOME_ELECTION_CLOSED,
-    Outcome.ALREADY_CAST: pb.CAST_BALLOT_OUTCOME_ALREADY_CAST,
-    Outcome.CHOICE_NOT_FOUND: pb.CAST_BALLOT_OUTCOME_CHOICE_NOT_FOUND,
-    Outcome.ELECTION_ANNULLED: pb.CAST_BALLOT_OUTCOME_ELECTION_ANNULLED,
-    Outcome.ELECTION_NOT_OPEN: pb.CAST_BALLOT_OUTCOME_ELECTION_NOT_OPEN,
-    Outcome.VOTE_INVALID: pb.CAST_BALLOT_OUTCOME_VOTE_INVALID,
-}
+_CAST = outcome_table(pb.CastBallotOutcome, ACCEPTED="COUNTED")
 
 
 class BallotService(ballot_pb2_grpc.BallotServiceServicer):
-    """Casting, one ballot or many at a time, and asking what became of one."""
+    """Casts and checks unsealed ballots."""
 
     def __init__(self, application: Application) -> None:
         self._application = application
 
-    @answers
+    @unary_rpc
     async def CastBallot(
         self, request: pb.CastBallotRequest, context: Context
     ) -> pb.CastBallotResponse:
-        """Cast a ballot, once, however often it is asked for under one id."""
+        """Cast a ballot. The call is idempotent by request id."""
         ballot, answer = _ballot(request), pb.CastBallotResponse()
-        (outcome,) = await self._application.cast((ballot,), time_for(context))
+        (outcome,) = await self._application.cast((ballot,), call_timeout(context))
         await self._fill_in(answer, ballot, check_well_formed(outcome))
         return answer
 
-    @answers
+    @unary_rpc
     async def BatchCastBallots(
         self, request: pb.BatchCastBallotsRequest, context: Context
     ) -> pb.BatchCastBallotsResponse:
-        """Cast ballots together."""
         return await self._cast_all(request.ballots, pb.BatchCastBallotsResponse(), context)
 
-    @talks
+    @streaming_rpc
     async def CastBallots(
         self, request_iterator: AsyncIterator[pb.CastBallotsRequest], context: Context
     ) -> AsyncIterator[pb.CastBallotsResponse]:
-        """Cast together what has come so far, and answer it."""
+        """Cast a stream of ballots, in batches as they arrive."""
         async for request in request_iterator:
             yield await self._cast_all(request.ballots, pb.CastBallotsResponse(), context)
 
     async def _cast_all(
-        self, requests: Sequence[pb.CastBallotRequest], told: Answers, context: Context
+        self, requests: Sequence[pb.CastBallotRequest], response: Answers, context: Context
     ) -> Answers:
-        """Cast ballots in one entry of the log; a mistake in one is told in its own answer."""
+        """Cast ballots in one log entry. An invalid ballot is refused in its own response."""
         check_count(requests)
-        ballots, theirs, add = list[Ballot](), list[pb.CastBallotResponse](), told.answers.add
+        ballots, slots, add = list[Ballot](), list[pb.CastBallotResponse](), response.answers.add
         for request in requests:
             try:
                 ballots.append(_ballot(request))
-                theirs.append(add())
-            except Refusal as flaw:
-                add(refused_because=str(flaw))
-        outcomes = await self._application.cast(ballots, time_for(context))
+                slots.append(add())
+            except Refusal as error:
+                add(refused_because=str(error))
+        outcomes = await self._application.cast(ballots, call_timeout(context))
         try:
-            for answer, ballot, outcome in zip(theirs, ballots, outcomes, strict=True):
+            for answer, ballot, outcome in zip(slots, ballots, outcomes, strict=True):
                 await self._fill_in(answer, ballot, outcome)
-        except NotCommitted as flaw:  # this answer was not: the ballots are in the log
-            raise OutcomeUnknown(f"the ballots were cast, but {flaw}") from flaw
-        return told
+        except NotCommitted as error:  # only a read failed: the ballots are in the log
+            raise OutcomeUnknown(f"the ballots were cast, but {error}") from error
+        return response
 
     async def _fill_in(
         self, answer: pb.CastBallotResponse, ballot: Ballot, outcome: Outcome
     ) -> None:
-        if outcome not in _CAST:  # among many; alone it is refused
+        if outcome not in _CAST:  # only in a batch; a single ballot was refused earlier
             answer.refused_because = "the request is malformed"
             return
         answer.outcome = _CAST[outcome]
@@ -97,16 +96,15 @@ class BallotService(ballot_pb2_grpc.BallotServiceServicer):
         elif outcome is Outcome.ELECTION_ANNULLED:
             answer.annulled_because = await self._application.why_annulled(ballot.election)
         elif outcome is Outcome.VOTE_INVALID:
-            answer.flaw = await self._application.flaw_of(ballot.election, ballot.vote)
+            answer.flaw = await self._application.vote_problem(ballot.election, ballot.vote)
 
-    @answers
+    @unary_rpc
     async def CheckBallot(
         self, request: pb.CheckBallotRequest, context: Context
     ) -> pb.CheckBallotResponse:
-        """Tell whether a ballot was counted."""
         ballot_id = check_request_id(request.ballot_id)
         view = await self._application.ballot(
-            request.election_name, request.voter_name, ballot_id, time_for(context)
+            request.election_name, request.voter_name, ballot_id, call_timeout(context)
         )
         if view is None:
             outcome = pb.CHECK_BALLOT_OUTCOME_ELECTION_NOT_FOUND
@@ -132,6 +130,103 @@ class BallotService(ballot_pb2_grpc.BallotServiceServicer):
 
 
 def _ballot(request: pb.CastBallotRequest) -> Ballot:
-    """Raise Refusal if it has no id that is good enough."""
+    """Convert a request. Raises Refusal if its request id is invalid."""
     request_id = check_request_id(request.request_id)
     return Ballot(request.token, request_id, request.election_name, request.choice, request.vote)
+
+
+_CAST_SEALED = outcome_table(sealed_pb2.CastSealedBallotOutcome)
+
+
+class SealedBallotService(sealed_pb2_grpc.SealedBallotServiceServicer):
+    """Casts sealed ballots and returns their receipts."""
+
+    def __init__(self, application: Application, collector: ReceiptCollector) -> None:
+        self._application = application
+        self._collector = collector
+
+    @unary_rpc
+    async def CastSealedBallot(
+        self, request: sealed_pb2.CastSealedBallotRequest, context: Context
+    ) -> sealed_pb2.CastSealedBallotResponse:
+        """Cast a ballot idempotently, and return the receipt for the voter's accepted ballot."""
+        return await self._cast(request, call_timeout(context))
+
+    @unary_rpc
+    async def BatchCastSealedBallots(
+        self, request: sealed_pb2.BatchCastSealedBallotsRequest, context: Context
+    ) -> sealed_pb2.BatchCastSealedBallotsResponse:
+        answered = await self._cast_all(request.ballots, context)
+        return sealed_pb2.BatchCastSealedBallotsResponse(answers=answered)
+
+    @streaming_rpc
+    async def CastSealedBallots(
+        self, request_iterator: AsyncIterator[sealed_pb2.CastSealedBallotsRequest], context: Context
+    ) -> AsyncIterator[sealed_pb2.CastSealedBallotsResponse]:
+        """Cast a stream of ballots, in batches as they arrive."""
+        async for request in request_iterator:
+            yield sealed_pb2.CastSealedBallotsResponse(
+                answers=await self._cast_all(request.ballots, context)
+            )
+
+    async def _cast_all(
+        self, requests: Sequence[sealed_pb2.CastSealedBallotRequest], context: Context
+    ) -> list[sealed_pb2.CastSealedBallotResponse]:
+        check_count(requests)
+        time_s = call_timeout(context)
+
+        async def cast(
+            request: sealed_pb2.CastSealedBallotRequest,
+        ) -> sealed_pb2.CastSealedBallotResponse:
+            try:
+                return await self._cast(request, time_s)
+            except Refusal as error:
+                return sealed_pb2.CastSealedBallotResponse(refused_because=str(error))
+
+        answers = await asyncio.gather(*map(cast, requests), return_exceptions=True)
+        good = [
+            answer for answer in answers if isinstance(answer, sealed_pb2.CastSealedBallotResponse)
+        ]
+        errors = [answer for answer in answers if isinstance(answer, BaseException)]
+        for error in errors:
+            if good and isinstance(error, ClusterError):
+                raise OutcomeUnknown(f"some were done, and some not: {error}") from error
+            raise error
+        return good
+
+    async def _cast(
+        self, request: sealed_pb2.CastSealedBallotRequest, time_s: float
+    ) -> sealed_pb2.CastSealedBallotResponse:
+        cast = AcceptedBallot(
+            request.election, request.number, request.key, request.ballot, request.signature
+        )
+        if not has_valid_signature(cast):
+            return await self._refuse(cast, Outcome.SIGNATURE_INVALID, time_s)
+        command = commands.CastSealed(**cast._asdict())
+        outcome = check_well_formed(await self._application.cast_sealed(command, time_s))
+        if outcome is Outcome.ALREADY_CAST:
+            accepted = await self._collector.receipts.stored(cast.election, cast.number)
+        else:
+            accepted = cast if outcome is Outcome.ACCEPTED else None
+        if accepted is None:
+            return await self._refuse(cast, outcome, time_s)
+        receipt = await self._collector.receipt(accepted)
+        return sealed_pb2.CastSealedBallotResponse(
+            outcome=_CAST_SEALED[outcome],
+            receipt=receipt.written,
+            ballot=receipt.ballot,
+            signature=receipt.signature,
+        )
+
+    async def _refuse(
+        self, cast: AcceptedBallot, outcome: Outcome, time_s: float
+    ) -> sealed_pb2.CastSealedBallotResponse:
+        """Return a rejection. A problem with the election takes precedence over the ballot's."""
+        annulled = await self._application.why_sealed_annulled(cast.election, time_s)
+        if annulled is None:
+            outcome = Outcome.ELECTION_NOT_FOUND
+        elif annulled:
+            outcome = Outcome.ELECTION_ANNULLED
+        return sealed_pb2.CastSealedBallotResponse(
+            outcome=_CAST_SEALED[outcome], annulled_because=annulled or ""
+        )

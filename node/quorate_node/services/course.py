@@ -6,12 +6,17 @@ client that repeats a ballot itself cannot be told from one that votes twice: it
 
 import secrets
 
-from quorate_node.application.application import Application
-from quorate_node.application.papers import Ballot
-from quorate_node.application.results import Stage
-from quorate_node.identity.officers import REGISTRAR
-from quorate_node.services.calls import Context, Officers, answers, invalid, time_for
-from quorate_node.services.times import timestamp_us
+from quorate_node.application.queries import Stage
+from quorate_node.application.voting import Application, Ballot
+from quorate_node.auth.officers import REGISTRAR
+from quorate_node.errors import invalid
+from quorate_node.services.common import (
+    Context,
+    OfficerAuthorizer,
+    call_timeout,
+    timestamp_us,
+    unary_rpc,
+)
 from quorate_proto import voting_pb2 as course
 from quorate_proto import voting_pb2_grpc
 from quorate_proto.internal import command_pb2 as commands
@@ -42,28 +47,25 @@ RESULT_AVAILABLE, RESULT_NO_ELECTION, RESULT_ONGOING = 0, 1, 2
 class CourseService(voting_pb2_grpc.eVotingServicer):
     """Serves the course's clients unchanged."""
 
-    def __init__(self, application: Application, officers: Officers) -> None:
+    def __init__(self, application: Application, officers: OfficerAuthorizer) -> None:
         self._application = application
         self._officers = officers
 
-    @answers
+    @unary_rpc
     async def PreAuth(self, request: course.VoterName, context: Context) -> course.Challenge:
-        """Give any name a challenge."""
         return course.Challenge(
             value=self._application.logins.course_challenge(_text(request.name))
         )
 
-    @answers
+    @unary_rpc
     async def Auth(self, request: course.AuthRequest, context: Context) -> course.AuthToken:
-        """Exchange a signed challenge for a token."""
         token, _ = await self._application.logins.course_log_in(
-            _text(request.name.name), request.response.value, time_for(context)
+            _text(request.name.name), request.response.value, call_timeout(context)
         )
         return course.AuthToken(value=token)
 
-    @answers
+    @unary_rpc
     async def CreateElection(self, request: course.Election, context: Context) -> course.Status:
-        """Create an election."""
         command = commands.CreateElection(
             request_id=_own_id(),
             name=_text(request.name),
@@ -71,28 +73,28 @@ class CourseService(voting_pb2_grpc.eVotingServicer):
             choices=map(_text, request.choices),
             end_us=timestamp_us(request.end_date),
         )
-        outcome = await self._application.create(request.token.value, command, time_for(context))
+        outcome = await self._application.create(
+            request.token.value, command, call_timeout(context)
+        )
         return course.Status(code=_CREATE.get(outcome, CREATE_UNKNOWN))
 
-    @answers
+    @unary_rpc
     async def CastVote(self, request: course.Vote, context: Context) -> course.Status:
-        """Cast a ballot."""
         election, choice = _text(request.election_name), _text(request.choice_name)
         ballot = Ballot(request.token.value, _own_id(), election, choice)
-        (outcome,) = await self._application.cast((ballot,), time_for(context))
+        (outcome,) = await self._application.cast((ballot,), call_timeout(context))
         return course.Status(code=_CAST.get(outcome, CAST_OTHER))
 
-    @answers
+    @unary_rpc
     async def GetResult(
         self, request: course.ElectionName, context: Context
     ) -> course.ElectionResult:
-        """Return the counts of a closed election."""
-        found = await self._application.results.find(_text(request.name), time_for(context))
+        found = await self._application.results.find(_text(request.name), call_timeout(context))
         if found.stage in (Stage.OPEN, Stage.COUNTING, Stage.OPENING, Stage.UNPUBLISHED):
             return course.ElectionResult(status=RESULT_ONGOING)
         view, counts = found.view, found.counts
         if view is None or found.stage is Stage.ANNULLED or not counts:
-            # To be told "ongoing" would be to wait for ever. Nor has it words for other questions.
+            # "Ongoing" would make the client wait forever, and other ballots have no format here.
             return course.ElectionResult(status=RESULT_NO_ELECTION)
         listed = [
             course.VoteCount(choice_name=choice, count=min(count, MAX_COUNT))
@@ -100,26 +102,24 @@ class CourseService(voting_pb2_grpc.eVotingServicer):
         ]
         return course.ElectionResult(status=RESULT_AVAILABLE, counts=listed)
 
-    @answers
+    @unary_rpc
     async def RegisterVoter(self, request: course.Voter, context: Context) -> course.Status:
-        """Put a voter on the roll."""
         self._officers.check(context, REGISTRAR)
         outcome = await self._application.register(
             _own_id(),
             _text(request.name),
             _text(request.group),
             request.public_key,
-            time_for(context),
+            call_timeout(context),
             self._officers.signer(context),
         )
         return course.Status(code=_REGISTER.get(outcome, REGISTER_UNDEFINED))
 
-    @answers
+    @unary_rpc
     async def UnregisterVoter(self, request: course.VoterName, context: Context) -> course.Status:
-        """Take a voter off the roll."""
         self._officers.check(context, REGISTRAR)
         outcome = await self._application.unregister(
-            _own_id(), _text(request.name), time_for(context), self._officers.signer(context)
+            _own_id(), _text(request.name), call_timeout(context), self._officers.signer(context)
         )
         return course.Status(code=_UNREGISTER.get(outcome, UNREGISTER_UNDEFINED))
 

@@ -1,102 +1,163 @@
-"""`quorate.v1.ElectionService`: what voters and officers do to elections, and looking at them."""
+"""`quorate.v1.ElectionService`: creating, changing, listing and watching elections."""
+
+import asyncio
+from contextlib import suppress
+from hashlib import sha256
+from time import monotonic
 
 import grpc
 
-from quorate_node.application.application import Application
-from quorate_node.application.results import Stage
-from quorate_node.doors.calls.watches import Watches
-from quorate_node.errors import Refusal, wrong_field
-from quorate_node.identity.officers import OPERATOR, REGISTRAR
-from quorate_node.services.calls import (
+from quorate_counting.rules import Headcount
+from quorate_node.admission.concurrency import StreamLimiter
+from quorate_node.application.queries import ElectionView, Stage
+from quorate_node.application.voting import Application
+from quorate_node.auth.officers import OPERATOR, REGISTRAR
+from quorate_node.errors import Refusal, invalid_field
+from quorate_node.services.common import (
     Context,
-    Officers,
-    answers,
+    OfficerAuthorizer,
+    add_warnings,
+    call_timeout,
+    check_offset,
     check_page,
-    check_place,
     check_request_id,
     check_well_formed,
-    time_for,
-    token_of,
+    outcome_table,
+    page_token,
+    timestamp,
+    timestamp_us,
+    unary_rpc,
+    write_within,
 )
-from quorate_node.services.showing import NOT_FOUND, election_message, watch_election
-from quorate_node.services.times import timestamp, timestamp_us
 from quorate_proto.internal import command_pb2 as commands
-from quorate_proto.v1 import election_pb2, election_pb2_grpc
+from quorate_proto.v1 import election_pb2 as pb
+from quorate_proto.v1 import election_pb2_grpc
 from quorate_replication import Outcome
 
-_CREATE = {
-    Outcome.ACCEPTED: election_pb2.CREATE_ELECTION_OUTCOME_CREATED,
-    Outcome.GROUP_INVALID: election_pb2.CREATE_ELECTION_OUTCOME_GROUPS_INVALID,
-    Outcome.ELECTION_WITHDRAWN: election_pb2.CREATE_ELECTION_OUTCOME_WITHDRAWN,
-} | {
-    outcome: election_pb2.CreateElectionOutcome.Value(f"CREATE_ELECTION_OUTCOME_{outcome.name}")
-    for outcome in (
-        Outcome.INVALID_TOKEN,
-        Outcome.GROUPS_OR_CHOICES_MISSING,
-        Outcome.NAME_INVALID,
-        Outcome.CHOICES_INVALID,
-        Outcome.END_TIME_INVALID,
-        Outcome.NAME_TAKEN,
-        Outcome.TOO_MANY_ELECTIONS,
-        Outcome.NOT_A_CREATOR,
-        Outcome.BALLOT_PAPER_TOO_LARGE,
-        Outcome.TOO_MANY_OPEN,
-        Outcome.TOO_MANY_OF_CREATOR,
-        Outcome.TOO_MUCH_TEXT_OF_CREATOR,
-        Outcome.TOO_MUCH_TEXT,
-        Outcome.REQUEST_ID_REUSED,
+MIN_WATCH_INTERVAL_S = 1.0  # so that a watcher cannot time individual ballots
+MAX_WATCH_INTERVAL_S = 5.0  # a heartbeat
+WRITE_TIMEOUT_S = 10.0  # for the client to read one message
+
+NOT_FOUND = "there is no election of that name"
+NOT_READ = "the client stopped reading the stream"
+
+
+def election_message(view: ElectionView, *, officer: bool = False) -> pb.Election:
+    """Return an election as the API shows it to anybody, or to an officer."""
+    election = pb.Election(
+        name=view.name,
+        groups=view.groups,
+        choices=view.choices,
+        end_time=timestamp(view.end_us),
+        creator=view.creator,
+        state=_state(view),
+        annulled_because=view.annulled_because,
+        withdrawn={key: pb.Withdrawn(choices=each) for key, each in view.withdrawn.items()},
     )
-}
-_EXTEND = {Outcome.ACCEPTED: election_pb2.EXTEND_ELECTION_OUTCOME_EXTENDED} | {
-    outcome: election_pb2.ExtendElectionOutcome.Value(f"EXTEND_ELECTION_OUTCOME_{outcome.name}")
-    for outcome in (
-        Outcome.INVALID_TOKEN,
-        Outcome.ELECTION_NOT_FOUND,
-        Outcome.NOT_CREATOR,
-        Outcome.ELECTION_CLOSED,
-        Outcome.END_TIME_INVALID,
-        Outcome.END_TIME_NOT_LATER,
-        Outcome.TOO_MANY_EXTENSIONS,
-        Outcome.ELECTION_ANNULLED,
+    if view.box.definition or view.box.e:
+        election.title, election.sealed = view.terms.title, view.box.e
+    if view.box.definition:
+        election.definition_hash = sha256(view.box.definition).digest()
+    if view.opens_us:
+        election.open_time.CopyFrom(timestamp(view.opens_us))
+    if view.announced_us:
+        election.announce_time.CopyFrom(timestamp(view.announced_us))
+    is_public = bool(view.box.definition) and view.terms.turnout == "everyone"
+    may_know = officer or is_public or view.closed
+    if may_know and not view.annulled_because and view.eligible is not None:
+        election.turnout.CopyFrom(_turnout(view, view.eligible))
+    return election
+
+
+async def watch_election(
+    application: Application, name: str, context: Context, *, officer: bool
+) -> None:
+    """Stream an election's status until it is final. Raises Refusal and NotCommitted."""
+    sent, sent_at = pb.Election(), 0.0
+    while True:
+        # A linearizable read, so that an isolated node does not keep sending heartbeats.
+        if monotonic() - sent_at >= MAX_WATCH_INTERVAL_S:
+            view = await application.election(name, call_timeout(context))
+        else:
+            view = await application.local_election(name)
+        if view is None:
+            raise Refusal(grpc.StatusCode.NOT_FOUND, NOT_FOUND)
+        election = election_message(view, officer=officer)
+        if election != sent or monotonic() - sent_at >= MAX_WATCH_INTERVAL_S:
+            now = timestamp(application.now_us())
+            message = pb.WatchElectionResponse(election=election, cluster_time=now)
+            await write_within(context, message, WRITE_TIMEOUT_S, NOT_READ)
+            sent, sent_at = election, monotonic()
+        if _is_settled(view):
+            return
+        await asyncio.sleep(MIN_WATCH_INTERVAL_S)
+        with suppress(TimeoutError):
+            async with asyncio.timeout(max(0.0, sent_at + MAX_WATCH_INTERVAL_S - monotonic())):
+                await application.change()
+
+
+def _state(view: ElectionView) -> pb.ElectionState.ValueType:
+    if view.annulled_because:
+        return pb.ELECTION_STATE_ANNULLED
+    if view.box.published:
+        return pb.ELECTION_STATE_PUBLISHED
+    if view.closed:
+        return pb.ELECTION_STATE_CLOSED
+    return pb.ELECTION_STATE_OPEN if view.is_open else pb.ELECTION_STATE_ANNOUNCED
+
+
+def _is_settled(view: ElectionView) -> bool:
+    """Return whether only an annulment can still change the election's status."""
+    has_result = view.box.published or bool(view.box.counts)
+    return bool(view.annulled_because) or (view.closed and has_result)
+
+
+def _turnout(view: ElectionView, eligible: Headcount) -> pb.Turnout:
+    terms, voted = view.terms, view.voted
+    weighted = terms.uses_weights and (not view.box.e or terms.version > 1)  # else it is not kept
+    return pb.Turnout(
+        eligible=eligible.voters,
+        voted=voted.voters,
+        eligible_weight=eligible.weight if weighted else 0,
+        voted_weight=voted.weight if weighted else 0,
     )
-}
-_WITHDRAW = {
-    Outcome.ACCEPTED: election_pb2.WITHDRAW_ELECTION_OUTCOME_WITHDRAWN,
-    Outcome.ANNULLED: election_pb2.WITHDRAW_ELECTION_OUTCOME_ANNULLED,
-    Outcome.REASON_INVALID: election_pb2.WITHDRAW_ELECTION_OUTCOME_REASON_INVALID,
-    Outcome.ELECTION_NOT_FOUND: election_pb2.WITHDRAW_ELECTION_OUTCOME_ELECTION_NOT_FOUND,
-    Outcome.ELECTION_ANNULLED: election_pb2.WITHDRAW_ELECTION_OUTCOME_ALREADY_ANNULLED,
-    Outcome.REQUEST_ID_REUSED: election_pb2.WITHDRAW_ELECTION_OUTCOME_REQUEST_ID_REUSED,
-}
-_SET_CREATORS = {
-    Outcome.ACCEPTED: election_pb2.SET_CREATORS_OUTCOME_SET,
-    Outcome.GROUP_INVALID: election_pb2.SET_CREATORS_OUTCOME_GROUPS_INVALID,
-}
+
+
+_CREATE = outcome_table(
+    pb.CreateElectionOutcome,
+    ACCEPTED="CREATED",
+    GROUP_INVALID="GROUPS_INVALID",
+    ELECTION_WITHDRAWN="WITHDRAWN",
+)
+_EXTEND = outcome_table(pb.ExtendElectionOutcome, ACCEPTED="EXTENDED")
+_WITHDRAW = outcome_table(
+    pb.WithdrawElectionOutcome, ACCEPTED="WITHDRAWN", ELECTION_ANNULLED="ALREADY_ANNULLED"
+)
+_SET_CREATORS = outcome_table(pb.SetCreatorsOutcome, ACCEPTED="SET", GROUP_INVALID="GROUPS_INVALID")
 _RESULTS = {
-    Stage.MISSING: election_pb2.GET_RESULTS_OUTCOME_ELECTION_NOT_FOUND,
-    Stage.OPEN: election_pb2.GET_RESULTS_OUTCOME_ELECTION_OPEN,
-    Stage.ANNULLED: election_pb2.GET_RESULTS_OUTCOME_ELECTION_ANNULLED,
-    Stage.COUNTING: election_pb2.GET_RESULTS_OUTCOME_COUNTING,
-    Stage.OPENING: election_pb2.GET_RESULTS_OUTCOME_BEING_OPENED,
-    Stage.UNPUBLISHED: election_pb2.GET_RESULTS_OUTCOME_NOT_PUBLISHED,
-    Stage.AVAILABLE: election_pb2.GET_RESULTS_OUTCOME_AVAILABLE,
+    Stage.MISSING: pb.GET_RESULTS_OUTCOME_ELECTION_NOT_FOUND,
+    Stage.OPEN: pb.GET_RESULTS_OUTCOME_ELECTION_OPEN,
+    Stage.ANNULLED: pb.GET_RESULTS_OUTCOME_ELECTION_ANNULLED,
+    Stage.COUNTING: pb.GET_RESULTS_OUTCOME_COUNTING,
+    Stage.OPENING: pb.GET_RESULTS_OUTCOME_BEING_OPENED,
+    Stage.UNPUBLISHED: pb.GET_RESULTS_OUTCOME_NOT_PUBLISHED,
+    Stage.AVAILABLE: pb.GET_RESULTS_OUTCOME_AVAILABLE,
 }
-WATCHES, WATCHES_PER_CONNECTION = 500, 20
+MAX_WATCHES, MAX_WATCHES_PER_CONNECTION = 500, 20
 
 
 class ElectionService(election_pb2_grpc.ElectionServiceServicer):
-    """Creating elections, extending and withdrawing them, looking at them."""
+    """Creates, extends, withdraws and shows elections."""
 
-    def __init__(self, application: Application, officers: Officers) -> None:
+    def __init__(self, application: Application, officers: OfficerAuthorizer) -> None:
         self._application = application
         self._officers = officers
-        self._watches = Watches(WATCHES, WATCHES_PER_CONNECTION)
+        self._watches = StreamLimiter(MAX_WATCHES, MAX_WATCHES_PER_CONNECTION)
 
-    @answers
+    @unary_rpc
     async def CreateElection(
-        self, request: election_pb2.CreateElectionRequest, context: Context
-    ) -> election_pb2.CreateElectionResponse:
-        """Create an election."""
+        self, request: pb.CreateElectionRequest, context: Context
+    ) -> pb.CreateElectionResponse:
         command = commands.CreateElection(
             request_id=check_request_id(request.request_id),
             name=request.name,
@@ -105,129 +166,137 @@ class ElectionService(election_pb2_grpc.ElectionServiceServicer):
             end_us=timestamp_us(request.end_time),
         )
         outcome = await self._application.create(
-            request.token, command, time_for(context), readable=True
+            request.token, command, call_timeout(context), check_confusables=True
         )
-        return election_pb2.CreateElectionResponse(outcome=_CREATE[check_well_formed(outcome)])
+        return pb.CreateElectionResponse(outcome=_CREATE[check_well_formed(outcome)])
 
-    @answers
+    @unary_rpc
     async def FindSlips(
-        self, request: election_pb2.FindSlipsRequest, context: Context
-    ) -> election_pb2.FindSlipsResponse:
-        """Return what may be a slip in an election before there is one."""
-        timeout_s = time_for(context)
-        if not self._officers.is_one(context, REGISTRAR, OPERATOR):
+        self, request: pb.FindSlipsRequest, context: Context
+    ) -> pb.FindSlipsResponse:
+        """Return warnings about an election before it is created."""
+        timeout_s = call_timeout(context)
+        if not self._officers.has_role(context, REGISTRAR, OPERATOR):
             await self._application.signed_roll.entry(request.token, timeout_s)
-        warnings = await self._application.slips_to_be(request.groups, request.choices, timeout_s)
-        return election_pb2.FindSlipsResponse(warnings=warnings)
+        warnings = await self._application.planned_warnings(
+            request.groups, request.choices, timeout_s
+        )
+        return pb.FindSlipsResponse(warnings=warnings)
 
-    @answers
+    @unary_rpc
     async def ExtendElection(
-        self, request: election_pb2.ExtendElectionRequest, context: Context
-    ) -> election_pb2.ExtendElectionResponse:
-        """Move an election's end later."""
+        self, request: pb.ExtendElectionRequest, context: Context
+    ) -> pb.ExtendElectionResponse:
         command = commands.ExtendElection(
             request_id=check_request_id(request.request_id),
             name=request.name,
             end_us=timestamp_us(request.end_time),
         )
-        outcome = await self._application.extend(request.token, command, time_for(context))
-        return election_pb2.ExtendElectionResponse(outcome=_EXTEND[check_well_formed(outcome)])
+        outcome = await self._application.extend(request.token, command, call_timeout(context))
+        return pb.ExtendElectionResponse(outcome=_EXTEND[check_well_formed(outcome)])
 
-    @answers
+    @unary_rpc
     async def GetElection(
-        self, request: election_pb2.GetElectionRequest, context: Context
-    ) -> election_pb2.GetElectionResponse:
-        """Return one election."""
-        view = await self._application.election(request.name, time_for(context))
+        self, request: pb.GetElectionRequest, context: Context
+    ) -> pb.GetElectionResponse:
+        view = await self._application.election(request.name, call_timeout(context))
         if view is None:
             raise Refusal(grpc.StatusCode.NOT_FOUND, NOT_FOUND)
-        officer = self._officers.is_one(context, REGISTRAR, OPERATOR)
+        officer = self._officers.has_role(context, REGISTRAR, OPERATOR)
         election = election_message(view, officer=officer)
         if not view.closed:
-            election.warnings.extend(await self._application.slips(view.terms, weights=officer))
-        return election_pb2.GetElectionResponse(
+            add_warnings(
+                election, await self._application.definition_warnings(view.terms, weights=officer)
+            )
+        return pb.GetElectionResponse(
             election=election,
             definition=view.as_definition(),
             cluster_time=timestamp(self._application.now_us()),
         )
 
-    @answers
+    @unary_rpc
     async def ListMyElections(
-        self, request: election_pb2.ListMyElectionsRequest, context: Context
-    ) -> election_pb2.ListMyElectionsResponse:
-        """Return a page of a voter's elections by name."""
+        self, request: pb.ListMyElectionsRequest, context: Context
+    ) -> pb.ListMyElectionsResponse:
         size, after = check_page(request.page_size, request.page_token)
-        page = await self._application.elections_of(request.token, after, size, time_for(context))
-        return election_pb2.ListMyElectionsResponse(
+        page = await self._application.elections_of(
+            request.token, after, size, call_timeout(context)
+        )
+        return pb.ListMyElectionsResponse(
             elections=[
-                election_pb2.MyElection(election=election_message(view), voted=voted)
+                pb.MyElection(election=election_message(view), voted=voted)
                 for view, voted in page.records
             ],
             next_page_token=page.next_after,
         )
 
-    @answers
-    async def WatchElection(  # type: ignore[override]  # it writes its answers itself
-        self, request: election_pb2.WatchElectionRequest, context: Context
+    @unary_rpc
+    async def WatchElection(  # type: ignore[override]  # writes its responses itself
+        self, request: pb.WatchElectionRequest, context: Context
     ) -> None:
-        """Tell how an election stands, again and again."""
-        officer = self._officers.is_one(context, REGISTRAR, OPERATOR)
-        async with self._watches.place(context):
+        officer = self._officers.has_role(context, REGISTRAR, OPERATOR)
+        async with self._watches.slot(context):
             await watch_election(self._application, request.name, context, officer=officer)
 
-    @answers
+    @unary_rpc
+    async def WatchElections(  # type: ignore[override]  # writes its responses itself
+        self, request: pb.WatchElectionsRequest, context: Context
+    ) -> None:
+        async with self._watches.slot(context):
+            async for changed in self._application.changes():
+                now = timestamp(self._application.now_us())
+                message = pb.WatchElectionsResponse(changed=changed, cluster_time=now)
+                await write_within(context, message, WRITE_TIMEOUT_S, NOT_READ)
+
+    def end_watches(self) -> None:
+        """End the watches, which would otherwise delay the node's shutdown."""
+        self._watches.end_all()
+
+    @unary_rpc
     async def ListElections(
-        self, request: election_pb2.ListElectionsRequest, context: Context
-    ) -> election_pb2.ListElectionsResponse:
-        """Return a page of elections by name."""
+        self, request: pb.ListElectionsRequest, context: Context
+    ) -> pb.ListElectionsResponse:
         size, after = check_page(request.page_size, request.page_token)
-        page = await self._application.elections(after, size, time_for(context))
-        return election_pb2.ListElectionsResponse(
+        page = await self._application.elections(after, size, call_timeout(context))
+        return pb.ListElectionsResponse(
             elections=map(election_message, page.records), next_page_token=page.next_after
         )
 
-    @answers
+    @unary_rpc
     async def GetResults(
-        self, request: election_pb2.GetResultsRequest, context: Context
-    ) -> election_pb2.GetResultsResponse:
-        """Return what an election has come to."""
-        officer = self._officers.is_one(context, REGISTRAR)
+        self, request: pb.GetResultsRequest, context: Context
+    ) -> pb.GetResultsResponse:
+        officer = self._officers.has_role(context, REGISTRAR)
         found = await self._application.results.find(
-            request.name, time_for(context), unpublished=officer
+            request.name, call_timeout(context), unpublished=officer
         )
-        reply = election_pb2.GetResultsResponse(
-            outcome=_RESULTS[found.stage], waits_for=found.waits_for
-        )
+        reply = pb.GetResultsResponse(outcome=_RESULTS[found.stage], waits_for=found.waits_for)
         if found.view is not None and found.stage is Stage.ANNULLED:
             reply.annulled_because = found.view.annulled_because
         if found.view is not None and found.stage is Stage.AVAILABLE:
             reply.result = found.result
+            reply.casting_votes.update(found.casting_votes)
             for choice, count in zip(found.view.choices, found.counts, strict=False):
                 reply.counts.add(choice=choice, count=count)
         return reply
 
-    @answers
+    @unary_rpc
     async def ListAnswers(
-        self, request: election_pb2.ListAnswersRequest, context: Context
-    ) -> election_pb2.ListAnswersResponse:
-        """Return a page of the answers to one question."""
-        size, place = check_place(request.page_size, request.page_token)
+        self, request: pb.ListAnswersRequest, context: Context
+    ) -> pb.ListAnswersResponse:
+        size, start = check_offset(request.page_size, request.page_token)
         found = await self._application.answers(
-            request.name, request.question_id, place, size, time_for(context)
+            request.name, request.question_id, start, size, call_timeout(context)
         )
-        return election_pb2.ListAnswersResponse(
-            answers=[
-                election_pb2.AnswerCount(answer=answer, count=count)
-                for answer, count in found.entries
-            ],
-            next_page_token=token_of(found.next_place),
+        return pb.ListAnswersResponse(
+            answers=[pb.AnswerCount(answer=answer, count=count) for answer, count in found.entries],
+            next_page_token=page_token(found.next_start),
         )
 
-    @answers
+    @unary_rpc
     async def WithdrawElection(
-        self, request: election_pb2.WithdrawElectionRequest, context: Context
-    ) -> election_pb2.WithdrawElectionResponse:
-        """Take an election back, for the registrar."""
+        self, request: pb.WithdrawElectionRequest, context: Context
+    ) -> pb.WithdrawElectionResponse:
         self._officers.check(context, REGISTRAR)
         command = commands.WithdrawElection(
             request_id=check_request_id(request.request_id),
@@ -235,36 +304,33 @@ class ElectionService(election_pb2_grpc.ElectionServiceServicer):
             reason=request.reason,
         )
         signer = self._officers.signer(context)
-        outcome = await self._application.withdraw(command, signer, time_for(context))
-        reply = election_pb2.WithdrawElectionResponse(outcome=_WITHDRAW[check_well_formed(outcome)])
+        outcome = await self._application.withdraw(command, signer, call_timeout(context))
+        reply = pb.WithdrawElectionResponse(outcome=_WITHDRAW[check_well_formed(outcome)])
         if outcome in (Outcome.ANNULLED, Outcome.ELECTION_ANNULLED):
             reply.annulled_because = await self._application.why_annulled(request.name)
         return reply
 
-    @answers
+    @unary_rpc
     async def GetCreators(
-        self, request: election_pb2.GetCreatorsRequest, context: Context
-    ) -> election_pb2.GetCreatorsResponse:
-        """Return whose voters may create elections."""
-        del request
-        creators = await self._application.creators(time_for(context))
-        return election_pb2.GetCreatorsResponse(
+        self, request: pb.GetCreatorsRequest, context: Context
+    ) -> pb.GetCreatorsResponse:
+        creators = await self._application.creators(call_timeout(context))
+        return pb.GetCreatorsResponse(
             groups=creators.groups, officers_alone=creators.officers_alone
         )
 
-    @answers
+    @unary_rpc
     async def SetCreators(
-        self, request: election_pb2.SetCreatorsRequest, context: Context
-    ) -> election_pb2.SetCreatorsResponse:
-        """Say whose voters may create elections, for the registrar."""
+        self, request: pb.SetCreatorsRequest, context: Context
+    ) -> pb.SetCreatorsResponse:
         self._officers.check(context, REGISTRAR)
         if request.officers_alone and request.groups:
-            raise wrong_field("groups", "must be empty when officers alone create elections")
+            raise invalid_field("groups", "must be empty when officers alone create elections")
         command = commands.SetCreators(
             request_id=check_request_id(request.request_id),
             groups=request.groups,
             officers_alone=request.officers_alone,
         )
         signer = self._officers.signer(context)
-        outcome = await self._application.set_creators(command, signer, time_for(context))
-        return election_pb2.SetCreatorsResponse(outcome=_SET_CREATORS[check_well_formed(outcome)])
+        outcome = await self._application.set_creators(command, signer, call_timeout(context))
+        return pb.SetCreatorsResponse(outcome=_SET_CREATORS[check_well_formed(outcome)])

@@ -1,7 +1,7 @@
-"""Health checking: the standard gRPC service, of which callers can hold little.
+"""The standard gRPC health service, with limits on watchers.
 
-gRPC's own for asyncio lacks `List`, and one watcher who does not read would keep the node from
-changing its health, for she is written to under a lock.
+gRPC's own asyncio implementation lacks `List`. It also writes to watchers under a lock, so one that
+does not read would block status changes.
 """
 
 import asyncio
@@ -10,25 +10,24 @@ from typing import Any, cast
 import grpc
 from grpc_health.v1 import health_pb2, health_pb2_grpc
 
-from quorate_node.doors.calls.refusing import Context
-from quorate_node.doors.calls.watches import Watches
-from quorate_node.errors import Refusal
+from quorate_node.admission.concurrency import StreamLimiter
+from quorate_node.errors import Context, Refusal
 
-WATCHES = 1000  # with more, the oldest gives way; her gRPC watches again
-WATCHES_PER_CONNECTION = 8  # a client's own gRPC needs one
+MAX_WATCHES = 1000  # beyond it the oldest is ended, and its client reconnects
+MAX_WATCHES_PER_CONNECTION = 8  # a normal client needs one
 
 _UNKNOWN = health_pb2.HealthCheckResponse.SERVICE_UNKNOWN
 
 
 class Health:
-    """What is healthy, by the names of services."""
+    """The health status of each service, by name."""
 
     def __init__(self) -> None:
         self._changed = asyncio.Event()
         self.statuses: dict[str, int] = {}
 
     def set(self, service: str, status: int) -> None:
-        """Say how a service is from now on."""
+        """Set a service's status."""
         if self.statuses.get(service) != status:
             self.statuses[service] = status
             self._changed.set()
@@ -40,23 +39,21 @@ class Health:
 
 
 class HealthService(health_pb2_grpc.HealthServicer):
-    """Tells it at one listener."""
+    """Serves the health status at one listener."""
 
     def __init__(self, health: Health) -> None:
         self._health = health
-        self._watches = Watches(WATCHES, WATCHES_PER_CONNECTION)
+        self._watches = StreamLimiter(MAX_WATCHES, MAX_WATCHES_PER_CONNECTION)
 
     async def Check(
         self, request: health_pb2.HealthCheckRequest, context: Context
     ) -> health_pb2.HealthCheckResponse:
-        """Answer at once."""
         status = self._health.statuses.get(request.service)
         if status is None:
             raise Refusal(grpc.StatusCode.NOT_FOUND, "this node has no such service")
         return health_pb2.HealthCheckResponse(status=status)
 
     async def List(self, request: object, context: Context) -> object:
-        """Tell of every service."""
         statuses = {
             name: health_pb2.HealthCheckResponse(status=status)
             for name, status in self._health.statuses.items()
@@ -64,16 +61,13 @@ class HealthService(health_pb2_grpc.HealthServicer):
         return cast(Any, health_pb2).HealthListResponse(statuses=statuses)  # the stubs lack it
 
     async def Watch(self, request: health_pb2.HealthCheckRequest, context: Context) -> None:
-        """Tell each change until the caller goes, or others need the place. Raises Refusal."""
-        async with self._watches.place(context):
-            await self._tell(request.service, context)
-
-    async def _tell(self, service: str, context: Context) -> None:
-        said: int | None = None
-        while True:
-            status = self._health.statuses.get(service, _UNKNOWN)
-            if status != said:
-                await context.write(health_pb2.HealthCheckResponse(status=status))
-                said = status
-            else:
-                await self._health.change()
+        """Stream status changes until the client leaves or is evicted. Raises Refusal."""
+        async with self._watches.slot(context):
+            sent: int | None = None
+            while True:
+                status = self._health.statuses.get(request.service, _UNKNOWN)
+                if status != sent:
+                    await context.write(health_pb2.HealthCheckResponse(status=status))
+                    sent = status
+                else:
+                    await self._health.change()

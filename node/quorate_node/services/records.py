@@ -1,131 +1,137 @@
-"""`quorate.v1.RecordService`: what a sealed election leaves behind, for anybody, without a login.
+"""`quorate.v1.RecordService`: downloads of records and trustees' uploads, without a login.
 
-Rule 1: nobody says here whose ballot she looks for: a record comes whole.
-Rule 2: few downloads go on at once, and whoever takes nothing for some time has gone. What is left
-can be had from any other node.
-Rule 3: what is handed in is as long as what it answers, at most; it is looked at before it is kept.
+Rule 1: a record is downloaded whole, so no request reveals whose ballot is of interest.
+Rule 2: downloads are limited, and a client that stops reading is cut off. It can resume at any
+node.
+Rule 3: an upload is limited by the size of its input, and verified before it is kept.
 """
 
 import asyncio
 from collections.abc import AsyncIterator, Callable
+from contextlib import closing
 
 import grpc
 
-from quorate_node.doors.calls.watches import Watches
+from quorate_node.admission.concurrency import StreamLimiter
 from quorate_node.errors import Refusal
-from quorate_node.sealed.record.assembling import announcement_of
-from quorate_node.sealed.record.keeping import Keeper
-from quorate_node.sealed.record.store import File, StoreError
-from quorate_node.sealed.record.uploads import take_files
-from quorate_node.services.calls import Context, answers, time_for
+from quorate_node.sealed.record.archive import announcement_of
+from quorate_node.sealed.record.blobs import Blob, StoreError
+from quorate_node.sealed.record.sync_task import RecordStore
+from quorate_node.sealed.record.uploads import receive_files
+from quorate_node.services.common import Context, call_timeout, unary_rpc, write_within
 from quorate_proto.v1 import record_pb2 as pb
 from quorate_proto.v1 import record_pb2_grpc
 from quorate_replication.storage.disk import ReadFile
 
-PIECE_BYTES = 64 << 10
-TAKEN_S = 20.0  # for a caller to take one piece
-DOWNLOADS, DOWNLOADS_PER_CONNECTION = 50, 2
-UPLOADS, UPLOADS_PER_CONNECTION = 4, 1
+CHUNK_BYTES = 64 << 10
+WRITE_TIMEOUT_S = 20.0  # for the client to read one chunk
+MAX_DOWNLOADS, MAX_DOWNLOADS_PER_CONNECTION = 50, 2
+MAX_UPLOADS, MAX_UPLOADS_PER_CONNECTION = 4, 1
 NOT_FOUND = "there is no sealed election of that name or hash"
 
 
 class RecordService(record_pb2_grpc.RecordServiceServicer):
-    """Records, and what trustees and auditors hand in for them."""
+    """Serves records, and accepts trustees' openings and auditors' notes."""
 
-    def __init__(self, now_us: Callable[[], int], keeper: Keeper) -> None:
+    def __init__(self, now_us: Callable[[], int], record_store: RecordStore) -> None:
         self._now_us = now_us
-        self._keeper = keeper
-        self._downloads = Watches(DOWNLOADS, DOWNLOADS_PER_CONNECTION)
-        self._uploads = Watches(UPLOADS, UPLOADS_PER_CONNECTION)
+        self._record_store = record_store
+        self._downloads = StreamLimiter(MAX_DOWNLOADS, MAX_DOWNLOADS_PER_CONNECTION)
+        self._uploads = StreamLimiter(MAX_UPLOADS, MAX_UPLOADS_PER_CONNECTION)
 
-    @answers
+    @unary_rpc
     async def GetSealedElection(
         self, request: pb.GetSealedElectionRequest, context: Context
     ) -> pb.GetSealedElectionResponse:
-        """Tell how far an election is, and what a voter's program has to check."""
-        progress = await self._keeper.progress(request.election, request.name, time_for(context))
+        """Return an election's progress, and the documents that a voter's client verifies."""
+        progress = await self._record_store.progress(
+            request.election, request.name, call_timeout(context)
+        )
         if progress is None:
             raise Refusal(grpc.StatusCode.NOT_FOUND, NOT_FOUND)
-        look, sealed = progress.look, progress.look.sealed
-        since_us = await self._keeper.since_us(progress.last_step)
-        lost = await self._keeper.documents.trustees.lost(sealed)
+        source, sealed = progress.source, progress.source.sealed
+        since_us = await self._record_store.since_us(progress.last_step)
+        lost = await self._record_store.documents.trustees.lost(sealed)
         return pb.GetSealedElectionResponse(
             definition=sealed.definition,
             announcement=announcement_of(sealed),
-            certificates=await asyncio.to_thread(self._keeper.records.certificates, look),
+            certificates=await asyncio.to_thread(self._record_store.records.certificates, source),
             stage=progress.stage(self._now_us()),
             ends_us=progress.ends_us,
             waits_for=progress.waits_for,
+            layer=progress.layer,
             may_open_us=progress.may_open_us(since_us),
             overdue_us=progress.overdue_us(),
             voted=0 if sealed.ballots is None else sealed.ballots.count,
-            outcome=await self._keeper.outcome(progress),
-            annulled_because=look.annulled_because,
+            outcome=await self._record_store.outcome(progress),
+            annulled_because=source.annulled_because,
             complaints_until_us=progress.complaints_until_us,
             unopened=lost.unopened,
             copies=lost.copies,
             contested=len(progress.life.differs) if sealed.outcome else 0,
+            withdrawn={
+                question_id: pb.GetSealedElectionResponse.Withdrawn(choices=choices)
+                for question_id, choices in progress.life.withdrawn.items()
+            },
         )
 
-    @answers
-    async def FetchRecord(  # type: ignore[override]  # it writes its answers itself
+    @unary_rpc
+    async def FetchRecord(  # type: ignore[override]  # writes its responses itself
         self, request: pb.FetchRecordRequest, context: Context
     ) -> None:
-        """Write the record as it is now, or the rest of it."""
-        async with self._downloads.place(context):
-            whole = await self._keeper.records.record(request.election, time_for(context))
+        """Stream the current record, or resume a download of it."""
+        async with self._downloads.slot(context):
+            whole = await self._record_store.records.record(request.election, call_timeout(context))
             if whole is None:
                 raise Refusal(grpc.StatusCode.NOT_FOUND, NOT_FOUND)
-            goes_on = request.sha256 == whole.sha256 and 0 <= request.offset <= whole.size
-            file = await asyncio.to_thread(self._keeper.store.open, whole.sha256)
+            resumes = request.sha256 == whole.sha256 and 0 <= request.offset <= whole.size
+            file = await asyncio.to_thread(self._record_store.store.open, whole.sha256)
             if file is None:
                 raise StoreError("the record was removed from this node's disk: ask again")
-            try:
-                await _write(context, whole, file, request.offset if goes_on else 0)
-            finally:
-                file.close()
+            with closing(file):
+                await _write(context, whole, file, request.offset if resumes else 0)
 
-    @answers
+    @unary_rpc
     async def PutOpening(
         self, request_iterator: AsyncIterator[pb.PutOpeningRequest], context: Context
     ) -> pb.PutOpeningResponse:
-        """Take a layer that a trustee has opened."""
-        async with self._uploads.place(context):
+        """Accept a layer that a trustee has opened."""
+        async with self._uploads.slot(context):
             begin = (await anext(request_iterator, pb.PutOpeningRequest())).begin
-            openings, store = self._keeper.openings, self._keeper.store
-            look = await openings.look(begin.election, begin.layer)
-            files = list[File]()
+            openings, store = self._record_store.openings, self._record_store.store
+            source = await openings.check_layer(begin.election, begin.layer)
+            files = list[Blob]()
             try:
-                opened = await take_files(request_iterator, store, look.sealed, begin.layer, files)
-                step = await openings.take(begin.election, begin.layer, opened)
+                opened = await receive_files(
+                    request_iterator, store, source.sealed, begin.layer, files
+                )
+                step = await openings.accept(begin.election, begin.layer, opened)
             except Refusal:
                 digests = [file.sha256 for file in files]
-                await asyncio.to_thread(store.drop, digests, self._keeper.kept)
+                await asyncio.to_thread(store.drop, digests, self._record_store.referenced)
                 raise
-            except OSError as flaw:
+            except OSError as error:
                 raise StoreError(
-                    f"this node can't store it ({flaw.strerror}): ask another"
+                    f"this node can't store it ({error.strerror}): ask another"
                 ) from None
             return pb.PutOpeningResponse(step=step)
 
-    @answers
+    @unary_rpc
     async def PutNote(self, request: pb.PutNoteRequest, context: Context) -> pb.PutNoteResponse:
-        """Put down what an auditor has seen, or that a trustee is still here."""
-        await self._keeper.openings.put_note(request.what, request.object, time_for(context))
+        """Log that an auditor has seen a step, or that a trustee is still available."""
+        await self._record_store.openings.put_note(
+            request.what, request.object, call_timeout(context)
+        )
         return pb.PutNoteResponse()
 
 
-async def _write(context: Context, whole: File, file: ReadFile, at: int) -> None:
-    """Write a file from one place to its end. Raises Refusal."""
+async def _write(context: Context, whole: Blob, file: ReadFile, at: int) -> None:
+    """Stream a file from an offset to its end. Raises Refusal."""
     part = pb.FetchRecordResponse(offset=at, size=whole.size, sha256=whole.sha256)
     while True:
-        part.data = await asyncio.to_thread(file.read, at, PIECE_BYTES)
-        try:
-            async with asyncio.timeout(TAKEN_S):
-                await context.write(part)
-        except TimeoutError:
-            why = f"nobody took the record for {TAKEN_S:.0f} s: go on where it ended"
-            raise Refusal(grpc.StatusCode.DEADLINE_EXCEEDED, why) from None
+        part.data = await asyncio.to_thread(file.read, at, CHUNK_BYTES)
+        why = f"the client read nothing for {WRITE_TIMEOUT_S:.0f} s: resume the download"
+        await write_within(context, part, WRITE_TIMEOUT_S, why)
         at += len(part.data)
         if at >= whole.size:
             return

@@ -1,33 +1,157 @@
-"""The gRPC side of a node: its listeners, each with a door of its own."""
+"""A node's gRPC servers: one for each listener, with the same services and separate limits."""
 
 import asyncio
 import socket
 from collections.abc import Callable, Mapping
 from contextlib import suppress
 from dataclasses import dataclass
+from functools import partial
+from typing import Any, cast
+from weakref import WeakSet
 
 import grpc
-from grpc_health.v1 import health_pb2
+from google.protobuf import descriptor_pool
+from grpc_health.v1 import health_pb2, health_pb2_grpc
+from grpc_reflection.v1alpha import reflection
 
-from quorate_node.application.application import Application
-from quorate_node.doors import limits, options
-from quorate_node.doors.calls.ledger import Ended
-from quorate_node.doors.doorkeeper import Doorkeeper, Room, room_for
-from quorate_node.doors.gate import Gate
-from quorate_node.errors import NotYetError, setup_error
-from quorate_node.identity.certificates import Certificates
-from quorate_node.members.own_status import OwnStatus
-from quorate_node.members.peers import Peers
-from quorate_node.sealed.work import SealedWork
-from quorate_node.services.health_names import LIVENESS, READINESS
-from quorate_node.services.offer import Offer
-from quorate_node.settings.config import NodeConfig
-from quorate_proto import voting_pb2
+from quorate_common.address import split_address
+from quorate_common.batching import BATCHED_METHODS
+from quorate_common.connection_limiter import ConnectionLimits
+from quorate_node.admission import limits
+from quorate_node.admission.call_log import CallObserver
+from quorate_node.admission.connections import ConnectionMonitor, fit_limits, hard_limit
+from quorate_node.admission.interceptor import AdmissionInterceptor, UnaryMethod
+from quorate_node.application.voting import Application
+from quorate_node.auth.tls import CertificateReloader
+from quorate_node.cluster.membership import MembershipAdmin
+from quorate_node.cluster.peers import PeerMonitor
+from quorate_node.cluster.status import StatusReporter
+from quorate_node.config import NodeConfig
+from quorate_node.errors import TransientSetupError, setup_errors
+from quorate_node.sealed.service import SealedServices
+from quorate_node.services import LIVENESS, READINESS
+from quorate_node.services.admin import OfficeService
+from quorate_node.services.attachments import AttachmentService
+from quorate_node.services.auth import AuthService
+from quorate_node.services.ballots import BallotService, SealedBallotService
+from quorate_node.services.cluster import BackupService, ClusterService, MemberService
+from quorate_node.services.common import OfficerAuthorizer
+from quorate_node.services.course import CourseService
+from quorate_node.services.elections import ElectionService
+from quorate_node.services.health import Health, HealthService
+from quorate_node.services.records import RecordService
+from quorate_node.services.relay import RelayService
+from quorate_node.services.roll import RollService
+from quorate_proto import voting_pb2, voting_pb2_grpc
+from quorate_proto.v1 import (
+    attachment_pb2_grpc,
+    auth_pb2_grpc,
+    backup_pb2_grpc,
+    ballot_pb2_grpc,
+    cluster_pb2_grpc,
+    election_pb2_grpc,
+    members_pb2_grpc,
+    office_pb2_grpc,
+    record_pb2_grpc,
+    relay_pb2_grpc,
+    roll_pb2_grpc,
+    sealed_pb2_grpc,
+)
 
-OPTIONS = options.OPTIONS
-RENEWAL_GRACE_S = 10.0  # for calls under way when the certificate was renewed
+_NAMES = (
+    "voting.eVoting",
+    "quorate.v1.AuthService",
+    "quorate.v1.BallotService",
+    "quorate.v1.SealedBallotService",
+    "quorate.v1.BatchService",
+    "quorate.v1.ElectionService",
+    "quorate.v1.OfficeService",
+    "quorate.v1.RollService",
+    "quorate.v1.ClusterService",
+    "quorate.v1.MemberService",
+    "quorate.v1.RecordService",
+    "quorate.v1.AttachmentService",
+    "quorate.v1.RelayService",
+    "quorate.v1.BackupService",
+    "grpc.health.v1.Health",
+)
 
-VOTERS, OFFICERS = "voters", "officers"  # the listeners, for who watches them
+
+class ServiceSet:
+    """The services of one node."""
+
+    def __init__(  # noqa: PLR0913, PLR0917 - the whole node
+        self,
+        config: NodeConfig,
+        is_revoked: Callable[[bytes], bool],
+        application: Application,
+        own: StatusReporter,
+        peers: PeerMonitor,
+        sealed: SealedServices,
+    ) -> None:
+        officers = OfficerAuthorizer(lab=config.lab, is_revoked=is_revoked)
+        self.health = Health()
+        # These have stream limits, so each listener gets its own instance.
+        self._new_elections = partial(ElectionService, application, officers)
+        self._elections = WeakSet[ElectionService]()
+        self._new_records = partial(RecordService, application.now_us, sealed.record_store)
+        self._course = CourseService(application, officers)
+        self._auth = AuthService(application)
+        self._ballots = BallotService(application)
+        self._sealed_ballots = SealedBallotService(application, sealed.collector)
+        self._office = OfficeService(application, officers, sealed.record_store.attachments)
+        self._attachments = AttachmentService(sealed.record_store.attachments, officers)
+        self._relay = RelayService(application.relay, officers)
+        self._roll = RollService(application, officers)
+        self._cluster = ClusterService(config.cluster_id, officers, own, peers)
+        self._members = MemberService(MembershipAdmin(own, peers), officers)
+        self._backups = BackupService(config.cluster_id, officers, own, sealed.record_store)
+
+    def batched_methods(self) -> list[UnaryMethod]:
+        """Return the methods that clients may batch: those that are called for each voter."""
+        servicers = {
+            "AuthService": self._auth,
+            "BallotService": self._ballots,
+            "ElectionService": self._new_elections(),
+            "SealedBallotService": self._sealed_ballots,
+        }
+        find = descriptor_pool.Default().FindServiceByName
+        return [
+            UnaryMethod.of(find(f"quorate.v1.{service}"), servicers[service], name)
+            for service, names in BATCHED_METHODS.items()
+            for name in names
+        ]
+
+    def add_to(self, server: grpc.aio.Server, *, reflection_enabled: bool) -> None:
+        """Add the services to a server, and optionally gRPC reflection."""
+        voting_pb2_grpc.add_eVotingServicer_to_server(self._course, server)
+        auth_pb2_grpc.add_AuthServiceServicer_to_server(self._auth, server)
+        ballot_pb2_grpc.add_BallotServiceServicer_to_server(self._ballots, server)
+        sealed_pb2_grpc.add_SealedBallotServiceServicer_to_server(self._sealed_ballots, server)
+        self._elections.add(elections := self._new_elections())
+        election_pb2_grpc.add_ElectionServiceServicer_to_server(elections, server)
+        office_pb2_grpc.add_OfficeServiceServicer_to_server(self._office, server)
+        roll_pb2_grpc.add_RollServiceServicer_to_server(self._roll, server)
+        cluster_pb2_grpc.add_ClusterServiceServicer_to_server(self._cluster, server)
+        members_pb2_grpc.add_MemberServiceServicer_to_server(self._members, server)
+        record_pb2_grpc.add_RecordServiceServicer_to_server(self._new_records(), server)
+        attachment_pb2_grpc.add_AttachmentServiceServicer_to_server(self._attachments, server)
+        relay_pb2_grpc.add_RelayServiceServicer_to_server(self._relay, server)
+        backup_pb2_grpc.add_BackupServiceServicer_to_server(self._backups, server)
+        add_health = cast(Any, health_pb2_grpc).add_HealthServicer_to_server  # half-typed stubs
+        add_health(HealthService(self.health), server)
+        if reflection_enabled:
+            reflection.enable_server_reflection((*_NAMES, reflection.SERVICE_NAME), server)
+
+    def end_watches(self) -> None:
+        """End the watches of elections on every server."""
+        for elections in self._elections:
+            elections.end_watches()
+
+
+RENEWAL_GRACE_S = 10.0  # for calls in progress during a TLS reload
+
+VOTERS, OFFICERS = "voters", "officers"  # the listeners' names in metrics
 _COURSE = voting_pb2.DESCRIPTOR.services_by_name["eVoting"].full_name
 
 
@@ -38,126 +162,144 @@ class Servers:
         SetupError: an address can't be listened on.
     """
 
-    def __init__(  # noqa: PLR0913, PLR0917 - the whole node, and who counts
+    def __init__(  # noqa: PLR0913, PLR0917 - the whole node
         self,
         config: NodeConfig,
-        certificates: Certificates,
+        certificates: CertificateReloader,
         application: Application,
-        own: OwnStatus,
-        peers: Peers,
-        sealed: SealedWork,
-        ended: Callable[[str], Ended],
+        own: StatusReporter,
+        peers: PeerMonitor,
+        sealed: SealedServices,
+        observer_for: Callable[[str], CallObserver],
     ) -> None:
         self._own = own
-        self._ended = ended
-        self._keeper = Doorkeeper()
-        self._keeping: asyncio.Task[None] | None = None
-        self._offer = Offer(config, certificates.is_revoked, application, own, peers, sealed)
-        self._openings: list[Callable[[bool], grpc.aio.Server]] = []
-        self._ending: set[asyncio.Task[None]] = set()
+        self._observer_for = observer_for
+        self._monitor = ConnectionMonitor()
+        self._monitor_task: asyncio.Task[None] | None = None
+        self._services = ServiceSet(
+            config, certificates.is_revoked, application, own, peers, sealed
+        )
+        self._factories: list[Callable[[bool], grpc.aio.Server]] = []
+        self._draining: set[asyncio.Task[None]] = set()
         self._stopped = False
-        some = config.limits
-        room = room_for(some.connections, some.connections_per_address)
+        settings = config.limits
+        connection_limits = fit_limits(settings.connections, settings.connections_per_address)
         voters = None if config.lab else certificates.for_voters
-        reflects = config.lab or some.reflection
-        self._listen(VOTERS, config.listen.client, voters, room, reflects=reflects)
+        reflection_enabled = config.lab or settings.reflection
+        self._listen(
+            VOTERS,
+            config.listen.client,
+            voters,
+            connection_limits,
+            reflection_enabled=reflection_enabled,
+        )
         if config.listen.officer is not None:
-            room = room_for(limits.OFFICERS, limits.OFFICERS)
+            connection_limits = fit_limits(
+                limits.MAX_OFFICER_CONNECTIONS, limits.MAX_OFFICER_CONNECTIONS
+            )
             tls = certificates.for_officers
-            self._listen(OFFICERS, config.listen.officer, tls, room, reflects=True)
-        self._servers = [opening(False) for opening in self._openings]
+            self._listen(
+                OFFICERS, config.listen.officer, tls, connection_limits, reflection_enabled=True
+            )
+        self._servers = [factory(False) for factory in self._factories]
 
     async def start(self) -> None:
-        """Begin to answer: alive, not ready yet."""
+        """Start serving, as alive but not ready."""
         self.set_ready(ready=False)
-        self._offer.health.set(LIVENESS, health_pb2.HealthCheckResponse.SERVING)
+        self._services.health.set(LIVENESS, health_pb2.HealthCheckResponse.SERVING)
         for server in self._servers:
             await server.start()
-        self._keeping = asyncio.create_task(self._keeper.run(), name="doorkeeper")
+        self._monitor_task = asyncio.create_task(self._monitor.run(), name="connection monitor")
 
     def set_ready(self, *, ready: bool) -> None:
-        """Say whether this node should get ballots now."""
+        """Set whether this node should get ballots now."""
         response = health_pb2.HealthCheckResponse
         status = response.SERVING if ready else response.NOT_SERVING
         for name in (READINESS, _COURSE):
-            self._offer.health.set(name, status)
+            self._services.health.set(name, status)
 
     def is_serving(self, service: str) -> bool:
-        """Return what the health service says."""
-        return self._offer.health.statuses.get(service) == health_pb2.HealthCheckResponse.SERVING
+        """Return whether the health service reports a service as serving."""
+        return self._services.health.statuses.get(service) == health_pb2.HealthCheckResponse.SERVING
 
     @property
     def connections(self) -> Mapping[str, tuple[int, int]]:
-        """By listener: how many are open, and how many were ended because there were too many."""
-        return self._keeper.connections
+        """The number of open and of evicted connections, by listener."""
+        return self._monitor.connections
 
-    async def renew(self) -> None:
-        """Listen with the certificates as they are now, too, and then no more with the former ones.
+    async def reload_tls(self) -> None:
+        """Start new servers with the current certificates, then drain the old ones.
 
-        Callers are told to connect again once their calls are done. (gRPC could ask for new ones at
-        every handshake, but then strangers who merely connect keep Python busy, and all waiting.)
+        Clients reconnect once their calls finish. gRPC could instead ask for the certificates on
+        every handshake, but then a flood of connections would keep Python busy.
         """
-        for number, opening in enumerate(self._openings):
+        for number, factory in enumerate(self._factories):
             if self._stopped:
                 return
-            former = self._servers[number]
-            self._servers[number] = opening(True)
+            previous = self._servers[number]
+            self._servers[number] = factory(True)
             await self._servers[number].start()
-            ending = asyncio.create_task(former.stop(RENEWAL_GRACE_S), name="former listener")
-            self._ending.add(ending)
-            ending.add_done_callback(self._ending.discard)
+            draining = asyncio.create_task(previous.stop(RENEWAL_GRACE_S), name="former listener")
+            self._draining.add(draining)
+            draining.add_done_callback(self._draining.discard)
 
     async def stop(self, grace_s: float) -> None:
-        """Take no more calls; give those under way `grace_s` seconds."""
+        """Stop accepting calls, and give those in progress `grace_s` seconds."""
         self._stopped = True
-        await asyncio.gather(*(server.stop(grace_s) for server in self._servers), *self._ending)
-        if self._keeping is not None:
-            self._keeping.cancel()
+        self._services.end_watches()
+        await asyncio.gather(*(server.stop(grace_s) for server in self._servers), *self._draining)
+        if self._monitor_task is not None:
+            self._monitor_task.cancel()
             with suppress(asyncio.CancelledError):
-                await self._keeping
-        self._keeper.close()
+                await self._monitor_task
+        self._monitor.close()
 
     def _listen(
         self,
         name: str,
         address: str,
         tls: Callable[[], grpc.ServerCredentials] | None,
-        room: Room,
+        connection_limits: ConnectionLimits,
         *,
-        reflects: bool,
+        reflection_enabled: bool,
     ) -> None:
-        """Take note of how a listener is opened, now and when its certificate was renewed."""
-        port = int(address.rpartition(":")[2])
-        seen = _Seen(self._own, name)
-        gate = Gate(seen, self._keeper.door(port, room, name), self._ended(name))
+        """Add the factory for a listener's server, used at startup and on each TLS reload."""
+        _, port = split_address(address)
+        view = _ListenerView(self._own, name)
+        interceptor = AdmissionInterceptor(
+            view,
+            self._monitor.admission(port, connection_limits, name),
+            self._observer_for(name),
+            self._services.batched_methods(),
+        )
 
-        def opened(again: bool) -> grpc.aio.Server:
-            if again:
-                self._keeper.share(port)
+        def create_server(is_reload: bool) -> grpc.aio.Server:
+            if is_reload:
+                self._monitor.allow_reuse(port)
             else:
-                check_address(address, "clients")
+                check_bindable(address, "clients")
             server = grpc.aio.server(
-                interceptors=[gate],
+                interceptors=[interceptor],
                 options=(
-                    *OPTIONS,
+                    *limits.GRPC_OPTIONS,
                     # A port in use is an error, unless it is this process that uses it.
-                    ("grpc.so_reuseport", int(again)),
-                    ("grpc.max_allowed_incoming_connections", room.at_most),
+                    ("grpc.so_reuseport", int(is_reload)),
+                    ("grpc.max_allowed_incoming_connections", hard_limit(connection_limits)),
                 ),
-                maximum_concurrent_rpcs=limits.CALLS,
+                maximum_concurrent_rpcs=limits.MAX_CALLS,
             )
-            self._offer.add_to(server, reflects=reflects)
+            self._services.add_to(server, reflection_enabled=reflection_enabled)
             _bind(server, address, None if tls is None else tls())
             return server
 
-        self._openings.append(opened)
+        self._factories.append(create_server)
 
 
 @dataclass(frozen=True, slots=True)
-class _Seen:
-    """This node, as the callers of one listener are told of it."""
+class _ListenerView:
+    """The `NodeView` of one listener."""
 
-    own: OwnStatus
+    own: StatusReporter
     listener: str
 
     @property
@@ -170,24 +312,17 @@ class _Seen:
 
     @property
     def members(self) -> str:
-        return self.own.members_at("officer" if self.listener == OFFICERS else "client")
+        return self.own.member_endpoints("officer" if self.listener == OFFICERS else "client")
 
 
-def check_address(address: str, whom: str) -> None:
-    """Try an address before gRPC or the raft thread does, which say less of why they can't.
-
-    Raises:
-        SetupError: it can't be listened on, for `whom`.
-    """
-    host, _, port = address.rpartition(":")
-    try:
-        found = socket.getaddrinfo(host.strip("[]"), int(port), type=socket.SOCK_STREAM)
+def check_bindable(address: str, purpose: str) -> None:
+    """Raise SetupError if an address cannot be bound, with a better message than gRPC's."""
+    with setup_errors(f"cannot listen for {purpose} on {address}"):
+        found = socket.getaddrinfo(*split_address(address), type=socket.SOCK_STREAM)
         family, kind, protocol, _, where = found[0]
         with socket.socket(family, kind, protocol) as probe:
             probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
             probe.bind(where)
-    except OSError as flaw:
-        raise setup_error(f"cannot listen for {whom} on {address}: {flaw.strerror}", flaw) from None
 
 
 def _bind(server: grpc.aio.Server, address: str, tls: grpc.ServerCredentials | None) -> None:
@@ -199,4 +334,4 @@ def _bind(server: grpc.aio.Server, address: str, tls: grpc.ServerCredentials | N
     except RuntimeError:
         port = 0
     if port == 0:
-        raise NotYetError(f"cannot listen for clients on {address}: is the port in use?")
+        raise TransientSetupError(f"cannot listen for clients on {address}: is the port in use?")

@@ -1,1 +1,1 @@
-"""What a sealed election leaves behind: files beside the log, and the record made of them."""
+"""The record of a sealed election, and the blobs outside the Raft log that it is built from."""

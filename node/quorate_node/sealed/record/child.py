@@ -1,7 +1,7 @@
-"""Work on the ballots of a whole election: in a process of its own, beside the node.
+"""The child process for work on all ballots of an election, at low priority.
 
-It is told what to do on standard input (JSON), reads and writes the node's files by their hashes,
-and says on standard output what came of it. It never holds up the node, nor takes a core from it.
+It reads a task as JSON from standard input, accesses the node's blobs by hash, and writes its
+result as JSON to standard output.
 """
 
 import json
@@ -12,87 +12,94 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
-from quorate_node.sealed.record.store import File, Store
-from quorate_proto.signing.signatures import is_signed
-from quorate_proto.signing.trees import GrowingTree
-from quorate_proto.signing.writing import from_base64, to_base64
-from quorate_record.audit.book import Book
-from quorate_record.audit.next_layer import judge_layer
+from quorate_counting import Headcount
+from quorate_node.sealed.record.blobs import Blob, BlobStore
+from quorate_proto.signing.ed25519 import is_signed
+from quorate_proto.signing.encoding import from_base64, to_base64
+from quorate_proto.signing.merkle import MerkleTree
+from quorate_record.audit.layers import check_next_layer
 from quorate_record.audit.officers import Officers
-from quorate_record.papers import messages, outcomes
-from quorate_record.papers.board import BoardRow
-from quorate_record.papers.definition import Definition
-from quorate_record.papers.messages import Head
-from quorate_record.papers.openings import cut
-from quorate_replication.storage.os_disk import OsDisk
+from quorate_record.audit.reader import Record
+from quorate_record.formats import signed_messages, tally
+from quorate_record.formats.ballots import BoardRow
+from quorate_record.formats.definition import Definition
+from quorate_record.formats.signed_messages import Head
+from quorate_record.formats.tally import split_entries
+from quorate_replication.storage.disk import OsDisk
 
 NICE = 10
-Told = Mapping[str, Any]
+Json = Mapping[str, Any]
 
 
 def main() -> None:
-    """Do what comes in."""
-    with suppress(OSError):  # where a service may not even do that
+    """Run the task on standard input."""
+    with suppress(OSError):  # a sandbox may forbid it
         os.nice(NICE)
-    with suppress(OSError):  # where memory is short this process ends, and not the node
+    with suppress(OSError):  # out of memory, kill this process rather than the node
         Path("/proc/self/oom_score_adj").write_text("1000", "ascii")
-    told: Told = json.load(sys.stdin)
-    json.dump(TASKS[told["task"]](told, Store(OsDisk(Path(told["folder"])))), sys.stdout)
+    task: Json = json.load(sys.stdin)
+    json.dump(TASKS[task["task"]](task, BlobStore(OsDisk(Path(task["folder"])))), sys.stdout)
 
 
-def make_board(told: Told, store: Store) -> Told:
-    """Keep the rows whose ballots are signed. Told: `e`, and `rows`, a file of all, by number."""
-    e, tree = from_base64(told["e"]), GrowingTree()
+def make_board(task: Json, store: BlobStore) -> Json:
+    """Build the board from the validly signed `rows` of election `e`."""
+    e, tree = from_base64(task["e"]), MerkleTree()
 
     def good() -> Iterator[bytes]:
-        for written in store.lines(from_base64(told["rows"])):
+        for written in store.lines(from_base64(task["rows"])):
             row = BoardRow.read(written)
-            if is_signed(row.key, messages.ballot(e, row.key, row.ballot), row.signature):
+            if is_signed(row.key, signed_messages.ballot(e, row.key, row.ballot), row.signature):
                 tree.append(written)
                 yield written + b"\n"
 
     return _named(store.put(good())) | {"count": tree.count, "root": to_base64(tree.root)}
 
 
-def count_outcome(told: Told, store: Store) -> Told:
-    """Count. Told: `definition`; the files `board` and `lists`, by weight; `actions` and `step`."""
-    definition = Definition.read(told["definition"].encode())
-    book = board_book(definition, store.lines(from_base64(told["board"])))
+def count_outcome(task: Json, store: BlobStore) -> Json:
+    """Count the outcome from `definition`, `board`, `lists` (by weight), `actions` and `step`.
+
+    `electorate` and `withdrawn` are as in `tally.Circumstances`. A running node of release 0.2,
+    whose package was upgraded, sends neither, and its elections need neither.
+    """
+    definition = Definition.read(task["definition"].encode())
+    record = board_record(definition, store.lines(from_base64(task["board"])))
     layers = len(definition.trustees)
     lists = {
-        int(weight): cut(store.read(from_base64(file)), definition.entry_bytes(layers))
-        for weight, file in told["lists"].items()
+        int(weight): split_entries(store.read(from_base64(file)), definition.entry_bytes(layers))
+        for weight, file in task["lists"].items()
     }
-    actions = Head(told["actions"]["count"], from_base64(told["actions"]["root"]))
-    standing = (actions, from_base64(told["step"]))
-    counted = outcomes.tally(definition, lists, book.withheld(), standing)
+    actions = Head(task["actions"]["count"], from_base64(task["actions"]["root"]))
+    standing = (actions, from_base64(task["step"]))
+    electorate, withdrawn = Headcount(*task.get("electorate", ())), task.get("withdrawn", {})
+    given = tally.Circumstances(electorate, record.voted(), withdrawn, record.withheld())
+    counted = tally.tally(definition, lists, given, standing)
     return _named(store.put([counted.written]))
 
 
-def judge_opening(told: Told, store: Store) -> Told:
-    """Judge a layer. Told: `layer`, and `files`: the record so far, and the layer."""
-    files = {name: store.read(from_base64(file)) for name, file in told["files"].items()}
-    flaws, step = judge_layer(files, told["layer"])
-    return {"flaws": flaws, "step": to_base64(step)}
+def verify_opening(task: Json, store: BlobStore) -> Json:
+    """Verify a `layer`. `files` has the record so far, and the layer's files."""
+    files = {name: store.read(from_base64(file)) for name, file in task["files"].items()}
+    problems, step = check_next_layer(files, task["layer"])
+    return {"flaws": problems, "step": to_base64(step)}
 
 
-def board_book(definition: Definition, board: Iterable[bytes]) -> Book:
-    """Return as much of a record as tells which weights are opened, and which are withheld.
+def board_record(definition: Definition, board: Iterable[bytes]) -> Record:
+    """Return a partial record that says which weights are opened and which are withheld.
 
-    Without the ballots themselves: they may be a hundred thousand.
+    It leaves out the ballots themselves, to save memory.
     """
     rows = [BoardRow.read(row)._replace(ballot=b"", signature=b"") for row in board]
     nobody = Officers(b"", {})
-    return Book(files={}, definition=definition, officers=nobody, roll=(), actions=(), rows=rows)
+    return Record(files={}, definition=definition, officers=nobody, roll=(), actions=(), rows=rows)
 
 
-def _named(file: File) -> dict[str, object]:
+def _named(file: Blob) -> dict[str, object]:
     return {"file": to_base64(file.sha256), "size": file.size}
 
 
-TASKS: Mapping[str, Callable[[Told, Store], Told]] = {
+TASKS: Mapping[str, Callable[[Json, BlobStore], Json]] = {
     "board": make_board,
-    "opening": judge_opening,
+    "opening": verify_opening,
     "outcome": count_outcome,
 }
 

@@ -1,229 +1,261 @@
-"""What a node makes of an election's ballots, so that it can sign it: the board and the outcome.
+"""Builds the documents that a node attests: the board and the outcome.
 
-Rule 1: every node makes them by itself, of the state and of what trustees handed in: the same bytes
-everywhere. They are on its disk before anybody hears of them.
-Rule 2: the work on all ballots is another process's.
-Rule 3: the roll goes on once a majority has signed the board. Who comes later can't make that board
-any more, and gets it from another member.
+Rule 1: every node builds the same bytes independently, from the state and the trustees' uploads.
+They are on disk before they are attested.
+Rule 2: work on all ballots runs in a child process.
+Rule 3: the roll may change once a majority has signed the board. A node that comes later cannot
+rebuild that board, and fetches it from another member.
 """
 
 import asyncio
 import json
-import sys
-from asyncio.subprocess import DEVNULL, PIPE
 from collections import deque
 from collections.abc import Iterable, Iterator, Mapping
-from contextlib import suppress
 from typing import Any, NamedTuple
 
-from quorate_node.sealed.record.accounts import Accounts
-from quorate_node.sealed.record.child import board_book
-from quorate_node.sealed.record.sharing import Sharing
-from quorate_node.sealed.record.store import File, Store, StoreError
-from quorate_proto.signing.writing import from_base64, to_base64, u64
-from quorate_record.papers.board import BoardRow, head_json
-from quorate_record.papers.messages import Head
-from quorate_record.papers.openings import Opening
+from quorate_node.counting.cache import child_process
+from quorate_node.sealed.record.blob_sync import BlobSync
+from quorate_node.sealed.record.blobs import Blob, BlobStore, StoreError
+from quorate_node.sealed.record.child import board_record
+from quorate_proto.signing.encoding import from_base64, to_base64, u64
+from quorate_record.formats.ballots import BoardRow, head_json
+from quorate_record.formats.signed_messages import Head
+from quorate_record.formats.tally import Opening
 from quorate_replication import Elections, Replica
-from quorate_replication.state.parts.sorted_map import SortedView
-from quorate_replication.state.sealed.sealed import SIGNATURE_BYTES, Sealed
-from quorate_replication.state.voter import unpack
+from quorate_replication.state.ballot_box.sealed import SIGNATURE_BYTES, SealedBox
+from quorate_replication.state.collections import SortedView
+from quorate_replication.state.commands.sealed import history_of
+from quorate_replication.state.roll.voters import unpack
+
+
+class Losses(NamedTuple):
+    """The ballots that did not open and the duplicates that were dropped, over all layers.
+
+    They are shown with the result, to explain why there are fewer votes than ballots.
+    """
+
+    unopened: int = 0
+    copies: int = 0
+
+
+class OpeningReader:
+    """Reads the trustees' accounts of their layers."""
+
+    def __init__(self, store: BlobStore, blob_sync: BlobSync) -> None:
+        self._store, self._blob_sync = store, blob_sync
+        self._lost: dict[bytes, Losses] = {}  # cached by the outcome's hash
+
+    async def read(self, sha256: bytes) -> Opening:
+        """Return an account, fetching it if necessary. Raises StoreError."""
+        if await self._blob_sync.fetch(sha256) is None:
+            raise StoreError("no member that answers has a trustee's account")
+        return await asyncio.to_thread(lambda: Opening.read(self._store.read(sha256)))
+
+    async def lost(self, sealed: SealedBox) -> Losses:
+        """Return an election's losses, which are zero until it is counted. Raises StoreError."""
+        if not sealed.outcome:
+            return Losses()
+        if sealed.outcome not in self._lost:
+            every = [await self.read(of.account) for step in sealed.steps for of in step.files]
+            self._lost[sealed.outcome] = Losses(
+                sum(len(each.unopened) for each in every), sum(each.surplus for each in every)
+            )
+        return self._lost[sealed.outcome]
+
 
 HASH_BYTES, SIZE_BYTES = 32, 8
-WORK_S = 3600.0
+CHILD_TIMEOUT_S = 3600.0
 
 
-class Board(NamedTuple):
-    """A board's rows: the file that has them, and their head."""
+class StoredBoard(NamedTuple):
+    """The blob with a board's rows, and their Merkle head."""
 
-    file: File
+    file: Blob
     head: Head
 
     @property
-    def noted(self) -> bytes:
-        """What a node notes of it."""
+    def as_note(self) -> bytes:
+        """The encoding for the blob store's note."""
         return self.file.sha256 + u64(self.file.size) + self.head.written
 
     @classmethod
-    def read(cls, note: bytes) -> "Board | None":
-        """Return the board that a note is about; None if it is about none."""
+    def read(cls, note: bytes) -> "StoredBoard | None":
+        """Decode a note, or return None if it is malformed."""
         if len(note) != 2 * (HASH_BYTES + SIZE_BYTES):
             return None
         file, head = note[: HASH_BYTES + SIZE_BYTES], note[HASH_BYTES + SIZE_BYTES :]
         return cls(
-            File(file[:HASH_BYTES], int.from_bytes(file[HASH_BYTES:])),
+            Blob(file[:HASH_BYTES], int.from_bytes(file[HASH_BYTES:])),
             Head(int.from_bytes(head[:SIZE_BYTES]), head[SIZE_BYTES:]),
         )
 
 
-class _Cast(NamedTuple):
-    """An election's ballots, and the roll, at one moment after its end."""
+class _FrozenBallots(NamedTuple):
+    """Frozen copies of a closed election's ballots and of the roll."""
 
     ballots: SortedView[bytes]
     voters: SortedView[bytes]
 
 
-class Documents:
-    """Makes them, one at a time.
+class DocumentBuilder:
+    """Builds boards and outcomes, one at a time.
 
-    Methods raise StoreError if something is missing here, and OSError if the disk fails.
+    Methods raise StoreError if a blob is missing, and OSError if the disk fails.
     """
 
-    def __init__(self, replica: Replica, store: Store, sharing: Sharing) -> None:
+    def __init__(self, replica: Replica, store: BlobStore, blob_sync: BlobSync) -> None:
         self._replica = replica
         self._store = store
-        self._sharing = sharing
-        self.trustees = Accounts(store, sharing)
-        self._one_at_a_time = asyncio.Lock()
+        self._blob_sync = blob_sync
+        self.trustees = OpeningReader(store, blob_sync)
+        self._lock = asyncio.Lock()
 
     async def board(self, e: bytes) -> Head:
-        """Return the head of the board's rows, which are stored then."""
+        """Store the board and return its Merkle head."""
         return (await self.board_of(e)).head
 
     async def rows(self, e: bytes) -> Iterable[bytes]:
-        """Return the board's rows, to be drawn in a thread."""
+        """Return the board's rows. Iterate over them in a thread."""
         board = await self.board_of(e)
         return self._store.lines(board.file.sha256)
 
-    async def board_of(self, e: bytes) -> Board:
+    async def board_of(self, e: bytes) -> StoredBoard:
         """Return the board: the one that a majority has signed, if there is one."""
-        async with self._one_at_a_time:
+        async with self._lock:
             sealed = await self._sealed(e)
             if not sealed.closed:
                 raise StoreError("the election is not over")
             name = f"board-{e.hex()}"
-            known = Board.read(await asyncio.to_thread(self._store.noted, name))
-            if known is None or not await self._is_right(known, sealed):
+            known = StoredBoard.read(await asyncio.to_thread(self._store.read_note, name))
+            if known is None or not await self._is_current(known, sealed):
                 known = await self._make_board(e)
                 if sealed.ballots not in (None, known.head):
                     known = await self._fetch_board(name, sealed)
-                await asyncio.to_thread(self._store.note, name, known.noted)
+                await asyncio.to_thread(self._store.write_note, name, known.as_note)
             return known
 
     async def weights(self, e: bytes) -> list[int]:
         """Return the weights whose ballots are to be opened."""
         board, sealed = await self.board_of(e), await self._sealed(e)
 
-        def look() -> list[int]:
-            return board_book(sealed.terms, self._store.lines(board.file.sha256)).weights()
+        def query() -> list[int]:
+            return board_record(sealed.terms, self._store.lines(board.file.sha256)).weights()
 
-        return await asyncio.to_thread(look)
+        return await asyncio.to_thread(query)
 
     async def accounts(self, e: bytes) -> list[Opening]:
-        """Return what the last trustee who opened has said of her work."""
+        """Return the accounts of the last layer that was opened."""
         sealed = await self._sealed(e)
         files = sealed.steps[-1].files if sealed.steps else ()
         return [await self.trustees.read(of.account) for of in files]
 
     async def outcome(self, e: bytes) -> bytes:
-        """Return the hash of the outcome, which is stored then."""
+        """Store the outcome and return its hash."""
         board = await self.board_of(e)
-        async with self._one_at_a_time:
+        async with self._lock:
             sealed = await self._sealed(e)
             if sealed.counted_actions is None:
-                raise StoreError("not all layers are off")
+                raise StoreError("not all layers are opened yet")
             name = f"outcome-{e.hex()}"
-            counted = sealed.outcome or await asyncio.to_thread(self._store.noted, name)
-            if counted and await self._sharing.fetch(counted) is not None:
+            counted = sealed.outcome or await asyncio.to_thread(self._store.read_note, name)
+            if counted and await self._blob_sync.fetch(counted) is not None:
                 return counted
             lists = {str(of.weight): of.list for of in sealed.steps[-1].files}
             await self.get(lists.values())
-            told = await self.work(
+            result = await self.run_child(
                 "outcome",
                 definition=sealed.definition.decode(),
                 board=to_base64(board.file.sha256),
                 lists={weight: to_base64(digest) for weight, digest in lists.items()},
                 actions=head_json(sealed.counted_actions),
                 step=to_base64(sealed.steps[-1].step),
+                **await self._replica.read(lambda state: _circumstances(state, e)),
             )
-            counted = from_base64(told["file"])
-            await asyncio.to_thread(self._store.note, name, counted)
+            counted = from_base64(result["file"])
+            await asyncio.to_thread(self._store.write_note, name, counted)
             return counted
 
     async def get(self, digests: Iterable[bytes]) -> None:
-        """Get files that the log refers to, if they are not here yet."""
+        """Fetch the blobs that are not stored here yet."""
         for digest in digests:
-            if await self._sharing.fetch(digest) is None:
+            if await self._blob_sync.fetch(digest) is None:
                 raise StoreError("no node that answers has what a trustee handed in: ask again")
 
-    async def work(self, task: str, **told: object) -> Mapping[str, Any]:
-        """Have something done by another process (see `child`), and return what it says."""
-        child = await asyncio.create_subprocess_exec(
-            sys.executable, "-P", "-m", "quorate_node.sealed.record.child",
-            stdin=PIPE, stdout=PIPE, stderr=DEVNULL,
-        )  # fmt: skip
-        try:
-            async with asyncio.timeout(WORK_S):
-                asked = json.dumps(told | {"task": task, "folder": self._store.folder})
-                answer, _ = await child.communicate(asked.encode())
-        except TimeoutError:
-            pass
-        else:
+    async def run_child(self, task: str, **arguments: object) -> Mapping[str, Any]:
+        """Run a task in the child process (see `child`), and return its result."""
+        async with child_process("quorate_node.sealed.record.child", CHILD_TIMEOUT_S) as child:
+            request = json.dumps(arguments | {"task": task, "folder": self._store.folder})
+            answer, _ = await child.communicate(request.encode())
             if child.returncode == 0:
                 result: Mapping[str, Any] = json.loads(answer)
                 return result
-        finally:
-            with suppress(ProcessLookupError):
-                child.kill()
-            await child.wait()
         raise StoreError(f"the work on an election's {task} failed: is there enough memory?")
 
     # ------------------------------------------------------------------ the board
 
-    async def _sealed(self, e: bytes) -> Sealed:
+    async def _sealed(self, e: bytes) -> SealedBox:
         sealed = await self._replica.read(lambda state: _sealed_of(state, e))
         if sealed is None:
             raise StoreError("there is no such election")
         return sealed
 
-    async def _is_right(self, known: Board, sealed: Sealed) -> bool:
+    async def _is_current(self, known: StoredBoard, sealed: SealedBox) -> bool:
         if sealed.ballots not in (None, known.head):
             return False
         return await asyncio.to_thread(self._store.find, known.file.sha256) is not None
 
-    async def _make_board(self, e: bytes) -> Board:
-        cast = await self._replica.read(lambda state: _cast_in(state, e))
+    async def _make_board(self, e: bytes) -> StoredBoard:
+        cast = await self._replica.read(lambda state: _freeze_ballots(state, e))
         rows = await asyncio.to_thread(self._write_rows, cast)
-        told = await self.work("board", e=to_base64(e), rows=to_base64(rows.sha256))
-        return Board(
-            File(from_base64(told["file"]), told["size"]),
-            Head(told["count"], from_base64(told["root"])),
+        result = await self.run_child("board", e=to_base64(e), rows=to_base64(rows.sha256))
+        return StoredBoard(
+            Blob(from_base64(result["file"]), result["size"]),
+            Head(result["count"], from_base64(result["root"])),
         )
 
-    def _write_rows(self, cast: _Cast) -> File:
+    def _write_rows(self, cast: _FrozenBallots) -> Blob:
         try:
             return self._store.put(_rows(cast))
         finally:
             for view in cast:
                 deque(view.dismantle(), maxlen=0)
 
-    async def _fetch_board(self, name: str, sealed: Sealed) -> Board:
-        for note in await self._sharing.notes(name):
-            there = Board.read(note)
+    async def _fetch_board(self, name: str, sealed: SealedBox) -> StoredBoard:
+        for note in await self._blob_sync.notes(name):
+            there = StoredBoard.read(note)
             if there is None or there.head != sealed.ballots:
                 continue
-            file = await self._sharing.fetch(there.file.sha256)
+            file = await self._blob_sync.fetch(there.file.sha256)
             if file and await asyncio.to_thread(self._head_of, file) == sealed.ballots:
-                return Board(file, there.head)
+                return StoredBoard(file, there.head)
         raise StoreError("no member that answers has the board")
 
-    def _head_of(self, file: File) -> Head:
+    def _head_of(self, file: Blob) -> Head:
         return Head.of(self._store.lines(file.sha256))
 
 
-def _sealed_of(state: Elections, e: bytes) -> Sealed | None:
+def _sealed_of(state: Elections, e: bytes) -> SealedBox | None:
     election = state.sealed(e)
-    return None if election is None or election.sealed is None else election.sealed.copy()
+    return None if election is None else election.box.copy()
 
 
-def _cast_in(state: Elections, e: bytes) -> _Cast:
+def _circumstances(state: Elections, e: bytes) -> dict[str, object]:
+    """Return a closed election's electorate and withdrawals, as the child process takes them."""
+    election = state.sealed(e)
+    if election is None:
+        return {}
+    withdrawn = history_of(state, election.box).withdrawn
+    return {"electorate": state.electorates.size(election), "withdrawn": withdrawn}
+
+
+def _freeze_ballots(state: Elections, e: bytes) -> _FrozenBallots:
     election = state.sealed(e)
     ballots = SortedView[bytes]() if election is None else election.participation.freeze()
-    return _Cast(ballots, state.roll.freeze())
+    return _FrozenBallots(ballots, state.roll.freeze())
 
 
-def _rows(cast: _Cast) -> Iterator[bytes]:
-    """Yield what may be the board's rows, by number, each with the end of its line."""
+def _rows(cast: _FrozenBallots) -> Iterator[bytes]:
+    """Yield the candidate rows of the board by voter number, with line ends."""
     numbers = ((unpack(cast.voters[name]).number, name) for name in cast.ballots)
     for number, name in sorted(numbers):
         voter, ballot = unpack(cast.voters[name]), cast.ballots[name]

@@ -1,71 +1,228 @@
-"""Files that a trustee hands in, from the stream to the disk: never more than an honest one has."""
+"""Trustees' uploads: verified by the auditor's rules, replicated, and then proposed.
+
+Rule 1: the first valid opening of a layer counts. Repeating it gets the same response.
+Rule 2: an upload needs no login, only the trustee's signature.
+Rule 3: the Raft log refers only to blobs that a majority of the nodes has.
+Rule 4: an upload is never allowed to be larger than an honest one can be.
+"""
 
 import asyncio
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Mapping, Sequence
+from itertools import chain
+from typing import NamedTuple
 
 import grpc
 
-from quorate_node.errors import Refusal
-from quorate_node.sealed.record.openings import Opened
-from quorate_node.sealed.record.store import File, Incoming, Store
-from quorate_proto.v1 import record_pb2 as pb
-from quorate_replication.state.sealed.sealed import Sealed
+from quorate_node.errors import Refusal, invalid
+from quorate_node.sealed.record.archive import RecordBuilder, RecordSource, record_source
+from quorate_node.sealed.record.blob_sync import BlobSync
+from quorate_node.sealed.record.blobs import Blob, BlobStore, BlobWriter
+from quorate_node.sealed.record.documents import DocumentBuilder
+from quorate_proto.internal import command_pb2 as pb
+from quorate_proto.signing.encoding import from_base64, to_base64
+from quorate_proto.v1 import record_pb2 as v1_pb
+from quorate_record.formats import archive
+from quorate_replication import NotCommitted, Outcome, Replica
+from quorate_replication.state import limits
+from quorate_replication.state.ballot_box.sealed import SealedBox
+from quorate_replication.state.commands.sealed import check_note
 
-ACCOUNT_BYTES = 16 << 10  # of an account that lists nothing
-ENTRY_BYTES = 40  # of what it lists, besides the bytes
+REPLICATE_TIMEOUT_S = 120.0
+PROPOSE_S = 10.0
+READ_S = 5.0
+EXTERNAL_NOTES = ("seen", "here")
+"""The kinds of notes that auditors and trustees may submit."""
+MAX_REPORTED = 5
+"""The problems listed in a refusal."""
 
-Stream = AsyncIterator[pb.PutOpeningRequest]
+
+class Opened(NamedTuple):
+    """The upload for one weight: the next list, and the trustee's account."""
+
+    weight: int
+    list: Blob
+    account: Blob
 
 
-async def take_files(
-    stream: Stream, store: Store, sealed: Sealed, layer: int, files: list[File]
+class OpeningReceiver:
+    """Accepts trustees' openings, one at a time.
+
+    Methods raise Refusal, ClusterError, StoreError and OSError.
+    """
+
+    def __init__(
+        self,
+        replica: Replica,
+        store: BlobStore,
+        blob_sync: BlobSync,
+        documents: DocumentBuilder,
+        records: RecordBuilder,
+    ) -> None:
+        self._replica = replica
+        self._store = store
+        self._blob_sync = blob_sync
+        self._documents = documents
+        self._records = records
+        self._lock = asyncio.Lock()
+
+    async def check_layer(self, e: bytes, layer: int) -> RecordSource:
+        """Return the election if this layer is the next one or already opened."""
+        source = await self._replica.read_latest(lambda state: record_source(state, e), READ_S)
+        if source is None:
+            raise Refusal(grpc.StatusCode.NOT_FOUND, "there is no sealed election of that hash")
+        if source.annulled_because:
+            raise _not_now(f"the election is annulled: {source.annulled_because}")
+        if source.sealed.ballots is None:
+            raise _not_now("the nodes have yet to sign the board: nothing can be opened before")
+        following = len(source.sealed.steps) + 1
+        if not 0 < layer <= min(following, len(source.sealed.terms.trustees)):
+            raise _not_now(f"it is the turn of layer {following}, not of layer {layer}")
+        return source
+
+    async def accept(self, e: bytes, layer: int, opened: Sequence[Opened]) -> bytes:
+        """Accept a layer, and return the hash of the completed step."""
+        async with self._lock:
+            source = await self.check_layer(e, layer)
+            if layer <= len(source.sealed.steps):
+                return _repeated_step(source.sealed, layer, opened)
+            files = [each.sha256 for of in opened for each in (of.list, of.account)]
+            step = await self._verify(source, layer, opened)
+            if not await self._blob_sync.replicate(files, REPLICATE_TIMEOUT_S):
+                raise NotCommitted("no majority of the nodes has the files yet: hand them in again")
+            return await self._propose(e, layer, opened, step)
+
+    async def put_note(self, what: str, payload: bytes, timeout_s: float) -> None:
+        """Add an auditor's or trustee's signed note to the audit log."""
+        note = pb.PutNote(what=what, object=payload)
+        if what not in EXTERNAL_NOTES or len(payload) > limits.MAX_OBJECT_BYTES:
+            raise invalid(f"notes are {' and '.join(EXTERNAL_NOTES)}")
+        problem = await self._replica.read_latest(lambda state: check_note(state, note), timeout_s)
+        if not problem:  # keep an invalid note out of the Raft log
+            outcome = await self._replica.propose(pb.Command(put_note=note), timeout_s)
+            problem = "" if outcome is Outcome.ACCEPTED else "another note came first"
+        if problem:
+            raise invalid(f"the note {problem}")
+
+    async def _verify(self, source: RecordSource, layer: int, opened: Sequence[Opened]) -> bytes:
+        """Return the step's hash. Raises Refusal if an auditor would find a problem."""
+        files = await self._inputs(source, layer)
+        for of in opened:
+            files[archive.list_name(layer, of.weight)] = of.list.sha256
+            files[archive.account_name(layer, of.weight)] = of.account.sha256
+        written = {name: to_base64(file) for name, file in files.items()}
+        result = await self._documents.run_child("opening", files=written, layer=layer)
+        if result["flaws"]:
+            why = "; ".join(result["flaws"][:MAX_REPORTED])
+            raise Refusal(grpc.StatusCode.INVALID_ARGUMENT, why, reason="OPENING_REFUSED")
+        return from_base64(result["step"])
+
+    async def _inputs(self, source: RecordSource, layer: int) -> dict[str, bytes]:
+        """Return the blobs needed to verify a layer, with only the previous layer's lists."""
+        needed: dict[str, bytes] = {}
+        for member in await self._records.members(source):
+            is_list = member.name.endswith(".list")
+            if member.name == archive.ROLL or (
+                is_list and not member.name.startswith(f"layer-{layer - 1}/")
+            ):
+                continue
+            if await asyncio.to_thread(self._store.find, member.sha256) is None:
+                await asyncio.to_thread(self._store.put, member.chunks())
+            needed[member.name] = member.sha256
+        return needed
+
+    async def _propose(self, e: bytes, layer: int, opened: Sequence[Opened], step: bytes) -> bytes:
+        put = pb.PutStep(
+            election=e,
+            layer=layer,
+            step=step,
+            files=[
+                pb.StepFile(
+                    weight=of.weight,
+                    list=of.list.sha256,
+                    list_size=of.list.size,
+                    account=of.account.sha256,
+                    account_size=of.account.size,
+                )
+                for of in opened
+            ],
+        )
+        outcome = await self._replica.propose(pb.Command(put_step=put), PROPOSE_S)
+        if outcome is Outcome.ACCEPTED:
+            return step
+        if outcome is Outcome.ELECTION_ANNULLED:
+            raise _not_now("the election was annulled meanwhile")
+        raise _conflict(layer)
+
+
+def files_of(sealed: SealedBox) -> Mapping[bytes, int]:
+    """Return the sizes of the blobs that an election refers to. The outcome's is given as 0."""
+    found = dict(sealed.files())
+    return found | ({sealed.outcome: 0} if sealed.outcome else {})
+
+
+def _repeated_step(sealed: SealedBox, layer: int, opened: Sequence[Opened]) -> bytes:
+    """Return the accepted step's hash if the upload repeats it. Raises Refusal otherwise."""
+    step = sealed.steps[layer - 1]
+    accepted = chain.from_iterable((of.list, of.account) for of in step.files)
+    if list(accepted) != [each.sha256 for of in opened for each in (of.list, of.account)]:
+        raise _conflict(layer)
+    return step.step
+
+
+def _conflict(layer: int) -> Refusal:
+    why = f"another opening of layer {layer} was accepted first"
+    return Refusal(grpc.StatusCode.ALREADY_EXISTS, why)
+
+
+def _not_now(why: str) -> Refusal:
+    return Refusal(grpc.StatusCode.FAILED_PRECONDITION, why)
+
+
+ACCOUNT_BYTES = 16 << 10  # an account without entries
+ENTRY_BYTES = 40  # the overhead of one entry
+
+Stream = AsyncIterator[v1_pb.PutOpeningRequest]
+
+
+async def receive_files(
+    stream: Stream, store: BlobStore, sealed: SealedBox, layer: int, files: list[Blob]
 ) -> list[Opened]:
-    """Store the files of one layer, and return what they are of. Raises Refusal.
+    """Store the uploaded files of one layer. Raises Refusal.
 
-    `files` gets each as soon as it is stored.
+    Each is appended to `files` as soon as it is stored, so the caller can clean up.
     """
     opened = list[Opened]()
-    announced = await _next(stream)
-    while announced is not None:
+    while (announced := await anext(stream, None)) is not None:
         of = announced.file
         is_first = len(files) % 2 == 0
         ascends = not opened or of.weight > opened[-1].weight
         if not announced.HasField("file") or of.is_list != is_first or not ascends:
-            raise _invalid("files must ascend by weight, the list before the account of each")
+            raise invalid("files must ascend by weight, the list before the account of each")
         if len(opened) >= len(sealed.terms.classes):
-            raise _invalid("there are more weights than the definition has")
-        if not 0 <= of.size <= _most(sealed, layer, is_list=of.is_list):
-            raise _invalid(f"a file of weight {of.weight} is longer than what there was to open")
-        with await asyncio.to_thread(store.begin) as incoming:
-            await _take(stream, incoming, of.size)
-            files.append(await asyncio.to_thread(incoming.finish))
+            raise invalid("there are more weights than the definition has")
+        if not 0 <= of.size <= _max_size(sealed, layer, is_list=of.is_list):
+            raise invalid(f"a file of weight {of.weight} is longer than what there was to open")
+        with await asyncio.to_thread(store.begin) as writer:
+            await _receive(stream, writer, of.size)
+            files.append(await asyncio.to_thread(writer.finish))
         if not of.is_list:
             opened.append(Opened(of.weight, *files[-2:]))
-        announced = await _next(stream)
     if len(files) != 2 * len(opened):
-        raise _invalid("the last list came without its account")
+        raise invalid("the last list came without its account")
     return opened
 
 
-def _most(sealed: Sealed, layer: int, *, is_list: bool) -> int:
-    """Return how long a file may be: there are no more entries than ballots."""
+def _max_size(sealed: SealedBox, layer: int, *, is_list: bool) -> int:
+    """Return the limit for a file, which has at most one entry for each ballot."""
     ballots = 0 if sealed.ballots is None else sealed.ballots.count
     if is_list:
         return ballots * sealed.terms.entry_bytes(layer)
     return ACCOUNT_BYTES + ballots * (ENTRY_BYTES + sealed.terms.entry_bytes(layer - 1) * 4 // 3)
 
 
-async def _take(stream: Stream, incoming: Incoming, size: int) -> None:
-    while incoming.size < size:
-        part = await _next(stream)
-        if part is None or not part.data or incoming.size + len(part.data) > size:
-            raise _invalid("a file has another length than was said")
-        await asyncio.to_thread(incoming.add, part.data)
-
-
-def _invalid(why: str) -> Refusal:
-    return Refusal(grpc.StatusCode.INVALID_ARGUMENT, why)
-
-
-async def _next(stream: Stream) -> pb.PutOpeningRequest | None:
-    return await anext(stream, None)
+async def _receive(stream: Stream, writer: BlobWriter, size: int) -> None:
+    while writer.size < size:
+        part = await anext(stream, None)
+        if part is None or not part.data or writer.size + len(part.data) > size:
+            raise invalid("a file's length differs from the announced one")
+        await asyncio.to_thread(writer.add, part.data)

@@ -1,0 +1,452 @@
+"""The gRPC interceptor that applies admission control to every call.
+
+Every method is registered as client-streaming, which looks the same on the wire. The node therefore
+sees a call as soon as its headers arrive, and can time out a client that sends no message or reads
+no response. It then checks the message's size, parses it and waits for a concurrency slot.
+On the way it batches streamed requests, truncates oversized fields and checks logins cheaply.
+
+Every response names the leader and the members. A client uses them to fail over and to follow
+membership changes.
+"""
+
+import asyncio
+from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable, Iterable
+from contextlib import aclosing
+from operator import itemgetter
+from typing import TYPE_CHECKING, Any, NamedTuple, Protocol, TypeVar, cast
+
+import grpc
+from google.protobuf.descriptor import ServiceDescriptor
+from google.protobuf.message import DecodeError, Message
+from google.protobuf.message_factory import GetMessageClass
+
+from quorate_node.admission import batching
+from quorate_node.admission.call_log import CallObserver, with_change_log, with_metrics
+from quorate_node.admission.concurrency import AdmissionControl, Peer
+from quorate_node.admission.limits import (
+    LARGE_RESPONSE_BYTES,
+    MAX_LIST_ITEMS,
+    MAX_MESSAGE_BYTES,
+    MAX_NAME_BYTES,
+    MIN_DEADLINE_S,
+    SIGNATURE_BYTES,
+    CostClass,
+    limits_for,
+)
+from quorate_node.errors import (
+    LEADER_KEY,
+    MEMBERS_KEY,
+    Context,
+    Method,
+    Refusal,
+    Trailers,
+    invalid,
+    login_failed,
+    refuse,
+)
+from quorate_proto import voting_pb2 as course
+from quorate_proto.v1 import auth_pb2
+from quorate_proto.v1.batch_pb2 import BatchResponse
+
+MIN_MESSAGE_BYTES = 128  # the least that a message counts for: about one ballot
+
+
+class MessageBatcher:
+    """Merges the streamed messages that have arrived into one.
+
+    Protobuf parses concatenated messages as one, joining their lists. So ballots that are streamed
+    one by one cost little more than a batch.
+
+    Rule 1: it reads no further than one batch ahead; HTTP/2 flow control makes the client wait.
+    Rule 2: a read error is raised after all messages that came before it.
+
+    Args:
+        read: returns the next message, or None at the end. Raises Refusal.
+        max_bytes: the limit for a batch. No single message exceeds it.
+    """
+
+    def __init__(self, read: Callable[[], Awaitable[bytes | None]], max_bytes: int) -> None:
+        self._read, self._max_bytes = read, max_bytes
+        self._waiting = list[bytes]()
+        self._size = 0
+        self._arrived, self._taken = asyncio.Event(), asyncio.Event()
+        self._reading = asyncio.create_task(self._run())
+
+    async def take(self) -> bytes | None:
+        """Return the next batch, or None after the last. Raises Refusal."""
+        while not self._waiting:
+            if self._reading.done():
+                self._reading.result()
+                return None
+            self._arrived.clear()
+            await self._arrived.wait()
+        joined, self._waiting, self._size = b"".join(self._waiting), [], 0
+        self._taken.set()
+        return joined
+
+    async def close(self) -> None:
+        """Stop reading."""
+        self._reading.cancel()
+        await asyncio.gather(self._reading, return_exceptions=True)
+
+    async def _run(self) -> None:
+        try:
+            while (message := await self._read()) is not None:
+                size = max(len(message), MIN_MESSAGE_BYTES)
+                while self._waiting and self._size + size > self._max_bytes:
+                    self._taken.clear()
+                    await self._taken.wait()
+                self._waiting.append(message)
+                self._size += size
+                self._arrived.set()
+        finally:
+            asyncio.get_running_loop().call_soon(self._arrived.set)  # once this task is done
+
+
+Request = TypeVar("Request", bound=Message)
+
+_MAX_FIELD_BYTES = SIGNATURE_BYTES.stop  # longer than any signature, token or key
+
+
+def truncate_fields(request: Request) -> Request:
+    """Return a copy with every string, bytes field and list cut to one more than its limit.
+
+    The course API has a result code for every invalid name, token or list, however long. So such
+    requests are truncated rather than refused. An invalid field stays invalid, and the excess is
+    freed before anything is awaited.
+
+    Raises:
+        Refusal: INVALID_ARGUMENT, a string is not UTF-8.
+    """
+    short = type(request)()
+    for field, value in request.ListFields():
+        if isinstance(value, Message):
+            getattr(short, field.name).CopyFrom(truncate_fields(value))
+        elif isinstance(value, int):
+            setattr(short, field.name, value)
+        elif isinstance(value, str | bytes):
+            is_text = field.type == field.TYPE_STRING
+            setattr(
+                short, field.name, _truncate_text(value) if is_text else value[:_MAX_FIELD_BYTES]
+            )
+        else:
+            getattr(short, field.name).extend(_truncate_list(value))
+    return short
+
+
+def _truncate_list(texts: Iterable[str | bytes]) -> list[str]:
+    """Return at most one distinct string too many, plus one duplicate if there is any."""
+    cut = [_truncate_text(text) for text in texts]
+    different = list(dict.fromkeys(cut))
+    return different[: MAX_LIST_ITEMS + 1] + different[: len(cut) > len(different)]
+
+
+def _truncate_text(text: str | bytes) -> str:
+    if isinstance(text, bytes):  # proto2 returns invalid UTF-8 as bytes
+        raise invalid("a text is not UTF-8")
+    return text[: MAX_NAME_BYTES + 1]
+
+
+def check_login_lengths(request: object) -> None:
+    """Refuse a login whose name or signature has an impossible length, before it costs anything.
+
+    Raises:
+        Refusal: UNAUTHENTICATED.
+    """
+    if isinstance(request, auth_pb2.AuthenticateRequest):
+        name, signature = request.voter_name, request.signature
+    elif isinstance(request, course.AuthRequest):
+        name, signature = request.name.name, request.response.value
+    else:
+        return
+    long_name = len(name if isinstance(name, bytes) else name.encode()) > MAX_NAME_BYTES
+    if long_name or len(signature) not in SIGNATURE_BYTES:
+        raise login_failed()
+
+
+StreamStream = Callable[[AsyncIterator[object], Context], AsyncGenerator[object]]
+StreamUnary = Callable[[AsyncIterator[object], Context], Awaitable[object]]
+
+_MAY_BE_LONG = {CostClass.READING, CostClass.LISTING, CostClass.BATCH}
+
+
+class NodeView(Protocol):
+    """The interceptor's view of its node."""
+
+    @property
+    def stopping(self) -> bool:
+        """Whether the node refuses new calls."""
+        ...
+
+    @property
+    def leader_name(self) -> str:
+        """The leader's name, or ""."""
+        ...
+
+    @property
+    def members(self) -> str:
+        """The members' endpoints for this listener, or ""."""
+        ...
+
+
+class MethodWrapper:
+    """Wraps one service method, with the full name `path`, in admission control."""
+
+    def __init__(
+        self, node: NodeView, admission: AdmissionControl, path: str, decode: object
+    ) -> None:
+        self._node = node
+        self._admission = admission
+        self._decode = cast(Callable[[bytes], object], decode)
+        self._rule = limits_for(path)
+        self.batches = self._rule.kind is CostClass.BATCH
+        """Whether streamed requests are merged into batches."""
+        self._serves_during_shutdown = path.startswith("/grpc.")  # health checks and reflection
+
+    def unary_unary(self, method: Method) -> Method:
+        """Wrap a method with one request and one response."""
+
+        async def serve(_: object, context: Context) -> object:
+            trailers = self._routing_trailers()
+            peer = self._admission.peers.get_or_add(context.peer())
+            try:
+                request = await self._request(context, peer)
+                async with self._admission.slot(self._rule.kind, peer) as slot:
+                    context.set_trailing_metadata(trailers)
+                    answer = await method(request, context)
+                    self._admission.track_response(slot, is_long=self._is_long(answer))
+                    return answer
+            except Refusal as refusal:
+                await refuse(context, refusal, trailers)
+
+        return serve
+
+    def unary_stream(self, method: Method) -> Method:
+        """Wrap a method with one request that writes its responses itself."""
+
+        async def serve(_: object, context: Context) -> None:
+            peer = self._admission.peers.get_or_add(context.peer())
+            try:
+                await method(await self._request(context, peer), context)
+            except Refusal as refusal:
+                await refuse(context, refusal, self._routing_trailers())
+
+        return serve
+
+    def stream_unary(self, method: StreamUnary) -> Method:
+        """Wrap a method with a stream of requests and one response."""
+
+        async def serve(_: object, context: Context) -> object:
+            peer = self._admission.peers.get_or_add(context.peer())
+            try:
+                return await method(self._requests(context, peer), context)
+            except Refusal as refusal:
+                return await refuse(context, refusal, self._routing_trailers())
+
+        return serve
+
+    def stream_stream(self, method: StreamStream) -> Method:
+        """Wrap a method with a response for each streamed request."""
+
+        async def serve(_: object, context: Context) -> None:
+            peer = self._admission.peers.get_or_add(context.peer())
+            try:
+                async for answer in method(self._requests(context, peer), context):
+                    async with self._admission.sending(peer):
+                        await context.write(answer)
+            except Refusal as refusal:
+                await refuse(context, refusal, self._routing_trailers())
+
+        return serve
+
+    def batched_stream(self, method: StreamStream) -> Method:
+        """Wrap a streaming method, merging the requests that have arrived into one.
+
+        Each batch holds a slot until its response is delivered. A silent client times out, except
+        while it waits for a response.
+        """
+
+        async def serve(_: object, context: Context) -> None:
+            trailers = self._routing_trailers()
+            peer = self._admission.peers.get_or_add(context.peer())
+            context.set_trailing_metadata(trailers)
+            awaits_response = False
+            batcher = MessageBatcher(
+                lambda: self._admission.read_message(context, peer, lambda: awaits_response),
+                self._rule.message_bytes,
+            )
+
+            async def requests() -> AsyncGenerator[object]:
+                nonlocal awaits_response
+                while (message := await batcher.take()) is not None:
+                    request = self._parse(message)
+                    self._check_not_stopping()
+                    awaits_response = True
+                    async with self._admission.slot(self._rule.kind, peer):
+                        yield request
+                    awaits_response = False
+
+            try:
+                async with (
+                    aclosing(requests()) as some,
+                    aclosing(method(some, context)) as responses,
+                ):
+                    async for answer in responses:
+                        async with self._admission.sending(peer):
+                            await context.write(answer)
+            except Refusal as refusal:
+                await refuse(context, refusal, trailers)
+            finally:
+                await batcher.close()
+
+        return serve
+
+    async def _requests(self, context: Context, peer: Peer) -> AsyncGenerator[object]:
+        """Yield a call's messages. Raises Refusal."""
+        while (message := await self._admission.read_message(context, peer)) is not None:
+            yield self._parse(message)
+
+    async def _request(self, context: Context, peer: Peer) -> object:
+        """Return a call's only message. Raises Refusal."""
+        message = await self._admission.read_message(context, peer)
+        if message is None:
+            raise invalid("the call has no request message")
+        request = self._parse(message)
+        remaining = cast(float | None, context.time_remaining())  # the stubs omit None
+        if remaining is not None and remaining < MIN_DEADLINE_S:
+            raise Refusal(
+                grpc.StatusCode.DEADLINE_EXCEEDED, "the call's deadline had already passed"
+            )
+        self._check_not_stopping()
+        check_login_lengths(request)
+        return request
+
+    def _check_not_stopping(self) -> None:
+        if self._node.stopping and not self._serves_during_shutdown:
+            raise Refusal(grpc.StatusCode.UNAVAILABLE, "this node is stopping: ask another node")
+
+    def _parse(self, message: bytes) -> object:
+        if len(message) > self._rule.message_bytes:
+            # Not RESOURCE_EXHAUSTED, which clients retry.
+            limit = self._rule.message_bytes
+            raise invalid(f"a message to this method has at most {limit} bytes, not {len(message)}")
+        try:
+            request = self._decode(message)
+        except DecodeError:  # gRPC would answer INTERNAL and log a traceback
+            raise invalid("the request message cannot be parsed") from None
+        if self._rule.truncates and len(message) > MAX_MESSAGE_BYTES:
+            return truncate_fields(cast(Message, request))
+        return request
+
+    def _is_long(self, answer: object) -> bool:
+        return (
+            self._rule.kind in _MAY_BE_LONG
+            and cast(Message, answer).ByteSize() > LARGE_RESPONSE_BYTES
+        )
+
+    def _routing_trailers(self) -> Trailers:
+        responses = (
+            (LEADER_KEY, self._node.leader_name),
+            (MEMBERS_KEY, self._node.members),
+        )
+        return tuple(filter(itemgetter(1), responses))
+
+
+OTHER = "other"  # the metrics label for unknown methods
+
+if TYPE_CHECKING:  # generic in its stubs only
+    Handler = grpc.RpcMethodHandler[Any, Any]
+
+
+class UnaryMethod(NamedTuple):
+    """A service's method, with its full name and the function that parses its request."""
+
+    path: str
+    decode: object
+    serve: Method
+
+    @classmethod
+    def of(cls, service: ServiceDescriptor, servicer: object, name: str) -> "UnaryMethod":
+        """Return a servicer's method by name."""
+        request = GetMessageClass(service.methods_by_name[name].input_type)
+        return cls(f"/{service.full_name}/{name}", request.FromString, getattr(servicer, name))
+
+
+class AdmissionInterceptor(grpc.aio.ServerInterceptor):
+    """Wraps the methods of one listener in admission control, metrics and the change log.
+
+    It serves `quorate.v1.BatchService` itself, for the `batched` methods.
+    """
+
+    def __init__(
+        self,
+        node: NodeView,
+        admission: AdmissionControl,
+        observer: CallObserver,
+        batched: Iterable[UnaryMethod] = (),
+    ) -> None:
+        self._node = node
+        self._admission = admission
+        self._observer = observer
+        no_such_method = with_metrics(OTHER, _no_such_method, observer)
+        self._no_such_method = _unary(no_such_method, None)
+        handlers = {method.path: self._wrap_unary(method) for method in batched}
+        batches = batching.BatchService(
+            admission, handlers, no_such_method, lambda: (node.members, node.leader_name)
+        )
+        serve = with_metrics(batching.PATH.removeprefix("/"), batches.serve, observer)
+        self._handlers: dict[str, Handler] = {
+            batching.PATH: _stream(serve, BatchResponse.SerializeToString)
+        }
+
+    async def intercept_service(
+        self,
+        continuation: "Callable[[grpc.HandlerCallDetails], Awaitable[Handler | None]]",
+        handler_call_details: grpc.HandlerCallDetails,
+    ) -> "Handler | None":
+        """Return the wrapped method."""
+        path = handler_call_details.method
+        handler = self._handlers.get(path)
+        if handler is None:
+            method = await continuation(handler_call_details)
+            if method is None:  # not cached: clients can invent any number of names
+                return self._no_such_method
+            handler = self._handlers[path] = self._wrap(path, method)
+        return handler
+
+    def _wrap_unary(self, method: UnaryMethod) -> Method:
+        wrapper = MethodWrapper(self._node, self._admission, method.path, method.decode)
+        name = method.path.removeprefix("/")
+        serve = wrapper.unary_unary(with_change_log(name, method.serve))
+        return with_metrics(name, serve, self._observer)
+
+    def _wrap(self, path: str, method: "Handler") -> "Handler":
+        decode, encode = method.request_deserializer, method.response_serializer
+        if method.unary_unary is not None:
+            unary = UnaryMethod(path, decode, cast(Any, method.unary_unary))
+            return _unary(self._wrap_unary(unary), encode)
+        wrapper = MethodWrapper(self._node, self._admission, path, decode)
+        name = path.removeprefix("/")
+        if method.stream_unary is not None:
+            serve = wrapper.stream_unary(cast(Any, method.stream_unary))
+            return _unary(with_metrics(name, serve, self._observer), encode)
+        if method.unary_stream is not None:
+            serve = wrapper.unary_stream(cast(Any, method.unary_stream))
+        elif wrapper.batches:
+            serve = wrapper.batched_stream(cast(Any, method.stream_stream))
+        else:
+            serve = wrapper.stream_stream(cast(Any, method.stream_stream))
+        return _stream(with_metrics(name, serve, self._observer), encode)
+
+
+async def _no_such_method(_: object, context: Context) -> object:
+    why = Refusal(grpc.StatusCode.UNIMPLEMENTED, "this node has no such method")
+    return await refuse(context, why, ())
+
+
+def _unary(serve: Method, encode: object) -> "Handler":
+    return grpc.stream_unary_rpc_method_handler(cast(Any, serve), None, cast(Any, encode))
+
+
+def _stream(serve: Method, encode: object) -> "Handler":
+    return grpc.stream_stream_rpc_method_handler(cast(Any, serve), None, cast(Any, encode))

@@ -1,0 +1,184 @@
+"""The limits of a gRPC listener, each with its reason.
+
+Together they keep a node well below 512 MB. A call costs about 20 kB, a TLS connection 30 kB.
+"""
+
+from dataclasses import dataclass
+from enum import Enum, auto
+
+from quorate_common.attachments import MAX_ATTACHMENT_BYTES
+from quorate_record.formats.definition import MAX_PADDED, MAX_TRUSTEES
+from quorate_record.trustees.relay import MAX_FILE_BYTES, MAX_OFFICER_BYTES
+from quorate_replication.state.limits import (
+    MAX_CHOICES,
+    MAX_DEFINITION_BYTES,
+    MAX_GROUPS,
+    MAX_OBJECT_BYTES,
+)
+
+HANDSHAKE_TIMEOUT_S = 5.0  # TLS and the first HTTP/2 frames
+IDLE_TIMEOUT_S = 120.0  # clients reconnect by themselves
+MAX_OFFICER_CONNECTIONS = 200  # only certificate holders get past the handshake
+MAX_STREAMS = 100  # per connection; the client's gRPC queues further calls
+# Each may hold 200 answers that its client does not read. A client has one or two.
+MAX_BATCH_STREAMS, MAX_BATCH_STREAMS_PER_ADDRESS = 100, 50
+
+MESSAGE_TIMEOUT_S = 5.0  # from a call's headers to its message
+MAX_PENDING_READS = 250  # beyond it the oldest is evicted; each may hold a partial message
+# A client with more is disconnected when one times out.
+MAX_PENDING_READS_PER_CONNECTION = 10
+RESPONSE_TIMEOUT_S = 10.0  # to read a response; then the connection is closed
+MAX_PENDING_RESPONSES = 1000
+EVICTION_GRACE_S = 0.3  # protects a burst of ordinary calls from eviction
+MAX_CALLS = 4000  # in any state; the last resort
+MIN_DEADLINE_S = 0.001  # a call with less time left cannot finish in time
+POLL_S = 0.1  # between two polls of the connections
+
+MAX_MESSAGE_BYTES = 2048  # eight names of maximum length
+MAX_LARGE_MESSAGE_BYTES = 256 * 1024  # an election's groups and choices, even too many
+# A valid vote is never longer than its election's definition.
+MAX_VOTE_BYTES = MAX_DEFINITION_BYTES + MAX_MESSAGE_BYTES
+# A ballot, a key, a signature and the election hash.
+MAX_SEALED_BYTES = MAX_PADDED + 48 * MAX_TRUSTEES + 256
+MAX_UPLOAD_BYTES = 64 * 1024 + MAX_MESSAGE_BYTES  # one chunk of a trustee's upload
+MAX_BATCH_BYTES = 64 * 1024  # up to 400 ballots, which delay other calls by about 10 ms
+MAX_BATCH_BALLOTS = 500  # more fit into a message only if they are incomplete
+MAX_LIST_ITEMS = max(MAX_GROUPS, MAX_CHOICES)
+MAX_NAME_BYTES = 256
+SIGNATURE_BYTES = range(64, 1025)  # detached, or followed by the signed bytes
+LARGE_RESPONSE_BYTES = 4096  # a larger response keeps its slot until it is delivered
+
+
+class CostClass(Enum):
+    """The cost of a method. Each class has its own slots, so none waits behind another."""
+
+    LIGHT = auto()
+    """Answered from memory."""
+    LOGIN = auto()
+    """Verifies signatures, and may contact the other members."""
+    READING = auto()
+    """Contacts the other members, and may have a large response."""
+    LISTING = auto()
+    """Returns a page of a list."""
+    WRITING = auto()
+    """Goes through the Raft log."""
+    BATCH = auto()
+    """Writes hundreds of ballots."""
+    LARGE_WRITE = auto()
+    """Writes hundreds of strings."""
+
+
+CONCURRENCY_LIMITS = {
+    CostClass.LOGIN: 16,
+    CostClass.READING: 200,
+    CostClass.LISTING: 16,
+    CostClass.WRITING: 2000,
+    CostClass.BATCH: 100,
+    CostClass.LARGE_WRITE: 50,
+}
+MAX_QUEUED = 500  # per cost class
+QUEUE_TIMEOUT_S = 8.0  # below a call's timeout, so that the refusal still arrives
+
+
+@dataclass(frozen=True, slots=True)
+class MethodLimits:
+    """The limits of one method."""
+
+    kind: CostClass
+    message_bytes: int = MAX_MESSAGE_BYTES
+    truncates: bool = False
+    """Whether oversized fields are truncated rather than refused; see `truncate_fields`."""
+
+
+_KINDS = {
+    CostClass.LOGIN: ("Authenticate", "Auth", "ReplaceMyKeys"),
+    CostClass.READING: (
+        "CheckBallot",
+        "GetElection",
+        "GetSealedElection",
+        "GetResults",
+        "GetResult",
+        "GetNodeStatus",
+        "GetClusterStatus",
+        "GetCreators",
+        "GetMyEntry",
+        "GetRollHead",
+        "GetVoter",
+    ),
+    CostClass.LISTING: (
+        "ListElections",
+        "ListMyElections",
+        "ListVoters",
+        "ListRollLog",
+        "ListActions",
+        "ListDrafts",
+        "GetDraft",
+        "ListAnswers",
+        "GetAttachment",
+        "GetRelay",
+    ),
+    CostClass.LIGHT: (
+        "GetChallenge",
+        "PreAuth",
+        "Check",
+        "List",
+        "Watch",
+        "WatchElection",
+        "WatchElections",
+        "FetchRecord",
+        "ServerReflectionInfo",
+    ),
+}
+_RULES = {name: MethodLimits(kind) for kind, names in _KINDS.items() for name in names}
+for _name in ("CreateElection", "FindSlips", "SetCreators"):
+    _RULES[_name] = MethodLimits(CostClass.LARGE_WRITE, MAX_LARGE_MESSAGE_BYTES, truncates=True)
+_RULES["CastBallot"] = MethodLimits(CostClass.WRITING, MAX_VOTE_BYTES)
+_RULES["CastSealedBallot"] = MethodLimits(CostClass.WRITING, MAX_SEALED_BYTES)
+for _name in ("Ballots", "SealedBallots"):
+    _RULES[f"Cast{_name}"] = _RULES[f"BatchCast{_name}"] = MethodLimits(
+        CostClass.BATCH, MAX_BATCH_BYTES
+    )
+_RULES["Act"] = MethodLimits(
+    CostClass.LARGE_WRITE, MAX_DEFINITION_BYTES + MAX_OBJECT_BYTES + MAX_MESSAGE_BYTES
+)
+for _name in ("PutRollBatch", "PutVoterDetails"):
+    _RULES[_name] = MethodLimits(CostClass.LARGE_WRITE, MAX_LARGE_MESSAGE_BYTES)
+_RULES["PutAttachment"] = MethodLimits(
+    CostClass.LARGE_WRITE, MAX_ATTACHMENT_BYTES + MAX_MESSAGE_BYTES
+)
+_RULES["PutRelay"] = MethodLimits(CostClass.LARGE_WRITE, MAX_OFFICER_BYTES + MAX_MESSAGE_BYTES)
+_RULES["PutRelayFile"] = MethodLimits(CostClass.LARGE_WRITE, MAX_FILE_BYTES + MAX_MESSAGE_BYTES)
+_RULES["PutOpening"] = MethodLimits(CostClass.LIGHT, MAX_UPLOAD_BYTES)
+_RULES["PutNote"] = MethodLimits(CostClass.WRITING, MAX_OBJECT_BYTES + MAX_MESSAGE_BYTES)
+_DEFAULT = MethodLimits(CostClass.WRITING)
+
+
+def limits_for(path: str) -> MethodLimits:
+    """Return the limits of a method, given its full name."""
+    service, _, name = path.rpartition("/")
+    rule = _RULES.get(name, _DEFAULT)
+    if service == "/voting.eVoting":
+        return MethodLimits(rule.kind, MAX_LARGE_MESSAGE_BYTES, truncates=True)
+    return rule
+
+
+GRPC_OPTIONS = (
+    ("grpc.max_receive_message_length", MAX_LARGE_MESSAGE_BYTES),
+    ("grpc.max_metadata_size", 8192),  # above this, some calls are refused
+    ("grpc.absolute_max_metadata_size", 16384),  # above this, all are
+    ("grpc.max_concurrent_streams", MAX_STREAMS),
+    # Otherwise a finished call counts until its memory is freed, and a client that stays within
+    # the stream limit would have calls refused.
+    ("grpc.http.overload_protection", 0),
+    ("grpc.server_handshake_timeout_ms", int(HANDSHAKE_TIMEOUT_S * 1000)),
+    ("grpc.max_connection_idle_ms", int(IDLE_TIMEOUT_S * 1000)),
+    # Our keepalive detects dead connections.
+    ("grpc.keepalive_time_ms", 30_000),
+    ("grpc.keepalive_timeout_ms", 10_000),
+    ("grpc.http2.ping_timeout_ms", 10_000),  # the default is a minute
+    # Limits on clients' keepalive pings.
+    ("grpc.keepalive_permit_without_calls", 1),
+    ("grpc.http2.min_ping_interval_without_data_ms", 5000),
+    # Bandwidth probing would let anonymous clients fill larger buffers.
+    ("grpc.http2.bdp_probe", 0),
+)

@@ -1,0 +1,278 @@
+"""Officers' operations: signed actions, the roll, drafts and the audit log."""
+
+import functools
+from collections.abc import Callable, Coroutine, Mapping, Sequence
+from hashlib import sha256
+from typing import Any, NamedTuple, ParamSpec, cast
+
+from quorate_common.data_format import NEEDS_FORMAT_5, DataFormat
+from quorate_common.messages import Message
+from quorate_counting.definition import MAX_TITLE_BYTES, Definition, DefinitionError
+from quorate_counting.pitfalls import find_pitfalls
+from quorate_node.application import validation
+from quorate_node.application.queries import ResultQueries, fit_page
+from quorate_node.application.signed_roll import enter_signer
+from quorate_node.application.validation import ConfusableChecker, NewVoter, find_warnings
+from quorate_node.auth.officers import OfficerKey
+from quorate_node.errors import invalid_field
+from quorate_proto.internal import command_pb2 as pb
+from quorate_proto.signing.actions import row_signer
+from quorate_proto.signing.encoding import MemberError, from_base64
+from quorate_record.action_types import PutDraft, SealedAction, SetCreators, parse_action
+from quorate_replication import Elections, NotCommitted, Outcome, Replica
+from quorate_replication.state import limits
+from quorate_replication.state.ballot_box.contest import parse_definition
+from quorate_replication.state.collections import Page, paginate
+from quorate_replication.state.commands.officers import needs_newer_format
+from quorate_replication.state.commands.sealed import explain_refusal
+from quorate_replication.state.election import Election
+
+DRAFT_BYTES = limits.MAX_NAME_BYTES + MAX_TITLE_BYTES + 50  # the most that a list entry takes
+
+P = ParamSpec("P")
+
+
+def reports_outcome(
+    change: Callable[P, Coroutine[Any, Any, Outcome]],
+) -> Callable[P, Coroutine[Any, Any, Outcome]]:
+    """Wrap an application method so that its outcome goes to `on_outcome`, for the metrics."""
+
+    @functools.wraps(change)
+    async def wrapper(*args: P.args, **kwargs: P.kwargs) -> Outcome:
+        outcome = await change(*args, **kwargs)
+        cast("AdminApplication", args[0]).on_outcome(outcome)
+        return outcome
+
+    return wrapper
+
+
+class AuditLogPage(NamedTuple):
+    """A page of the audit log, the certificates it refers to, and the Merkle root of all rows."""
+
+    rows: Sequence[bytes]
+    certificates: Sequence[bytes]
+    next_start: int
+    """0 on the last page."""
+    total: int
+    root: bytes
+
+
+class AdminApplication:
+    """Carries out officers' requests.
+
+    Methods raise Refusal and ClusterError. Their `signer` is the calling officer, or None in lab
+    mode. `clock_is_sane` returns whether this node's clock agrees with the other members'.
+    """
+
+    def __init__(
+        self, replica: Replica, clock_is_sane: Callable[[], bool], results: ResultQueries
+    ) -> None:
+        self.results = results
+        self.on_outcome: Callable[[Outcome], None] = lambda _: None
+        """Receives the outcome of every write."""
+        self._replica = replica
+        self._clock_is_sane = clock_is_sane
+        self._confusables = ConfusableChecker(replica)
+
+    # ------------------------------------------------------------------ signed actions
+
+    @reports_outcome
+    async def act(self, act: pb.Act, signer: OfficerKey | None, timeout_s: float) -> Outcome:
+        """Carry out a signed action."""
+        self._check_clock()
+        if not self._supports_actions():
+            raise NotCommitted("officers can act once every node runs this version")
+        if (definition := _definition_in(act)) is not None:
+            await self._confusables.check_definition(*definition, timeout_s)
+        enabled = self._replica.status.configuration.format
+        if await self._replica.read(lambda state: needs_newer_format(state, act, enabled)):
+            raise NotCommitted(NEEDS_FORMAT_5)
+        action = parse_action(act.what, act.object)
+        if act.what == "casting-vote" and isinstance(action, SealedAction):
+            rejection = await self.results.check_sealed_tie(action.fields, timeout_s)
+            if rejection is not None:
+                return rejection
+        act.by = await self._enter_signer(signer, timeout_s)
+        return await self._replica.propose(pb.Command(act=act), timeout_s)
+
+    async def why_refused(self, act: pb.Act) -> str:
+        """Return the rule of sealed elections that an action violates."""
+        return await self._replica.read(lambda state: explain_refusal(state, act, 0))
+
+    async def warnings(self, act: pb.Act) -> list[Message]:
+        """Return warnings about the definition in an action, if it has one."""
+        if (definition := _definition_in(act)) is None:
+            return []
+        return await self.draft_warnings(definition[1])
+
+    async def draft_warnings(self, parsed: Definition) -> list[Message]:
+        """Return warnings about a draft, including its rules, which can still be changed."""
+        weights = await self._replica.read(lambda state: state.roll.groups.weights(parsed.groups))
+        return [
+            *await self.definition_warnings(parsed, weights=True),
+            *(Message(it.text, it.code, **it.params) for it in find_pitfalls(parsed, weights)),
+        ]
+
+    async def definition_warnings(self, parsed: Definition, *, weights: bool) -> list[Message]:
+        """Return warnings about a definition. Those about `weights` are for officers only."""
+
+        def query(state: Elections) -> tuple[Sequence[str], Mapping[int, int]]:
+            groups = state.roll.groups
+            known = groups.weights(parsed.groups) if weights and parsed.uses_weights else {}
+            return groups.names, known
+
+        return list(find_warnings(parsed, *await self._replica.read(query)))
+
+    async def planned_warnings(
+        self, groups: Sequence[str], choices: Sequence[str], timeout_s: float
+    ) -> list[Message]:
+        """Return warnings about an election before it is created."""
+        await self._replica.barrier(timeout_s)  # see the latest roll
+        planned = Definition.of_one_choice("", choices, sorted(set(groups)), 0)
+        found = await self.definition_warnings(planned, weights=False)
+        # Clients ask for confirmation of these, and scripts may create one choice without --yes.
+        return [warning for warning in found if warning.code != "one-choice"]
+
+    async def why_annulled_by(self, act: pb.Act) -> str:
+        """Return the reason for the annulment of the election that an action is about."""
+        action = parse_action(act.what, act.object)
+        if isinstance(action, SetCreators):
+            return ""
+        election: Election | None
+        if isinstance(action, SealedAction):
+            e = from_base64(action.fields.get("election"))
+            election = await self._replica.read(lambda state: state.sealed(e))
+        else:
+            election = await self._replica.read(lambda state: state.elections.get(action.name))
+        return "" if election is None else election.annulled_because
+
+    # ------------------------------------------------------------------ unsigned requests
+
+    async def check_voter(self, voter: NewVoter, timeout_s: float) -> None:
+        """Refuse a voter who could be confused with another."""
+        await self._confusables.check_voter(voter, timeout_s)
+
+    @reports_outcome
+    async def register(  # noqa: PLR0913, PLR0917 - one for each field
+        self,
+        request_id: bytes,
+        name: str,
+        group: str,
+        public_key: bytes,
+        timeout_s: float,
+        signer: OfficerKey | None = None,
+    ) -> Outcome:
+        """Register a voter, or replace their key and group."""
+        command = pb.RegisterVoter(
+            request_id=request_id,
+            name=validation.name(name),
+            group=validation.name(group),
+            public_key=validation.public_key(public_key),
+        )
+        return await self._propose_as(pb.Command(register_voter=command), signer, timeout_s)
+
+    @reports_outcome
+    async def unregister(
+        self, request_id: bytes, name: str, timeout_s: float, signer: OfficerKey | None = None
+    ) -> Outcome:
+        """Remove a voter from the roll."""
+        command = pb.UnregisterVoter(request_id=request_id, name=validation.name(name))
+        return await self._propose_as(pb.Command(unregister_voter=command), signer, timeout_s)
+
+    @reports_outcome
+    async def withdraw(
+        self, command: pb.WithdrawElection, signer: OfficerKey | None, timeout_s: float
+    ) -> Outcome:
+        """Withdraw or annul an election."""
+        cleaned = pb.WithdrawElection(
+            request_id=command.request_id,
+            name=validation.name(command.name),
+            reason=validation.reason(command.reason),
+        )
+        return await self._propose_as(pb.Command(withdraw_election=cleaned), signer, timeout_s)
+
+    @reports_outcome
+    async def set_creators(
+        self, command: pb.SetCreators, signer: OfficerKey | None, timeout_s: float
+    ) -> Outcome:
+        """Set which groups may create elections."""
+        if command.officers_alone and not self._supports_actions():
+            raise NotCommitted("this can be set once every node runs this version")
+        cleaned = pb.SetCreators(
+            request_id=command.request_id,
+            groups=validation.names(dict.fromkeys(command.groups), limits.MAX_GROUPS),
+            officers_alone=command.officers_alone,
+        )
+        return await self._propose_as(pb.Command(set_creators=cleaned), signer, timeout_s)
+
+    # ------------------------------------------------------------------ reading
+
+    async def actions(self, start: int, size: int, timeout_s: float) -> AuditLogPage:
+        """Return a page of the audit log."""
+
+        def query(state: Elections) -> AuditLogPage:
+            rows = fit_page(state.audit_log.after(start, size), limits.MAX_PAGE_BYTES, len)
+            end = start + len(rows)
+            following = end if end < len(state.audit_log) else 0
+            return AuditLogPage(rows, (), following, len(state.audit_log), state.audit_log.root)
+
+        found = await self._replica.read_latest(query, timeout_s)
+        named = dict.fromkeys(map(row_signer, found.rows))
+        certificates = await self._replica.read(
+            lambda state: [state.signed.signers.certificate(by) for by in named]
+        )
+        return found._replace(certificates=[known for known in certificates if known])
+
+    async def drafts(self, after: str, size: int, timeout_s: float) -> Page[tuple[str, bytes]]:
+        """Return a page of draft elections as names and definitions."""
+        every = await self._replica.read_latest(lambda s: list(s.drafts.in_order()), timeout_s)
+        rest = ((name, (name, draft), DRAFT_BYTES) for name, draft in every if name > after)
+        return paginate(rest, size)
+
+    async def draft(self, name: str, timeout_s: float) -> bytes | None:
+        """Return the definition of a draft election."""
+        return await self._replica.read_latest(lambda state: state.drafts.get(name), timeout_s)
+
+    # ------------------------------------------------------------------ proposing
+
+    def _check_clock(self) -> None:
+        if not self._clock_is_sane():
+            raise NotCommitted("this node cannot trust its clock: ask another node")
+
+    def _supports_actions(self) -> bool:
+        """Return whether the cluster's data format has signed actions."""
+        return self._replica.status.configuration.format >= DataFormat.OFFICERS
+
+    async def _propose_as(
+        self, command: pb.Command, signer: OfficerKey | None, timeout_s: float
+    ) -> Outcome:
+        """Propose a command, naming the officer for the audit log."""
+        self._check_clock()  # every proposal carries a clock reading
+        if signer is not None and self._supports_actions():
+            command.by = await self._enter_signer(signer, timeout_s)
+        return await self._replica.propose(command, timeout_s)
+
+    async def _enter_signer(self, signer: OfficerKey | None, timeout_s: float) -> bytes:
+        """Return the id of an officer's certificate, adding it to the state if it is new."""
+        return b"" if signer is None else await enter_signer(self._replica, signer, timeout_s)
+
+
+def _definition_in(act: pb.Act) -> tuple[str, Definition] | None:
+    """Return the name and definition in a draft action. Raises Refusal if it is malformed."""
+    try:
+        parsed = parse_action(act.what, act.object)
+    except MemberError as error:
+        raise invalid_field(error.member, error.reason) from None
+    if not isinstance(parsed, PutDraft) or not parsed.definition:
+        return None
+    if len(act.attachment) > limits.MAX_DEFINITION_BYTES:
+        size, most = len(act.attachment), limits.MAX_DEFINITION_BYTES
+        raise invalid_field("attachment", f"has {size} bytes, {most} are allowed")
+    if sha256(act.attachment).digest() != parsed.definition:
+        raise invalid_field("definition", "is not the hash of the attachment")
+    try:
+        return parsed.name, parse_definition(act.attachment)
+    except DefinitionError as error:
+        raise invalid_field(error.member, error.reason) from None
+    except ValueError as error:
+        raise invalid_field("attachment", str(error)) from None

@@ -1,0 +1,429 @@
+"""Read queries: elections, ballots, results and exported answers.
+
+Views are copied in the Raft thread in constant time, and decoded outside it.
+
+Exported answers let anyone count an election again:
+
+Rule 1: equal answers are one entry, questions are separate, and entries are sorted by their bytes.
+Nothing reveals who gave an answer, or when.
+Rule 2: a rare answer with several choices can be demanded from a voter and looked up later. Such
+answers are exported only if the definition announced it.
+Rule 3: nothing is exported of an election with few ballots.
+"""
+
+import asyncio
+import json
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, field, replace
+from datetime import UTC, datetime, timedelta
+from enum import Enum, auto
+from itertools import islice
+from time import monotonic
+from typing import NamedTuple, TypeVar, cast
+
+import grpc
+
+from quorate_counting.answers import unpack
+from quorate_counting.decision import awaits_casting_vote
+from quorate_counting.definition import Definition
+from quorate_counting.questions import Question
+from quorate_counting.rules import Headcount
+from quorate_node.counting.cache import ResultCache
+from quorate_node.counting.child import encode_result, result_of
+from quorate_node.errors import Refusal, invalid_field
+from quorate_node.sealed.record.sync_task import ElectionProgress, RecordStore
+from quorate_proto.signing.encoding import from_base64, to_json
+from quorate_proto.v1 import record_pb2 as pb
+from quorate_record.formats.tally import Outcome, results
+from quorate_replication import Elections, NotCommitted, Replica
+from quorate_replication import Outcome as ActOutcome
+from quorate_replication.state import limits
+from quorate_replication.state.ballot_box import BoxSummary
+from quorate_replication.state.ballot_box.contest import ContestBox, CountFacts
+from quorate_replication.state.collections import SortedView
+from quorate_replication.state.commands.decisions import withdrawn_from
+from quorate_replication.state.election import Election, holds
+
+
+class SealedResult(NamedTuple):
+    """`result` is set once it is published. Before that, `waits_for` names the pending step."""
+
+    result: bytes = b""
+    waits_for: str = ""
+    is_counted: bool = False
+    casting_votes: Mapping[str, bool] = {}
+
+
+async def sealed_result(
+    record_store: RecordStore, view: "ElectionView", now_us: int, timeout_s: float
+) -> SealedResult:
+    """Return the result of a closed election. Raises NotCommitted."""
+    progress = await record_store.progress(view.box.e, "", timeout_s)
+    if progress is None:
+        return SealedResult()
+    stage = progress.stage(now_us)
+    if stage in (pb.SEALED_STAGE_PROVISIONAL, pb.SEALED_STAGE_FINAL):
+        result = _result(progress, view.terms, Outcome.read(await record_store.outcome(progress)))
+        return SealedResult(result, is_counted=True, casting_votes=progress.life.casting_votes)
+    if stage == pb.SEALED_STAGE_COUNTED:
+        return SealedResult(is_counted=True)
+    if not progress.waits_for:
+        return SealedResult(waits_for="the nodes are still working: ask again in a moment")
+    may_open_us = progress.may_open_us(await record_store.since_us(progress.last_step))
+    begins = f", from {format_time(may_open_us)} on" if may_open_us > now_us else ""
+    due = format_time(progress.overdue_us())
+    return SealedResult(waits_for=f"{progress.waits_for} has to open them{begins}, until {due}")
+
+
+def _result(progress: ElectionProgress, terms: Definition, outcome: Outcome) -> bytes:
+    """Return a sealed election's outcome in the format of all results."""
+    board = progress.source.sealed.ballots
+    voted = outcome.voted or Headcount(0 if board is None else board.count)
+    electorate = outcome.electorate or Headcount()
+    return encode_result(progress.terms.e, terms, outcome.questions, voted, electorate)
+
+
+def format_time(time_us: int) -> str:
+    """Format microseconds since 1970 for a message."""
+    time = datetime.fromtimestamp(0, UTC) + timedelta(microseconds=time_us)
+    return f"{time:%Y-%m-%d %H:%M} UTC"
+
+
+@dataclass(frozen=True, slots=True)
+class ElectionView:
+    """An election as it was at one point in the log."""
+
+    name: str
+    creator: str
+    box: BoxSummary
+    end_us: int
+    closed: bool
+    annulled_because: str
+    """An officer's reason; empty unless it is annulled."""
+    cluster_us: int
+    voted: Headcount
+    eligible: Headcount | None = None
+    """The electorate. None in lists, where it would be too expensive to compute."""
+    opens_us: int = 0
+    """When it opens; 0 if it was open at once."""
+    withdrawn: Mapping[str, Sequence[int]] = field(default_factory=dict[str, Sequence[int]])
+    """The candidates who withdrew, by question id. Empty in lists."""
+    announced_us: int = 0
+    """When an officer announced it; 0 in lists, and if a voter created it."""
+
+    @property
+    def groups(self) -> Sequence[str]:
+        """The groups that may vote."""
+        return self.box.groups()
+
+    @property
+    def choices(self) -> Sequence[str]:
+        """The choices in ballot order; empty if there are several questions."""
+        questions = self.terms.questions
+        return questions[0].choices if len(questions) == 1 else ()
+
+    @property
+    def is_open(self) -> bool:
+        """Whether the election accepts ballots by the cluster clock.
+
+        An election without an opening time is open even before a new cluster has a clock.
+        """
+        return not self.closed and (not self.opens_us or self.cluster_us >= self.opens_us)
+
+    @property
+    def terms(self) -> Definition:
+        """The parsed definition, or its equivalent for a course or sealed election."""
+        return self.box.terms()
+
+    def as_definition(self) -> bytes:
+        """Return the definition as canonical JSON, or b"" if JSON cannot represent its end."""
+        if self.box.definition:
+            return self.box.definition
+        try:
+            return to_json(self.terms.as_json())
+        except ValueError:
+            return b""
+
+
+@dataclass(frozen=True, slots=True)
+class BallotView:
+    """The status of a ballot and its election at one point in the log."""
+
+    counted: bool
+    closed: bool
+    annulled_because: str
+    replaced: bool = False
+    """The voter cast another one in its place."""
+
+
+def view_of(state: Elections, election: Election) -> ElectionView:
+    """Return the view of an election."""
+    return ElectionView(
+        name=election.name,
+        creator=election.creator,
+        box=state.summary_of(election),
+        end_us=election.end_us,
+        closed=state.is_closed(election),
+        annulled_because=election.annulled_because,
+        cluster_us=state.clock.now_us,
+        voted=election.voted,
+        opens_us=election.box.opens_us,
+    )
+
+
+def find(state: Elections, name: str) -> ElectionView | None:
+    """Return the view of the named election, or None."""
+    election = state.elections.get(name)
+    if election is None:
+        return None
+    view = view_of(state, election)
+    is_announced = bool(view.box.definition or view.box.e)
+    return replace(
+        view,
+        eligible=state.electorates.size(election),
+        withdrawn=withdrawn_from(state, election),
+        announced_us=state.audit_log.time_of(election.request_id) if is_announced else 0,
+    )
+
+
+def find_ballot(state: Elections, name: str, voter: str, ballot_id: bytes) -> BallotView | None:
+    """Return the status of a ballot, or None if there is no such election."""
+    election = state.elections.get(name)
+    if election is None:
+        return None
+    counted = election.participation.get(voter) == ballot_id
+    return BallotView(
+        counted=counted,
+        closed=state.is_closed(election),
+        annulled_because=election.annulled_because,
+        replaced=not counted and election.has_counted(voter, ballot_id),
+    )
+
+
+CLOSE_WAIT_S = 3.0  # how long a query for results waits for a close or count that is due
+POLL_S = 0.05  # the close may happen between a read and the wait for a change
+
+
+class Stage(Enum):
+    """An election's progress towards a result."""
+
+    MISSING = auto()
+    OPEN = auto()
+    ANNULLED = auto()
+    COUNTING = auto()
+    OPENING = auto()
+    """The trustees have not finished opening the sealed ballots."""
+    UNPUBLISHED = auto()
+    AVAILABLE = auto()
+
+
+class ResultLookup(NamedTuple):
+    """The result of a query. `counts` is parallel to the view's choices; `result` is JSON."""
+
+    stage: Stage
+    view: ElectionView | None = None
+    counts: Sequence[int] = ()
+    result: bytes = b""
+    waits_for: str = ""
+    """For a sealed election, a sentence about the step that is pending."""
+    casting_votes: Mapping[str, bool] = {}
+    """By question id. `result` does not have them."""
+
+
+class ResultQueries:
+    """Looks up results. `clock_us` returns this machine's time."""
+
+    def __init__(self, replica: Replica, clock_us: Callable[[], int]) -> None:
+        self._replica = replica
+        self._clock_us = clock_us
+        self.counter = ResultCache(replica)
+        self.record_store: RecordStore | None = None
+        """Holds the outcomes of sealed elections; set at startup."""
+
+    async def find(self, name: str, timeout_s: float, *, unpublished: bool = False) -> ResultLookup:
+        """Return an election's results. Raises NotCommitted.
+
+        Officers may ask for `unpublished` results.
+        """
+        started = monotonic()
+        view = await self._await_close(name, timeout_s)
+        if view is None:
+            return ResultLookup(Stage.MISSING)
+        if view.annulled_because or not view.closed:
+            return ResultLookup(Stage.ANNULLED if view.annulled_because else Stage.OPEN, view)
+        if view.box.counts:
+            return ResultLookup(Stage.AVAILABLE, view, view.box.counts, _simple_result(view))
+        if view.box.e:
+            return await self._sealed_result(view, timeout_s)
+        if not view.box.counted:
+            return ResultLookup(Stage.COUNTING, view)
+        if not (view.box.published or unpublished):
+            return ResultLookup(Stage.UNPUBLISHED, view)
+        try:
+            async with asyncio.timeout(max(0.0, timeout_s - (monotonic() - started))):
+                result = await asyncio.shield(self.counter.result(name))
+        except TimeoutError:
+            return ResultLookup(Stage.COUNTING, view)  # recounting after a restart
+        if result is None:
+            return ResultLookup(Stage.ANNULLED, view)
+        return _available(view, result, view.box.casting_votes)
+
+    async def check_sealed_tie(
+        self, fields: Mapping[str, object], timeout_s: float
+    ) -> ActOutcome | None:
+        """Return the rejection of a casting vote in a sealed election, if it needs the outcome.
+
+        The state machine has only the outcome's hash, so it cannot see whether a motion is tied.
+        A published outcome never changes, so the answer is still true when the action is applied.
+        Raises NotCommitted and StoreError.
+        """
+        store, e = self.record_store, _election_hash(fields)
+        progress = await store.progress(e, "", timeout_s) if store and e else None
+        if store is None or progress is None:
+            return ActOutcome.ELECTION_NOT_FOUND
+        if progress.source.annulled_because:
+            return ActOutcome.ELECTION_ANNULLED
+        if not progress.life.outcome:
+            return ActOutcome.ELECTION_OPEN
+        counted = results(progress.terms, Outcome.read(await store.outcome(progress)))
+        for question, result in zip(progress.terms.questions, counted, strict=True):
+            if question.id == fields.get("question") and not awaits_casting_vote(question, result):
+                return ActOutcome.NOT_TIED
+        return None
+
+    async def _sealed_result(self, view: ElectionView, timeout_s: float) -> ResultLookup:
+        if self.record_store is None:
+            return ResultLookup(Stage.OPENING, view)
+        status = await sealed_result(self.record_store, view, self._clock_us(), timeout_s)
+        if status.result:
+            return _available(view, status.result, status.casting_votes)
+        stage = Stage.UNPUBLISHED if status.is_counted else Stage.OPENING
+        return ResultLookup(stage, view, waits_for=status.waits_for)
+
+    async def _await_close(self, name: str, timeout_s: float) -> ElectionView | None:
+        """Return an election, waiting briefly for a close or count that is due.
+
+        A closed election changes only by an officer's action, which needs a majority. So without
+        one it is read from the local state. Any other raises NotCommitted.
+        """
+        started = monotonic()
+        try:
+            view = await self._replica.read_latest(lambda s: find(s, name), timeout_s / 2)
+        except NotCommitted:
+            view = await self._replica.read(lambda state: find(state, name))
+            if view is None or not view.closed:
+                raise
+        left_s = timeout_s - (monotonic() - started)
+        with suppress(TimeoutError):
+            async with asyncio.timeout(min(CLOSE_WAIT_S, left_s)):
+                while view is not None and self._is_due(view):
+                    with suppress(TimeoutError):
+                        async with asyncio.timeout(POLL_S):
+                            await self._replica.wait_for_change()
+                    view = await self._replica.read(lambda state: find(state, name))
+        return view
+
+    def _is_due(self, view: ElectionView) -> bool:
+        if not view.closed:
+            return self._clock_us() >= view.end_us
+        return bool(view.box.definition) and not (view.box.counted or view.annulled_because)
+
+
+def _simple_result(view: ElectionView) -> bytes:
+    """Return the result of a course election in the format of all results."""
+    profile = {bytes((choice,)): count for choice, count in enumerate(view.box.counts)}
+    definition = view.as_definition()
+    if not definition:
+        return b""
+    return result_of(definition, view.terms, [profile], CountFacts(view.voted, Headcount(), {}))
+
+
+def _available(view: ElectionView, result: bytes, casting: Mapping[str, bool]) -> ResultLookup:
+    return ResultLookup(Stage.AVAILABLE, view, _counts(view, result), result, casting_votes=casting)
+
+
+def _election_hash(fields: Mapping[str, object]) -> bytes:
+    try:
+        return from_base64(fields.get("election"))
+    except ValueError:
+        return b""
+
+
+def _counts(view: ElectionView, result: bytes) -> Sequence[int]:
+    """Return the votes per choice if the election has a single choosing question."""
+    questions = view.terms.questions
+    if len(questions) != 1 or questions[0].kind != "choosing":
+        return ()
+    return cast("list[int]", json.loads(result)["questions"][0]["counts"])
+
+
+MIN_BALLOTS = 20
+
+
+class AnswerPage(NamedTuple):
+    """A page of answers (canonical JSON) with their counts. `next_start` is 0 on the last page."""
+
+    entries: Sequence[tuple[bytes, int]]
+    next_start: int
+
+
+class _Question(NamedTuple):
+    question: Question
+    profile: SortedView[int]
+
+
+async def list_answers(  # noqa: PLR0913, PLR0917 - a question and a page
+    replica: Replica, name: str, question_id: str, start: int, size: int, timeout_s: float
+) -> AnswerPage:
+    """Return a page of the answers to a question. Raises Refusal and NotCommitted."""
+    found = await replica.read_latest(lambda state: _find(state, name, question_id), timeout_s)
+    if isinstance(found, Refusal):
+        raise found
+    answers = (
+        (to_json(unpack(found.question, packed.encode("latin-1"))), weight)
+        for packed, weight in islice(found.profile.in_order(), start, start + size)
+    )
+    entries = fit_page(answers, limits.MAX_PAGE_BYTES, lambda entry: len(entry[0]) + 10)
+    end = start + len(entries)
+    return AnswerPage(entries, end if end < len(found.profile) else 0)
+
+
+T = TypeVar("T")
+
+
+def fit_page(items: Iterable[T], max_bytes: int, size_of: Callable[[T], int]) -> list[T]:
+    """Return the first items that fit into a page. An oversized one gets a page of its own."""
+    page = list[T]()
+    for item in items:
+        max_bytes -= size_of(item)
+        if page and max_bytes < 0:
+            break
+        page.append(item)
+    return page
+
+
+def _find(state: Elections, name: str, question_id: str) -> _Question | Refusal:
+    """Return a question with its answers, or the refusal to export them."""
+    election = state.elections.get(name)
+    if not holds(election, ContestBox):
+        return Refusal(
+            grpc.StatusCode.NOT_FOUND, "there is no election of that name with a definition"
+        )
+    contest = election.box
+    if not contest.published or election.annulled_because:
+        return _refused("there are no published results of this election")
+    if len(election.participation) < MIN_BALLOTS:
+        return _refused(
+            f"there are fewer than {MIN_BALLOTS} ballots, so voters could be identified"
+        )
+    for question, profile in zip(contest.terms.questions, contest.profiles, strict=True):
+        if question.id == question_id:
+            if not (contest.terms.export or (question.kind == "choosing" and question.max == 1)):
+                return _refused("this election's definition does not allow exporting ballots")
+            return _Question(question, profile.freeze())
+    return invalid_field("question_id", "is that of no question of this election")
+
+
+def _refused(why: str) -> Refusal:
+    return Refusal(grpc.StatusCode.PERMISSION_DENIED, why)

@@ -1,0 +1,88 @@
+"""The relay of trustees' files: parses what arrives, and keeps tokens out of the Raft log."""
+
+from collections.abc import Callable
+
+import grpc
+
+from quorate_common.data_format import DataFormat
+from quorate_node.errors import Refusal, invalid
+from quorate_proto.internal import command_pb2 as pb
+from quorate_record.formats.definition import Definition
+from quorate_record.trustees.files import AllAccepted, Draft
+from quorate_record.trustees.relay import MAX_OFFICER_BYTES, link_hash, relayed_name
+from quorate_replication import NotCommitted, Outcome, Replica
+from quorate_replication.state.relays import MAX_RELAYS, Relay, is_conflict
+
+
+class RelayApplication:
+    """Reads and writes relays. Methods raise Refusal and ClusterError."""
+
+    def __init__(self, replica: Replica, clock_is_sane: Callable[[], bool]) -> None:
+        self._replica, self._clock_is_sane = replica, clock_is_sane
+
+    async def put(self, command: pb.PutRelay, timeout_s: float) -> None:
+        """Create, change or delete a relay."""
+        if command.links:
+            _check_officers_files(command)
+        outcome = await self._propose(pb.Command(put_relay=command), timeout_s)
+        if outcome is Outcome.TOO_MANY_DRAFTS:
+            raise invalid(f"{MAX_RELAYS} elections have trustees' links already; finish some first")
+        if outcome is not Outcome.ACCEPTED:
+            raise invalid(
+                "a relay needs an election id, different SHA-256 hashes as links, and files of at "
+                f"most {MAX_OFFICER_BYTES} bytes"
+            )
+
+    async def get(self, token: str, timeout_s: float) -> tuple[Relay, int]:
+        """Return a token's relay, and the number of its trustee."""
+        link = link_hash(token)
+        found = await self._replica.read_latest(lambda state: state.relays.find(link), timeout_s)
+        if found is None:
+            raise _unknown_link()
+        return found
+
+    async def put_file(self, token: str, content: bytes, timeout_s: float) -> bool:
+        """Store a trustee's file. Returns false if it conflicts with the relay's content."""
+        relay, trustee = await self.get(token, timeout_s)
+        definition = Definition.read(relay.definition) if relay.definition else None
+        try:
+            name = relayed_name(content, trustee, Draft.read(relay.draft), definition)
+        except ValueError as error:
+            raise invalid(f"the file is refused: {error}") from None
+        if is_conflict(relay, trustee, name, content):
+            return False
+        if relay.files.get((trustee, name)) == content:
+            return True
+        command = pb.PutRelayFile(link=link_hash(token), name=name, content=content)
+        outcome = await self._propose(pb.Command(put_relay_file=command), timeout_s)
+        if outcome is Outcome.INVALID_TOKEN:
+            raise _unknown_link()
+        return outcome is Outcome.ACCEPTED
+
+    async def _propose(self, command: pb.Command, timeout_s: float) -> Outcome:
+        if not self._clock_is_sane():  # every proposal carries a clock reading
+            raise NotCommitted("this node cannot trust its clock: ask another node")
+        if self._replica.status.configuration.format < DataFormat.ELECTORATES:
+            raise NotCommitted(
+                "trustees' links need data format 5, which the cluster enables once every node "
+                "runs version 0.3 or newer; nothing was done"
+            )
+        return await self._replica.propose(command, timeout_s)
+
+
+def _check_officers_files(command: pb.PutRelay) -> None:
+    try:
+        draft = Draft.read(command.draft)
+        ids = {command.election_id, draft.election_id}
+        if command.definition:
+            ids.add(Definition.read(command.definition).election_id)
+        if command.accepts:
+            AllAccepted.read(command.accepts)
+    except ValueError as error:
+        raise invalid(f"the draft, the definition or the acceptances: {error}") from None
+    if len(ids) > 1 or len(command.links) != len(draft.trustees):
+        raise invalid("the files must be of this election, with one link for each trustee")
+
+
+def _unknown_link() -> Refusal:
+    return Refusal(grpc.StatusCode.NOT_FOUND, "this link is not valid, or was replaced")

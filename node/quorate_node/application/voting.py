@@ -1,0 +1,365 @@
+"""Voters' operations: creating elections, casting ballots and reading.
+
+The native API and the course API both translate to and from `Application`.
+"""
+
+from collections.abc import AsyncIterator, Callable, Sequence
+from typing import NamedTuple
+
+from quorate_counting.questions import Question
+from quorate_node.application import feed, queries, validation
+from quorate_node.application.admin import AdminApplication, reports_outcome
+from quorate_node.application.queries import (
+    AnswerPage,
+    BallotView,
+    ElectionView,
+    ResultQueries,
+    list_answers,
+)
+from quorate_node.application.relay import RelayApplication
+from quorate_node.application.signed_roll import SignedRollApplication
+from quorate_node.auth.login import Authenticator
+from quorate_node.auth.tokens import Bearer, TokenIssuer
+from quorate_node.errors import invalid_token
+from quorate_proto.internal import command_pb2 as pb
+from quorate_proto.internal.command_pb2 import Command
+from quorate_replication import Elections, NotCommitted, Outcome, Replica
+from quorate_replication.state import limits
+from quorate_replication.state.ballot_box import VoteError, read_vote
+from quorate_replication.state.ballot_box.simple import check_ballot_paper
+from quorate_replication.state.collections import Page
+from quorate_replication.state.commands.sealed import precheck_ballot
+from quorate_replication.state.quotas import Creators
+from quorate_replication.state.roll.voters import Voter
+
+MAX_CACHED_FORMS = 1000
+
+
+class Ballot(NamedTuple):
+    """An unsealed ballot from either API, with either one `choice` or a whole `vote`."""
+
+    token: bytes
+    request_id: bytes
+    election: str
+    choice: str
+    vote: bytes = b""
+
+
+class BallotForm(NamedTuple):
+    """An election's questions; empty if there is no such election."""
+
+    questions: Sequence[Question]
+    is_sealed: bool
+
+    def vote_problem(self, vote: bytes) -> str:
+        """Return why a vote is invalid, or "". The message reveals no choice."""
+        if self.is_sealed:
+            return "the election takes sealed ballots only: a newer quorate sends those"
+        try:
+            if self.questions:
+                read_vote(self.questions, vote)
+        except VoteError as error:
+            return str(error)
+        return ""
+
+    def truncate(self, choice: str, vote: bytes) -> tuple[str, bytes]:
+        """Return the choice and the vote to write to the log.
+
+        An invalid vote is cut to a byte that is rejected for the same reason. A plaintext vote sent
+        to a sealed election stays out of the log.
+        """
+        if self.is_sealed:
+            return "", vote[:1]
+        return choice, vote[:1] if vote and self.vote_problem(vote) else vote
+
+    def command(self, ballot: Ballot, bearer: Bearer) -> Command:
+        """Return the command for a ballot. It is filled in place, which halves the cost."""
+        command = Command()
+        cast = command.cast_ballot
+        choice, cast.vote = self.truncate(ballot.choice, ballot.vote)
+        cast.request_id = ballot.request_id
+        cast.election_name, cast.choice = validation.name(ballot.election), validation.name(choice)
+        sender = cast.bearer
+        sender.voter_name, sender.key_version = bearer
+        return command
+
+
+NO_ELECTION = BallotForm((), is_sealed=False)
+
+
+class BallotFormCache:
+    """Caches ballot forms, which every ballot needs.
+
+    A form changes only if an election is withdrawn and its name reused. The state's listing version
+    then changes, which clears the cache.
+    """
+
+    def __init__(self, replica: Replica) -> None:
+        self._replica = replica
+        self._listing: object = None
+        self._known: dict[str, BallotForm] = {}
+
+    async def get(self, name: str) -> BallotForm:
+        """Return the form of the named election from the local state."""
+        if (
+            self._listing is not self._replica.status.cache_token
+            or len(self._known) >= MAX_CACHED_FORMS
+        ):
+            self._known, self._listing = {}, self._replica.status.cache_token
+        form = self._known.get(name)
+        if form is None:
+            form, listing = await self._replica.read(
+                lambda state: (_form_of(state, name), state.listing_version)
+            )
+            if listing is self._listing and form is not NO_ELECTION:
+                self._known[name] = form
+        return form
+
+
+def _form_of(state: Elections, name: str) -> BallotForm:
+    election = state.elections.get(name)
+    if election is None:
+        return NO_ELECTION
+    return BallotForm(election.questions, election.box.is_sealed)
+
+
+MINUTE_US = 60_000_000
+
+
+class Application(AdminApplication):
+    """Carries out voters' requests, and officers' through its base class.
+
+    `clock_us` is this machine's clock. `course_login` lets clients of the course log in.
+    """
+
+    def __init__(
+        self,
+        replica: Replica,
+        tokens: TokenIssuer,
+        clock_us: Callable[[], int],
+        clock_is_sane: Callable[[], bool],
+        *,
+        course_login: bool,
+    ) -> None:
+        super().__init__(replica, clock_is_sane, ResultQueries(replica, clock_us))
+        self._tokens = tokens
+        self._clock_us = clock_us
+        self.logins = Authenticator(
+            replica, tokens, clock_us, self._check_clock, course_login=course_login
+        )
+        self._forms = BallotFormCache(replica)
+        self.relay = RelayApplication(replica, clock_is_sane)
+        self.signed_roll = SignedRollApplication(replica, tokens, clock_us, self._check_clock)
+
+    # ------------------------------------------------------------------ authentication
+
+    def _bearer(self, token: bytes) -> pb.Bearer | None:
+        bearer = self._tokens.bearer(token, self._clock_us())
+        if bearer is None:
+            return None
+        return pb.Bearer(voter_name=bearer.voter_name, key_version=bearer.key_version)
+
+    # ------------------------------------------------------------------ writing
+
+    @reports_outcome
+    async def create(
+        self,
+        token: bytes,
+        command: pb.CreateElection,
+        timeout_s: float,
+        *,
+        check_confusables: bool = False,
+    ) -> Outcome:
+        """Create an election on behalf of a token's bearer. Raises ClusterError.
+
+        With `check_confusables`, names that people would misread are refused.
+        """
+        self._check_clock()
+        bearer = self._bearer(token)
+        if bearer is None:
+            return Outcome.INVALID_TOKEN
+        groups = dict.fromkeys(command.groups)  # drop duplicates
+        if check_confusables:
+            await self._confusables.check_election(
+                command.name, tuple(groups), command.choices, timeout_s
+            )
+        cleaned = pb.CreateElection(
+            request_id=command.request_id,
+            bearer=bearer,
+            name=validation.name(command.name),
+            groups=validation.names(groups, limits.MAX_GROUPS),
+            choices=validation.names(command.choices, limits.MAX_CHOICES),
+            end_us=command.end_us,
+        )
+        problem = check_ballot_paper(cleaned.name, cleaned.groups, cleaned.choices)
+        if problem is Outcome.BALLOT_PAPER_TOO_LARGE:
+            # It cannot be truncated to the same effect, and must not be written to every disk.
+            return problem
+        return await self._replica.propose(pb.Command(create_election=cleaned), timeout_s)
+
+    @reports_outcome
+    async def extend(self, token: bytes, command: pb.ExtendElection, timeout_s: float) -> Outcome:
+        """Extend an election on behalf of a token's bearer. Raises ClusterError."""
+        self._check_clock()
+        bearer = self._bearer(token)
+        if bearer is None:
+            return Outcome.INVALID_TOKEN
+        cleaned = pb.ExtendElection(
+            request_id=command.request_id,
+            bearer=bearer,
+            name=validation.name(command.name),
+            end_us=command.end_us,
+        )
+        return await self._replica.propose(pb.Command(extend_election=cleaned), timeout_s)
+
+    async def cast(self, ballots: Sequence[Ballot], timeout_s: float) -> Sequence[Outcome]:
+        """Cast a batch of ballots. A ClusterError applies to all of them."""
+        self._check_clock()
+        now_us, forms = self._clock_us(), dict[str, BallotForm]()
+        commands = list[pb.Command | None]()
+        for ballot in ballots:
+            bearer = self._tokens.bearer(ballot.token, now_us)
+            if bearer is not None and ballot.election not in forms:
+                forms[ballot.election] = await self._forms.get(ballot.election)
+            commands.append(bearer and forms[ballot.election].command(ballot, bearer))
+        good = [command for command in commands if command is not None]
+        settled = iter(await self._replica.propose_all(good, timeout_s) if good else ())
+        outcomes = [Outcome.INVALID_TOKEN if each is None else next(settled) for each in commands]
+        for outcome in outcomes:
+            self.on_outcome(outcome)
+        return outcomes
+
+    @reports_outcome
+    async def cast_sealed(self, command: pb.CastSealed, timeout_s: float) -> Outcome:
+        """Cast a sealed ballot whose signature has been verified. Raises ClusterError."""
+        self._check_clock()
+        if not self._supports_actions():
+            raise NotCommitted("ballots can be sealed once every node runs this version")
+        if not self._replica.peek(lambda state: precheck_ballot(state, command) is None):
+            outcome = await self._replica.read_latest(
+                lambda s: precheck_ballot(s, command), timeout_s
+            )
+            if outcome is not None:
+                return outcome
+        return await self._replica.propose(pb.Command(cast_sealed=command), timeout_s)
+
+    # ------------------------------------------------------------------ reading
+
+    async def election(self, name: str, timeout_s: float) -> ElectionView | None:
+        """Return an election by a linearizable read. Raises NotCommitted."""
+        return await self._replica.read_latest(lambda state: queries.find(state, name), timeout_s)
+
+    async def local_election(self, name: str) -> ElectionView | None:
+        """Return an election from the local state, which may be stale."""
+        return await self._replica.read(lambda state: queries.find(state, name))
+
+    async def answers(
+        self, name: str, question_id: str, start: int, size: int, timeout_s: float
+    ) -> AnswerPage:
+        """Return a page of exported answers. Raises Refusal and NotCommitted."""
+        return await list_answers(self._replica, name, question_id, start, size, timeout_s)
+
+    async def vote_problem(self, name: str, vote: bytes) -> str:
+        """Return why a vote is invalid, or "". The message reveals no choice."""
+        return (await self._forms.get(name)).vote_problem(vote)
+
+    async def change(self) -> None:
+        """Wait until the state changes."""
+        await self._replica.wait_for_change()
+
+    def changes(self) -> AsyncIterator[bool]:
+        """Yield whether any election may have changed; see `feed.py`."""
+        return feed.changes(self._replica)
+
+    def now_us(self) -> int:
+        """Return the time by which elections open and end, in microseconds since 1970 UTC.
+
+        This is the node's clock, because the cluster clock does not advance while the cluster is
+        idle. A node whose clock disagrees with the members' median is not ready.
+        """
+        return self._clock_us()
+
+    async def elections(self, after: str, size: int, timeout_s: float) -> Page[ElectionView]:
+        """Return a page of elections by name. Raises NotCommitted."""
+
+        def query(state: Elections) -> Page[ElectionView]:
+            page = state.page(after, size)
+            return Page([queries.view_of(state, each) for each in page.records], page.next_after)
+
+        return await self._replica.read_latest(query, timeout_s)
+
+    async def elections_of(
+        self, token: bytes, after: str, size: int, timeout_s: float
+    ) -> Page[tuple[ElectionView, bool]]:
+        """Return a page of a voter's elections, each with whether they voted. Raises Refusal."""
+        self._check_clock()
+        bearer = self._bearer(token) or pb.Bearer()
+
+        def query(state: Elections) -> tuple[Voter | None, Page[tuple[ElectionView, bool]]]:
+            page, name = state.page(after, size), bearer.voter_name
+            seen = [(queries.view_of(state, each), name in each.participation) for each in page[0]]
+            return state.roll.bearer(name, bearer.key_version), Page(seen, page.next_after)
+
+        voter, page = await self._replica.read_latest(query, timeout_s)
+        if voter is None:
+            raise invalid_token()
+        mine = [(view, voted) for view, voted in page.records if voter.group in view.groups]
+        return Page(mine, page.next_after)
+
+    async def creators(self, timeout_s: float) -> Creators:
+        """Return which groups may create elections."""
+        return await self._replica.read_latest(lambda state: state.creators, timeout_s)
+
+    async def why_annulled(self, name: str) -> str:
+        """Return the reason for an annulment that this node has already applied."""
+        view = await self.local_election(name)
+        return "" if view is None else view.annulled_because
+
+    async def why_sealed_annulled(self, e: bytes, timeout_s: float) -> str | None:
+        """Return why a sealed election is annulled, "" if it is not, or None if it is unknown."""
+        election = await self._replica.read(lambda state: state.sealed(e))
+        if election is None:  # this node may lag
+            election = await self._replica.read_latest(lambda state: state.sealed(e), timeout_s)
+        return None if election is None else election.annulled_because
+
+    async def voters(self, after: str, size: int, timeout_s: float) -> Page[Voter]:
+        """Return a page of the roll by name. Raises NotCommitted."""
+        return await self._replica.read_latest(
+            lambda state: state.roll.page(after, size), timeout_s
+        )
+
+    async def participants(
+        self, name: str, after: str, size: int, timeout_s: float
+    ) -> Page[Voter] | None:
+        """Like `voters`, but only those who have voted. None unless it is a plain election."""
+
+        def query(state: Elections) -> Page[Voter] | None:
+            election = state.elections.get(name)
+            if election is None or queries.view_of(state, election).box.e:
+                return None
+            page = state.roll.page(after, size)
+            voted = [voter for voter in page.records if voter.name in election.participation]
+            return Page(voted, page.next_after)
+
+        return await self._replica.read_latest(query, timeout_s)
+
+    async def voter(self, name: str, timeout_s: float) -> Voter | None:
+        """Return the registered voter with this name, or None. Raises NotCommitted."""
+        return await self._replica.read_latest(lambda state: state.roll.get(name), timeout_s)
+
+    async def ballot(
+        self, election: str, voter: str, ballot_id: bytes, timeout_s: float
+    ) -> BallotView | None:
+        """Return a ballot's status, or None if there is no such election. Raises NotCommitted."""
+        self._check_clock()
+        return await self._replica.read_latest(
+            lambda state: queries.find_ballot(state, election, voter, ballot_id), timeout_s
+        )
+
+    def receipt_us(self) -> int:
+        """Return the time for a receipt, in microseconds since 1970 UTC.
+
+        It is rounded down to the minute, so that receipts do not reveal the order of casting. The
+        time of casting is not stored anywhere.
+        """
+        return self._clock_us() // MINUTE_US * MINUTE_US

@@ -1,0 +1,1 @@
+"""Authentication of voters and officers, and reload of secrets and TLS certificates."""

@@ -1,0 +1,209 @@
+"""Voter login: a signed challenge is exchanged for a token.
+
+Rule 1: every name gets a challenge, and an unknown name goes through the same steps as a known one.
+Neither responses nor their timing reveal who is registered.
+Rule 2: a malformed login is refused at once. A wrong signature costs one verification and a share
+of a read barrier.
+Rule 3: both success and failure follow a read barrier, because this node may lag behind the roll.
+Rule 4: a name is revealed only for the lookup key of that voter's code, which cannot be guessed.
+"""
+
+import asyncio
+from collections.abc import Awaitable, Callable
+
+import grpc
+from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
+
+from quorate_node.auth.tokens import SIGNATURE_BYTES, TokenIssuer
+from quorate_node.errors import Refusal, login_failed
+from quorate_proto.signing.codes import LOOKUP_BYTES
+from quorate_proto.signing.confusables import name_key
+from quorate_proto.signing.login import CHALLENGE_BYTES
+from quorate_replication import Elections, NotCommitted, Replica
+from quorate_replication.state.roll.voters import Voter
+
+BATCH_WINDOW_S = 0.05
+BARRIER_TIMEOUT_S = 10.0
+
+
+class SharedBarrier:
+    """A read barrier that failed logins share.
+
+    Rule 1: every failed login waits for it, whether the name is on the roll or not.
+    Rule 2: one barrier serves all who arrived before it began. So a flood of wrong signatures costs
+    the cluster only a few requests a second.
+
+    `barrier` takes a timeout, and returns once the local state has everything that was acknowledged
+    before the call.
+    """
+
+    def __init__(self, barrier: Callable[[float], Awaitable[None]]) -> None:
+        self._barrier = barrier
+        self._next: asyncio.Task[None] | None = None
+
+    async def wait(self, timeout_s: float) -> None:
+        """Return after a barrier that began after this call. Raises NotCommitted."""
+        if self._next is None:
+            self._next = asyncio.create_task(self._run(), name="shared barrier")
+            self._next.add_done_callback(_discard_exception)
+        try:
+            async with asyncio.timeout(timeout_s):
+                await asyncio.shield(self._next)
+        except TimeoutError:
+            raise NotCommitted("the cluster has no leader; nothing was read") from None
+
+    async def _run(self) -> None:
+        await asyncio.sleep(BATCH_WINDOW_S)
+        self._next = None  # later arrivals need a later barrier
+        await self._barrier(BARRIER_TIMEOUT_S)
+
+
+def _discard_exception(task: asyncio.Task[None]) -> None:
+    """Retrieve the exception of a task that may have no waiter left."""
+    if not task.cancelled():
+        task.exception()
+
+
+def _answers_to(voter: Voter, typed: str) -> bool:
+    """Return whether a typed name is empty, or resembles the login id or the display name."""
+    if typed in ("", voter.name):
+        return True
+    return name_key(typed) in {name_key(voter.name), name_key(voter.display_name or voter.name)}
+
+
+COURSE_RESPONSE_BYTES = (SIGNATURE_BYTES, SIGNATURE_BYTES + CHALLENGE_BYTES)
+# Stands in for the key of an unknown name. Its private half is discarded.
+DUMMY_KEY = (Ed25519PrivateKey.generate().public_key().public_bytes_raw(), 0)
+
+
+class Authenticator:
+    """Logs voters in.
+
+    `check_clock` raises NotCommitted if this machine's clock, `clock_us`, cannot be trusted.
+    `course_login` admits clients that sign a bare challenge.
+    """
+
+    def __init__(
+        self,
+        replica: Replica,
+        tokens: TokenIssuer,
+        clock_us: Callable[[], int],
+        check_clock: Callable[[], None],
+        *,
+        course_login: bool,
+    ) -> None:
+        self._replica = replica
+        self._shared_barrier = SharedBarrier(replica.barrier)
+        self._tokens = tokens
+        self._clock_us = clock_us
+        self._check_clock = check_clock
+        self._course_login = course_login
+
+    def challenge(self, name: str) -> bytes:
+        """Return a challenge for any name. Raises NotCommitted."""
+        self._check_clock()
+        return self._tokens.challenge(name, self._clock_us())
+
+    async def find_by_code(self, lookup: bytes, typed: str, timeout_s: float) -> Voter | None:
+        """Return the voter whose code has this lookup key. Raises NotCommitted.
+
+        A name that was `typed` with it must resemble theirs, so that nobody votes with another
+        voter's letter by mistake.
+        """
+
+        def query(state: Elections) -> Voter | None:
+            return state.roll.get(state.roll.name_by_code(lookup))
+
+        if len(lookup) != LOOKUP_BYTES:
+            return None
+        voter = await self._replica.read(query)
+        if voter is None or not _answers_to(voter, typed):
+            await self._shared_barrier.wait(timeout_s)
+            voter = await self._replica.read(query)
+        return voter if voter is not None and _answers_to(voter, typed) else None
+
+    async def log_in(
+        self, name: str, challenge: bytes, signature: bytes, timeout_s: float
+    ) -> tuple[bytes, int]:
+        """Return a token and its expiry (microseconds) for the right signature.
+
+        The earliest clients send no `challenge`, and sign it bare, as the course's do.
+
+        Raises:
+            Refusal: UNAUTHENTICATED.
+            NotCommitted: no leader.
+        """
+        if not challenge:
+            return await self._bare_log_in(name, signature, timeout_s)
+        self._check_clock()
+        was_issued = self._tokens.issued(name, challenge, self._clock_us())
+        if not was_issued or len(signature) != SIGNATURE_BYTES:
+            raise login_failed()
+        return await self._admit(
+            name, lambda key: self._tokens.verify_login(name, key, challenge, signature), timeout_s
+        )
+
+    def course_challenge(self, name: str) -> bytes:
+        """Return a challenge for a client of the course. Raises Refusal and NotCommitted."""
+        self._check_course_login()
+        self._check_clock()
+        return self._tokens.course_challenge(name, self._clock_us())
+
+    async def course_log_in(
+        self, name: str, response: bytes, timeout_s: float
+    ) -> tuple[bytes, int]:
+        """Return a token as `log_in` does, for a signature of the course's challenge."""
+        self._check_course_login()
+        return await self._admit_bare(self._tokens.verify_course_login, name, response, timeout_s)
+
+    async def _bare_log_in(self, name: str, response: bytes, timeout_s: float) -> tuple[bytes, int]:
+        if not self._course_login:
+            # Those clients print the text of UNAUTHENTICATED at once; other codes they retry.
+            raise Refusal(
+                grpc.StatusCode.UNAUTHENTICATED,
+                "this client is too old to log in here (the cluster has course_login = false); "
+                "upgrade Quorate on this computer",
+            )
+        return await self._admit_bare(self._tokens.verify_bare_login, name, response, timeout_s)
+
+    async def _admit_bare(
+        self,
+        signed: Callable[[str, bytes, bytes, int], bool],
+        name: str,
+        response: bytes,
+        timeout_s: float,
+    ) -> tuple[bytes, int]:
+        """Return a token for the signature of a challenge alone, which names no cluster."""
+        self._check_clock()
+        if len(response) not in COURSE_RESPONSE_BYTES:
+            raise login_failed()
+        now_us = self._clock_us()
+        return await self._admit(name, lambda key: signed(name, key, response, now_us), timeout_s)
+
+    async def _admit(
+        self, name: str, signed: Callable[[bytes], bool], timeout_s: float
+    ) -> tuple[bytes, int]:
+        """Return a token if the signature verifies with the key on the roll."""
+
+        def query(state: Elections) -> tuple[bytes, int]:
+            return state.roll.key(name) or DUMMY_KEY
+
+        first, _ = await self._replica.read(query)
+        is_valid = signed(first)
+        if is_valid:
+            key, version = await self._replica.read_latest(query, timeout_s)
+        else:
+            await self._shared_barrier.wait(timeout_s)
+            key, version = await self._replica.read(query)
+        if key != first:
+            is_valid = signed(key)
+        if not is_valid or (key, version) == DUMMY_KEY:
+            raise login_failed()
+        return self._tokens.token(name, version, self._clock_us())
+
+    def _check_course_login(self) -> None:
+        if not self._course_login:
+            raise Refusal(
+                grpc.StatusCode.UNIMPLEMENTED,
+                "voters of this cluster log in by quorate.v1: course_login = false is in node.toml",
+            )

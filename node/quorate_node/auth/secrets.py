@@ -1,0 +1,135 @@
+"""The cluster secret's file, which holds several secrets during a rotation, and its live reload.
+
+Rule 1: each line is a secret of 64 hexadecimal digits. Each line after the first adds when it
+starts to be used, and when the lines above it expire:
+`HEX 2030-01-31T20:00:00+00:00 2030-01-31T21:00:10+00:00`.
+Rule 2: new tokens use the last line whose time has come. Tokens of a later line are accepted early,
+because another node's clock may be ahead.
+Rule 3: all nodes have the same file but need not receive it at the same time. Lines are only
+appended, and long expired ones may be dropped from the top.
+
+Nodes with different secrets reject each other's tokens, so voters would have to log in repeatedly.
+`compare_secrets` detects that.
+"""
+
+import asyncio
+import logging
+from collections.abc import Awaitable, Callable, Iterable
+from dataclasses import dataclass
+from datetime import datetime
+from pathlib import Path
+
+from quorate_common.files.reading import read_bytes
+from quorate_node.errors import SetupError, setup_errors
+from quorate_node.timers import next_tick
+from quorate_proto.v1.cluster_pb2 import NodeStatus
+
+SECRET_BYTES = 32
+MAX_FILE_BYTES = 4096
+FOREVER_US = 2**63  # later than any clock
+
+
+@dataclass(frozen=True, slots=True)
+class ClusterSecret:
+    """A secret and its period of use, in microseconds since 1970 UTC."""
+
+    value: bytes
+    from_us: int = 0
+    until_us: int = FOREVER_US
+
+    def __repr__(self) -> str:
+        return "ClusterSecret(...)"
+
+
+def read_secrets(path: Path) -> tuple[ClusterSecret, ...]:
+    """Read the secrets, oldest first. Raises SetupError, which never quotes the content."""
+    with setup_errors(f"cannot read the cluster secret {path}"):
+        content = read_bytes(path, MAX_FILE_BYTES)
+        mode = path.stat().st_mode
+    try:
+        secrets = _parse_lines(content.decode("ascii").splitlines())
+    except (ValueError, OverflowError):
+        secrets = ()
+    if not secrets:
+        raise SetupError(
+            f"the cluster secret {path} must be 64 hexadecimal digits, or lines of them as "
+            "`quorate secret rotate` writes: copy it from another node"
+        )
+    if mode & 0o077:
+        raise SetupError(f"others can read the cluster secret: run chmod 600 {path}")
+    return secrets
+
+
+def _parse_lines(lines: list[str]) -> tuple[ClusterSecret, ...]:
+    """Parse the file's lines. Raises ValueError or OverflowError."""
+    secrets: list[ClusterSecret] = []
+    until_us = FOREVER_US
+    for line in reversed(lines):  # a later line says when the earlier ones end
+        digits, *times = line.split(" ")
+        value = bytes.fromhex(digits)
+        if len(value) != SECRET_BYTES or len(times) not in (0, 2):
+            raise ValueError
+        from_us, others_until_us = map(_microseconds, times) if times else (0, FOREVER_US)
+        secrets.append(ClusterSecret(value, from_us, until_us))
+        until_us = min(until_us, others_until_us)
+    return tuple(reversed(secrets))
+
+
+def _microseconds(time: str) -> int:
+    parsed = datetime.fromisoformat(time)
+    if parsed.tzinfo is None:
+        raise ValueError
+    return int(parsed.timestamp()) * 1_000_000
+
+
+log = logging.getLogger(__name__)
+
+POLL_S = 1.0
+COMPARE_S = 5.0
+
+
+async def reload_secrets(
+    path: Path,
+    known: tuple[ClusterSecret, ...],
+    apply: Callable[[tuple[ClusterSecret, ...]], None],
+) -> None:
+    """Poll the file every second and apply changes, until cancelled.
+
+    An invalid file is logged once, and the current secrets stay in use.
+    """
+    logged = ""
+    while True:
+        await next_tick(POLL_S)
+        try:
+            secrets = await asyncio.to_thread(read_secrets, path)
+        except SetupError as error:
+            if str(error) != logged:
+                log.error("%s; the current secrets stay in use", error)  # noqa: TRY400
+            logged = str(error)
+            continue
+        logged = ""
+        if secrets != known:
+            known = secrets
+            apply(secrets)
+            log.info("the cluster secret has changed: %d in the file", len(secrets))
+
+
+async def compare_secrets(
+    ask: Callable[[], Awaitable[Iterable[NodeStatus]]], accepts: Callable[[bytes], bool]
+) -> None:
+    """Compare secret fingerprints with the other members, and log each mismatch once."""
+    logged: set[str] = set()
+    while True:
+        differing = {
+            node.name
+            for node in await ask()
+            if node.secret_fingerprint and not accepts(node.secret_fingerprint)
+        }
+        for name in sorted(differing - logged):
+            log.error(
+                "%s issues tokens with a cluster secret that this node rejects: give both the "
+                "same cluster.secret, the one with the newest line",
+                name,
+            )
+        logged = differing
+        await asyncio.sleep(COMPARE_S)

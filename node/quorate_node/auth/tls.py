@@ -1,0 +1,370 @@
+"""A node's TLS certificate, key, CAs and revocation lists (CRLs): validation and live reload.
+
+Nodes always use mutual TLS with each other, so every node has a certificate, even in lab mode.
+During a CA rotation the CA file holds several CAs in any order, and all are trusted.
+
+The revocation file holds one X.509 CRL for each CA:
+
+Rule 1: a CRL counts if a trusted CA signed it. Others belong to retired CAs and are ignored. A file
+without a valid CRL is refused.
+Rule 2: revocation is permanent, so a CRL's next-update time is ignored.
+Rule 3: without the file, nothing is revoked.
+
+Renewed certificates and revocation lists take effect without a restart:
+
+Rule 4: the files are validated and applied together, or not at all. Invalid files are logged once,
+and the current ones stay in use.
+Rule 5: calls in progress finish, and new connections get the new certificate.
+Rule 6: a revoked certificate is refused on its next call, and by members within a second.
+Rule 7: an expiry is logged weeks ahead, at startup and once a day, and at once when it happens.
+"""
+
+import asyncio
+import logging
+import re
+import time
+from collections.abc import Awaitable, Callable, Mapping, Sequence
+from dataclasses import dataclass, field
+from datetime import UTC, datetime, timedelta
+from functools import cached_property, lru_cache
+from hashlib import sha256
+from pathlib import Path
+
+import grpc
+from cryptography import x509
+from cryptography.hazmat.primitives.serialization import (
+    Encoding,
+    PublicFormat,
+    load_pem_private_key,
+)
+from google.protobuf.timestamp_pb2 import Timestamp
+
+from quorate_common.files.reading import REVOCATION_LIST_LIMIT, read_bytes
+from quorate_node.config import TlsConfig
+from quorate_node.errors import SetupError, TransientSetupError, setup_error, setup_errors
+from quorate_node.timers import next_tick
+from quorate_proto.signing import x509 as signing_x509
+from quorate_proto.signing.x509 import has_issued
+from quorate_proto.v1.cluster_pb2 import NodeCertificates
+
+_CRL = re.compile(rb"-----BEGIN X509 CRL-----.*?-----END X509 CRL-----", re.DOTALL)
+
+
+@dataclass(frozen=True)
+class RevocationSet:
+    """The revoked serial numbers, each with the CAs that revoked it."""
+
+    by: Mapping[int, frozenset[x509.Certificate]] = field(
+        default_factory=dict[int, frozenset[x509.Certificate]]
+    )
+    authorities: tuple[x509.Certificate, ...] = ()
+    """All trusted CAs."""
+
+    @cached_property
+    def fingerprints(self) -> Sequence[int]:
+        """A summary that operators' tools compare with their own revocation list."""
+        return signing_x509.revoked_fingerprints(self.by)[: signing_x509.MAX_REVOKED]
+
+    def __len__(self) -> int:
+        return len(self.by)
+
+    def __contains__(self, certificate: x509.Certificate) -> bool:
+        revoked_by = self.by.get(certificate.serial_number)
+        if revoked_by is None:
+            return False
+        # Two CAs may have issued the same serial number. A certificate of no trusted CA comes from
+        # a retired one, over a connection that is still open.
+        issuer = next((each for each in self.authorities if has_issued(each, certificate)), None)
+        return issuer is None or issuer in revoked_by
+
+
+def read_revoked(path: Path, authorities: Sequence[x509.Certificate]) -> RevocationSet:
+    """Read the CRLs that these CAs have signed. Raises SetupError."""
+    try:
+        content = read_bytes(path, REVOCATION_LIST_LIMIT)
+    except FileNotFoundError:
+        return RevocationSet()
+    except OSError as error:
+        raise setup_error(f"cannot read {path}: {error.strerror}", error) from None
+    try:
+        lists = [x509.load_pem_x509_crl(pem) for pem in _CRL.findall(content)]
+    except ValueError:
+        lists = []
+    if not lists:
+        raise SetupError(f"{path} is not a list of revoked certificates in PEM; {_HINT}")
+    pairs = [(authority, each) for each in lists for authority in authorities]
+    valid = [pair for pair in pairs if _is_signed_by(*pair)]
+    if not valid:
+        raise SetupError(f"{path} was not signed by this cluster's CA; {_HINT}")
+    by: dict[int, frozenset[x509.Certificate]] = {}
+    for authority, each in valid:
+        for entry in each:
+            number = entry.serial_number
+            by[number] = by.get(number, frozenset()) | {authority}
+    return RevocationSet(by, tuple(authorities))
+
+
+_HINT = "copy the file of another node, or make it again by `quorate certificate revoke`"
+
+
+def _is_signed_by(authority: x509.Certificate, revoked: x509.CertificateRevocationList) -> bool:
+    key = authority.public_key()
+    try:
+        return revoked.is_signature_valid(key)  # type: ignore[arg-type] # else TypeError
+    except TypeError:
+        return False
+
+
+NODE_URI = "urn:quorate:node:"
+
+
+@dataclass(frozen=True, slots=True)
+class Credentials:
+    """Validated PEM files and what they contain."""
+
+    ca: bytes
+    certificate: bytes
+    key: bytes
+    authorities: tuple[bytes, ...]
+    """The SHA-256 of each CA's SubjectPublicKeyInfo, which identifies the cluster to voters."""
+    issuer: bytes
+    """The same hash for the CA that issued the certificate."""
+    expires_at: datetime
+    ca_expires_at: datetime
+    revoked: RevocationSet
+    is_revoked: bool
+    """Whether this node's own certificate is revoked."""
+
+    def has_same_tls_files(self, other: "Credentials") -> bool:
+        """Return whether the CAs, the certificate and the key are unchanged."""
+        mine, theirs = ((c.ca, c.certificate, c.key) for c in (self, other))
+        return mine == theirs
+
+    def __repr__(self) -> str:
+        return f"Credentials(until {self.expires_at:%Y-%m-%d})"
+
+
+def load_credentials(tls: TlsConfig, node: str) -> Credentials:
+    """Read and check this node's certificate, key, CA and list of revoked certificates.
+
+    Raises:
+        SetupError: a file is missing or wrong, or they do not belong together.
+    """
+    ca, certificate, key = _read(tls.ca), _read(tls.certificate), _read(tls.key)
+    trusted, own = _certificates(tls.ca, ca), _certificates(tls.certificate, certificate)[0]
+    try:
+        private = load_pem_private_key(key, password=None)
+    except (ValueError, TypeError):
+        raise SetupError(f"{tls.key} is not a private key in PEM without a password") from None
+    if private.public_key() != own.public_key():
+        raise SetupError(f"{tls.key} is not the key of {tls.certificate}")
+    issuer = next((each for each in trusted if has_issued(each, own)), None)
+    if issuer is None:
+        raise SetupError(f"{tls.certificate} was not issued by {tls.ca}")
+    _check_validity(tls.certificate, own)
+    _check_validity(tls.ca, issuer)
+    if f"{NODE_URI}{node}" not in _uris(own):
+        raise SetupError(f"{tls.certificate} is not the certificate of node {node}")
+    revoked = read_revoked(tls.revoked, trusted)
+    return Credentials(
+        ca=ca,
+        certificate=certificate,
+        key=key,
+        authorities=tuple(dict.fromkeys(map(_key_hash, trusted))),
+        issuer=_key_hash(issuer),
+        expires_at=own.not_valid_after_utc,
+        ca_expires_at=issuer.not_valid_after_utc,
+        revoked=revoked,
+        is_revoked=own in revoked,
+    )
+
+
+def _key_hash(authority: x509.Certificate) -> bytes:
+    key = authority.public_key().public_bytes(Encoding.DER, PublicFormat.SubjectPublicKeyInfo)
+    return sha256(key).digest()
+
+
+def _check_validity(path: Path, certificate: x509.Certificate) -> None:
+    now, clock = datetime.now(UTC), "and this machine's clock says"
+    begin, end = certificate.not_valid_before_utc, certificate.not_valid_after_utc
+    if now < begin:  # a machine without a clock battery boots in the past
+        raise TransientSetupError(
+            f"{path} is valid from {begin:%Y-%m-%d %H:%M} UTC on, {clock} {now:%Y-%m-%d %H:%M}: is "
+            "it not set yet?"
+        )
+    if now >= end:
+        raise SetupError(
+            f"{path} has expired: it was valid until {end:%Y-%m-%d %H:%M} UTC, {clock} "
+            f"{now:%Y-%m-%d %H:%M}: renew it (`quorate certificate renew`), or correct the clock"
+        )
+
+
+def _read(path: Path) -> bytes:
+    with setup_errors(f"cannot read {path}"):
+        return read_bytes(path)
+
+
+def _certificates(path: Path, pem: bytes) -> list[x509.Certificate]:
+    try:
+        certificates = x509.load_pem_x509_certificates(pem)
+        for certificate in certificates:
+            certificate.public_key()  # parsed lazily, so force it
+    except ValueError:
+        raise SetupError(f"{path} is not a certificate in PEM") from None
+    return certificates
+
+
+def _uris(certificate: x509.Certificate) -> list[str]:
+    try:
+        names = certificate.extensions.get_extension_for_class(x509.SubjectAlternativeName)
+    except x509.ExtensionNotFound:
+        return []
+    return names.value.get_values_for_type(x509.UniformResourceIdentifier)
+
+
+log = logging.getLogger(__name__)
+
+POLL_S = 1.0
+EXPIRY_WARNING = timedelta(days=42)
+REPEAT_WARNING_S = 86_400.0
+Contents = tuple[bytes | None, ...]
+_RENEW = "quorate certificate renew DIR"
+
+
+class CertificateReloader:
+    """Holds the current credentials of the node named `node`, and reloads them from `tls`."""
+
+    def __init__(self, tls: TlsConfig, node: str, credentials: Credentials) -> None:
+        self._tls = tls
+        self._node = node
+        self.current = credentials
+        self._warned, self._warned_at = "", 0.0
+        self.renewals = 0
+        """The number of reloads since startup."""
+
+    @property
+    def expires_at(self) -> datetime:
+        """When this node's certificate expires, or its CA's if that is sooner."""
+        return min(self.current.expires_at, self.current.ca_expires_at)
+
+    def problem(self) -> str:
+        """Return why clients cannot connect with this certificate, or ""."""
+        if self.current.is_revoked:
+            return "its certificate was revoked"
+        return "its certificate has expired" if self.expires_at <= datetime.now(UTC) else ""
+
+    def warning(self) -> str:
+        """Return a warning about revocation or expiry with a hint, or ""."""
+        now, current = datetime.now(UTC), self.current
+        if current.is_revoked:
+            # A revoked node is renewed only if it is named.
+            hint = f"renew it: {_RENEW} {self._node}"
+            return f"this node's certificate was revoked: no member talks to it; {hint}"
+        if self.expires_at - now > EXPIRY_WARNING:
+            return ""
+        of_ca = current.ca_expires_at <= current.expires_at
+        what = "the CA's certificate" if of_ca else "this node's certificate"
+        left = (self.expires_at - now).days
+        when = f"ends on {self.expires_at:%Y-%m-%d}, in {left} days"
+        if left < 0:
+            when = f"has expired, on {self.expires_at:%Y-%m-%d}: nobody can connect any more"
+        return f"{what} {when}; renew it: {_RENEW}{' --ca' if of_ca else ''}"
+
+    def report(self) -> NodeCertificates:
+        """Return the certificate status for officers."""
+        end = Timestamp()
+        end.FromDatetime(self.expires_at)
+        return NodeCertificates(
+            end=end,
+            warning=self.warning(),
+            authorities=self.current.authorities,
+            issuer=self.current.issuer,
+            revoked=self.current.revoked.fingerprints,
+        )
+
+    def is_revoked(self, certificate: bytes) -> bool:
+        """Return whether a certificate (DER or PEM) is revoked."""
+        revoked = self.current.revoked
+        return len(revoked) > 0 and _parsed(certificate) in revoked
+
+    def for_voters(self) -> grpc.ServerCredentials:
+        """Return TLS credentials that ask for no client certificate."""
+        now = self.current
+        return grpc.ssl_server_credentials([(now.key, now.certificate)])
+
+    def for_officers(self) -> grpc.ServerCredentials:
+        """Return TLS credentials that require a client certificate from the cluster's CA."""
+        now = self.current
+        return grpc.ssl_server_credentials(
+            [(now.key, now.certificate)], now.ca, require_client_auth=True
+        )
+
+    # ------------------------------------------------------------------ reloading
+
+    async def run(self, on_reload: Callable[[Credentials], Awaitable[None]]) -> None:
+        """Poll the files every second and apply changes, until cancelled.
+
+        `on_reload` receives the previous credentials.
+        """
+        seen: Contents | None = None  # the files may have changed since startup
+        problem = logged = ""
+        while True:
+            self._warn()
+            await next_tick(POLL_S)
+            contents = await asyncio.to_thread(self._contents)
+            if contents == seen:
+                continue
+            known = self.current
+            previous, problem = problem, await asyncio.to_thread(self._reload)
+            if not problem:
+                seen, logged = contents, ""
+            if self.current is not known:
+                self._warned = ""
+                await on_reload(known)
+                log.info(
+                    "new certificates: this node's is valid until %s, %d are revoked",
+                    f"{self.current.expires_at:%Y-%m-%d}",
+                    len(self.current.revoked),
+                )
+            # Log only on the second poll: the files may be in the middle of being replaced.
+            elif problem == previous != logged:
+                log.error("%s; the current certificates stay in use", problem)
+                logged = problem
+
+    def _warn(self) -> None:
+        """Log the warning when it changes, and once a day (rule 7)."""
+        warning, now = self.warning(), time.monotonic()
+        if warning and (warning != self._warned or now - self._warned_at >= REPEAT_WARNING_S):
+            log.warning("%s", warning)
+            self._warned, self._warned_at = warning, now
+
+    def _reload(self) -> str:
+        """Load the files. Return what is wrong with them, or ""."""
+        try:
+            new = load_credentials(self._tls, self._node)
+        except SetupError as error:
+            return str(error)
+        if len(self.current.revoked) and not self._tls.revoked.exists():
+            return f"{self._tls.revoked} is gone"
+        if new != self.current:
+            self.current = new
+            self.renewals += 1
+        return ""
+
+    def _contents(self) -> Contents:
+        tls = self._tls
+        return tuple(map(_content, (tls.ca, tls.certificate, tls.key, tls.revoked)))
+
+
+def _content(path: Path) -> bytes | None:
+    try:
+        return read_bytes(path, REVOCATION_LIST_LIMIT)
+    except OSError:
+        return None
+
+
+@lru_cache(maxsize=64)
+def _parsed(certificate: bytes) -> x509.Certificate:
+    if certificate.startswith(b"-----"):
+        return x509.load_pem_x509_certificate(certificate)
+    return x509.load_der_x509_certificate(certificate)

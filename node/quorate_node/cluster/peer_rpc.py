@@ -1,0 +1,85 @@
+"""Requests and notifications between nodes, over the Raft connections.
+
+The first byte of a request is its kind. The status request is older and has no kind; it never
+starts with a byte from `FIRST_KIND` on. An old node treats every request as a status request, so a
+response repeats the kind, and any other response is ignored.
+"""
+
+from collections.abc import Awaitable, Callable
+from typing import Protocol
+
+from quorate_replication.raft.peer_rpc import OnNotification, Reply
+from quorate_replication.transport.messages import MAX_RPC_BYTES
+
+FIRST_KIND = 0xF0
+SIGN_BALLOTS = 0xF0
+"""Requests, or delivers, a signature for sealed ballots."""
+COMPARE_SIGNED = 0xF1
+"""Asks which ballots a node has signed for."""
+FILE_CHUNK = 0xF2
+HAVE_FILE = 0xF3
+MAX_PAYLOAD_BYTES = MAX_RPC_BYTES - 1
+"""The limit for a request or a response."""
+
+RpcHandler = Callable[[bytes], Awaitable[bytes]]
+"""Returns the response. If it raises, none is sent."""
+
+
+class PeerChannel(Protocol):
+    """The Raft layer's channel to the other members."""
+
+    reply: Reply | None
+    on_notification: OnNotification
+
+    def notify(self, peer: str, content: bytes) -> None:
+        """Send a notification. Call this in the Raft thread."""
+        ...
+
+    async def ask(self, peer: str, question: bytes, timeout_s: float) -> bytes | None:
+        """Return a peer's response, or None on timeout."""
+        ...
+
+
+class PeerRpc:
+    """Dispatches requests and notifications by kind. `status` handles the status request."""
+
+    def __init__(self, channel: PeerChannel, status: Reply) -> None:
+        self._channel = channel
+        self._status = status
+        self._handlers: dict[int, RpcHandler] = {}
+        self._listeners: dict[int, OnNotification] = {}
+        channel.reply, channel.on_notification = self._reply, self._on_notification
+
+    def on(self, kind: int, answer: RpcHandler) -> None:
+        """Register the handler for a kind of request."""
+        self._handlers[kind] = answer
+
+    def on_notify(self, kind: int, hear: OnNotification) -> None:
+        """Register the handler for a kind of notification. It runs in the Raft thread."""
+        self._listeners[kind] = hear
+
+    def notify(self, peer: str, kind: int, content: bytes) -> None:
+        """Send a short notification, which may be lost. Call this in the Raft thread."""
+        self._channel.notify(peer, bytes([kind]) + content)
+
+    def _on_notification(self, peer: str, notification: bytes) -> None:
+        if notification and notification[0] in self._listeners:
+            self._listeners[notification[0]](peer, notification[1:])
+
+    async def ask(self, peer: str, kind: int, content: bytes, timeout_s: float) -> bytes | None:
+        """Return a peer's response, or None on timeout or if it does not know the kind.
+
+        Raises ValueError if the request exceeds `MAX_PAYLOAD_BYTES`.
+        """
+        if len(content) > MAX_PAYLOAD_BYTES:
+            raise ValueError(f"a question of {len(content)} bytes; {MAX_PAYLOAD_BYTES} is the most")
+        answer = await self._channel.ask(peer, bytes([kind]) + content, timeout_s)
+        return answer[1:] if answer and answer[0] == kind else None
+
+    async def _reply(self, request: bytes, within_s: float) -> bytes:
+        if not request or request[0] < FIRST_KIND:
+            return await self._status(request, within_s)
+        answer = await self._handlers[request[0]](request[1:])
+        if len(answer) > MAX_PAYLOAD_BYTES:
+            raise ValueError(f"an answer of {len(answer)} bytes; {MAX_PAYLOAD_BYTES} is the most")
+        return request[:1] + answer

@@ -1,0 +1,397 @@
+"""A node's settings, from a TOML file, environment variables and flags, and its folder's lock.
+
+Later sources override earlier ones. `QUORATE_NODE_LISTEN__CLIENT` sets `client` in `[listen]`. An
+error names the source that the invalid value came from.
+"""
+
+import fcntl
+import os
+import re
+import shlex
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
+from dataclasses import dataclass
+from itertools import takewhile
+from pathlib import Path
+from typing import IO, Annotated, Any, Literal, Self, TypeGuard
+
+from pydantic import AfterValidator, BaseModel, ConfigDict, Field, ValidationError, model_validator
+from pydantic_settings import (
+    BaseSettings,
+    EnvSettingsSource,
+    InitSettingsSource,
+    PydanticBaseSettingsSource,
+    SettingsConfigDict,
+    SettingsError,
+)
+
+from quorate_common.address import MAX_PORT, is_ipv6, split_address, strip_port, with_brackets
+from quorate_common.files.parsing import ParseError, parse_toml
+from quorate_common.files.reading import read_bytes
+from quorate_common.messages import describe_setting_error
+from quorate_node.errors import SetupError, TransientSetupError, setup_error, setup_errors
+
+_HOST = re.compile(r"[\w.-]+")
+
+
+def validate_address(text: str) -> str:
+    """Return `text` if it is `host:port`. Raises ValueError, which says how to write it."""
+    if bracketed := with_brackets(text):
+        raise ValueError(f"an IPv6 address needs brackets: write {bracketed}")
+    host = strip_port(text)
+    if text.count(":") > 1 and not text.startswith("["):
+        raise ValueError("must be host:port alone, without http:// or the like")
+    with suppress(ValueError):
+        bare, port = split_address(text)
+        if port and (is_ipv6(bare) if host.startswith("[") else _HOST.fullmatch(host)):
+            return text
+    raise ValueError(f"must be host:port, with a port from 1 to {MAX_PORT}")
+
+
+NESTING = "__"  # separates the levels in a variable's name
+
+
+@dataclass(frozen=True, slots=True)
+class SettingSources:
+    """The values from each source, nested like the settings. Variables start with `prefix`."""
+
+    file: Path
+    flags: Mapping[str, object]
+    environment: Mapping[str, object]
+    prefix: str
+
+    def describe(self, location: Sequence[int | str]) -> str:
+        """Name the source of a setting. For a table, name the file and its overrides.
+
+        `location` is pydantic's, such as `("members", 0, "name")`. It is empty for the whole file.
+        """
+        path = tuple(map(str, takewhile(lambda part: isinstance(part, str), location)))
+        by_flag, by_variable = _lookup(self.flags, path), _lookup(self.environment, path)
+        if by_flag is not None and not _is_group(by_flag):
+            return _flag(path)
+        variables = [] if by_variable is None else self._variables(path)
+        if by_variable is not None and not _is_group(by_variable):
+            return f"environment {max(variables, key=len)}"  # the most specific one wins
+        overriding = [_flag(leaf) for leaf in _leaves(self.flags) if leaf[: len(path)] == path]
+        overriding += [f"environment {name}" for name in sorted(variables)]
+        return f"{self.file} with {', '.join(overriding)}" if overriding else str(self.file)
+
+    def _variables(self, path: tuple[str, ...]) -> list[str]:
+        """Return the environment variables that set `path`, a part of it or a table above it."""
+        found: list[str] = []
+        for variable in os.environ:
+            if variable.lower().startswith(self.prefix.lower()):
+                own = tuple(variable.lower()[len(self.prefix) :].split(NESTING))
+                shared = min(len(own), len(path))
+                if own[:shared] == path[:shared] and own[0] in self.environment:
+                    found.append(variable)
+        return found
+
+
+def _is_group(values: object) -> TypeGuard[Mapping[str, object]]:
+    return isinstance(values, Mapping)
+
+
+def _flag(path: Sequence[str]) -> str:
+    return f"--{'-'.join(path)}".replace("_", "-")
+
+
+def _lookup(values: object, path: Sequence[str]) -> object:
+    """Return a source's value at `path`, or None. A list counts as one setting."""
+    for part in path:
+        if not _is_group(values):
+            break
+        values = values.get(part)
+    return values
+
+
+def _leaves(values: Mapping[str, object], above: tuple[str, ...] = ()) -> Iterator[tuple[str, ...]]:
+    for key, value in values.items():
+        if _is_group(value):
+            yield from _leaves(value, (*above, key))
+        else:
+            yield (*above, key)
+
+
+ENVIRONMENT_PREFIX = "QUORATE_NODE_"
+
+
+Address = Annotated[str, AfterValidator(validate_address)]
+Name = Annotated[str, Field(pattern=r"^[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?$")]
+
+
+class _Section(BaseModel):
+    model_config = ConfigDict(extra="forbid", frozen=True)
+
+
+class ListenConfig(_Section):
+    """The addresses that this node listens on, each as `host:port`."""
+
+    client: Address
+    """The address for voters and other clients, with TLS except in lab mode."""
+    officer: Address | None = None
+    """The address for officers, with mutual TLS. Required, except in lab mode, which forbids it."""
+    peer: Address
+    """The address for the other nodes (Raft), always with mutual TLS."""
+    metrics: Address | None = None
+    """The address for `/metrics`, `/livez` and `/readyz`, in plain HTTP. Off if unset.
+
+    The metrics reveal how many ballots arrive and when, so keep this address private.
+    """
+
+
+class TlsConfig(_Section):
+    """The node's PEM files. Relative paths start at the folder of the configuration file.
+
+    Nodes always use mutual TLS with each other. Clients use TLS unless `lab = true`.
+    """
+
+    ca: Path
+    """The certificate of the cluster's CA. During a CA rotation the file holds several."""
+    certificate: Path
+    """This node's certificate, issued by the CA."""
+    key: Path
+    """This node's private key. Only the file's owner may be able to read it."""
+    revoked: Path = Path("revoked.pem")
+    """The certificate revocation list. If the file does not exist, nothing is revoked."""
+
+
+class MemberConfig(_Section):
+    """One member of the cluster. After the first start, change members with `quorate member`."""
+
+    name: Name
+    """The member's name, as in its own `name` setting."""
+    client: Address
+    """The address at which voters and other clients reach the member."""
+    officer: Address | None = None
+    """The address at which officers reach the member. Unset in lab mode."""
+    peer: Address
+    """The address at which the other nodes reach the member."""
+
+
+class RaftConfig(_Section):
+    """Raft timing and log compaction. The defaults suit a local network and a fast disk."""
+
+    election_timeout_min_s: Annotated[float, Field(ge=0.1, le=30)] = 0.4
+    """The shortest time without a leader before a node starts a leader election.
+
+    It must be more than three times `heartbeat_s`.
+    """
+    election_timeout_max_s: Annotated[float, Field(ge=0.2, le=60)] = 0.6
+    """The longest such time. Each node picks a random timeout between the two."""
+    heartbeat_s: Annotated[float, Field(ge=0.02, le=5)] = 0.1
+    """The time between the leader's heartbeats."""
+    snapshot_entries: Annotated[int, Field(ge=10, le=10_000_000)] = 20_000
+    """The number of log entries after which a node writes a snapshot and compacts its log."""
+
+    @model_validator(mode="after")
+    def _check_order(self) -> Self:
+        if not 3 * self.heartbeat_s < self.election_timeout_min_s < self.election_timeout_max_s:
+            raise ValueError(
+                "needs 3 x heartbeat_s < election_timeout_min_s < election_timeout_max_s"
+            )
+        return self
+
+
+class LimitsConfig(_Section):
+    """Limits for the voters' port."""
+
+    connections: Annotated[int, Field(ge=10, le=100_000)] = 1000
+    """The most open connections. Beyond it the idlest are closed. Each takes about 50 kB."""
+    connections_per_address: Annotated[int, Field(ge=1, le=100_000)] = 500
+    """The most connections from one IP address. Voters behind a router or proxy share one."""
+    reflection: bool = False
+    """Whether the voters' port offers gRPC reflection. The officers' port always does."""
+
+
+class NodeConfig(BaseSettings):
+    """A node's settings."""
+
+    model_config = SettingsConfigDict(
+        env_prefix=ENVIRONMENT_PREFIX, env_nested_delimiter="__", extra="forbid", frozen=True
+    )
+
+    cluster_id: Annotated[str, Field(pattern=r"^[0-9a-f]{32}$")]
+    """The cluster's id: 32 hexadecimal digits, the same on every node. `quorate init` sets it."""
+    name: Name
+    """This node's name. It must be listed in `members` and match the node's certificate."""
+    lab: bool = False
+    """Lab mode: clients connect without TLS, and anyone may act as an officer.
+
+    Use it for the course's clients, never for a real election. Nodes still use TLS with each other.
+    """
+    course_login: bool = True
+    """Whether the course's clients and the earliest Quorate clients may log in.
+
+    Their signature names no cluster, so another server that a voter uses could log in here as them.
+    """
+    voters_create: bool = True
+    """Whether voters may create elections in a new cluster.
+
+    It has no effect on an existing cluster, or once an officer has changed who may create them.
+    """
+    data_dir: Path
+    """The folder for the log, snapshots and records, relative to the configuration file."""
+    secret_file: Path
+    """The file with the cluster secret, which signs login tokens. It is the same on every node."""
+    listen: ListenConfig
+    tls: TlsConfig
+    members: Annotated[tuple[MemberConfig, ...], Field(min_length=1, max_length=15)]
+    raft: RaftConfig = RaftConfig()
+    limits: LimitsConfig = LimitsConfig()
+    max_clock_offset_s: Annotated[float, Field(ge=0.1, le=3600)] = 2.0
+    """The node accepts no ballots while its clock is more seconds than this from the median."""
+    log_level: Literal["debug", "info", "warning", "error"] = "info"
+    """The least severe level that is logged."""
+    log_format: Literal["text", "json"] = "text"
+    """`text` for people, or `json` for one JSON object a line."""
+
+    @model_validator(mode="before")
+    @classmethod
+    def _require_tls(cls, settings: dict[str, Any]) -> dict[str, Any]:
+        if "tls" not in settings:
+            raise ValueError(
+                "[tls] is needed, in lab mode too: the nodes speak TLS with one another; "
+                "`quorate init` makes the files"
+            )
+        return settings
+
+    @model_validator(mode="after")
+    def _check_consistency(self) -> Self:
+        names = [member.name for member in self.members]
+        if len(set(names)) < len(names):
+            raise ValueError("members: two have the same name")
+        if self.name not in names:
+            raise ValueError(f"members: none is named {self.name!r}, the node itself")
+        if not self.lab and self.listen.officer is None:
+            raise ValueError("listen.officer is needed, unless lab = true")
+        if self.lab and self.listen.officer is not None:
+            raise ValueError(
+                "lab = true has one plaintext port for all callers: remove listen.officer"
+            )
+        return self
+
+    @classmethod
+    def settings_customise_sources(
+        cls,
+        settings_cls: type[BaseSettings],
+        init_settings: PydanticBaseSettingsSource,
+        env_settings: PydanticBaseSettingsSource,
+        dotenv_settings: PydanticBaseSettingsSource,
+        file_secret_settings: PydanticBaseSettingsSource,
+    ) -> tuple[PydanticBaseSettingsSource, ...]:
+        """Split what `load_config` passes into flags and file, and put the environment between."""
+        del dotenv_settings, file_secret_settings
+        given = init_settings()
+        flags = InitSettingsSource(settings_cls, given.get("flags", {}))
+        file = InitSettingsSource(settings_cls, given.get("file", {}))
+        return (flags, env_settings, file)
+
+
+def load_config(path: Path, flags: dict[str, Any]) -> NodeConfig:
+    """Load a node's settings from a file. `flags` is nested like the file and overrides it.
+
+    Raises:
+        SetupError: the file is unreadable or not TOML, or a setting is invalid.
+    """
+    try:
+        with setup_errors(f"cannot read {path}"):
+            file = parse_toml(read_bytes(path))
+    except ParseError as error:
+        raise SetupError(f"{path} is not valid TOML: {error}") from None
+    if "nodes" in file and "listen" not in file:
+        raise SetupError(
+            f"{path} is the clients' profile; the settings of a node are in "
+            f"{path.parent / 'nodes' / 'NAME' / 'node.toml'}"
+        )
+    try:
+        config = NodeConfig(file=file, flags=flags)  # type: ignore[call-arg]  # taken apart above
+    except ValidationError as errors:
+        sources = SettingSources(path, flags, EnvSettingsSource(NodeConfig)(), ENVIRONMENT_PREFIX)
+        raise SetupError(_first_error(errors, sources)) from None
+    except SettingsError as error:
+        raise SetupError(f"environment {ENVIRONMENT_PREFIX}*: {error}") from None
+    return _with_paths_from(config, path.parent)
+
+
+def wants_json(path: Path, flags: dict[str, Any]) -> bool:
+    """Return whether JSON logs are requested, even if other settings are invalid."""
+    log_format = flags.get("log_format") or os.environ.get(f"{ENVIRONMENT_PREFIX}LOG_FORMAT")
+    with suppress(OSError, ValueError):
+        log_format = log_format or parse_toml(read_bytes(path)).get("log_format")
+    return log_format == "json"
+
+
+def _with_paths_from(config: NodeConfig, folder: Path) -> NodeConfig:
+    tls = TlsConfig(
+        ca=folder / config.tls.ca,
+        certificate=folder / config.tls.certificate,
+        key=folder / config.tls.key,
+        revoked=folder / config.tls.revoked,
+    )
+    update = {
+        "data_dir": folder / config.data_dir,
+        "secret_file": folder / config.secret_file,
+        "tls": tls,
+    }
+    return config.model_copy(update=update)
+
+
+def _first_error(errors: ValidationError, sources: SettingSources) -> str:
+    """Format the first error as one line. The value is left out, as it may be secret."""
+    error = errors.errors(include_url=False, include_input=False)[0]
+    where = ".".join(str(part) for part in error["loc"])
+    what = describe_setting_error(error["type"], error["msg"], error.get("ctx", {}))
+    more = errors.error_count() - 1
+    rest = f" (and {more} more)" if more else ""
+    source = sources.describe(error["loc"])
+    return f"{source}: {where}: {what}{rest}" if where else f"{source}: {what}{rest}"
+
+
+LOCK_FILE = "lock"
+
+
+def lock_data_dir(path: Path) -> IO[str]:
+    """Lock a data folder, and return the lock file, which must be kept open.
+
+    The folder is created if necessary, but its parent is not: a missing parent may be an unmounted
+    disk or a typo.
+
+    Raises:
+        SetupError: the folder is not writable.
+        TransientSetupError: its parent is missing, or another process holds the lock.
+    """
+    try:
+        _check_owner(path if path.exists() else path.parent)
+        path.mkdir(mode=0o700, exist_ok=True)
+        lock = os.fdopen(os.open(path / LOCK_FILE, os.O_CREAT | os.O_WRONLY, 0o600), "a")
+    except FileNotFoundError:
+        raise TransientSetupError(
+            f"cannot make the data folder {path}: {path.parent} does not exist; mount it, make it, "
+            "or correct data_dir"
+        ) from None
+    except PermissionError as error:
+        raise SetupError(
+            f"cannot use the data folder {path}: {error.strerror}; if root has run this node, get "
+            f'its files back: sudo chown -R "$(id -u)" {shlex.quote(str(path.absolute()))}'
+        ) from None
+    except OSError as error:
+        raise setup_error(f"cannot use the data folder {path}: {error.strerror}", error) from None
+    try:
+        fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+    except OSError:
+        lock.close()
+        raise TransientSetupError(
+            f"another process is using {path}: is its node running?"
+        ) from None
+    return lock
+
+
+def _check_owner(path: Path) -> None:
+    """Refuse to run as root in another user's folder, who could not use the files afterwards."""
+    owner = path.stat().st_uid
+    if os.geteuid() == 0 and owner != 0:
+        raise SetupError(
+            f"{path} belongs to the user with the id {owner}, who could not use what root writes "
+            f"there: run this node as that user, as with sudo -u '#{owner}'"
+        )

@@ -1,0 +1,152 @@
+"""Counts each election when it ends, and caches the results.
+
+Rule 1: every node counts independently. The first committed result is authoritative. A node that
+counts a different one stops with status 70 rather than answer.
+Rule 2: a child process counts, one election at a time. 100,000 rankings take seconds.
+Rule 3: the state holds only the hashes of results. After a restart a node recounts on demand.
+"""
+
+import asyncio
+import json
+import logging
+import sys
+from asyncio.subprocess import DEVNULL, PIPE, Process
+from collections.abc import AsyncGenerator, Iterable
+from contextlib import asynccontextmanager, suppress
+from hashlib import sha256
+from typing import NamedTuple
+
+from quorate_node.counting.child import LENGTH
+from quorate_node.timers import wait_for_change
+from quorate_proto.internal import command_pb2 as pb
+from quorate_replication import ClusterError, Elections, Outcome, Replica
+from quorate_replication.errors import FailStop
+from quorate_replication.runtime import fail_stop
+from quorate_replication.state.ballot_box.contest import ContestBox, CountFacts
+from quorate_replication.state.election import holds
+
+log = logging.getLogger(__name__)
+
+MAX_CACHED_RESULTS = 100
+"""A result takes a few kilobytes, or hundreds if it has many rounds."""
+COUNT_TIMEOUT_S = 3600.0
+PAUSE_S = 1.0  # after a child process failed
+RETRY_S = 0.25
+TIMEOUT_S = 5.0
+
+
+class _Frozen(NamedTuple):
+    """An immutable copy of a finished election."""
+
+    request_id: bytes
+    contest: ContestBox
+    facts: CountFacts
+
+
+class ResultCache:
+    """Counts elections and caches their results."""
+
+    def __init__(self, replica: Replica) -> None:
+        self._replica = replica
+        self._results: dict[bytes, bytes] = {}  # by the announcing action's id, newest last
+        self._lock = asyncio.Lock()
+
+    async def run(self) -> None:
+        """Count every finished election, until cancelled."""
+        while True:
+            since = self._replica.changes
+            uncounted = await self._replica.read(lambda state: list(state.uncounted))
+            for name in uncounted:
+                await self._commit_hash(name)
+            await wait_for_change(self._replica, since, RETRY_S if uncounted else None)
+
+    async def result(self, name: str) -> bytes | None:
+        """Return the result of a finished election, or None if there is no such election."""
+        async with self._lock:
+            frozen = await self._replica.read(lambda state: _freeze(state, name))
+            if frozen is None:
+                return None
+            known = self._results.get(frozen.request_id)
+            if known is None:
+                known = self._results[frozen.request_id] = await _count(frozen)
+                while len(self._results) > MAX_CACHED_RESULTS:
+                    del self._results[next(iter(self._results))]
+        committed = frozen.contest.result
+        if committed and committed != sha256(known).digest():
+            _stop_on_mismatch(name)
+        return known
+
+    async def _commit_hash(self, name: str) -> None:
+        """Propose a result's hash, which the state compares with the other nodes'."""
+        result = await self.result(name)
+        if result is None:
+            return
+        command = pb.RecordResult(name=name, digest=sha256(result).digest())
+        with suppress(ClusterError):  # retried until some node's hash is committed
+            outcome = await self._replica.propose(pb.Command(record_result=command), TIMEOUT_S)
+            if outcome is Outcome.RESULT_DIFFERS:
+                _stop_on_mismatch(name)
+
+
+def _stop_on_mismatch(name: str) -> None:
+    fail_stop(
+        FailStop(f"this node has counted another result of {name!r} than the cluster has committed")
+    )
+
+
+def _freeze(state: Elections, name: str) -> _Frozen | None:
+    election = state.elections.get(name)
+    if not holds(election, ContestBox) or election.annulled_because:
+        return None
+    if not election.box.closed:
+        return None
+    return _Frozen(election.request_id, election.box.copy(), state.count_facts(election))
+
+
+async def _count(frozen: _Frozen) -> bytes:
+    """Count in a child process, retrying until it succeeds."""
+    while True:
+        async with child_process("quorate_node.counting.child", COUNT_TIMEOUT_S) as child:
+            result, _ = await asyncio.gather(_read(child), _feed(child, frozen))
+            if await child.wait() == 0:
+                return result
+        log.warning("counting an election failed with status %s: trying again", child.returncode)
+        await asyncio.sleep(PAUSE_S)
+
+
+@asynccontextmanager
+async def child_process(module: str, timeout_s: float) -> AsyncGenerator[Process]:
+    """Run a module with pipes for the duration of a block, which a timeout ends silently."""
+    child = await asyncio.create_subprocess_exec(
+        sys.executable, "-P", "-m", module, stdin=PIPE, stdout=PIPE, stderr=DEVNULL
+    )
+    try:
+        with suppress(TimeoutError):
+            async with asyncio.timeout(timeout_s):
+                yield child
+    finally:
+        with suppress(ProcessLookupError):
+            child.kill()
+        await child.wait()
+
+
+async def _read(child: Process) -> bytes:
+    assert child.stdout is not None  # noqa: S101 - it is a pipe
+    return await child.stdout.read()
+
+
+async def _feed(child: Process, frozen: _Frozen) -> None:
+    assert child.stdin is not None  # noqa: S101 - it is a pipe
+    with suppress(ConnectionError):
+        for part in _parts(frozen):
+            child.stdin.write(LENGTH.pack(len(part)) + part)
+            await child.stdin.drain()
+            await asyncio.sleep(0)  # yield to other tasks: `drain` rarely blocks
+    child.stdin.close()
+
+
+def _parts(frozen: _Frozen) -> Iterable[bytes]:
+    yield frozen.contest.definition
+    yield json.dumps(frozen.facts).encode()
+    for chunk in frozen.contest.profile_chunks():
+        yield chunk.SerializeToString()

@@ -1,1 +1,0 @@
-"""How many connections a listener has, and which must go when there are too many."""

@@ -1,1 +1,0 @@
-"""Who a caller is: officers by certificate, voters by signature and token."""

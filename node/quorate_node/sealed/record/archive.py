@@ -1,0 +1,229 @@
+"""Builds an election's record archive from the state and the blob store.
+
+Rule 1: it depends on the state alone, so after a read barrier every node builds the same bytes.
+Rule 2: it is built once for each step of the election and stored on disk. So a download can resume
+at any offset and needs no memory.
+"""
+
+import asyncio
+import re
+from collections.abc import Iterable, Iterator
+from functools import partial
+from typing import NamedTuple
+
+from quorate_node.sealed.record.blob_sync import CaArchive
+from quorate_node.sealed.record.blobs import Blob, BlobStore, StoreError
+from quorate_node.sealed.record.documents import DocumentBuilder
+from quorate_proto.internal.command_pb2 import Attest
+from quorate_proto.signing.encoding import from_base64, from_json, to_base64, to_json
+from quorate_proto.signing.roll import signer_of
+from quorate_record.audit import officers
+from quorate_record.formats import archive, audit_log
+from quorate_record.formats.archive import ArchiveFile, write_files
+from quorate_record.formats.ballots import Board
+from quorate_record.formats.signed_messages import Signed, signatures_json
+from quorate_record.formats.tally import Attestation
+from quorate_replication import Elections, Replica
+from quorate_replication.state.audit_log import FrozenAuditLog
+from quorate_replication.state.ballot_box.sealed import SealedBox
+from quorate_replication.state.roll.signed import FrozenRollLog, Signer
+
+MAX_CACHED_RECORDS = 100
+"""The most recently requested records stay on disk."""
+_BATCH_BY = re.compile(rb'"by":"([\w-]+)","seq":\d+,"signature":"[\w-]+"\}$')
+_ACT_BY = re.compile(rb'\{"at":\d+,"by":"([\w-]+)"')
+_TAIL = 300  # the end of a row, long enough to include its signature
+
+
+class RecordSource(NamedTuple):
+    """A frozen copy of an election and of the logs that its record includes."""
+
+    sealed: SealedBox
+    annulled_because: str
+    roll: FrozenRollLog
+    acts: FrozenAuditLog
+    signers: tuple[Signer, ...]
+
+
+def record_source(state: Elections, e: bytes) -> RecordSource | None:
+    """Return the source of a record, or None if there is no such election."""
+    election = state.sealed(e)
+    if election is None:
+        return None
+    logs = state.signed.log.freeze(), state.audit_log.freeze(), state.signed.signers.freeze()
+    return RecordSource(election.box.copy(), election.annulled_because, *logs)
+
+
+class RecordBuilder:
+    """Builds and caches record archives.
+
+    Methods raise NotCommitted, OSError, and StoreError if a blob is missing.
+    """
+
+    def __init__(
+        self,
+        replica: Replica,
+        store: BlobStore,
+        documents: DocumentBuilder,
+        authorities: CaArchive,
+    ) -> None:
+        self._replica = replica
+        self._store = store
+        self._documents = documents
+        self._authorities = authorities
+        self._made: dict[bytes, tuple[object, Blob]] = {}  # by election hash, with its version
+        # By election hash: the number of audit rows scanned, and those that name it.
+        self._own_rows: dict[bytes, tuple[int, list[int]]] = {}
+        self._certificates: dict[bytes, tuple[object, bytes]] = {}
+        self._lock = asyncio.Lock()
+
+    @property
+    def files(self) -> set[bytes]:
+        """The hashes of the cached records."""
+        return {file.sha256 for _, file in self._made.values()}
+
+    async def record(self, e: bytes, timeout_s: float) -> Blob | None:
+        """Return the current record, or None if there is no such election."""
+        source = await self._replica.read_latest(lambda state: record_source(state, e), timeout_s)
+        if source is None:
+            return None
+        async with self._lock:
+            end = await asyncio.to_thread(self._end_of, source)
+            version = (end, len(source.sealed.steps), frozenset(source.sealed.attested))
+            known = self._made.pop(e, None)
+            if known is None or known[0] != version:
+                members = await self.members(source)
+                known = version, await asyncio.to_thread(self._store.put, write_files(e, members))
+            self._made[e] = known  # now the most recently used
+            while len(self._made) > MAX_CACHED_RECORDS:
+                del self._made[next(iter(self._made))]
+            return known[1]
+
+    async def members(self, source: RecordSource) -> list[ArchiveFile]:
+        """Return the record's files, unordered and without the manifest."""
+        board = None
+        await self._documents.get(file for file, _ in source.sealed.files())
+        if source.sealed.ballots is not None:
+            board = (await self._documents.board_of(source.sealed.e)).file
+        return await asyncio.to_thread(lambda: list(self._members(source, board)))
+
+    def certificates(self, source: RecordSource) -> bytes:
+        """Return the record's file of certificates."""
+        terms, end = source.sealed.terms, self._end_of(source)
+        version = end, source.sealed.ballots is None
+        known = self._certificates.get(terms.e)
+        if known is not None and known[0] == version:
+            return known[1]
+        signed = _officers_in(_roll(source), source.acts.rows(0, end))
+        used = {from_base64(by.decode()) for by in signed}
+        ders = (each.certificate for each in source.signers if signer_of(each.certificate) in used)
+        written = officers.write(self._authorities.certificate(terms.ca), ders)
+        self._certificates[terms.e] = version, written
+        return written
+
+    def _members(self, source: RecordSource, board: Blob | None) -> Iterator[ArchiveFile]:
+        sealed, end = source.sealed, self._end_of(source)
+        yield _text(archive.DEFINITION, sealed.definition)
+        yield _text(archive.CERTIFICATES, self.certificates(source))
+        if Attest.KIND_ANNOUNCED in sealed.attested:
+            yield _text(archive.ANNOUNCEMENT, announcement_of(sealed))
+        yield ArchiveFile.of(archive.ROLL, lambda: (row + b"\n" for row in _roll(source)))
+        yield ArchiveFile.of(
+            archive.ACTIONS, lambda: (row + b"\n" for row in source.acts.rows(0, end))
+        )
+        if board is not None:
+            yield self._stored(archive.BOARD_ROWS, board.sha256, board.size)
+            yield _text(archive.BOARD, board_of(sealed))
+        for layer, step in enumerate(sealed.steps, 1):
+            for of in step.files:
+                yield self._stored(archive.list_name(layer, of.weight), of.list, of.list_size)
+                name = archive.account_name(layer, of.weight)
+                yield self._stored(name, of.account, of.account_size)
+        yield from self._final_members(source)
+
+    def _final_members(self, source: RecordSource) -> Iterator[ArchiveFile]:
+        """Yield the outcome once it is published, and the final attestation."""
+        sealed = source.sealed
+        ours = (audit_log.read(row) for row in self._rows_about(source))
+        published = next((each for each in ours if each.what == "outcome"), None)
+        if published is not None and sealed.outcome:
+            file = self._store.find(sealed.outcome)
+            if file is None:
+                raise StoreError("this node does not have the outcome yet: ask another one")
+            yield self._stored(archive.OUTCOME, *file)
+            signed = Attestation(published, _signed(sealed, Attest.KIND_OUTCOME))
+            yield _text(archive.OUTCOME_SIGNED, signed.written)
+        if Attest.KIND_FINAL in sealed.attested and sealed.last_actions is not None:
+            end = sealed.last_actions.count
+            last = audit_log.read(next(source.acts.rows(end - 1, end)))
+            signed = Attestation(last, _signed(sealed, Attest.KIND_FINAL))
+            yield _text(archive.FINAL, signed.written)
+
+    def _stored(self, name: str, sha256: bytes, size: int) -> ArchiveFile:
+        return ArchiveFile(name, size, sha256, partial(self._store.chunks, sha256))
+
+    # ------------------------------------------------------------------ the audit log
+
+    def _end_of(self, source: RecordSource) -> int:
+        """Return how many rows of the audit log the record has."""
+        if Attest.KIND_FINAL in source.sealed.attested and source.sealed.last_actions is not None:
+            return source.sealed.last_actions.count
+        positions = self._positions(source)
+        return positions[-1] + 1 if positions else 0
+
+    def _rows_about(self, source: RecordSource) -> Iterator[bytes]:
+        return (
+            next(source.acts.rows(position, position + 1)) for position in self._positions(source)
+        )
+
+    def _positions(self, source: RecordSource) -> list[int]:
+        """Return the positions of the audit rows that name the election, scanning only new rows."""
+        e = source.sealed.e
+        named = b'"election":"%b"' % to_base64(e).encode()
+        seen, positions = self._own_rows.get(e, (0, []))
+        rows = enumerate(source.acts.rows(seen), seen)
+        positions = [*positions, *(position for position, row in rows if named in row)]
+        self._own_rows[e] = max(seen, source.acts.count), positions
+        return [position for position in positions if position < source.acts.count]
+
+
+def announcement_of(sealed: SealedBox) -> bytes:
+    """Return the record's announcement file: everything signed before voting began."""
+    nodes = signatures_json(_signed(sealed, Attest.KIND_ANNOUNCED), "node")
+    documents = {"accepts": sealed.accepts, "act": sealed.act, "checked": sealed.checked}
+    return to_json(
+        {name: from_json(written) for name, written in documents.items()} | {"nodes": nodes}
+    )
+
+
+def board_of(sealed: SealedBox) -> bytes:
+    """Return the record's board file, with the nodes' signatures."""
+    if sealed.actions is None or sealed.ballots is None or sealed.roll is None:
+        raise StoreError("there is no board yet")
+    signed = _signed(sealed, Attest.KIND_BOARD)
+    return Board(sealed.actions, sealed.ballots, sealed.roll, signed).written
+
+
+def _signed(sealed: SealedBox, kind: int) -> tuple[Signed, ...]:
+    attested = sealed.attested.get(kind)
+    return () if attested is None else tuple(Signed(*each) for each in attested.signatures)
+
+
+def _roll(source: RecordSource) -> Iterable[bytes]:
+    """Return the roll's rows up to the definition's head, or the board's once there is one."""
+    whole = source.sealed.roll if source.sealed.ballots is not None else source.sealed.terms.roll
+    return () if whole is None else source.roll.live[: whole.count]
+
+
+def _officers_in(roll: Iterable[bytes], acts: Iterable[bytes]) -> Iterator[bytes]:
+    """Yield the certificate ids of the officers who signed rows."""
+    for row in roll:
+        if batch := _BATCH_BY.search(row, max(0, len(row) - _TAIL)):
+            yield batch[1]
+    for row in acts:
+        if b',"signature":"","what":' not in row[-_TAIL:] and (act := _ACT_BY.match(row)):
+            yield act[1]
+
+
+def _text(name: str, content: bytes) -> ArchiveFile:
+    return ArchiveFile.of(name, lambda: (content,))

@@ -1,0 +1,210 @@
+"""Candidates' photos and long statements, kept in the blob store beside sealed records' files.
+
+Rule 1: a draft or an announcement is proposed only once a majority has every file that it names.
+Rule 2: every node fetches the files that the state names, keeps them and puts them into backups.
+Rule 3: the public gets only those files, never another blob.
+Rule 4: a sealed election's definition is not in the state until it is announced. So while one is
+being set up, no blob that could be an attachment is collected.
+"""
+
+import asyncio
+import logging
+from collections.abc import Iterable
+from contextlib import suppress
+from hashlib import sha256
+from typing import Any, NamedTuple, cast
+
+from quorate_common.attachments import (
+    MAX_ATTACHMENT_BYTES,
+    MAX_PHOTO_BYTES,
+    MAX_STATEMENT_FILE_BYTES,
+    MAX_TOTAL_BYTES,
+    photo_type,
+    statement_text,
+)
+from quorate_counting.display import quoted
+from quorate_counting.questions import Question, attachments_of
+from quorate_node.errors import invalid_field
+from quorate_node.sealed.record.blob_sync import BlobSync
+from quorate_node.sealed.record.blobs import BlobStore, StoreError
+from quorate_proto.internal import command_pb2 as pb
+from quorate_proto.signing.encoding import from_json
+from quorate_record.action_types import Announce, PutDraft, parse_action
+from quorate_replication import Elections, NotCommitted, Replica
+from quorate_replication.state.ballot_box.contest import ContestBox
+from quorate_replication.state.ballot_box.sealed import SealedBox
+
+log = logging.getLogger(__name__)
+
+
+class _Definitions(NamedTuple):
+    """The definitions of all drafts and elections. They change only with a row of the audit log."""
+
+    audit_rows: int
+    written: list[bytes]
+
+
+class AttachmentStore:
+    """One node's attachments. Methods raise Refusal and ClusterError."""
+
+    def __init__(self, replica: Replica, store: BlobStore, blob_sync: BlobSync) -> None:
+        self._replica, self._store, self._blob_sync = replica, store, blob_sync
+        self.named = frozenset[bytes]()
+        """The hashes that the state named at the last `refresh`."""
+        self._audit_rows = -1
+        self._by_definition: dict[bytes, tuple[bytes, ...]] = {}
+        self._uploaded = set[bytes]()
+        self._refreshing, self._uploading = asyncio.Lock(), asyncio.Lock()
+
+    async def refresh(self) -> None:
+        """Update `named`, and start fetching the new files that this node lacks."""
+        async with self._refreshing:
+            found = await self._replica.read(self._changed_definitions)
+            if found is None:
+                return
+            self._by_definition = await asyncio.to_thread(self._index, found.written)
+            named = frozenset[bytes]().union(*self._by_definition.values())
+            self._blob_sync.want(await asyncio.to_thread(self._store.missing, named - self.named))
+            self.named, self._audit_rows = named, found.audit_rows
+
+    async def put(self, content: bytes, timeout_s: float) -> bytes:
+        """Store a file on a majority of the nodes, and return its hash."""
+        if not (photo_type(content) or statement_text(content)):
+            raise invalid_field(
+                "content",
+                f"must be a JPEG, PNG or WebP image of up to {MAX_PHOTO_BYTES} bytes, or a "
+                f"UTF-8 text of up to {MAX_STATEMENT_FILE_BYTES}",
+            )
+        await self.refresh()
+        async with self._uploading:
+            try:
+                digest = await asyncio.to_thread(self._write, content)
+            except OSError as error:
+                raise StoreError(f"this node cannot store it ({error.strerror})") from None
+        await self._replicate([digest], timeout_s)
+        return digest
+
+    async def get(self, digest: bytes, timeout_s: float, *, is_officer: bool) -> bytes | None:
+        """Return a verified file, or None if there is none that the caller may have."""
+        if digest not in self.named and not is_officer:
+            await self._replica.barrier(timeout_s)
+            await self.refresh()
+            if digest not in self.named:
+                return None
+        content = await self._read(digest)
+        if content is None and digest in self.named:
+            raise StoreError("no node that could be reached has this file")
+        return content
+
+    async def require(self, act: pb.Act, timeout_s: float) -> None:
+        """Refuse a draft or an announcement unless a majority has its files."""
+        questions = await self._replica.read(lambda state: _questions_in(state, act))
+        digests = _digests(questions)
+        if not digests:
+            return
+        await self._replica.barrier(timeout_s)  # without a majority, "missing" would mean nothing
+        if await self._replica.read(lambda state: state.audit_log.has_id(act.id)):
+            return  # a repeated request gets its first answer
+        for number, question in enumerate(questions):
+            for choice, details in zip(question.choices, question.details, strict=False):
+                for field, digest, is_valid in (
+                    ("photo", details.photo, photo_type),
+                    ("statement_file", details.statement_file, statement_text),
+                ):
+                    if digest and not is_valid(await self._read(bytes.fromhex(digest)) or b""):
+                        raise invalid_field(
+                            f"questions[{number}].details",
+                            f"the cluster does not have the {field} of {quoted(choice)}, or it is "
+                            "another kind of file; upload it again",
+                        )
+        await self._replicate(digests, timeout_s)
+
+    async def for_backup(self) -> list[bytes]:
+        """Return the named files, once they are stored here. A lost photo prevents no backup."""
+        await self.refresh()
+        named = self.named
+        for digest in await asyncio.to_thread(self._store.missing, named):
+            if await self._blob_sync.fetch(digest) is None:
+                log.warning("no node has the attachment %s; the backup lacks it", digest.hex())
+                named -= {digest}
+        return sorted(named)
+
+    async def awaited(self) -> set[bytes]:
+        """Return the blobs to keep by rule 4."""
+        if not await self._replica.read(_is_setting_up):
+            return set()
+        blobs = await asyncio.to_thread(self._store.blobs)
+        return {blob.sha256 for blob in blobs if blob.size <= MAX_ATTACHMENT_BYTES}
+
+    async def _read(self, digest: bytes) -> bytes | None:
+        """Return a file from the disk or another member. A corrupt copy is replaced."""
+        for _ in range(2):
+            blob = await self._blob_sync.fetch(digest)
+            if blob is None or blob.size > MAX_ATTACHMENT_BYTES:
+                return None
+            with suppress(StoreError):
+                return await asyncio.to_thread(self._store.read, digest)
+        return None
+
+    async def _replicate(self, digests: list[bytes], timeout_s: float) -> None:
+        if not await self._blob_sync.replicate(digests, timeout_s):
+            raise NotCommitted("no majority of the nodes has stored the attachments yet")
+
+    def _write(self, content: bytes) -> bytes:
+        """Store a file if the total allows it. Blocks."""
+        digest = sha256(content).digest()
+        others = (self.named | self._uploaded) - {digest}
+        stored = [blob for each in others if (blob := self._store.find(each))]
+        if sum(blob.size for blob in stored) + len(content) > MAX_TOTAL_BYTES:
+            raise invalid_field(
+                "content",
+                f"the cluster's attachments would exceed {MAX_TOTAL_BYTES >> 20} MiB; delete "
+                "drafts with photos, or do without",
+            )
+        self._uploaded = {digest, *(blob.sha256 for blob in stored)}
+        return self._store.put([content]).sha256
+
+    def _changed_definitions(self, state: Elections) -> _Definitions | None:
+        if len(state.audit_log) == self._audit_rows:
+            return None
+        boxes = (election.box for election in state.in_order())
+        written = [box.definition for box in boxes if isinstance(box, ContestBox | SealedBox)]
+        written += (draft for _, draft in state.drafts.in_order())
+        return _Definitions(len(state.audit_log), written)
+
+    def _index(self, definitions: list[bytes]) -> dict[bytes, tuple[bytes, ...]]:
+        known = self._by_definition
+        return {
+            each: known[each] if each in known else tuple(_digests(_detailed_questions(each)))
+            for each in definitions
+        }
+
+
+def _digests(questions: Iterable[Question]) -> list[bytes]:
+    return [bytes.fromhex(digest) for digest in attachments_of(questions)]
+
+
+def _detailed_questions(written: bytes) -> list[Question]:
+    """Return the questions of a definition or a sealed announcement, if any has details."""
+    if b'"details"' not in written:
+        return []
+    try:
+        fields = cast("dict[str, Any]", from_json(written))
+        return [Question.from_json(each) for each in fields.get("definition", fields)["questions"]]
+    except (ValueError, LookupError, TypeError, AttributeError):
+        return []  # the state machine rejects it, and says why
+
+
+def _questions_in(state: Elections, act: pb.Act) -> list[Question]:
+    """Return the questions that an action would put into the state, if any has details."""
+    with suppress(ValueError):
+        action = parse_action(act.what, act.object)
+        if isinstance(action, Announce):
+            return _detailed_questions(state.drafts.get(action.name) or b"")
+        if isinstance(action, PutDraft) or act.what == "announce":
+            return _detailed_questions(act.attachment)
+    return []
+
+
+def _is_setting_up(state: Elections) -> bool:
+    return any(state.by_id(election_id) is None for election_id, _ in state.freezes)

@@ -1,0 +1,117 @@
+"""`quorate.v1.OfficeService`: officers' signed actions, the audit log and drafts."""
+
+from hashlib import sha256
+
+import grpc
+
+from quorate_node.application.voting import Application
+from quorate_node.auth.officers import OPERATOR, REGISTRAR, check_signature
+from quorate_node.errors import Refusal, invalid_field
+from quorate_node.sealed.record.attachments import AttachmentStore
+from quorate_node.services.common import (
+    Context,
+    OfficerAuthorizer,
+    add_warnings,
+    call_timeout,
+    check_offset,
+    check_page,
+    check_well_formed,
+    outcome_table,
+    page_token,
+    unary_rpc,
+)
+from quorate_proto.internal import command_pb2 as commands
+from quorate_proto.signing.actions import ID_BYTES
+from quorate_proto.v1 import office_pb2 as pb
+from quorate_proto.v1 import office_pb2_grpc
+from quorate_replication import Outcome
+from quorate_replication.state.ballot_box.contest import parse_definition
+
+_ACT = outcome_table(pb.ActOutcome, ACCEPTED="DONE", REQUEST_ID_REUSED="ID_TAKEN")
+
+
+class OfficeService(office_pb2_grpc.OfficeServiceServicer):
+    """Serves signed actions, the audit log and drafts."""
+
+    def __init__(
+        self, application: Application, officers: OfficerAuthorizer, attachments: AttachmentStore
+    ) -> None:
+        self._attachments = attachments
+        self._application = application
+        self._officers = officers
+
+    @unary_rpc
+    async def Act(self, request: pb.ActRequest, context: Context) -> pb.ActResponse:
+        self._officers.check(context, REGISTRAR)
+        if len(request.id) != ID_BYTES:
+            raise invalid_field("id", f"must have {ID_BYTES} bytes, not {len(request.id)}")
+        act = commands.Act(
+            id=request.id,
+            what=request.what,
+            object=request.object,
+            signature=request.signature,
+            attachment=request.attachment,
+        )
+        signer = self._officers.signer(context)
+        if signer is None:
+            act.signature = b""  # lab mode has no certificate to verify it with
+        else:
+            check_signature(act, signer, await self._application.signed_roll.signing_cluster_id())
+        await self._attachments.require(act, call_timeout(context))
+        outcome = await self._application.act(act, signer, call_timeout(context))
+        if outcome not in _ACT:
+            check_well_formed(outcome)
+        reply = pb.ActResponse(outcome=_ACT[outcome])
+        if outcome is Outcome.ACCEPTED:
+            reply.warnings.extend(await self._application.warnings(act))
+        if outcome in (Outcome.ANNULLED, Outcome.ELECTION_ANNULLED):
+            reply.annulled_because = await self._application.why_annulled_by(act)
+        if outcome is Outcome.ACT_REFUSED:
+            reply.refused_because = await self._application.why_refused(act)
+        return reply
+
+    @unary_rpc
+    async def ListActions(
+        self, request: pb.ListActionsRequest, context: Context
+    ) -> pb.ListActionsResponse:
+        self._officers.check(context, REGISTRAR, OPERATOR)
+        size, start = check_offset(request.page_size, request.page_token)
+        found = await self._application.actions(start, size, call_timeout(context))
+        return pb.ListActionsResponse(
+            rows=found.rows,
+            certificates=found.certificates,
+            next_page_token=page_token(found.next_start),
+            count=found.total,
+            root=found.root,
+        )
+
+    @unary_rpc
+    async def ListDrafts(
+        self, request: pb.ListDraftsRequest, context: Context
+    ) -> pb.ListDraftsResponse:
+        self._officers.check(context, REGISTRAR, OPERATOR)
+        size, after = check_page(request.page_size, request.page_token)
+        page = await self._application.drafts(after, size, call_timeout(context))
+        drafts = [_draft(name, definition) for name, definition in page.records]
+        for draft in drafts:
+            draft.ClearField("definition")
+        return pb.ListDraftsResponse(drafts=drafts, next_page_token=page.next_after)
+
+    @unary_rpc
+    async def GetDraft(self, request: pb.GetDraftRequest, context: Context) -> pb.GetDraftResponse:
+        self._officers.check(context, REGISTRAR, OPERATOR)
+        definition = await self._application.draft(request.name, call_timeout(context))
+        if definition is None:
+            raise Refusal(grpc.StatusCode.NOT_FOUND, "there is no draft of that name")
+        draft = _draft(request.name, definition)
+        add_warnings(draft, await self._application.draft_warnings(parse_definition(definition)))
+        return pb.GetDraftResponse(draft=draft)
+
+
+def _draft(name: str, definition: bytes) -> pb.Draft:
+    return pb.Draft(
+        name=name,
+        title=parse_definition(definition).title,
+        definition_hash=sha256(definition).digest(),
+        definition=definition,
+    )

@@ -1,0 +1,246 @@
+"""`quorate.v1.ClusterService` for status, `MemberService` for membership, and `BackupService`.
+
+Rule 1: one backup runs at a time, because each holds a frozen copy of the state in memory.
+Rule 2: a client that stops reading a backup is cut off, so that it cannot block other backups.
+"""
+
+import asyncio
+from hashlib import sha256
+
+import grpc
+
+from quorate_node.auth.officers import OPERATOR, REGISTRAR
+from quorate_node.cluster.membership import ChangeRefused, MembershipAdmin
+from quorate_node.cluster.peers import PeerMonitor
+from quorate_node.cluster.state_export import StateCopy
+from quorate_node.cluster.status import StatusReporter
+from quorate_node.config import validate_address
+from quorate_node.errors import Refusal, invalid
+from quorate_node.sealed.record.sync_task import RecordStore
+from quorate_node.services.common import (
+    Context,
+    OfficerAuthorizer,
+    call_timeout,
+    timestamp,
+    unary_rpc,
+    write_within,
+)
+from quorate_node.version import VERSION
+from quorate_proto.v1 import (
+    backup_pb2,
+    backup_pb2_grpc,
+    cluster_pb2,
+    cluster_pb2_grpc,
+    members_pb2_grpc,
+)
+from quorate_proto.v1 import members_pb2 as pb
+from quorate_replication.membership import ClusterConfig, ClusterMember
+
+
+class ClusterService(cluster_pb2_grpc.ClusterServiceServicer):
+    """Serves the full status to officers, and only routing information to others.
+
+    A log index or a digest would reveal when somebody votes, and how many have.
+    """
+
+    def __init__(
+        self, cluster_id: str, officers: OfficerAuthorizer, own: StatusReporter, peers: PeerMonitor
+    ) -> None:
+        self._cluster_id = cluster_id
+        self._officers = officers
+        self._own = own
+        self._peers = peers
+
+    @unary_rpc
+    async def GetClusterStatus(
+        self, request: cluster_pb2.GetClusterStatusRequest, context: Context
+    ) -> cluster_pb2.GetClusterStatusResponse:
+        """Poll every member for an officer. Others get the statuses from the last poll."""
+        if self._officers.has_role(context, REGISTRAR, OPERATOR):
+            within_s = call_timeout(context) if request.include_digest else None
+            own, others = await asyncio.gather(
+                self._own.report(digest_within_s=within_s),
+                self._peers.poll(digest_within_s=within_s),
+            )
+        else:
+            own = _public_status(await self._own.report())
+            others = [_public_status(node) for node in self._peers.last_statuses()]
+        return cluster_pb2.GetClusterStatusResponse(
+            cluster_id=self._cluster_id,
+            answered_by=own.name,
+            nodes=sorted([own, *others], key=lambda node: node.name),
+        )
+
+    @unary_rpc
+    async def GetNodeStatus(
+        self, request: cluster_pb2.GetNodeStatusRequest, context: Context
+    ) -> cluster_pb2.GetNodeStatusResponse:
+        if not self._officers.has_role(context, REGISTRAR, OPERATOR):
+            report = _public_status(await self._own.report())
+            return cluster_pb2.GetNodeStatusResponse(node=report)
+        within_s = call_timeout(context) if request.include_digest else None
+        report = await self._own.report(digest_within_s=within_s)
+        return cluster_pb2.GetNodeStatusResponse(node=report)
+
+
+def _public_status(node: cluster_pb2.NodeStatus) -> cluster_pb2.NodeStatus:
+    """Return the part of a status that anyone may see.
+
+    It includes the clock, which older nodes request this way.
+    """
+    return cluster_pb2.NodeStatus(
+        name=node.name,
+        client_endpoint=node.client_endpoint,
+        learner=node.learner,
+        reachable=node.reachable,
+        role=node.role,
+        leader_name=node.leader_name,
+        ready=node.ready,
+        clock=node.clock if node.HasField("clock") else None,
+    )
+
+
+class MemberService(members_pb2_grpc.MemberServiceServicer):
+    """Lists and changes the members, for operators."""
+
+    def __init__(self, admin: MembershipAdmin, officers: OfficerAuthorizer) -> None:
+        self._admin = admin
+        self._officers = officers
+
+    @unary_rpc
+    async def ListMembers(
+        self, request: pb.ListMembersRequest, context: Context
+    ) -> pb.ListMembersResponse:
+        self._officers.check(context, OPERATOR)
+        return pb.ListMembersResponse(members=await self._admin.members())
+
+    @unary_rpc
+    async def PutMember(
+        self, request: pb.PutMemberRequest, context: Context
+    ) -> pb.PutMemberResponse:
+        self._officers.check(context, OPERATOR)
+        if request.purpose not in pb.PutMemberPurpose.values()[1:]:
+            raise invalid("purpose must be to add, to move or to replace a member")
+        adds = request.purpose == pb.PUT_MEMBER_PURPOSE_ADD
+        requested = _parse_member(request.member, is_new=adds)
+        try:
+            changed, config = await self._admin.put(
+                requested, request.purpose, request.accepted, call_timeout(context)
+            )
+        except ChangeRefused as refusal:
+            return pb.PutMemberResponse(
+                outcome=pb.PutMemberOutcome.ValueType(refusal.outcome), reason=str(refusal)
+            )
+        return pb.PutMemberResponse(
+            outcome=pb.PUT_MEMBER_OUTCOME_PUT if changed else pb.PUT_MEMBER_OUTCOME_UNCHANGED,
+            members=await self._admin.members(config),
+        )
+
+    @unary_rpc
+    async def RemoveMember(
+        self, request: pb.RemoveMemberRequest, context: Context
+    ) -> pb.RemoveMemberResponse:
+        self._officers.check(context, OPERATOR)
+        try:
+            config = await self._admin.remove(request.name, request.accepted, call_timeout(context))
+        except ChangeRefused as refusal:
+            return pb.RemoveMemberResponse(
+                outcome=pb.RemoveMemberOutcome.ValueType(refusal.outcome), reason=str(refusal)
+            )
+        return pb.RemoveMemberResponse(
+            outcome=pb.REMOVE_MEMBER_OUTCOME_REMOVED, members=await self._admin.members(config)
+        )
+
+
+def _parse_member(member: pb.Member, *, is_new: bool) -> ClusterMember:
+    """Convert a requested member. Raises Refusal if its name or an address is invalid."""
+    parsed = ClusterMember(
+        member.name, member.peer_endpoint, member.client_endpoint, member.officer_endpoint
+    )
+    problem = ClusterConfig((parsed,)).find_problem()
+    if problem is not None:
+        raise invalid(problem)
+    if is_new and not (parsed.peer and parsed.client):
+        raise invalid("a new member needs an address for clients and one for the other members")
+    for address in filter(None, (parsed.peer, parsed.client, parsed.officer)):
+        try:
+            validate_address(address)
+        except ValueError as error:
+            raise invalid(f"{address!r} {error}") from None
+    return parsed
+
+
+WRITE_TIMEOUT_S = 30.0
+"""For the client to read one chunk."""
+
+
+class BackupService(backup_pb2_grpc.BackupServiceServicer):
+    """Serves backups to operators."""
+
+    def __init__(
+        self,
+        cluster_id: str,
+        officers: OfficerAuthorizer,
+        own: StatusReporter,
+        record_store: RecordStore,
+    ) -> None:
+        self._cluster_id = cluster_id
+        self._officers = officers
+        self._own = own
+        self._record_store = record_store
+        self._busy = False
+
+    @unary_rpc
+    async def GetBackup(  # type: ignore[override]  # writes its responses itself
+        self, request: backup_pb2.GetBackupRequest, context: Context
+    ) -> None:
+        self._officers.check(context, OPERATOR)
+        if self._busy:
+            raise Refusal(
+                grpc.StatusCode.RESOURCE_EXHAUSTED,
+                "this node is making a backup for somebody else: ask another, or wait for its end",
+            )
+        self._busy = True
+        try:
+            async with self._own.copy(call_timeout(context)) as copy:
+                end = await self._write(copy, context)
+            if request.with_files:
+                await self._write_files(end, context)
+            await _send(context, backup_pb2.GetBackupResponse(end=end))
+        finally:
+            self._busy = False
+
+    async def _write(self, copy: StateCopy, context: Context) -> backup_pb2.BackupEnd:
+        await _send(context, backup_pb2.GetBackupResponse(header=self._header(copy)))
+        sha, size = sha256(), 0
+        async for chunk in copy.chunks():
+            sha.update(chunk)
+            size += len(chunk)
+            await _send(context, backup_pb2.GetBackupResponse(state=chunk))
+        return backup_pb2.BackupEnd(state_bytes=size, sha256=sha.digest())
+
+    async def _write_files(self, end: backup_pb2.BackupEnd, context: Context) -> None:
+        """Stream the blobs that the state refers to, and possibly newer ones."""
+        sha = sha256()
+        async for chunk in self._record_store.backup():
+            sha.update(chunk)
+            end.files_bytes += len(chunk)
+            await _send(context, backup_pb2.GetBackupResponse(files=chunk))
+        end.files_sha256 = sha.digest()
+
+    def _header(self, copy: StateCopy) -> backup_pb2.BackupHeader:
+        return backup_pb2.BackupHeader(
+            cluster_id=self._cluster_id,
+            node_name=self._own.name,
+            index=copy.index,
+            term=copy.term,
+            cluster_time=None if copy.cluster_us is None else timestamp(copy.cluster_us),
+            made_time=timestamp(copy.made_us),
+            version=VERSION,
+            members=copy.members,
+        )
+
+
+async def _send(context: Context, part: backup_pb2.GetBackupResponse) -> None:
+    why = f"the client read nothing of the backup for {WRITE_TIMEOUT_S:.0f} s"
+    await write_within(context, part, WRITE_TIMEOUT_S, why)

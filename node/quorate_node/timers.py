@@ -1,0 +1,107 @@
+"""Aligned timers for background tasks, and the timer for the opening and end of elections.
+
+Periodic tasks sleep until the next multiple of their period, so the process wakes once for all of
+them.
+
+Every node sets a timer for the next opening or end and then proposes its clock reading. So an
+election opens and closes within one commit of its time, and an idle cluster writes nothing.
+"""
+
+import asyncio
+import logging
+from contextlib import suppress
+from typing import Protocol
+
+from quorate_proto.internal import command_pb2 as pb
+from quorate_replication import ClusterError, Elections, Replica
+from quorate_replication.state.clock import NEVER_US
+
+CLOCK_SLACK_S = 0.002  # uvloop's clock has whole milliseconds, so a task may wake early
+MIN_POLL_S = 0.1  # between two reads of the state, which may change constantly
+
+
+async def next_tick(period_s: float) -> None:
+    """Sleep until the next multiple of a period, by the loop's clock."""
+    now = asyncio.get_running_loop().time() + CLOCK_SLACK_S
+    await asyncio.sleep(period_s - now % period_s + CLOCK_SLACK_S)
+
+
+async def wait_for_change(replica: Replica, since: int, timeout_s: float | None = None) -> None:
+    """Sleep until the state has changed, but at least until the next tick.
+
+    `since` is the value of `Replica.changes` before the last read.
+    """
+    with suppress(TimeoutError):
+        async with asyncio.timeout(timeout_s):
+            await next_tick(MIN_POLL_S)
+            if replica.changes == since:
+                await replica.wait_for_change(since)
+
+
+log = logging.getLogger(__name__)
+
+MAX_SLEEP_S = 1.0  # short, because the clock may be adjusted
+RETRY_S = 0.05
+TIMEOUT_S = 5.0
+AHEAD_US = 1_000_000  # more than NTP ever steps a clock back
+
+
+class Clock(Protocol):
+    """This member's clock, compared with the others' (see `PeerMonitor`)."""
+
+    def reading_us(self) -> int:
+        """Return the reading for the log, in microseconds since 1970 UTC."""
+        ...
+
+    def clock_is_sane(self) -> bool:
+        """Return whether the clock is close enough to the members' median."""
+        ...
+
+
+async def announce_members(replica: Replica, clock: Clock) -> None:
+    """Ensure that the state knows whose readings make up the cluster clock.
+
+    The cluster configuration in the log says so. In older data formats a command does.
+    """
+    while not await replica.read(lambda state: _knows_members(state, replica)):
+        with suppress(ClusterError):
+            await replica.barrier(TIMEOUT_S)
+            if await replica.read(lambda state: _knows_members(state, replica)):
+                return
+            if clock.clock_is_sane():  # the proposal carries a reading
+                members = pb.SetMembers(members=replica.status.configuration.names)
+                await replica.propose(pb.Command(set_members=members), TIMEOUT_S)
+        await asyncio.sleep(RETRY_S)
+
+
+def _knows_members(state: Elections, replica: Replica) -> bool:
+    return (
+        state.cluster_config is not None
+        or state.clock.members == replica.status.configuration.names
+    )
+
+
+async def close_on_time(replica: Replica, member: str, clock: Clock) -> None:
+    """Propose a clock reading whenever an election ends, until cancelled.
+
+    Also propose one if this member's last reading is in the future, so that a corrected clock
+    replaces its wrong reading.
+    """
+    while True:
+        since = replica.changes
+        end_us, sent_us = await replica.read(lambda state: _next_end(state, member))
+        now_us = clock.reading_us()
+        due = end_us is not None and now_us >= end_us > sent_us
+        if (due or sent_us > now_us + AHEAD_US) and clock.clock_is_sane():
+            try:
+                await replica.send_clock(TIMEOUT_S)
+            except ClusterError as error:
+                log.debug("could not send the clock: %s", error)
+                await asyncio.sleep(RETRY_S)
+            continue
+        left_s = (end_us - now_us) / 1e6 if end_us is not None and now_us < end_us else MAX_SLEEP_S
+        await wait_for_change(replica, since, RETRY_S if due else min(left_s, MAX_SLEEP_S))
+
+
+def _next_end(state: Elections, member: str) -> tuple[int | None, int]:
+    return state.next_end_us(), state.clock.readings.get(member, NEVER_US)
