@@ -1,18 +1,26 @@
-"""The client of a Quorate cluster: it fails over by itself and says definite or indefinite.
+"""The Python client of a Quorate cluster, with failover and idempotent retries.
 
-For whoever embeds it: this room imports the protos alone, starts no processes and prints nothing.
-Begin with `aio.py`, the asynchronous client (`sync.py` wraps it), then `transport/failover.py`:
-it decides what is tried next.
+Import from this package: `__all__` is the public API. `AsyncClient` implements every call, and
+`Client` is its synchronous wrapper. The library starts no processes and prints nothing.
+
+It imports `quorate_common`, `quorate_proto`, `quorate_counting` and `quorate_record`. Officers'
+tools that go beyond calling the cluster are in `quorate_office`. Quorate's other packages also use
+`files` (local files), `keys`, `validation`, `event_loop` and `status_check`.
 """
 
 import os
 
-# grpc reads it when it is imported, and would write to standard error about each failed handshake:
-# the errors of this package say it once.
+# grpc reads this on import. It would log each failed handshake, which our errors report once.
 os.environ.setdefault("GRPC_VERBOSITY", "ERROR")
 
 from quorate_client.aio import AsyncClient
+from quorate_client.api.audit_log import AuditLog, AuditLogEntry
+from quorate_client.api.base import Listing
+from quorate_client.api.cluster import Purpose
+from quorate_client.api.roll import RollChange, RollChanged
+from quorate_client.api.voting import Ballot
 from quorate_client.errors import (
+    Interrupted,
     InvalidRequest,
     LocalError,
     NotDone,
@@ -24,54 +32,69 @@ from quorate_client.errors import (
     Untrusted,
     UsageError,
 )
-from quorate_client.fields import new_request_id
-from quorate_client.fields.answers import (
-    Act,
-    Action,
+from quorate_client.files.backup import Backup
+from quorate_client.keys import load_private_key, load_public_key
+from quorate_client.models import (
+    ActionOutcome,
+    ActionResult,
+    AuditLogRow,
     CastBallot,
-    CheckedBallot,
-    ElectionNow,
-    PutMember,
-    RemovedMember,
-    Results,
-    Withdrawal,
-)
-from quorate_client.fields.outcomes import (
-    ActOutcome,
     CastBallotOutcome,
+    CastSealedBallotOutcome,
     CheckBallotOutcome,
+    CheckedBallot,
     CreateElectionOutcome,
+    ElectionDetails,
     ElectionState,
     ExtendElectionOutcome,
     GetResultsOutcome,
+    PutMember,
     PutMemberOutcome,
     PutRollBatchOutcome,
     RegisterVoterOutcome,
+    RemovedMember,
     RemoveMemberOutcome,
     ReplaceMyKeysOutcome,
+    Results,
+    SealedStage,
+    SealedTerms,
     SetCreatorsOutcome,
     UnregisterVoterOutcome,
+    Vote,
+    Withdrawal,
     WithdrawElectionOutcome,
+    WrittenElection,
 )
-from quorate_client.files.backup_file import Backup
-from quorate_client.keys import load_private_key, load_public_key
-from quorate_client.methods.many_ballots import Ballot
-from quorate_client.methods.proof import ActionLog, ReadAction
-from quorate_client.methods.roll import Change as RollChange
-from quorate_client.methods.roll import RollChanged
-from quorate_client.profile import Profile
-from quorate_client.sealed.hearing import SealedCast
-from quorate_client.sealed.outcomes import CastSealedBallotOutcome, SealedStage
-from quorate_client.sealed.trusting import SealedElection
+from quorate_client.profile import Node, Officer, OfficerRole, Profile
+from quorate_client.sealed.files import Envelope
+from quorate_client.sealed.quorum import SealedCast
+from quorate_client.sealed.verify_election import SealedElection
 from quorate_client.sync import Client
-from quorate_client.tokens import VoterKey
+from quorate_client.tokens import Credential, VoterKey
+from quorate_client.validation import new_request_id
+from quorate_common.compat import install_old_paths
+
+install_old_paths()
+
+# Names of earlier releases.
+Act = ActionResult
+ActOutcome = ActionOutcome
+Action = AuditLogRow
+ActionLog = AuditLog
+ElectionNow = ElectionDetails
+ReadAction = AuditLogEntry
 
 __all__ = [
     "Act",
     "ActOutcome",
     "Action",
     "ActionLog",
+    "ActionOutcome",
+    "ActionResult",
     "AsyncClient",
+    "AuditLog",
+    "AuditLogEntry",
+    "AuditLogRow",
     "Backup",
     "Ballot",
     "CastBallot",
@@ -81,16 +104,25 @@ __all__ = [
     "CheckedBallot",
     "Client",
     "CreateElectionOutcome",
+    "Credential",
+    "ElectionDetails",
     "ElectionNow",
     "ElectionState",
+    "Envelope",
     "ExtendElectionOutcome",
     "GetResultsOutcome",
+    "Interrupted",
     "InvalidRequest",
+    "Listing",
     "LocalError",
+    "Node",
     "NotDone",
     "NotFound",
+    "Officer",
+    "OfficerRole",
     "PermissionDenied",
     "Profile",
+    "Purpose",
     "PutMember",
     "PutMemberOutcome",
     "PutRollBatchOutcome",
@@ -106,15 +138,18 @@ __all__ = [
     "SealedCast",
     "SealedElection",
     "SealedStage",
+    "SealedTerms",
     "SetCreatorsOutcome",
     "Unauthenticated",
     "Unknown",
     "UnregisterVoterOutcome",
     "Untrusted",
     "UsageError",
+    "Vote",
     "VoterKey",
     "WithdrawElectionOutcome",
     "Withdrawal",
+    "WrittenElection",
     "load_private_key",
     "load_public_key",
     "new_request_id",

@@ -1,40 +1,31 @@
-"""The asynchronous client: one method per thing that people do with the cluster.
+"""The asynchronous client, composed of the method groups in `api/` and `sealed/`."""
 
-Every method fails over between the nodes by itself and raises the errors of `errors.py`. A
-rejection by the cluster is not an error: it is an outcome that the method returns. Arguments are
-checked before anything is sent (`fields/arguments.py`).
-"""
-
-from quorate_client.fields import new_request_id
-from quorate_client.methods.backups import Backups
-from quorate_client.methods.many_ballots import ManyBallots
-from quorate_client.methods.members import Members
-from quorate_client.methods.office import OfficeWork
-from quorate_client.methods.officers import Officers
-from quorate_client.methods.proof import ProofOfActions
-from quorate_client.methods.roll import RollKeeping
-from quorate_client.sealed.many import ManySealed
-from quorate_client.sealed.office.calls import SealedOffice
-from quorate_client.sealed.office.handing_in import HandingIn
+from quorate_client.api.attachments import AttachmentApi
+from quorate_client.api.cluster import ClusterApi
+from quorate_client.api.decisions import DecisionsApi
+from quorate_client.api.voting import VotingApi
+from quorate_client.sealed.admin import SealedAdminApi
+from quorate_client.sealed.relay import RelayApi
+from quorate_client.sealed.voting import SealedVotingApi
+from quorate_client.validation import new_request_id
 
 __all__ = ["AsyncClient", "new_request_id"]
 
 
 class AsyncClient(
-    ManyBallots,
-    ManySealed,
-    SealedOffice,
-    HandingIn,
-    Officers,
-    OfficeWork,
-    ProofOfActions,
-    RollKeeping,
-    Members,
-    Backups,
+    VotingApi, SealedVotingApi, SealedAdminApi, DecisionsApi, ClusterApi, AttachmentApi, RelayApi
 ):
-    """A client of the cluster in `profile` (or in the folder of that name), for `async with`.
+    """An asynchronous client of a cluster. Use it with `async with`.
 
-    `timeout_s`: for a whole call, failover included; `attempt_timeout_s`: for one node. Times are
-    timezone-aware datetimes. A `request_id` (16 to 64 unguessable bytes) is made where none is
-    given; give the one of an Unknown error to repeat that call safely.
+    Every method fails over between the nodes. A rejection, such as a closed election, is returned
+    as an outcome. A failure raises a `QuorateError`. Arguments are checked before anything is sent.
+    Times are timezone-aware datetimes.
+
+    A `request_id` or `act_id` is an idempotency key, generated if you give none. After `Unknown`,
+    repeat the call with the error's `request_id`: it takes effect at most once.
+
+    Args:
+        profile: the cluster's profile, or the folder that contains its `cluster.toml`.
+        timeout_s: the limit for a whole call, including failover.
+        attempt_timeout_s: the limit for one attempt at one node.
     """

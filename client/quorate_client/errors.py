@@ -1,28 +1,28 @@
-"""What can go wrong, as one hierarchy.
+"""The client's exceptions.
 
-    QuorateError             anything below; its text is one line: what is wrong; what to do
-    +-- LocalError           a file, profile, key, address or certificate is wrong; nothing was done
-    |   +-- UsageError       what was asked for makes no sense, on whatever machine
-    +-- Unauthenticated      the voter's signature was refused
-    +-- PermissionDenied     this is an officer's business
-    +-- InvalidRequest       the cluster could not make sense of the request; nothing was done
-    +-- NotFound             there is no such thing
-    +-- Untrusted            what a node says is not proven; nothing was sent
-    +-- NotDone              definite: the cluster was not reached or refused, nothing was changed
-    +-- Unknown              indefinite: it may have been done; repeating it under the same request
-                             id is safe
-        +-- Interrupted      so ended by Ctrl-C
+    QuorateError           the base class; its message is one line: what is wrong, what to do
+    +-- LocalError         a file, profile, key, address or certificate is wrong; nothing was done
+    |   +-- UsageError     the request makes no sense on any machine
+    +-- Unauthenticated    the voter's signature was refused
+    +-- PermissionDenied   the call needs an officer's certificate
+    +-- InvalidRequest     the cluster found the request malformed; nothing was done
+    +-- NotFound           the election, draft or voter does not exist
+    +-- Untrusted          a node could not prove its response; nothing was sent
+    +-- NotDone            definite failure: nothing was changed
+    +-- Unknown            indefinite failure: repeat the call with the same request id
+        +-- Interrupted    Ctrl-C ended the call
 
-A *rejection* (election closed, ballot already cast, ...) is not an error but an answer: the methods
-return it as an outcome. An argument of a wrong type is a TypeError, one that can never do a
-ValueError, both before anything is sent.
+A rejection (election closed, ballot already cast) is not an exception: methods return it as an
+outcome. A wrong argument raises TypeError or ValueError before anything is sent.
 """
 
 from typing import ClassVar
 
+from quorate_common.messages import Message
+
 
 class QuorateError(Exception):
-    """Anything that this package raises on purpose; `str()` of it is one line for a person."""
+    """The base class of the client's errors. The message is one line, written for users."""
 
     exit_code: ClassVar[int] = 1
     code: ClassVar[str] = "internal"
@@ -38,15 +38,20 @@ class LocalError(QuorateError):
     code = "local"
 
 
+def local_error(text: str, /, code: str, **params: object) -> LocalError:
+    """Return a LocalError whose text is a `Message`, which a front end can reword by its code."""
+    return LocalError(Message(text, code, **params))
+
+
 class UsageError(LocalError, ValueError):
-    """What was asked for makes no sense: a malformed endpoint, a call of a closed client."""
+    """The request makes no sense, such as a malformed endpoint or a call on a closed client."""
 
     exit_code = 2
     code = "usage"
 
 
-def closed() -> UsageError:
-    """Return what every call of a closed client ends in."""
+def closed_error() -> UsageError:
+    """Return the error for a call on a closed client."""
     return UsageError("this client is closed; make a new one")
 
 
@@ -58,28 +63,28 @@ class Unauthenticated(QuorateError):  # noqa: N818 - an outcome's name
 
 
 class PermissionDenied(QuorateError):  # noqa: N818 - an outcome's name
-    """The call is for officers, and their certificate was missing or of the wrong role."""
+    """The call needs an officer's certificate, which is missing or has the wrong role."""
 
     exit_code = 7
     code = "permission_denied"
 
 
 class InvalidRequest(QuorateError):  # noqa: N818 - an outcome's name
-    """The cluster could not make sense of the request; nothing was done."""
+    """The cluster found the request malformed; nothing was done."""
 
     exit_code = 2
     code = "invalid_request"
 
 
 class NotFound(QuorateError):  # noqa: N818 - an outcome's name
-    """There is no such election."""
+    """The election, draft or voter does not exist."""
 
     exit_code = 3
     code = "not_found"
 
 
 class Untrusted(QuorateError):  # noqa: N818 - as above
-    """What a node says lacks a signature, or contradicts what the voter knows; nothing was sent."""
+    """A node's response lacks a signature or contradicts the voter's data; nothing was sent."""
 
     code = "untrusted"
 
@@ -92,7 +97,7 @@ class NotDone(QuorateError):  # noqa: N818 - an outcome's name
 
 
 class Unknown(QuorateError):  # noqa: N818 - an outcome's name
-    """Indefinite: it may have been done. Repeat it with `request_id`: it is done at most once."""
+    """Indefinite: the request may have taken effect. Repeat it safely with `request_id`."""
 
     exit_code = 5
     code = "unknown"
@@ -103,7 +108,7 @@ class Unknown(QuorateError):  # noqa: N818 - an outcome's name
 
 
 class Interrupted(Unknown):
-    """Ctrl-C came while the request was under way."""
+    """Ctrl-C was pressed while the request was in flight."""
 
     exit_code = 130
     code = "interrupted"

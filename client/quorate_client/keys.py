@@ -1,15 +1,23 @@
-"""Voters' Ed25519 keys, in PEM files.
+"""Voters' key files, and the keys with which officers sign actions.
 
-A file has two: first the one that she logs in with, then the one that signs her ballots. Files of
-earlier versions have the first alone. Private keys are written once, readable by their owner alone,
-and never printed.
+A voter's PEM file holds two Ed25519 keys: the login key, then the ballot key. Files of earlier
+versions have only the first. Private keys are written once, with mode 0600, and never printed.
 """
 
-import os
+from dataclasses import dataclass
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
+from cryptography import x509
 from cryptography.exceptions import UnsupportedAlgorithm
+from cryptography.hazmat.primitives.asymmetric.ec import (
+    ECDSA,
+    SECP256R1,
+    EllipticCurvePrivateKey,
+    generate_private_key,
+)
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey, Ed25519PublicKey
+from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.serialization import (
     Encoding,
     NoEncryption,
@@ -19,21 +27,23 @@ from cryptography.hazmat.primitives.serialization import (
     load_pem_public_key,
 )
 
-from quorate_client.errors import LocalError
-from quorate_client.files.reading import read_file
-from quorate_proto.signing.keys import is_voter_key
+from quorate_client.errors import LocalError, local_error
+from quorate_client.files.io import read_file, write_file
+from quorate_client.profile import OfficerRole, Profile
+from quorate_common.files.writing import PUBLIC
+from quorate_proto.signing.ed25519 import is_voter_key
 
 PUBLIC_SUFFIX = ".pub"
 
 
-Pair = tuple[Ed25519PrivateKey, Ed25519PrivateKey]
+KeyPair = tuple[Ed25519PrivateKey, Ed25519PrivateKey]
 
 
-def new_key_files(path: Path, keys: Pair | None = None) -> Ed25519PublicKey:
-    """Write a voter's keys: the private ones in `path` (mode 0600), the public ones in `path`.pub.
+def write_key_files(path: Path, keys: KeyPair | None = None) -> Ed25519PublicKey:
+    """Write a voter's private keys to `path` (mode 0600) and the public keys to `path`.pub.
 
-    New ones are made if none are given. Returns the public one that she logs in with. Neither file
-    may exist: LocalError, and no file is changed.
+    Generates keys if none are given, and returns the public login key. If either file exists,
+    raises LocalError and changes nothing.
     """
     public_path = path.with_name(path.name + PUBLIC_SUFFIX)
     for taken in (path, public_path):
@@ -43,8 +53,12 @@ def new_key_files(path: Path, keys: Pair | None = None) -> Ed25519PublicKey:
     private, public = (
         b"".join(map(written, (login, ballot))) for written in (_private_pem, _public_pem)
     )
-    _write_new(path, private, mode=0o600)
-    _write_new(public_path, public, mode=0o644)
+    write_file(path, private, replace=False)
+    try:
+        write_file(public_path, public, mode=PUBLIC, replace=False)
+    except BaseException:
+        path.unlink()  # half a pair would make the next attempt refuse
+        raise
     return login.public_key()
 
 
@@ -57,32 +71,32 @@ def _public_pem(key: Ed25519PrivateKey) -> bytes:
 
 
 def load_private_key(path: Path) -> Ed25519PrivateKey:
-    """Read the private key that a voter logs in with; LocalError for anything else."""
+    """Read a voter's private login key. Raises LocalError."""
     return load_private_keys(path)[0]
 
 
 def load_private_keys(path: Path) -> tuple[Ed25519PrivateKey, Ed25519PrivateKey | None]:
-    """Read both private keys of a voter; None for a second one that the file has not."""
+    """Read a voter's private login key and ballot key, which is None in an older file."""
     pem = _read(path)
     if b"PUBLIC KEY" in pem:
         raise LocalError(f"{path}: a public key; the voter's private key is needed here")
-    first, second = _parts(pem)
-    return _private(path, first), None if second is None else _private(path, second)
+    first, second = _split_pem(pem)
+    return _parse_private(path, first), None if second is None else _parse_private(path, second)
 
 
-def _private(path: Path, pem: bytes) -> Ed25519PrivateKey:
+def _parse_private(path: Path, pem: bytes) -> Ed25519PrivateKey:
     try:
         key = load_pem_private_key(pem, password=None)
     except TypeError as error:
-        raise LocalError(f"{path}: the key is encrypted; Quorate needs it plain") from error
+        raise _invalid(path, "the key is encrypted; Quorate needs an unencrypted key") from error
     except (ValueError, UnsupportedAlgorithm) as error:
-        raise LocalError(f"{path}: not a private key in PEM; see `quorate key new`") from error
+        raise _invalid(path, "not a private key in PEM; see `quorate key new`") from error
     if not isinstance(key, Ed25519PrivateKey):
-        raise LocalError(f"{path}: not an Ed25519 key; see `quorate key new`")
+        raise _invalid(path, "not an Ed25519 key; see `quorate key new`")
     return key
 
 
-def _parts(pem: bytes) -> tuple[bytes, bytes | None]:
+def _split_pem(pem: bytes) -> tuple[bytes, bytes | None]:
     """Return the first key of a file, and the second if there is one."""
     begin = b"-----BEGIN "
     head, *keys = pem.split(begin)
@@ -91,51 +105,81 @@ def _parts(pem: bytes) -> tuple[bytes, bytes | None]:
 
 
 def load_public_key(path: Path) -> Ed25519PublicKey:
-    """Read a public key, or the public half of a private one; LocalError for anything else."""
-    return public_half(path)[0]
+    """Read a voter's public login key from a public or private key file. Raises LocalError."""
+    (login, _), _ = read_public_keys(path)
+    return login
 
 
-def public_half(path: Path) -> tuple[Ed25519PublicKey, bool]:
-    """Read a key as `load_public_key` does, and tell whether the file holds the private one."""
-    (key, _), is_private = public_halves(path)
-    return key, is_private
-
-
-def public_halves(path: Path) -> tuple[tuple[Ed25519PublicKey, Ed25519PublicKey | None], bool]:
-    """Read both keys, public or private; and tell whether the file holds the private ones."""
+def read_public_keys(path: Path) -> tuple[tuple[Ed25519PublicKey, Ed25519PublicKey | None], bool]:
+    """Return both public keys, and whether the file holds private keys."""
     pem = _read(path)
     if b"PRIVATE KEY" in pem:
         login, ballot = load_private_keys(path)
         return (login.public_key(), None if ballot is None else ballot.public_key()), True
-    first, second = _parts(pem)
-    return (_public(path, first), None if second is None else _public(path, second)), False
+    first, second = _split_pem(pem)
+    return (
+        _parse_public(path, first),
+        None if second is None else _parse_public(path, second),
+    ), False
 
 
-def _public(path: Path, pem: bytes) -> Ed25519PublicKey:
+def _parse_public(path: Path, pem: bytes) -> Ed25519PublicKey:
     try:
         key = load_pem_public_key(pem)
     except (ValueError, UnsupportedAlgorithm) as error:
-        raise LocalError(f"{path}: not a key in PEM; see `quorate key new`") from error
+        raise _invalid(path, "not a key in PEM; see `quorate key new`") from error
     if not isinstance(key, Ed25519PublicKey):
-        raise LocalError(f"{path}: not an Ed25519 key; see `quorate key new`")
+        raise _invalid(path, "not an Ed25519 key; see `quorate key new`")
     if not is_voter_key(key.public_bytes(Encoding.Raw, PublicFormat.Raw)):
-        raise LocalError(
-            f"{path}: no voter's key: nobody, or anybody, can sign for it; see `quorate key new`"
-        )
+        raise _invalid(path, "not a usable voter key; see `quorate key new`")
     return key
+
+
+def _invalid(path: Path, reason: str) -> LocalError:
+    return local_error(f"{path}: {reason}", code="key-file-invalid", file=path)
 
 
 def _read(path: Path) -> bytes:
     return read_file(path, missing="no such key file; `quorate key new` makes one")
 
 
-def _write_new(path: Path, content: bytes, *, mode: int) -> None:
+ROLE_URI = "urn:quorate:officer:"
+
+
+@dataclass(frozen=True, slots=True)
+class OfficerKey:
+    """A certificate (DER) and its private key."""
+
+    certificate: bytes
+    key: EllipticCurvePrivateKey
+
+    def sign(self, message: bytes) -> bytes:
+        """Return the signature: ECDSA with SHA-256, in DER."""
+        return self.key.sign(message, ECDSA(SHA256()))
+
+
+def load_officer_key(profile: Profile, role: OfficerRole) -> OfficerKey:
+    """Return the profile's key for a role, or a throwaway key in lab mode. Raises LocalError."""
+    if profile.lab:
+        return _lab_key(role)
+    officer = profile.officers.get(role)
+    if officer is None:
+        raise LocalError(f"this needs the {role}'s certificate; use a --cluster folder that has it")
     try:
-        # O_EXCL: a key that is overwritten is a voter who cannot vote.
-        descriptor = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL, mode)
-    except FileExistsError as error:
-        raise LocalError(f"{path}: already exists; choose another name") from error
-    except OSError as error:
-        raise LocalError(f"{path}: cannot be written: {error.strerror}") from error
-    with os.fdopen(descriptor, "wb") as file:
-        file.write(content)
+        certificate = x509.load_pem_x509_certificate(read_file(officer.certificate))
+        key = load_pem_private_key(read_file(officer.key), password=None)
+    except (ValueError, TypeError, UnsupportedAlgorithm) as error:
+        raise LocalError(f"{officer.key}: not the key of {officer.certificate}, in PEM") from error
+    if not isinstance(key, EllipticCurvePrivateKey):
+        raise LocalError(f"{officer.key}: not a P-256 key; see `quorate certificate issue`")
+    return OfficerKey(certificate.public_bytes(Encoding.DER), key)
+
+
+def _lab_key(role: OfficerRole) -> OfficerKey:
+    key, now = generate_private_key(SECP256R1()), datetime.now(UTC)
+    name = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, f"Quorate lab {role}")])
+    uri = x509.UniformResourceIdentifier(ROLE_URI + role)
+    builder = x509.CertificateBuilder(
+        name, name, key.public_key(), x509.random_serial_number(), now, now + timedelta(days=1)
+    ).add_extension(x509.SubjectAlternativeName([uri]), critical=False)
+    return OfficerKey(builder.sign(key, SHA256()).public_bytes(Encoding.DER), key)

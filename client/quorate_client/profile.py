@@ -1,23 +1,23 @@
-"""How to reach a cluster: `cluster.toml`, or endpoints given by hand."""
+"""The profile that says how to reach a cluster: from `cluster.toml`, or from endpoints."""
 
 import os
 import re
-import tomllib
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Literal, cast
 
 from quorate_client.errors import LocalError, UsageError
-from quorate_client.fields.arguments import path as path_of
-from quorate_client.fields.arguments import texts
-from quorate_client.fields.endpoints import host_and_port
-from quorate_client.files.reading import read_file
-from quorate_proto.signing.writing import from_base64
+from quorate_client.files.io import read_file, read_toml
+from quorate_client.validation import path as path_of
+from quorate_client.validation import texts
+from quorate_common.address import parse_address
+from quorate_proto.signing.encoding import from_base64
 
+_MISSING = "no such file; `quorate init` makes a cluster"
 FILE_NAME = "cluster.toml"
 FORMER_CAS = "former-cas.pem"
-"""Beside it: authorities that the cluster had before. They prove old signatures, never a server."""
+"""The cluster's earlier CAs. They verify old signatures, never a server."""
 _ID = re.compile("[0-9a-f]{32}")
 OfficerRole = Literal["registrar", "operator"]
 OFFICER_ROLES: tuple[OfficerRole, ...] = ("registrar", "operator")
@@ -25,9 +25,9 @@ OFFICER_ROLES: tuple[OfficerRole, ...] = ("registrar", "operator")
 
 @dataclass(frozen=True, slots=True)
 class Node:
-    """One member's addresses (host:port); `officer` is None in lab mode or when not known.
+    """A member's addresses (host:port). `officer` is None in lab mode or if unknown.
 
-    `receipt_key`: what it signs voters' receipts with, if the file says so.
+    `receipt_key` is the public key that verifies the node's receipts, if the profile has it.
     """
 
     name: str
@@ -36,7 +36,7 @@ class Node:
     receipt_key: bytes | None = None
 
     def __post_init__(self) -> None:
-        """Refuse, with UsageError, what is no address."""
+        """Raise UsageError for a malformed address."""
         for endpoint in (self.client, self.officer):
             if endpoint is not None:
                 _check_endpoint(endpoint)
@@ -44,7 +44,7 @@ class Node:
 
 @dataclass(frozen=True, slots=True)
 class Officer:
-    """Where an officer's certificate and private key (PEM files) lie."""
+    """The paths of an officer's certificate and private key (PEM)."""
 
     certificate: Path
     key: Path
@@ -54,10 +54,15 @@ class Officer:
 class Profile:
     """A cluster as its clients see it.
 
-    `lab`: plaintext, and anyone is an officer. `ca`: the PEM that signs the nodes' certificates,
-    None in lab mode; `ca_file`: where it was read. `cluster_id` is empty when the endpoints were
-    given by hand; `former_ids`: what it was before the cluster was recovered; `former_cas`: what
-    `FORMER_CAS` holds.
+    Attributes:
+        nodes: the members to contact first.
+        lab: whether connections are plaintext and anyone is an officer.
+        ca: the CA certificates (PEM) that sign the nodes'; None in lab mode.
+        cluster_id: empty if the profile was made from endpoints.
+        officers: the officers' credentials, by role.
+        ca_file: where `ca` was read from.
+        former_ids: the ids that the cluster had before it was recovered.
+        former_cas: the content of `former-cas.pem`.
     """
 
     nodes: tuple[Node, ...]
@@ -70,20 +75,17 @@ class Profile:
     former_cas: bytes = b""
 
     @property
-    def every_ca(self) -> bytes:
-        """The certificates (PEM) of all who ever made the cluster's officers; none in lab mode."""
+    def all_cas(self) -> bytes:
+        """The current and former CA certificates (PEM); empty in lab mode."""
         return b"\n".join(filter(None, (self.ca, self.former_cas)))
 
     @classmethod
     def load(cls, folder: str | os.PathLike[str]) -> "Profile":
-        """Read `cluster.toml` in `folder` (or that file itself); LocalError names what is wrong."""
+        """Read `cluster.toml` from a folder, or a `.toml` file itself. Raises LocalError."""
         path = path_of(folder, "folder")
         if path.suffix != ".toml":
             path /= FILE_NAME
-        try:
-            table: dict[str, object] = tomllib.loads(_read(path).decode())
-        except (tomllib.TOMLDecodeError, UnicodeDecodeError) as error:
-            raise LocalError(f"{path}: not valid TOML: {error}") from error
+        table = read_toml(path, missing=_MISSING)
         return _from_table(table, path)
 
     @classmethod
@@ -94,9 +96,9 @@ class Profile:
         ca: str | os.PathLike[str] | None = None,
         plaintext: bool = False,
     ) -> "Profile":
-        """Make a profile of `endpoints` (host:port); exactly one of `ca` and `plaintext`.
+        """Make a profile from host:port endpoints. Give exactly one of `ca` and `plaintext`.
 
-        Raises UsageError for what cannot be, LocalError for a wrong `ca`.
+        Raises UsageError for invalid arguments, and LocalError for an unusable `ca` file.
         """
         given = [endpoint.strip() for endpoint in texts(endpoints, "endpoints")]
         ca_file = None if ca is None else path_of(ca, "ca")
@@ -112,20 +114,19 @@ class Profile:
             nodes, lab=plaintext, ca=None if ca_file is None else _read_ca(ca_file), ca_file=ca_file
         )
 
+    # Names of earlier releases.
+    every_ca = all_cas
+
 
 def _check_endpoint(endpoint: str) -> None:
     try:
-        host_and_port(endpoint)
+        parse_address(endpoint)
     except ValueError as error:
         raise UsageError(str(error)) from error
 
 
-def _read(path: Path) -> bytes:
-    return read_file(path, missing="no such file; `quorate init` makes a cluster")
-
-
 def _read_ca(path: Path) -> bytes:
-    pem = _read(path)
+    pem = read_file(path, missing=_MISSING)
     if b"-----BEGIN CERTIFICATE-----" not in pem:
         raise LocalError(f"{path}: not a certificate in PEM")
     return pem
@@ -167,7 +168,7 @@ def _nodes(value: object, path: Path) -> tuple[Node, ...]:
         name, client = _text(table, "name", path), _text(table, "client", path)
         try:
             nodes.append(Node(name, client, officer, _key(table, path)))
-        except UsageError as error:  # by whoever wrote the file
+        except UsageError as error:  # the file is wrong, not the caller
             raise LocalError(f"{path}: {name}: {error}") from error
     if len({node.name for node in nodes}) < len(nodes):
         raise LocalError(f"{path}: two nodes have the same name")

@@ -1,269 +1,229 @@
-"""The synchronous client: `AsyncClient` in an event loop of its own.
+"""The synchronous client, which runs an `AsyncClient` in a private event loop."""
 
-One thread at a time. Ctrl-C during a call cancels it and raises KeyboardInterrupt.
-"""
-
+import asyncio
 import os
-from collections.abc import Callable, Iterable, Sequence
-from datetime import datetime
-
-from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey, Ed25519PublicKey
-
-from quorate_client.fields.answers import (
-    CastBallot,
-    CheckedBallot,
-    PutMember,
-    RemovedMember,
-    Results,
-    Vote,
-    Withdrawal,
+import tempfile
+import threading
+from collections.abc import AsyncIterator, Awaitable, Callable, Generator, Iterator
+from contextlib import contextmanager
+from functools import wraps
+from pathlib import Path
+from types import GenericAlias
+from typing import (
+    Concatenate,
+    ParamSpec,
+    Protocol,
+    Self,
+    TypeVar,
+    cast,
+    get_args,
+    get_origin,
+    overload,
 )
-from quorate_client.fields.outcomes import (
-    CreateElectionOutcome,
-    ExtendElectionOutcome,
-    RegisterVoterOutcome,
-    ReplaceMyKeysOutcome,
-    SetCreatorsOutcome,
-    UnregisterVoterOutcome,
-)
-from quorate_client.files.backup_file import Backup
-from quorate_client.methods.many_ballots import Ballot
-from quorate_client.methods.members import Purpose
-from quorate_client.methods.roll import Change, RollChanged
-from quorate_client.sync_office import SyncOffice
-from quorate_client.sync_sealed import SyncSealed
-from quorate_client.tokens import Credential, VoterKey
-from quorate_proto.v1.auth_pb2 import GetMyEntryResponse
-from quorate_proto.v1.cluster_pb2 import GetClusterStatusResponse
-from quorate_proto.v1.election_pb2 import Election
-from quorate_proto.v1.members_pb2 import Member
-from quorate_proto.v1.roll_pb2 import GetRollHeadResponse, Voter
+
+from quorate_client.aio import AsyncClient
+from quorate_client.api.base import Listing
+from quorate_client.errors import UsageError, closed_error
+from quorate_client.event_loop import silence_late_grpc_errors
+from quorate_client.profile import Profile
+from quorate_client.sealed.files import read_record
+from quorate_proto.v1.election_pb2 import WatchElectionResponse
+
+P = ParamSpec("P")
+T = TypeVar("T")
+T_co = TypeVar("T_co", covariant=True)
 
 
-class Client(SyncOffice, SyncSealed):
-    """A client of the cluster in `profile`, for `with`; see AsyncClient for every method."""
+class _Method(Protocol[P, T_co]):
+    """A function in `Client`'s body. Not every type checker binds a plain `Callable` there."""
 
-    def authenticate(self, voter: str, key: Ed25519PrivateKey) -> bytes:
-        """Return the voter's token."""
-        return self._run(self._client.authenticate, voter, key)
+    @overload
+    def __get__(self, client: None, owner: type) -> "Callable[Concatenate[Client, P], T_co]": ...
+    @overload
+    def __get__(self, client: "Client", owner: type) -> Callable[P, T_co]: ...
 
-    def cast_ballot(
+
+def _blocking(method: Callable[Concatenate[AsyncClient, P], Awaitable[T]]) -> _Method[P, T]:
+    """Return the synchronous form of a method, with the same parameters and documentation."""
+
+    @wraps(method)
+    def blocking(self: "Client", /, *args: P.args, **kwargs: P.kwargs) -> T:
+        return self._run(method, self._client, *args, **kwargs)
+
+    result: object = method.__annotations__["return"]
+    if get_origin(result) is Listing:  # awaiting it gives a list
+        blocking.__annotations__ = method.__annotations__ | {
+            "return": GenericAlias(list, get_args(result))
+        }
+    return cast("_Method[P, T]", blocking)
+
+
+class Client:
+    """A synchronous client of a cluster. Use it with `with`, from one thread at a time.
+
+    It has the arguments and methods of `AsyncClient`, which documents them in full. Ctrl-C cancels
+    a call and raises KeyboardInterrupt.
+    """
+
+    def __init__(
         self,
-        election: str,
-        choice: str,
+        profile: Profile | str | os.PathLike[str],
         *,
-        by: Credential,
-        request_id: bytes | None = None,
-        repeated: bool = True,
-    ) -> CastBallot:
-        """Cast a ballot; return the outcome and, if it is COUNTED, a receipt."""
-        return self._run(
-            self._client.cast_ballot,
-            election,
-            choice,
-            by=by,
-            request_id=request_id,
-            repeated=repeated,
+        timeout_s: float = 30.0,
+        attempt_timeout_s: float = 2.0,
+    ) -> None:
+        self._client = AsyncClient(
+            profile, timeout_s=timeout_s, attempt_timeout_s=attempt_timeout_s
         )
+        self._runner = asyncio.Runner()
+        self._in_use = threading.Lock()
+        self._closed = False
 
-    def cast_vote(
-        self,
-        election: str,
-        vote: Vote,
-        *,
-        by: Credential,
-        request_id: bytes | None = None,
-        repeated: bool = True,
-    ) -> CastBallot:
-        """Cast the answers to all questions of an election."""
-        return self._run(
-            self._client.cast_vote,
-            election,
-            vote,
-            by=by,
-            request_id=request_id,
-            repeated=repeated,
-        )
+    def __enter__(self) -> Self:
+        return self
 
-    def cast_ballots(
-        self,
-        ballots: Sequence[Ballot],
-        *,
-        repeated: bool = False,
-        told: Callable[[int, CastBallot], None] | None = None,
-    ) -> list[CastBallot]:
-        """Cast many ballots; return what became of each, in their order."""
-        return self._run(self._client.cast_ballots, ballots, repeated=repeated, told=told)
+    def __exit__(self, *_: object) -> None:
+        self.close()
 
-    def check_ballot(self, election: str, *, voter: str, ballot_id: bytes) -> CheckedBallot:
-        """Ask whether a ballot was counted."""
-        return self._run(self._client.check_ballot, election, voter=voter, ballot_id=ballot_id)
+    def close(self) -> None:
+        """Close every connection and the event loop."""
+        if self._closed:
+            return
+        with self._exclusive():
+            try:
+                silence_late_grpc_errors(self._runner).run(self._client.close())
+            finally:
+                self._closed = True
+                self._runner.close()
 
-    def create_election(  # noqa: PLR0913 - an election has that many properties
-        self,
-        name: str,
-        *,
-        groups: Sequence[str],
-        choices: Sequence[str],
-        end_time: datetime,
-        by: Credential,
-        request_id: bytes | None = None,
-    ) -> CreateElectionOutcome:
-        """Create an election."""
-        return self._run(
-            self._client.create_election,
-            name,
-            groups=groups,
-            choices=choices,
-            end_time=end_time,
-            by=by,
-            request_id=request_id,
-        )
+    announce_election = _blocking(AsyncClient.announce_election)
+    announce_sealed = _blocking(AsyncClient.announce_sealed)
+    annul_election = _blocking(AsyncClient.annul_election)
+    authenticate = _blocking(AsyncClient.authenticate)
+    backup = _blocking(AsyncClient.backup)
+    cast_ballot = _blocking(AsyncClient.cast_ballot)
+    cast_ballots = _blocking(AsyncClient.cast_ballots)
+    cast_sealed = _blocking(AsyncClient.cast_sealed)
+    cast_sealed_ballots = _blocking(AsyncClient.cast_sealed_ballots)
+    cast_vote = _blocking(AsyncClient.cast_vote)
+    change_roll = _blocking(AsyncClient.change_roll)
+    check_ballot = _blocking(AsyncClient.check_ballot)
+    close_election = _blocking(AsyncClient.close_election)
+    cluster_clock = _blocking(AsyncClient.cluster_clock)
+    cluster_status = _blocking(AsyncClient.cluster_status)
+    compare_record = _blocking(AsyncClient.compare_record)
+    create_election = _blocking(AsyncClient.create_election)
+    define_sealed = _blocking(AsyncClient.define_sealed)
+    drop_draft = _blocking(AsyncClient.drop_draft)
+    extend_as_officer = _blocking(AsyncClient.extend_as_officer)
+    extend_election = _blocking(AsyncClient.extend_election)
+    fetch_record = _blocking(AsyncClient.fetch_record)
+    find_warnings = _blocking(AsyncClient.find_warnings)
+    freeze_roll = _blocking(AsyncClient.freeze_roll)
+    get_attachment = _blocking(AsyncClient.get_attachment)
+    get_creators = _blocking(AsyncClient.get_creators)
+    get_definition = _blocking(AsyncClient.get_definition)
+    get_draft = _blocking(AsyncClient.get_draft)
+    get_election = _blocking(AsyncClient.get_election)
+    get_election_details = _blocking(AsyncClient.get_election_details)
+    get_my_entry = _blocking(AsyncClient.get_my_entry)
+    get_relay = _blocking(AsyncClient.get_relay)
+    get_results = _blocking(AsyncClient.get_results)
+    get_roll_head = _blocking(AsyncClient.get_roll_head)
+    get_roll_log = _blocking(AsyncClient.get_roll_log)
+    get_sealed_election = _blocking(AsyncClient.get_sealed_election)
+    get_voter = _blocking(AsyncClient.get_voter)
+    give_casting_vote = _blocking(AsyncClient.give_casting_vote)
+    list_actions = _blocking(AsyncClient.list_actions)
+    list_answers = _blocking(AsyncClient.list_answers)
+    list_drafts = _blocking(AsyncClient.list_drafts)
+    list_elections = _blocking(AsyncClient.list_elections)
+    list_members = _blocking(AsyncClient.list_members)
+    list_my_elections = _blocking(AsyncClient.list_my_elections)
+    list_voters = _blocking(AsyncClient.list_voters)
+    who_has_voted = _blocking(AsyncClient.who_has_voted)
+    officer_name = _blocking(AsyncClient.officer_name)
+    publish_results = _blocking(AsyncClient.publish_results)
+    put_attachment = _blocking(AsyncClient.put_attachment)
+    put_draft = _blocking(AsyncClient.put_draft)
+    put_member = _blocking(AsyncClient.put_member)
+    put_note = _blocking(AsyncClient.put_note)
+    put_opening = _blocking(AsyncClient.put_opening)
+    put_relay = _blocking(AsyncClient.put_relay)
+    put_relay_file = _blocking(AsyncClient.put_relay_file)
+    read_audit_log = _blocking(AsyncClient.read_audit_log)
+    put_voter_details = _blocking(AsyncClient.put_voter_details)
+    register_voter = _blocking(AsyncClient.register_voter)
+    remove_member = _blocking(AsyncClient.remove_member)
+    replace_my_keys = _blocking(AsyncClient.replace_my_keys)
+    seal_vote = _blocking(AsyncClient.seal_vote)
+    set_creator_groups = _blocking(AsyncClient.set_creator_groups)
+    set_creators = _blocking(AsyncClient.set_creators)
+    submit_action = _blocking(AsyncClient.submit_action)
+    submit_action_once = _blocking(AsyncClient.submit_action_once)
+    take_over_election = _blocking(AsyncClient.take_over_election)
+    unfreeze_roll = _blocking(AsyncClient.unfreeze_roll)
+    unregister_voter = _blocking(AsyncClient.unregister_voter)
+    voter_by_code = _blocking(AsyncClient.voter_by_code)
+    wait_results = _blocking(AsyncClient.wait_results)
+    withdraw_candidate = _blocking(AsyncClient.withdraw_candidate)
+    withdraw_election = _blocking(AsyncClient.withdraw_election)
 
-    def find_slips(
-        self, *, groups: Sequence[str], choices: Sequence[str], by: Credential | None = None
-    ) -> Sequence[str]:
-        """Return what may be a slip in an election before it is created."""
-        return self._run(self._client.find_slips, groups=groups, choices=choices, by=by)
+    def watch_election(
+        self, name: str, *, as_officer: bool = False
+    ) -> Iterator[WatchElectionResponse]:
+        """Yield an election's state now and after each change, until it is final."""
+        return self._iterate(self._client.watch_election(name, as_officer=as_officer))
 
-    def extend_election(
-        self, name: str, *, end_time: datetime, by: Credential, request_id: bytes | None = None
-    ) -> ExtendElectionOutcome:
-        """Move the end of an election to a later time."""
-        return self._run(
-            self._client.extend_election, name, end_time=end_time, by=by, request_id=request_id
-        )
+    # Names of earlier releases.
+    act = submit_action
+    act_once = submit_action_once
+    find_slips = find_warnings
+    let_create = set_creator_groups
+    look_at = get_election_details
+    move_end = extend_as_officer
+    read_log = read_audit_log
+    thaw_roll = unfreeze_roll
 
-    def get_election(self, name: str, *, as_officer: bool = False) -> Election:
-        """Return the election as it is now."""
-        return self._run(self._client.get_election, name, as_officer=as_officer)
+    def _iterate(self, messages: AsyncIterator[T]) -> Iterator[T]:
+        while (message := self._run(anext, messages, None)) is not None:
+            yield message
 
-    def list_elections(self, *, page_size: int = 100) -> list[Election]:
-        """Return every election, by name."""
-        return self._run(self._client.list_elections, page_size=page_size)
+    def _run(self, method: Callable[P, Awaitable[T]], *args: P.args, **kwargs: P.kwargs) -> T:
+        async def called() -> T:
+            return await method(*args, **kwargs)
 
-    def get_results(self, name: str) -> Results:
-        """Return the results, if there are any yet."""
-        return self._run(self._client.get_results, name)
+        with self._exclusive():
+            return silence_late_grpc_errors(self._runner).run(called())
 
-    def wait_results(self, name: str) -> Results:
-        """Wait for the end of the election, then return the results."""
-        return self._run(self._client.wait_results, name)
+    @contextmanager
+    def _exclusive(self) -> Generator[None]:
+        """Reserve the event loop for one call. Raises UsageError if that is impossible."""
+        if self._closed:
+            raise closed_error()
+        if _in_event_loop():
+            raise UsageError("an event loop runs in this thread; use AsyncClient there")
+        if not self._in_use.acquire(blocking=False):
+            raise UsageError("another thread is using this client; give each thread its own")
+        try:
+            yield
+        finally:
+            self._in_use.release()
 
-    def withdraw_election(
-        self, name: str, *, reason: str, request_id: bytes | None = None
-    ) -> Withdrawal:
-        """Take an election back, or annul it if anybody has voted in it."""
-        return self._run(self._client.withdraw_election, name, reason=reason, request_id=request_id)
 
-    def get_creators(self) -> Sequence[str] | None:
-        """Return the groups whose voters may create elections; None: everyone's."""
-        return self._run(self._client.get_creators)
+def _in_event_loop() -> bool:
+    try:
+        asyncio.get_running_loop()
+    except RuntimeError:
+        return False
+    return True
 
-    def set_creators(
-        self, groups: Sequence[str] | None, *, request_id: bytes | None = None
-    ) -> SetCreatorsOutcome:
-        """Say whose voters may create elections; None: everyone's."""
-        return self._run(self._client.set_creators, groups, request_id=request_id)
 
-    def register_voter(  # noqa: PLR0913 - as above
-        self,
-        name: str,
-        *,
-        group: str,
-        key: Ed25519PublicKey,
-        same_key: bool = False,
-        only_new: bool = False,
-        request_id: bytes | None = None,
-    ) -> RegisterVoterOutcome:
-        """Put a voter on the roll, or replace the group and key of one."""
-        return self._run(
-            self._client.register_voter,
-            name,
-            group=group,
-            key=key,
-            same_key=same_key,
-            only_new=only_new,
-            request_id=request_id,
-        )
-
-    def unregister_voter(
-        self, name: str, *, request_id: bytes | None = None
-    ) -> UnregisterVoterOutcome:
-        """Strike a voter off the roll."""
-        return self._run(self._client.unregister_voter, name, request_id=request_id)
-
-    def get_voter(self, name: str) -> Voter:
-        """Return a voter who is on the roll."""
-        return self._run(self._client.get_voter, name)
-
-    def list_voters(self, *, page_size: int = 100) -> list[Voter]:
-        """Return the roll, by name."""
-        return self._run(self._client.list_voters, page_size=page_size)
-
-    def get_roll_head(self) -> GetRollHeadResponse:
-        """Return where the log of the signed roll stands."""
-        return self._run(self._client.get_roll_head)
-
-    def change_roll(
-        self, changes: Iterable[Change], *, progress: Callable[[int], None] | None = None
-    ) -> RollChanged:
-        """Sign changes of the roll on this machine, and have them done."""
-        return self._run(self._client.change_roll, changes, progress=progress)
-
-    def get_roll_log(self, *, after: int = 0) -> Sequence[bytes]:
-        """Return the rows of the signed roll's log."""
-        return self._run(self._client.get_roll_log, after=after)
-
-    def voter_by_code(self, voter: str, code: str) -> VoterKey:
-        """Return the keys that come from the code on a voter's letter."""
-        return self._run(self._client.voter_by_code, voter, code)
-
-    def get_my_entry(self, *, by: Credential) -> GetMyEntryResponse:
-        """Return what the roll has of a voter."""
-        return self._run(self._client.get_my_entry, by=by)
-
-    def replace_my_keys(self, *, by: VoterKey, new: VoterKey) -> ReplaceMyKeysOutcome:
-        """Give a voter on the signed roll keys that nobody else knows."""
-        return self._run(self._client.replace_my_keys, by=by, new=new)
-
-    def cluster_status(self, *, include_digest: bool = False) -> GetClusterStatusResponse:
-        """Return every member as whichever node answers sees it."""
-        return self._run(self._client.cluster_status, include_digest=include_digest)
-
-    def backup(
-        self, file: str | os.PathLike[str], *, progress: Callable[[int], None] | None = None
-    ) -> Backup:
-        """Write everything that the cluster knows now into a file."""
-        return self._run(self._client.backup, file, progress=progress)
-
-    def list_members(self) -> Sequence[Member]:
-        """Return who the members are, by name, and which of them count now."""
-        return self._run(self._client.list_members)
-
-    def put_member(  # noqa: PLR0913 - as above
-        self,
-        name: str,
-        purpose: Purpose,
-        *,
-        client: str = "",
-        officer: str = "",
-        peer: str = "",
-        even_unreachable: bool = False,
-    ) -> PutMember:
-        """Add a member, move it, or let a new disk take the place of its old one."""
-        return self._run(
-            self._client.put_member,
-            name,
-            purpose,
-            client=client,
-            officer=officer,
-            peer=peer,
-            even_unreachable=even_unreachable,
-        )
-
-    def remove_member(self, name: str, *, even_without_majority: bool = False) -> RemovedMember:
-        """Remove a member; its node ends by itself."""
-        return self._run(
-            self._client.remove_member, name, even_without_majority=even_without_majority
-        )
+def download_record(
+    client: Client, e: bytes, progress: Callable[[int], None] | None = None
+) -> bytes:
+    """Return the unverified record of a sealed election, leaving no file behind."""
+    with tempfile.TemporaryDirectory(prefix="quorate-") as folder:
+        path = Path(folder) / "fetched.qrecord"
+        client.fetch_record(e, path, progress=progress)
+        return read_record(path)

@@ -1,27 +1,29 @@
-"""Proof of who a voter is: signing a challenge, and keeping the token it buys.
+"""Voter authentication: signing a login challenge, and caching the token.
 
-What is signed says what for, in which cluster and by whom, as this side knows it; the server gives
-32 bytes of it and no more. So a signature that a false server gets is good nowhere else.
+The client builds the signed message from the purpose, the cluster and the voter's name. The server
+contributes only 32 bytes, so a signature given to a false server is useless elsewhere.
 """
 
 import os
 import time
 from collections.abc import Awaitable, Callable, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Self, TypeVar
 
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 
 from quorate_client.errors import LocalError, NotDone, QuorateError, Unauthenticated
-from quorate_client.fields.arguments import path, private_key, text
 from quorate_client.keys import load_private_keys
-from quorate_client.transport.calls import Call, Route
-from quorate_proto.signing.codes import plain, read_code, seeds_of
+from quorate_client.transport.call import Call
+from quorate_client.transport.routes import Route
+from quorate_client.validation import path, private_key, text
+from quorate_proto.signing.codes import derive_seeds, normalize_name, read_code
 from quorate_proto.signing.login import login_message
 from quorate_proto.v1.auth_pb2 import (
     AuthenticateRequest,
     GetChallengeRequest,
+    GetChallengeResponse,
 )
 from quorate_proto.v1.auth_pb2_grpc import AuthServiceStub
 
@@ -30,33 +32,35 @@ RENEW_BEFORE_END_S = 300.0
 
 @dataclass(frozen=True, slots=True)
 class VoterKey:
-    """A voter who can prove it: her name on the roll and her private key.
+    """A voter's login id, which is their name on the roll, and their private keys.
 
-    `ballot_key`: the other key of a voter on the signed roll. She logs in with `key` alone.
+    `key` logs in. `ballot_key` signs sealed ballots; only voters on the signed roll have one.
+    `display_name` is set if the voter was found by their code.
     """
 
     name: str
     key: Ed25519PrivateKey
     ballot_key: Ed25519PrivateKey | None = None
+    display_name: str = field(default="", compare=False, kw_only=True)
 
     def __post_init__(self) -> None:
-        """Refuse what can prove nothing, with TypeError."""
+        """Raise TypeError for a name or key of the wrong type."""
         text(self.name, "name")
         private_key(self.key, "key")
 
     @classmethod
     def load(cls, name: str, file: str | os.PathLike[str]) -> Self:
-        """Read the keys from the file that `quorate key new` made; LocalError."""
+        """Read the keys from a file that `quorate key new` wrote. Raises LocalError."""
         return cls(name, *load_private_keys(path(file, "file")))
 
     @classmethod
     def from_code(cls, name: str, code: str, cluster: bytes) -> Self:
-        """Return the keys that come from the code on a letter; ValueError.
+        """Derive the keys from the code on a voter's letter. Raises ValueError.
 
-        `cluster`: the 16 bytes by which the roll names it; see `AsyncClient.voter_by_code`.
+        `cluster` is the roll's 16-byte cluster id. `Client.voter_by_code` fetches it for you.
         """
-        seeds = seeds_of(read_code(code), cluster, name)
-        return cls(plain(name), *map(Ed25519PrivateKey.from_private_bytes, seeds))
+        seeds = derive_seeds(read_code(code), cluster, name)
+        return cls(normalize_name(name), *map(Ed25519PrivateKey.from_private_bytes, seeds))
 
     @property
     def public_bytes(self) -> bytes:
@@ -65,25 +69,24 @@ class VoterKey:
 
     @property
     def public_pair(self) -> tuple[bytes, bytes]:
-        """The raw public halves of both keys; ValueError without a ballot key."""
+        """The raw public login key and ballot key. Raises ValueError without a ballot key."""
         if self.ballot_key is None:
             raise ValueError("this voter has no ballot key")
         return self.public_bytes, self.ballot_key.public_key().public_bytes_raw()
 
 
-# A voter's key, which buys a token when one is needed; or a token that was bought before.
+# A voter's key, which logs in when needed, or a token from an earlier login.
 Credential = VoterKey | bytes
 T = TypeVar("T")
 
 
-class Tokens:
-    """The tokens bought so far. One is valid on every node, so it survives any failover.
+class TokenCache:
+    """Voters' tokens. A token is valid on every node, so it survives failover.
 
-    Its end is told by the nodes' clock and compared with this machine's: where they differ by
-    more than RENEW_BEFORE_END_S, a token is bought too often, or refused and bought anew.
+    Expiry is set by the nodes' clock and compared with this machine's. If they differ by more than
+    RENEW_BEFORE_END_S, tokens are renewed too often, or only after a refusal.
 
-    Args:
-        logins: returns the routes for it, by what the cluster is called there (`Routes.logins`).
+    `logins` is `Routes.logins`.
     """
 
     def __init__(self, logins: Callable[[], Mapping[bytes | None, Route]]) -> None:
@@ -91,18 +94,22 @@ class Tokens:
         self._tokens: dict[tuple[str, bytes], tuple[bytes, float]] = {}
 
     async def get(self, call: Call, voter: VoterKey) -> bytes:
-        """Return the voter's token, authenticating within `call` if there is none in force."""
-        kept = self._tokens.get((voter.name, voter.public_bytes))
-        if kept is not None and time.time() < kept[1] - RENEW_BEFORE_END_S:
-            return kept[0]
-        token, end_s = await self.buy(call, voter)
+        """Return the voter's token, logging in within `call` if no valid one is cached."""
+        cached = self._tokens.get((voter.name, voter.public_bytes))
+        if cached is not None and time.time() < cached[1] - RENEW_BEFORE_END_S:
+            return cached[0]
+        token, end_s = await self.request_new(call, voter)
         self._tokens[voter.name, voter.public_bytes] = (token, end_s)
         return token
 
-    async def buy(self, call: Call, voter: VoterKey) -> tuple[bytes, float]:
-        """Return a new token, which is not kept, and its end, by the first route that leads to one.
+    def owner(self, token: bytes) -> str:
+        """Return the name of the voter who has this token; empty if it is not cached."""
+        return next((name for (name, _), cached in self._tokens.items() if cached[0] == token), "")
 
-        Where most nodes run, a route to none of them ends at once, as a LocalError.
+    async def request_new(self, call: Call, voter: VoterKey) -> tuple[bytes, float]:
+        """Return a new, uncached token and its expiry, by the first route that works.
+
+        If most nodes are up, a route with the wrong CA fails at once with a LocalError.
         """
         errors: list[QuorateError] = []
         for cluster, route in self._logins().items():
@@ -110,7 +117,7 @@ class Tokens:
                 return await _log_in(call, route, cluster, voter)
             except (LocalError, Unauthenticated) as error:
                 errors.append(error)
-        raise min(errors, key=lambda error: isinstance(error, LocalError))  # what a node said
+        raise min(errors, key=lambda error: isinstance(error, LocalError))  # prefer a refusal
 
     async def send_as(
         self,
@@ -119,7 +126,7 @@ class Tokens:
         send: Callable[[bytes], Awaitable[T]],
         refused: Callable[[T], bool],
     ) -> T:
-        """Do `send(token)`; once more, with a fresh token, if the answer says `refused`."""
+        """Call `send(token)`, and once more with a new token if the response is `refused`."""
         if isinstance(by, bytes):
             return await send(by)
         answer = await send(await self.get(call, by))
@@ -132,33 +139,37 @@ class Tokens:
 async def _log_in(
     call: Call, route: Route, cluster: bytes | None, voter: VoterKey
 ) -> tuple[bytes, float]:
-    """Return a token and its end, in seconds since 1970."""
-    challenge = await ask_challenge(call, route, voter.name)
+    """Return a token and its expiry as a Unix time."""
+    challenge = await request_challenge(call, route, voter.name)
     try:
         message = login_message(cluster, voter.name, challenge)
     except ValueError as error:
-        flaw = f"what this server wants to have signed is no login ({error}); nothing was signed"
-        raise call.failed(NotDone(flaw)) from None
-    return await redeem(call, route, voter.name, challenge, voter.key.sign(message))
+        reason = f"this server sent an invalid login challenge ({error}); nothing was signed"
+        raise call.failed(NotDone(reason)) from None
+    return await redeem_challenge(call, route, voter.name, challenge, voter.key.sign(message))
 
 
-async def ask_challenge(call: Call, route: Route, voter: str) -> bytes:
-    """Return what a node wants to have signed."""
-    given = await call.run(
+async def request_challenge(call: Call, route: Route, voter: str) -> bytes:
+    """Return a login challenge from a node."""
+    return (await look_up_code(call, route, voter, b"")).challenge
+
+
+async def look_up_code(call: Call, route: Route, voter: str, lookup: bytes) -> GetChallengeResponse:
+    """Return a challenge for the voter whose code has this lookup key, or else for `voter`."""
+    return await call.run(
         route,
         lambda channel: AuthServiceStub(channel).GetChallenge,
-        GetChallengeRequest(voter_name=voter),
-        changes=False,
+        GetChallengeRequest(voter_name=voter, code_lookup=lookup),
+        mutates=False,
     )
-    return given.challenge
 
 
-async def redeem(
+async def redeem_challenge(
     call: Call, route: Route, voter: str, challenge: bytes, signature: bytes
 ) -> tuple[bytes, float]:
-    """Return a token and its end, in seconds since 1970, for a challenge that was signed."""
+    """Exchange a signed challenge for a token and its expiry as a Unix time."""
     proof = AuthenticateRequest(voter_name=voter, signature=signature, challenge=challenge)
     answer = await call.run(
-        route, lambda channel: AuthServiceStub(channel).Authenticate, proof, changes=False
+        route, lambda channel: AuthServiceStub(channel).Authenticate, proof, mutates=False
     )
     return answer.token, answer.expire_time.seconds

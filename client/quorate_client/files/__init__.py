@@ -1,1 +1,1 @@
-"""Files on the voter's side: what people name, and ballots that must survive."""
+"""Local files: reading and writing with clear errors, ballot files and backups."""

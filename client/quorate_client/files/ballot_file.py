@@ -1,10 +1,10 @@
-"""A ballot's file: first what is needed to repeat its casting, and once it is counted its receipt.
+"""A plain ballot's file: first the data to repeat the cast, then the receipt.
 
-Rule 1. The request id is in it, and synced, before the first try: whatever ends the program, the
-        same ballot can be cast again under the same id.
-Rule 2. The choice, or the vote, is in it only until the ballot is counted, and nowhere else: a
-        receipt proves no choice to anyone.
-Rule 3. It is its owner's only (mode 0600), and one program's at a time.
+Rule 1. The request id is synced to it before the first attempt. After any crash, the ballot can
+        be cast again with the same id.
+Rule 2. It holds the choice only until the ballot is counted, and no other file does. A receipt
+        proves no choice to anyone.
+Rule 3. It has mode 0600, and is locked by one process at a time.
 Rule 4. A ballot that is definitely not cast leaves no file.
 """
 
@@ -19,20 +19,18 @@ from pathlib import Path
 from typing import cast
 
 from quorate_client.errors import LocalError
-from quorate_client.fields import MAX_REQUEST_ID_BYTES, REQUEST_ID_BYTES, new_request_id
-from quorate_client.files.reading import read_file
-from quorate_client.files.writing import sync_folder, unwritable, write_whole
+from quorate_client.files.io import read_file, write_error, write_file, writing
+from quorate_client.validation import MAX_REQUEST_ID_BYTES, REQUEST_ID_BYTES, new_request_id
+from quorate_common.files.parsing import parse_json
+from quorate_common.files.writing import sync_folder, write_all
 from quorate_counting.answers import Answer
 
 Answers = tuple[Answer, ...]
 
 
 @dataclass(frozen=True, slots=True)
-class KeptBallot:
-    """What the file holds: `cluster_time` (ISO 8601) once it is counted, and until then the ballot.
-
-    That is a `choice` by its name, or a `vote`, the answers to all questions.
-    """
+class SavedBallot:
+    """The file's content: a `choice` or `vote`, or once counted the `cluster_time` (ISO 8601)."""
 
     election: str
     voter: str
@@ -43,7 +41,7 @@ class KeptBallot:
 
     @property
     def filled(self) -> bool:
-        """Whether it says what is to be cast."""
+        """Whether it has a choice or a vote."""
         return self.choice is not None or self.vote is not None
 
     @property
@@ -52,85 +50,81 @@ class KeptBallot:
         return self.cluster_time is not None
 
 
-def read_ballot(path: Path) -> KeptBallot:
+def read_ballot(path: Path) -> SavedBallot:
     """Read a ballot's file. Raises LocalError."""
     try:
-        kept = _parsed(json.loads(read_file(path, missing="no such ballot file")))
-    except (ValueError, RecursionError):
-        kept = None
-    if kept is None:
+        saved = _parse_ballot(parse_json(read_file(path, missing="no such ballot file")))
+    except ValueError:
+        saved = None
+    if saved is None:
         raise LocalError(f"{path}: not a ballot file of `quorate vote`; name another")
-    return kept
+    return saved
 
 
-class HeldBallot:
-    """A ballot's file while this program has it; `new`: nobody can have sent its id before."""
+class LockedBallot:
+    """A ballot file that this process has locked. If `new`, its id has never been sent."""
 
-    def __init__(self, path: Path, kept: KeptBallot, *, new: bool) -> None:
+    def __init__(self, path: Path, saved: SavedBallot, *, new: bool) -> None:
         self.path = path
-        self.kept = kept
+        self.saved = saved
         self.new = new
 
-    def keep_receipt(self, cluster_time: str) -> None:
-        """Make a receipt of it, as a whole or not at all. Raises LocalError."""
-        ballot = self.kept
-        receipt = KeptBallot(ballot.election, ballot.voter, ballot.ballot_id, None, cluster_time)
-        write_whole(self.path, written(receipt))
+    def save_receipt(self, cluster_time: str) -> None:
+        """Replace the ballot with its receipt, atomically. Raises LocalError."""
+        ballot = self.saved
+        receipt = SavedBallot(ballot.election, ballot.voter, ballot.ballot_id, None, cluster_time)
+        write_file(self.path, encode_ballot(receipt))
 
     def discard(self) -> None:
-        """Take the file away: the ballot is definitely not cast."""
+        """Delete the file of a ballot that is definitely not cast."""
         with suppress(OSError):
             self.path.unlink(missing_ok=True)
 
 
 @contextmanager
-def hold_ballot(path: Path, wanted: KeptBallot) -> Generator[HeldBallot]:
-    """Make a ballot's file, or take up the one that is there; nobody else can meanwhile.
+def lock_ballot(path: Path, wanted: SavedBallot) -> Generator[LockedBallot]:
+    """Create and lock a ballot file, or resume an existing one.
 
-    The id of `wanted` is not looked at: a new file gets a new one.
-
-    Raises LocalError if that one is for something else, in use, or cannot be read or written.
+    The id in `wanted` is ignored: a new file gets a new id. Raises LocalError if the file belongs
+    to another ballot, is in use, or cannot be read or written.
     """
-    target = Path(os.path.realpath(path))  # a link would be replaced, and what it names would stay
+    target = Path(os.path.realpath(path))  # replace a symlink's target, not the link
+    with writing(path):
+        descriptor = open_locked(target)
     try:
-        descriptor = open_alone(target)
-    except OSError as error:
-        raise unwritable(path, error) from error
-    try:
-        yield _take_up(path, target, descriptor, wanted)
+        yield _create_or_resume(path, target, descriptor, wanted)
     finally:
         os.close(descriptor)
 
 
-def _take_up(path: Path, target: Path, descriptor: int, wanted: KeptBallot) -> HeldBallot:
-    if os.fstat(descriptor).st_size == 0:  # just made; or left so by a crash, before the first try
-        kept = replace(wanted, ballot_id=new_request_id())
+def _create_or_resume(
+    path: Path, target: Path, descriptor: int, wanted: SavedBallot
+) -> LockedBallot:
+    if os.fstat(descriptor).st_size == 0:  # new, or left by a crash before the first attempt
+        saved = replace(wanted, ballot_id=new_request_id())
         try:
-            os.pwrite(descriptor, written(kept), 0)
+            write_all(descriptor, encode_ballot(saved))
             os.fsync(descriptor)
             sync_folder(target.parent)
         except OSError as error:
             target.unlink(missing_ok=True)
-            raise unwritable(path, error) from error
-        return HeldBallot(target, kept, new=True)
-    kept = read_ballot(target)
-    if (kept.election, kept.voter) != (wanted.election, wanted.voter):
+            raise write_error(path, error) from error
+        return LockedBallot(target, saved, new=True)
+    saved = read_ballot(target)
+    if (saved.election, saved.voter) != (wanted.election, wanted.voter):
         raise LocalError(
             f"{path}: the file of another ballot (voter or election differ); name another file"
         )
-    if not kept.counted and (kept.choice, kept.vote) != (wanted.choice, wanted.vote):
+    if not saved.counted and (saved.choice, saved.vote) != (wanted.choice, wanted.vote):
         raise LocalError(
             f"{path}: this ballot was begun with another choice, and may be counted with it; "
-            "repeat it as it was, and see"
+            "repeat it with that choice to find out"
         )
-    return HeldBallot(target, kept, new=False)
+    return LockedBallot(target, saved, new=False)
 
 
-def open_alone(path: Path) -> int:
-    """Open a ballot's file, made if need be, and lock it.
-
-    Raises OSError, and LocalError if it is in use.
-    """
+def open_locked(path: Path) -> int:
+    """Open or create a file and lock it. Raises OSError, or LocalError if it is in use."""
     while True:
         flags = os.O_RDWR | os.O_CREAT | os.O_NONBLOCK | os.O_CLOEXEC
         descriptor = os.open(path, flags, 0o600)
@@ -146,7 +140,7 @@ def open_alone(path: Path) -> int:
         except BaseException:
             os.close(descriptor)
             raise
-        os.close(descriptor)  # it was replaced, or taken away, between the two steps
+        os.close(descriptor)  # the file was replaced or deleted between open and lock
 
 
 def _check_regular(path: Path, descriptor: int) -> None:
@@ -154,14 +148,14 @@ def _check_regular(path: Path, descriptor: int) -> None:
         raise LocalError(f"{path}: not a regular file; name another")
 
 
-def written(kept: KeptBallot) -> bytes:
-    """Return the file of a ballot, or of its receipt."""
-    document = {k: v for k, v in asdict(kept).items() if v is not None}
-    document["ballot_id"] = kept.ballot_id.hex()
+def encode_ballot(saved: SavedBallot) -> bytes:
+    """Return the file content for a ballot or a receipt."""
+    document = {k: v for k, v in asdict(saved).items() if v is not None}
+    document["ballot_id"] = saved.ballot_id.hex()
     return (json.dumps(document, indent=2) + "\n").encode()
 
 
-def _parsed(document: object) -> KeptBallot | None:
+def _parse_ballot(document: object) -> SavedBallot | None:
     if not isinstance(document, dict):
         return None
     table = cast("dict[str, object]", document)
@@ -170,18 +164,12 @@ def _parsed(document: object) -> KeptBallot | None:
     election, voter, ballot_id = (text if isinstance(text, str) else "" for text in needed)
     choice = choice if isinstance(choice, str) else None
     cluster_time = cluster_time if isinstance(cluster_time, str) else None
-    vote = _vote(table.get("vote"))
-    kept = KeptBallot(election, voter, bytes.fromhex(ballot_id), choice, cluster_time, vote)
+    given = table.get("vote")  # the cluster validates the answers
+    vote = cast("Answers", _frozen(cast("object", given))) if isinstance(given, list) else None
+    saved = SavedBallot(election, voter, bytes.fromhex(ballot_id), choice, cluster_time, vote)
     complete = election and voter and (choice or vote or cluster_time)
-    sized = REQUEST_ID_BYTES <= len(kept.ballot_id) <= MAX_REQUEST_ID_BYTES
-    return kept if complete and sized else None
-
-
-def _vote(value: object) -> Answers | None:
-    """Read the answers to all questions; what is in them the cluster checks."""
-    if not isinstance(value, list):
-        return None
-    return cast("Answers", _frozen(cast("list[object]", value)))
+    sized = REQUEST_ID_BYTES <= len(saved.ballot_id) <= MAX_REQUEST_ID_BYTES
+    return saved if complete and sized else None
 
 
 def _frozen(value: object) -> object:

@@ -1,1 +1,1 @@
-"""Sealed elections as a voter's program sees them: it trusts no node, and asks all of them."""
+"""The client's part in sealed elections. It trusts no single node."""

@@ -1,51 +1,70 @@
-"""What voters, and whoever looks at the record, do with a sealed election."""
+"""Sealed voting: fetching an election, sealing and casting ballots, and fetching the record."""
 
 import os
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
-from pathlib import Path
 from secrets import token_bytes
 
+from quorate_client import validation
+from quorate_client.api.roll import RollApi
 from quorate_client.errors import NotDone, Unknown
-from quorate_client.fields import arguments
-from quorate_client.methods.roll import RollKeeping
-from quorate_client.sealed import keeping, trusting
-from quorate_client.sealed.asking import AskingAll
-from quorate_client.sealed.comparing import agreed_weight, count_alike
-from quorate_client.sealed.envelope import Envelope
-from quorate_client.sealed.hearing import Hearing, SealedCast, majority_of
-from quorate_client.sealed.record_file import RecordWriter, read_record
-from quorate_client.sealed.trusting import SealedElection
+from quorate_client.files.io import write_file
+from quorate_client.sealed import files, verify_election
+from quorate_client.sealed.files import Envelope, RecordWriter, read_record
+from quorate_client.sealed.quorum import (
+    QuorumCall,
+    QuorumEvaluator,
+    SealedCast,
+    agreed_weight,
+    count_matching_nodes,
+    fetch_record_digest,
+    quorum_size,
+)
+from quorate_client.sealed.verify_election import SealedElection
 from quorate_client.tokens import VoterKey
-from quorate_client.transport.downloads import download
-from quorate_proto.signing.writing import digest
-from quorate_proto.v1 import record_pb2, sealed_pb2
+from quorate_client.transport.streams import Items, download, exchange
+from quorate_proto.signing.encoding import digest
+from quorate_proto.v1 import record_pb2
+from quorate_proto.v1 import sealed_pb2 as pb
 from quorate_proto.v1.record_pb2_grpc import RecordServiceStub
+from quorate_proto.v1.sealed_pb2 import CastSealedBallotResponse
 from quorate_proto.v1.sealed_pb2_grpc import SealedBallotServiceStub
-from quorate_record.papers import messages
-from quorate_record.papers.definition import Definition
-from quorate_record.sealing.sealing import SEED_BYTES, seal_ballot
+from quorate_record.crypto.onion import SEED_BYTES, seal_ballot
+from quorate_record.formats import signed_messages
+from quorate_record.formats.definition import Definition
 from quorate_record.voters.ballot_file import BallotFile
 
 
-class SealedVoting(RollKeeping):
-    """See `aio.AsyncClient`."""
+def _no_answer_error(ballot: BallotFile, reason: str, *, definite: bool) -> NotDone | Unknown:
+    if definite:
+        return NotDone(f"{reason}; try again, or look at the nodes' logs")
+    return Unknown(
+        f"it may have been done or not ({reason}); repeat it with the same file",
+        ballot.signature[:16],
+    )
+
+
+_ANY_NODE = "a node"
+
+
+class SealedVotingApi(RollApi):
+    """Sealed elections for a voter or an auditor, and many sealed ballots over one stream."""
 
     async def get_sealed_election(self, name: str, *, e: bytes = b"") -> SealedElection:
-        """Return a sealed election; NotFound, also for one that is not sealed.
+        """Return a sealed election. Raises NotFound, also if the election is not sealed.
 
         Args:
-            name: its name; "" if the whole hash is known.
-            e: at least the first 20 bytes of the hash that names it, as `read_printed` takes them
-                from a letter; Untrusted if this is another election.
+            name: the election's name. May be empty if `e` is the whole hash.
+            e: at least the first 20 bytes of the election hash, which the fingerprint on a
+                voter's letter encodes. Raises Untrusted if the election has another hash.
         """
-        answer = await self._ask(
+        answer = await self._query(
             lambda channel: RecordServiceStub(channel).GetSealedElection,
-            record_pb2.GetSealedElectionRequest(name=arguments.text(name, "name"))
+            record_pb2.GetSealedElectionRequest(name=validation.text(name, "name"))
             if name
             else record_pb2.GetSealedElectionRequest(election=e),
         )
-        return trusting.read(answer, e, self._profile)
+        return verify_election.parse_election(answer, e, self._profile)
 
     async def seal_vote(
         self,
@@ -55,45 +74,45 @@ class SealedVoting(RollKeeping):
         *,
         by: VoterKey,
     ) -> BallotFile:
-        """Seal a vote, and write it into a new file; `cast_sealed` sends it.
+        """Seal a vote and write it to a new file, which `cast_sealed` sends.
 
-        Raises Untrusted if the election lacks a signature, or the roll has other keys than hers;
-        NotDone if no majority of the nodes tells the same weight.
+        Raises Untrusted if the election lacks a signature or the roll has other keys for the voter.
+        Raises NotDone if no majority of the nodes agrees on the voter's weight.
 
         Args:
-            election: as `get_sealed_election` returns it. Compare `printed` with the letter first,
-                unless it `is_named`.
-            vote: the answers to all questions, as `cast_vote` takes them.
-            file: gets what is needed to cast the ballot, to find it later, and to complain. With
-                the published record it shows how she voted.
-            by: the voter, with her ballot key.
+            election: from `get_sealed_election`. Unless it `is_identified`, first compare its
+                `fingerprint` with the voter's letter.
+            vote: the answers to all questions, as for `cast_vote`.
+            file: receives the data to cast the ballot, to verify it and to complain. Together
+                with the published record it shows how the voter voted.
+            by: the voter, with a ballot key.
         """
         self._check_open()
-        path = arguments.path(file, "file")
+        path = validation.path(file, "file")
         election.check()
         entry = await self.get_my_entry(by=by)
-        trusting.check_entry(entry, by)
+        verify_election.check_ballot_key(entry, by)
         if by.ballot_key is None:
             raise ValueError("no ballot key")  # never: it was checked
         key = entry.ballot_key
         definition, seed = election.definition, token_bytes(SEED_BYTES)
         weight = await self._weight_of(by, definition, entry.weight)
         sealed = seal_ballot(definition, weight, key, vote, seed)
-        signature = by.ballot_key.sign(messages.ballot(definition.e, key, sealed.cast))
+        signature = by.ballot_key.sign(signed_messages.ballot(definition.e, key, sealed.cast))
         ballot = BallotFile(definition, entry.number, weight, key, tuple(vote), seed, signature)
-        keeping.keep_new(path, ballot)
+        files.save_new_ballot(path, ballot)
         return ballot
 
-    async def _weight_of(self, by: VoterKey, definition: Definition, told: int) -> int:
-        """Return her weight. `told`: by one node, which will do if there is no other to tell."""
-        nodes, weights = self._given_nodes, {of.weight for of in definition.classes}
-        if weights == {told} or len(nodes) < definition.majority:
-            return told
+    async def _weight_of(self, by: VoterKey, definition: Definition, reported: int) -> int:
+        """Return the voter's weight. `reported` by one node suffices if no quorum can check it."""
+        nodes, weights = self._configured_nodes, {of.weight for of in definition.classes}
+        if weights == {reported} or len(nodes) < definition.majority:
+            return reported
         return await agreed_weight(
             self._routes.clients(),
-            await self._tokens.get(self._call(), by),
+            await self._tokens.get(self._new_call(), by),
             nodes=nodes,
-            majority=majority_of(nodes, definition),
+            majority=quorum_size(nodes, definition),
             timeout_s=self._timeout_s,
         )
 
@@ -104,38 +123,41 @@ class SealedVoting(RollKeeping):
         repeated: bool = True,
         progress: Callable[[SealedCast], None] | None = None,
     ) -> SealedCast:
-        """Send the ballot in a file, until a majority of the nodes has signed for it.
+        """Send the ballot in a file until a majority of the nodes has signed for it.
 
-        It needs no login, and may be repeated at any time: the same ballot is counted once. If the
-        answer is ACCEPTED but not `is_cast`, some signatures are still missing: repeat it. The file
-        gets the receipt.
+        The receipt is saved in the file. The call needs no login and is safe to repeat: the ballot
+        is counted once. Repeat it if the outcome is ACCEPTED but not `is_cast`.
 
         Args:
-            file: as `seal_vote` has written it.
-            repeated: it may have been sent before; then it is never certain that it was not.
-            progress: told when the ballot is accepted, and signatures are missing.
+            file: written by `seal_vote`.
+            repeated: whether it may have been sent before. If so, no failure is definite.
+            progress: called while the ballot is accepted but signatures are missing.
         """
         self._check_open()
-        path = arguments.path(file, "file")
-        ballot = keeping.read_sealed_ballot(path)
+        path = validation.path(file, "file")
+        ballot = files.read_sealed_ballot(path)
         envelope = Envelope.of(ballot)
-        hearing = Hearing(envelope, self._given_nodes, ballot.receipt)
+        evaluator = QuorumEvaluator(envelope, self._configured_nodes, ballot.receipt)
 
-        def hear(node: str, answer: sealed_pb2.CastSealedBallotResponse) -> bool:
-            hearing.hear(node, answer)
-            result = hearing.result
-            if progress is not None and result is not None and not hearing.is_over:
+        def on_response(node: str, answer: CastSealedBallotResponse) -> bool:
+            evaluator.add_response(node, answer)
+            result = evaluator.result
+            if progress is not None and result is not None and not evaluator.is_decided:
                 progress(result)
-            return hearing.is_over
+            return evaluator.is_decided
 
-        if not hearing.is_over:
+        if not evaluator.is_decided:
             try:
-                definite, why = await self._send(envelope, hear)
-            finally:  # whatever was signed stays, also after Ctrl-C
-                _keep(path, ballot, hearing.result)
-            if hearing.result is None:
-                raise _unanswered(ballot, hearing.doubts or why, definite=definite and not repeated)
-        result = hearing.result
+                definite, reason = await self._send(envelope, on_response)
+            finally:  # keep the signatures, even after Ctrl-C
+                so_far = evaluator.result
+                if so_far is not None and so_far.signed and so_far.receipt != ballot.receipt:
+                    write_file(path, replace(ballot, receipt=so_far.receipt).written)
+            if evaluator.result is None:
+                raise _no_answer_error(
+                    ballot, evaluator.unproven_claim or reason, definite=definite and not repeated
+                )
+        result = evaluator.result
         if result is None:
             raise NotDone("no node has answered")
         return result
@@ -147,82 +169,164 @@ class SealedVoting(RollKeeping):
         *,
         progress: Callable[[int], None] | None = None,
     ) -> int:
-        """Write the record of a sealed election into a file; return its size in bytes.
+        """Download a sealed election's record to a file. Return its size in bytes.
 
-        It tells no node whose ballot is looked for. Nothing in it is checked but that it is what a
-        node has sent: `quorate_record.audit` judges it.
+        The whole record is fetched, so no node learns whose ballot is of interest. Only the
+        transfer is checked; `quorate_record.audit` verifies the content.
 
         Args:
-            e: the hash that names the election, 32 bytes.
-            file: it is there whole, or not at all; an older one is replaced.
-            progress: told how many bytes have come.
+            e: the election hash, 32 bytes.
+            file: written atomically, replacing any older file.
+            progress: called with the number of bytes received.
         """
         self._check_open()
-        with RecordWriter(arguments.path(file, "file"), e) as writer:
+        with RecordWriter(validation.path(file, "file"), e) as writer:
 
-            def take(part: record_pb2.FetchRecordResponse) -> bool:
-                is_whole = writer.take(part)
+            def on_part(part: record_pb2.FetchRecordResponse) -> bool:
+                is_complete = writer.add_part(part)
                 if progress is not None:
                     progress(writer.request.offset)
-                return is_whole
+                return is_complete
 
             await download(
                 self._routes.clients(),
                 lambda channel: RecordServiceStub(channel).FetchRecord,
                 writer.request,
-                take,
+                on_part,
                 timeout_s=self._timeout_s,
                 resumes=True,
             )
             return writer.finish()
 
     async def compare_record(self, e: bytes, file: str | os.PathLike[str]) -> int:
-        """Return how many nodes have the same record as a file, byte for byte.
+        """Return how many nodes have exactly the record in a file.
 
-        One node alone could leave out what came last. Trustees and auditors want more than half.
+        A single node could omit the latest entries. Trustees and auditors need more than half.
 
         Args:
-            e: the hash that names the election, 32 bytes.
-            file: as `fetch_record` has written it.
+            e: the election hash, 32 bytes.
+            file: written by `fetch_record`.
         """
         self._check_open()
-        record = read_record(arguments.path(file, "file"))
+        record = read_record(validation.path(file, "file"))
         request = record_pb2.FetchRecordRequest(
             election=e, offset=len(record), sha256=digest(record)
         )
-        return await count_alike(self._routes.clients(), request, self._timeout_s)
+        return await count_matching_nodes(self._routes.clients(), request, self._timeout_s)
 
     async def _send(
-        self, ballot: Envelope, hear: Callable[[str, sealed_pb2.CastSealedBallotResponse], bool]
+        self,
+        ballot: Envelope,
+        on_response: Callable[[str, CastSealedBallotResponse], bool],
     ) -> tuple[bool, str]:
-        """Ask the nodes until that is enough, or the time is over.
+        """Send a ballot until the responses suffice or the time is up.
 
-        Returns whether each attempt that failed has certainly done nothing, and why the last did.
+        Returns whether every failure was definite, and the reason for the last one.
         """
-        asking = AskingAll(
+        if self._pace is not None:
+            await self._pace()
+        call = QuorumCall(
             self._routes.clients(),
             lambda channel: SealedBallotServiceStub(channel).CastSealedBallot,
             ballot.request,
-            hear,
+            on_response,
         )
-        await asking.ask(self._given_nodes, self._timeout_s)
-        return asking.is_definite, asking.why or "no node has answered in time"
+        await call.run(self._configured_nodes, self._timeout_s)
+        return call.is_definite, call.last_error or "no node has answered in time"
 
     @property
-    def _given_nodes(self) -> list[str]:
+    def _configured_nodes(self) -> list[str]:
         return [node.client for node in self._profile.nodes]
 
+    async def cast_sealed_ballots(
+        self,
+        ballots: Sequence[Envelope],
+        *,
+        repeated: bool = False,
+        on_result: Callable[[int, SealedCast], None] | None = None,
+        told: Callable[[int, SealedCast], None] | None = None,
+    ) -> list[SealedCast]:
+        """Cast many ballots that were sealed elsewhere. Return their results in order.
 
-def _keep(path: Path, ballot: BallotFile, result: SealedCast | None) -> None:
-    """Put the receipt beside its ballot, if it has more signatures now."""
-    if result is not None and result.signed and result.receipt != ballot.receipt:
-        keeping.keep_receipt(path, replace(ballot, receipt=result.receipt))
+        A majority of the nodes signs for or refuses each one. After Unknown or NotDone, pass the
+        same ballots again.
+
+        Args:
+            ballots: see `Envelope.of`.
+            repeated: whether they may have been sent before. If so, no failure is definite.
+            on_result: called with each ballot's index and result, as it arrives.
+            told: an earlier name of `on_result`.
+        """
+        self._check_open()
+        answers = list[SealedCast]()
+        async for response in exchange(
+            self._routes.clients(),
+            lambda channel: SealedBallotServiceStub(channel).CastSealedBallots,
+            _items([ballot.request for ballot in ballots], repeated=repeated),
+            timeout_s=self._timeout_s,
+        ):
+            answers.append(await self._confirm_by_quorum(ballots[len(answers)], response))
+            if callback := on_result or told:
+                callback(len(answers) - 1, answers[-1])
+        return answers
+
+    async def _confirm_by_quorum(
+        self, ballot: Envelope, response: CastSealedBallotResponse
+    ) -> SealedCast:
+        """Return what one node's response proves, or else ask every node."""
+        evaluator = QuorumEvaluator(ballot, self._configured_nodes)
+        if not response.refused_because:
+            evaluator.add_response(_ANY_NODE, response)
+        reason = response.refused_because
+        if not evaluator.is_decided:
+
+            def on_response(node: str, answer: CastSealedBallotResponse) -> bool:
+                evaluator.add_response(node, answer)
+                return evaluator.is_decided
+
+            _, reason = await self._send(ballot, on_response)
+        if evaluator.result is None:
+            reason = evaluator.unproven_claim or reason
+            message = f"it may have been done or not ({reason}); repeat the call"
+            raise Unknown(message, ballot.signature[:16])
+        return evaluator.result
 
 
-def _unanswered(ballot: BallotFile, why: str, *, definite: bool) -> NotDone | Unknown:
-    if definite:
-        return NotDone(f"{why}; try again, or look at the nodes' logs")
-    return Unknown(
-        f"it may have been done or not ({why}); repeat it with the same file",
-        ballot.signature[:16],
+def _items(
+    requests: Sequence[pb.CastSealedBallotRequest], *, repeated: bool
+) -> Items[pb.CastSealedBallotsRequest, pb.CastSealedBallotsResponse, CastSealedBallotResponse]:
+    return Items(
+        [request.ByteSize() for request in requests],
+        lambda first, end: pb.CastSealedBallotsRequest(ballots=requests[first:end]),
+        lambda message: message.answers,
+        lambda index: requests[index].signature[:16],
+        repeated=repeated,
     )
+
+
+class SealedRelayApi(SealedVotingApi):
+    """Relays ballots that voters seal in their browsers. Mix it into an `AsyncClient`."""
+
+    async def relay_sealed(self, ballot: Envelope) -> Mapping[str, CastSealedBallotResponse]:
+        """Send an envelope until a majority of the nodes has signed for it.
+
+        Returns each responding node's last response, for the voter to verify. An empty result does
+        not mean that the ballot was not cast.
+        """
+        self._check_open()
+        evaluator = QuorumEvaluator(ballot, self._configured_nodes)
+        answers: dict[str, CastSealedBallotResponse] = {}
+
+        def on_response(node: str, answer: CastSealedBallotResponse) -> bool:
+            answers[node] = answer
+            evaluator.add_response(node, answer)
+            return evaluator.is_decided
+
+        await self._send(ballot, on_response)
+        return answers
+
+    async def get_record_digest(self, e: bytes) -> bytes:
+        """Return the hash of the record of election `e`. It changes with every publication."""
+        self._check_open()
+        request = record_pb2.FetchRecordRequest(election=e)
+        return await fetch_record_digest(self._routes.clients(), request, self._timeout_s)

@@ -1,1 +1,1 @@
-"""How a call gets to a cluster: connections, certificates, and which node is asked next."""
+"""The client's transport: connections, TLS, endpoint discovery, retries and failover."""

@@ -1,7 +1,7 @@
-"""gRPC channels, one per endpoint, and whether they are connected.
+"""A pool of gRPC channels, one per endpoint.
 
-`Channels.ready` lends a channel only once it is connected. So when it raises NotConnected, nothing
-was sent, and the attempt failed definitely. `diagnosis.py` finds out why.
+`ChannelPool.ready` lends a channel only once it is connected. So NotConnected means that nothing
+was sent, and the attempt failed definitely. `diagnosis.py` finds the cause.
 """
 
 import asyncio
@@ -12,15 +12,18 @@ from dataclasses import dataclass
 import grpc
 from grpc import aio
 
-from quorate_client.errors import closed
-from quorate_client.transport.credentials import Tls
-from quorate_client.transport.diagnosis import Finding, diagnose
+from quorate_client.errors import closed_error
+from quorate_client.transport.batching import Batcher
+from quorate_client.transport.diagnosis import Diagnosis, diagnose
+from quorate_client.transport.tls import (
+    Tls,
+)
 
-CONNECT_S = 1.0  # at first; twice as long each time that it was not enough: the line may be slow
-LONGEST_CONNECT_S = 8.0
-FIRST_LOOK_S, LONGEST_LOOK_S = 0.001, 0.02  # between two looks at a channel that connects
+FIRST_CONNECT_TIMEOUT_S = 1.0  # doubles after each timeout, for slow networks
+MAX_CONNECT_TIMEOUT_S = 8.0
+FIRST_POLL_S, MAX_POLL_S = 0.001, 0.02  # while a channel connects
 
-DIRECT: tuple[tuple[str, int | str], ...] = (
+NO_PROXY_OPTIONS: tuple[tuple[str, int | str], ...] = (
     # A ballot goes to the node that the profile names, never through a proxy of the environment.
     ("grpc.enable_http_proxy", 0),  # http_proxy and its like
     ("grpc.address_http_proxy_enabled_addresses", ""),  # GRPC_ADDRESS_HTTP_PROXY
@@ -29,32 +32,37 @@ OPTIONS: tuple[tuple[str, int], ...] = (
     # A node that restarts is back within a second; gRPC's own backoff goes up to two minutes.
     ("grpc.initial_reconnect_backoff_ms", 100),
     ("grpc.max_reconnect_backoff_ms", 1000),
-    # For all its name, this is the time that a handshake may take.
-    ("grpc.min_reconnect_backoff_ms", int(LONGEST_CONNECT_S * 1000)),
+    # Despite its name, this is the handshake timeout.
+    ("grpc.min_reconnect_backoff_ms", int(MAX_CONNECT_TIMEOUT_S * 1000)),
     # Channels to one address share connections and their backoff unless told not to: then a
     # replaced channel would wait out the backoff of the one that it replaces.
     ("grpc.use_local_subchannel_pool", 1),
-    # Retrying is failover.py's business: it knows which attempts were definite.
+    # retry_policy.py retries, because it knows which attempts failed definitely.
     ("grpc.enable_retries", 0),
-    # A connection that died unnoticed (a router forgot it, a node was cut off) is given up before
-    # somebody needs it. Nodes allow a ping every five seconds, and without calls, too.
+    # A connection that died unnoticed (a router forgot it, a node was cut off) is dropped before
+    # a call needs it. Nodes allow a ping every five seconds, even without calls.
     ("grpc.keepalive_time_ms", 10_000),
     ("grpc.keepalive_timeout_ms", 3_000),
+    ("grpc.http2.ping_timeout_ms", 3_000),  # gRPC waits this long for a ping; a minute by default
     ("grpc.keepalive_permit_without_calls", 1),
     ("grpc.http2.max_pings_without_data", 0),  # no limit of our own
+    # Bandwidth probes are pings too. On a slow link their answers wait behind a download, and the
+    # ping timeout would end it. A fixed window takes their place: 5 MB/s at 50 ms round trip.
+    ("grpc.http2.bdp_probe", 0),
+    ("grpc.http2.lookahead_bytes", 256 << 10),
 )
 
 
-class NotConnected(Exception):  # noqa: N818 - an outcome of an attempt, handled in calls.py
+class NotConnected(Exception):  # noqa: N818 - an outcome of an attempt, handled in call.py
     """The endpoint was not reached; nothing was sent."""
 
-    def __init__(self, finding: Finding) -> None:
-        super().__init__(finding.why)
-        self.finding = finding
+    def __init__(self, diagnosis: Diagnosis) -> None:
+        super().__init__(diagnosis.reason)
+        self.diagnosis = diagnosis
 
 
-class _Broken(Exception):  # noqa: N818 - as above, before it is known why
-    """gRPC failed to connect."""
+class _ConnectFailed(Exception):  # noqa: N818 - as above, before it is known why
+    """gRPC failed to connect, for a reason not yet diagnosed."""
 
 
 @dataclass(slots=True)
@@ -62,15 +70,21 @@ class Lease:
     """A connected channel, lent for one attempt."""
 
     channel: aio.Channel
+    batcher: Batcher
     users: int = 0
     retired: bool = False
     answered_at: float = 0.0  # when a call was last answered on it, by the monotonic clock
 
+    async def close(self) -> None:
+        """Close the channel; calls in flight fail."""
+        await self.batcher.close()
+        await self.channel.close()
 
-class Channels:
-    """The channels that share one set of certificates; None means plaintext.
 
-    `typed`: the endpoints were given by hand; see `diagnose`.
+class ChannelPool:
+    """The channels that share one TLS configuration, or None for plaintext.
+
+    `typed` means that a user typed the endpoints; see `diagnose`.
     """
 
     def __init__(self, tls: Tls | None, *, typed: bool) -> None:
@@ -82,39 +96,41 @@ class Channels:
 
     @asynccontextmanager
     async def ready(
-        self, endpoint: str, timeout_s: float = LONGEST_CONNECT_S
+        self, endpoint: str, timeout_s: float = MAX_CONNECT_TIMEOUT_S
     ) -> AsyncGenerator[Lease]:
-        """Lend the channel to `endpoint`, connected within `timeout_s` at most; else NotConnected.
+        """Lend the connected channel to `endpoint`.
 
-        UsageError once they are closed.
+        Raises NotConnected if it does not connect in time, and UsageError if the pool is closed.
         """
         if self._closed:
-            raise closed()
+            raise closed_error()
         lease = self._leases.get(endpoint)
         if lease is None:
-            lease = self._leases[endpoint] = Lease(self._open(endpoint))
+            channel = self._open(endpoint)
+            lease = self._leases[endpoint] = Lease(channel, Batcher(channel))
         lease.users += 1
-        connect_s = self._connect_s.get(endpoint, CONNECT_S)
+        connect_s = self._connect_s.get(endpoint, FIRST_CONNECT_TIMEOUT_S)
         try:
             try:
-                async with asyncio.timeout(min(connect_s, timeout_s)):
-                    await _connected(lease.channel)
+                if lease.channel.get_state() is not grpc.ChannelConnectivity.READY:
+                    async with asyncio.timeout(min(connect_s, timeout_s)):
+                        await _wait_connected(lease.channel)
             except TimeoutError as error:
                 self.retire(endpoint, lease)
-                self._connect_s[endpoint] = min(2 * connect_s, LONGEST_CONNECT_S)
-                raise NotConnected(Finding("no connection in time")) from error
-            except _Broken as error:
+                self._connect_s[endpoint] = min(2 * connect_s, MAX_CONNECT_TIMEOUT_S)
+                raise NotConnected(Diagnosis("no connection in time")) from error
+            except _ConnectFailed as error:
                 self.retire(endpoint, lease)
                 trust = None if self._tls is None else self._tls.trust
-                finding = await diagnose(endpoint, trust, typed=self._typed)
-                raise NotConnected(finding) from error
+                diagnosis = await diagnose(endpoint, trust, typed=self._typed)
+                raise NotConnected(diagnosis) from error
             yield lease
         finally:
             lease.users -= 1
             await _close_unused(lease)
 
     def retire(self, endpoint: str, lease: Lease) -> None:
-        """Replace a channel that may lead nowhere: the next attempt connects anew.
+        """Drop a channel that may be dead, so that the next attempt reconnects.
 
         Closing a channel cancels its calls, so it stays open until its last user returns it.
         """
@@ -127,32 +143,34 @@ class Channels:
         self._closed = True
         leases, self._leases = list(self._leases.values()), {}
         for lease in leases:
-            await lease.channel.close()
+            await lease.close()
 
     def _open(self, endpoint: str) -> aio.Channel:
         if self._tls is None:
-            return aio.insecure_channel(endpoint, options=(*OPTIONS, *DIRECT))
-        return aio.secure_channel(endpoint, self._tls.credentials, options=(*OPTIONS, *DIRECT))
+            return aio.insecure_channel(endpoint, options=(*OPTIONS, *NO_PROXY_OPTIONS))
+        return aio.secure_channel(
+            endpoint, self._tls.credentials, options=(*OPTIONS, *NO_PROXY_OPTIONS)
+        )
 
 
 async def _close_unused(lease: Lease) -> None:
     if lease.retired and lease.users == 0:
-        await lease.channel.close()
+        await lease.close()
 
 
-async def _connected(channel: aio.Channel) -> None:
-    """Wait until `channel` is connected; _Broken at the first failure to connect.
+async def _wait_connected(channel: aio.Channel) -> None:
+    """Wait until `channel` is connected. Raises _ConnectFailed at the first failure.
 
-    It looks again and again: gRPC's `wait_for_state_change` can't be taken back, and ends in a
-    traceback if its event loop is closed by the time that the state changes.
+    This polls, because gRPC's `wait_for_state_change` cannot be cancelled, and prints a traceback
+    if the state changes after its event loop is closed.
     """
-    state, pause_s = channel.get_state(try_to_connect=True), FIRST_LOOK_S
+    state, pause_s = channel.get_state(try_to_connect=True), FIRST_POLL_S
     while state is not grpc.ChannelConnectivity.READY:
         if state in (
             grpc.ChannelConnectivity.TRANSIENT_FAILURE,
             grpc.ChannelConnectivity.SHUTDOWN,
         ):
-            raise _Broken
+            raise _ConnectFailed
         await asyncio.sleep(pause_s)
-        pause_s = min(1.25 * pause_s, LONGEST_LOOK_S)
+        pause_s = min(1.25 * pause_s, MAX_POLL_S)
         state = channel.get_state(try_to_connect=True)

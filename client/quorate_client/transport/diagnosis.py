@@ -1,11 +1,13 @@
-"""Why a node can't be connected to, found out by looking.
+"""Diagnosis of a failed connection.
 
-gRPC's core knows, and tells it in words that are for its developers and change. So when it has
-failed, this goes to the same address itself: looks the name up, connects, begins a TLS handshake,
-and hangs up. It is slower and rarer than the attempt that failed, and sends nothing of a request.
+gRPC's own messages are unstable and address developers. So after a failure this module resolves the
+name, connects, starts a TLS handshake and disconnects. It sends no part of a request.
 
-Some of what it finds is a *mistake* in the settings of this machine or of the node: waiting does
-not mend it. All else may pass: a node that starts again, a network that is cut.
+A misconfiguration of this machine or of the node does not go away by waiting. Any other cause may,
+such as a restart or a network partition.
+
+The handshake runs on memory buffers, so that the server's raw bytes can be inspected. A server that
+does not speak TLS still replies with something recognisable.
 """
 
 import asyncio
@@ -21,11 +23,95 @@ from typing import Any
 
 from cryptography import x509
 
-from quorate_client.fields.endpoints import host_and_port
 from quorate_client.profile import Officer
-from quorate_client.transport.greeting import Greeting
+from quorate_common.address import parse_address
 
-LOOK_S = 1.0  # for looking up the name, and for what follows
+MAX_RECORD_BYTES = 16 * 1024 + 256  # the largest of TLS
+_ALERT, _HANDSHAKE = 0x15, 0x16  # kinds of records
+_CERTIFICATE_REQUEST = 13  # a kind of handshake message (RFC 5246, section 7.4)
+_SETTINGS = 4  # the kind of the first frame of HTTP/2 without TLS, in its fourth byte
+
+
+class TlsProbe:
+    """A handshake with `host` on `stream`, as gRPC would make it.
+
+    `authority` is the CA (PEM) to trust, or None to trust nobody. `skip_verification` accepts any
+    certificate, in order to read it. `officer` is presented if the server asks for a certificate.
+    """
+
+    def __init__(  # noqa: PLR0913 - each is a setting of TLS
+        self,
+        stream: socket.socket,
+        host: str,
+        authority: str | None,
+        max_version: ssl.TLSVersion = ssl.TLSVersion.MAXIMUM_SUPPORTED,
+        *,
+        skip_verification: bool = False,
+        officer: Officer | None = None,
+    ) -> None:
+        self._stream = stream
+        self._incoming, self._outgoing = ssl.MemoryBIO(), ssl.MemoryBIO()
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+        context.maximum_version = max_version
+        context.set_alpn_protocols(["h2"])
+        if skip_verification:
+            context.check_hostname = False
+            context.verify_mode = ssl.CERT_NONE
+        if authority is not None:
+            context.load_verify_locations(cadata=authority)
+        if officer is not None:  # an encrypted key fails instead of prompting
+            context.load_cert_chain(officer.certificate, officer.key, password=bytes)
+        self._tls = context.wrap_bio(self._incoming, self._outgoing, server_hostname=host)
+        self._received = b""
+
+    async def handshake(self) -> None:
+        """Run the handshake. Raises SSLError and OSError."""
+        loop = asyncio.get_running_loop()
+        while True:
+            try:
+                self._tls.do_handshake()
+            except ssl.SSLWantReadError:
+                await loop.sock_sendall(self._stream, self._outgoing.read())
+            else:
+                return
+            if not (data := await loop.sock_recv(self._stream, MAX_RECORD_BYTES)):
+                raise ConnectionResetError
+            self._received += data
+            self._incoming.write(data)
+
+    @property
+    def certificate(self) -> bytes | None:
+        """The server's certificate (DER), after the handshake."""
+        return self._tls.getpeercert(binary_form=True)
+
+    @property
+    def negotiated_http2(self) -> bool:
+        """Whether the server chose HTTP/2 by ALPN, as every gRPC server does."""
+        return self._tls.selected_alpn_protocol() == "h2"
+
+    @property
+    def received_tls(self) -> bool:
+        """Whether the server replied in TLS, even with an alert."""
+        return self._received[:1] in {bytes([_ALERT]), bytes([_HANDSHAKE])}
+
+    @property
+    def received_plain_http2(self) -> bool:
+        """Whether the server replied like a plaintext gRPC server."""
+        return self._received[3:4] == bytes([_SETTINGS])
+
+    @property
+    def requested_certificate(self) -> bool:
+        """Whether the server asked for a client certificate. TLS 1.3 encrypts that request."""
+        records, messages = self._received, b""
+        while records[:1] == bytes([_HANDSHAKE]):
+            end = 5 + int.from_bytes(records[3:5], "big")
+            messages, records = messages + records[5:end], records[end:]
+        while messages and messages[0] != _CERTIFICATE_REQUEST:
+            messages = messages[4 + int.from_bytes(messages[1:4], "big") :]
+        return bool(messages)
+
+
+PROBE_TIMEOUT_S = 1.0  # for name resolution, and again for the handshakes
 Address = tuple[socket.AddressFamily, socket.SocketKind, int, str, tuple[Any, ...]]
 
 # OpenSSL's X509_V_ERR_...; the others are about the chain to the CA.
@@ -33,86 +119,95 @@ _NOT_YET_VALID, _EXPIRED, _OTHER_HOST, _OTHER_ADDRESS = 9, 10, 62, 64
 
 
 @dataclass(frozen=True, slots=True)
-class Finding:
-    """What is wrong, in words that follow the endpoint's name."""
+class Diagnosis:
+    """The cause of a failure, worded to follow the endpoint's name."""
 
-    why: str
-    mistake: bool = False
+    reason: str
+    misconfigured: bool = False
 
 
 @dataclass(frozen=True, slots=True)
-class Trust:
-    """What a connection was to be: TLS with a node that the CA in `authority` (PEM) signed.
+class TlsSettings:
+    """The intended TLS connection, to a node that the CA in `authority` (PEM) certified.
 
-    `officer`: this side shows a certificate, too; `shown`: which, if it is to be tried.
+    `officer` says whether the client presents a certificate; `presented` is the one to test.
     """
 
     authority: str
     officer: bool
-    shown: Officer | None = None
+    presented: Officer | None = None
 
 
-UNEXPLAINED = Finding("the connection came and went")
-"""So it is told if nothing is wrong when this looks."""
-TOO_SLOW = Finding("no connection in time")
-PEERS = Finding("that port is for the nodes among themselves; use the clients'", mistake=True)
-_OFFICERS = Finding(
-    "that port is for officers, who show a certificate; use the clients'", mistake=True
+UNEXPLAINED = Diagnosis("the connection was lost")
+"""The result when the probe finds nothing wrong."""
+TIMED_OUT = Diagnosis("no connection in time")
+PEER_PORT = Diagnosis("that is the peer port; use the client port", misconfigured=True)
+_OFFICER_PORT = Diagnosis(
+    "that port is for officers with a certificate; use the client port", misconfigured=True
 )
-NOT_TAKEN = Finding(
-    "it does not take this officer's certificate: is that from before the CA was changed? then get"
-    " a new one from the cluster's operator",
-    mistake=True,
+CERTIFICATE_REJECTED = Diagnosis(
+    "it rejects this officer's certificate; if the CA has changed since it was issued, get a new"
+    " one from the cluster's operator",
+    misconfigured=True,
 )
-_ENCRYPTED = Finding(
-    "it speaks TLS; is it no lab cluster? then give its CA's certificate (--ca), not --plaintext",
-    mistake=True,
+_ENCRYPTED = Diagnosis(
+    "it speaks TLS; give its CA's certificate (--ca) instead of --plaintext",
+    misconfigured=True,
 )
-_ENCRYPTED_ELSE = Finding(
-    "it speaks TLS, but not gRPC: the port for the nodes among themselves, or no node at all",
-    mistake=True,
+_ENCRYPTED_NOT_GRPC = Diagnosis(
+    "it speaks TLS, but not gRPC: it is the peer port, or not a node",
+    misconfigured=True,
 )
-_PLAINTEXT = Finding("it does not speak TLS; is it a lab cluster (--plaintext)?", mistake=True)
-_STRANGER = Finding("something listens there that is no node; is it the right port?", mistake=True)
+_PLAINTEXT = Diagnosis(
+    "it does not speak TLS; is it a lab cluster (--plaintext)?", misconfigured=True
+)
+_NOT_A_NODE = Diagnosis("the server there is not a node; check the port", misconfigured=True)
 
 
 async def diagnose(
-    endpoint: str, trust: Trust | None, *, typed: bool, greeting_s: float = LOOK_S
-) -> Finding:
-    """Tell why there is no connection to `endpoint`; None for `trust` means plaintext.
+    endpoint: str,
+    trust: TlsSettings | None,
+    *,
+    typed: bool,
+    handshake_timeout_s: float = PROBE_TIMEOUT_S,
+) -> Diagnosis:
+    """Return why `endpoint` cannot be connected to. `trust` is None for plaintext.
 
-    `typed`: somebody gave the address by hand. One of a cluster's own profile was right once, and
-    its name may come back: a container that is down has none. `greeting_s`: how long the
-    handshakes may take.
+    An unknown host name is a misconfiguration only if a user `typed` it. A name in a cluster's
+    profile may resolve again later: a stopped container has none.
     """
-    host, port = host_and_port(endpoint)
+    host, port = parse_address(endpoint)
     try:
-        async with asyncio.timeout(LOOK_S):
-            addresses = await _looked_up(host, port)
+        async with asyncio.timeout(PROBE_TIMEOUT_S):
+            addresses = await _resolve(host, port)
     except socket.gaierror as error:
         if error.errno in (socket.EAI_NONAME, socket.EAI_NODATA):
-            return Finding(f"no host of the name {host} is known here", mistake=typed)
-        return Finding(f"the name {host} cannot be looked up at the moment")
+            return Diagnosis(f"unknown host {host}", misconfigured=typed)
+        return Diagnosis(f"the name {host} cannot be looked up at the moment")
     except TimeoutError:
-        return Finding(f"the name {host} was not looked up in time")
+        return Diagnosis(f"the name {host} was not looked up in time")
     try:
-        async with asyncio.timeout(greeting_s):
-            found = await _greet(host, addresses, trust)
+        async with asyncio.timeout(handshake_timeout_s):
+            found = await _probe(host, addresses, trust)
     except TimeoutError:
-        return TOO_SLOW
+        return TIMED_OUT
     except ConnectionRefusedError:
-        return Finding("no node runs there (connection refused)")
+        return Diagnosis("no node runs there (connection refused)")
     except OSError as error:
-        return Finding(os.strerror(error.errno).lower()) if error.errno else UNEXPLAINED
-    if found == UNEXPLAINED and trust is not None and trust.shown is not None:
-        with suppress(OSError):  # a time-out, too: a slow node refuses nobody by that
-            async with asyncio.timeout(LOOK_S):
-                return NOT_TAKEN if await _refuses(host, addresses, trust) else found
+        return Diagnosis(os.strerror(error.errno).lower()) if error.errno else UNEXPLAINED
+    if found == UNEXPLAINED and trust is not None and trust.presented is not None:
+        with suppress(OSError):  # includes timeouts: a slow node has not refused
+            async with asyncio.timeout(PROBE_TIMEOUT_S):
+                return (
+                    CERTIFICATE_REJECTED
+                    if await _rejects_certificate(host, addresses, trust)
+                    else found
+                )
     return found
 
 
-async def _looked_up(host: str, port: int) -> Sequence[Address]:
-    """Ask the system, in a thread that nobody has to wait for: it may take its time."""
+async def _resolve(host: str, port: int) -> Sequence[Address]:
+    """Resolve a name in a daemon thread, since the system call cannot be cancelled."""
     answer: Future[Sequence[Address]] = Future()
 
     def ask() -> None:
@@ -126,9 +221,9 @@ async def _looked_up(host: str, port: int) -> Sequence[Address]:
     return await asyncio.wrap_future(answer)
 
 
-async def _connected(addresses: Sequence[Address]) -> socket.socket:
-    """Return a connection to the first address that takes one; else raise the last's OSError."""
-    flaw = OSError("no address")
+async def _connect(addresses: Sequence[Address]) -> socket.socket:
+    """Connect to the first address that accepts. Raises the last OSError."""
+    last_error = OSError("no address")
     for family, kind, protocol, _, where in addresses:
         stream = socket.socket(family, kind, protocol)
         try:
@@ -136,96 +231,96 @@ async def _connected(addresses: Sequence[Address]) -> socket.socket:
             await asyncio.get_running_loop().sock_connect(stream, where)
         except OSError as error:
             stream.close()
-            flaw = error
+            last_error = error
         except BaseException:
             stream.close()
             raise
         else:
             return stream
-    raise flaw
+    raise last_error
 
 
-async def _greet(host: str, addresses: Sequence[Address], trust: Trust | None) -> Finding:
-    """Name what is wrong with who answers, if anything is. Raises OSError."""
+async def _probe(host: str, addresses: Sequence[Address], trust: TlsSettings | None) -> Diagnosis:
+    """Diagnose the server by its handshake. Raises OSError."""
     authority = None if trust is None else trust.authority
-    with await _connected(addresses) as stream:
-        greeting = Greeting(stream, host, authority)
+    with await _connect(addresses) as stream:
+        probe = TlsProbe(stream, host, authority)
         try:
-            await greeting.shake_hands()
+            await probe.handshake()
         except ssl.SSLCertVerificationError as error:
-            if trust is None:  # nothing was to be trusted: it speaks TLS, that is the news
-                return _ENCRYPTED if greeting.agreed_on_grpc else _ENCRYPTED_ELSE
-            end = await _end_of(host, addresses) if error.verify_code == _EXPIRED else ""
-            return _of_certificate(error.verify_code, host, greeting, end)
+            if trust is None:  # plaintext was expected
+                return _ENCRYPTED if probe.negotiated_http2 else _ENCRYPTED_NOT_GRPC
+            end = await _expiry_note(host, addresses) if error.verify_code == _EXPIRED else ""
+            return _diagnose_certificate(error.verify_code, host, probe, end)
         except ssl.SSLError:
-            return _of_another_protocol(greeting, trust)
-    if not greeting.agreed_on_grpc:
-        return PEERS
+            return _diagnose_protocol(probe, trust)
+    if not probe.negotiated_http2:
+        return PEER_PORT
     if trust is not None and not trust.officer:
-        with await _connected(addresses) as stream:
-            greeting = Greeting(stream, host, authority, ssl.TLSVersion.TLSv1_2)
+        with await _connect(addresses) as stream:
+            probe = TlsProbe(stream, host, authority, ssl.TLSVersion.TLSv1_2)
             with suppress(ssl.SSLError, ConnectionError):
-                await greeting.shake_hands()
-            if greeting.heard_wish_for_certificate:
-                return _OFFICERS
+                await probe.handshake()
+            if probe.requested_certificate:
+                return _OFFICER_PORT
     return UNEXPLAINED
 
 
-async def _refuses(host: str, addresses: Sequence[Address], trust: Trust) -> bool:
-    """Tell whether a node ends the handshake on seeing the officer's certificate.
+async def _rejects_certificate(host: str, addresses: Sequence[Address], trust: TlsSettings) -> bool:
+    """Return whether the node aborts the handshake on seeing the officer's certificate.
 
-    Only before TLS 1.3 that is part of it. One that is stopping ends it, too: but that takes no
-    second call.
+    Only before TLS 1.3 is the rejection part of the handshake. A node that is stopping also aborts,
+    but accepts no second connection, so this tries twice.
     """
     for _ in range(2):
-        with await _connected(addresses) as stream:
+        with await _connect(addresses) as stream:
             version = ssl.TLSVersion.TLSv1_2
-            greeting = Greeting(stream, host, trust.authority, version, officer=trust.shown)
+            probe = TlsProbe(stream, host, trust.authority, version, officer=trust.presented)
             with suppress(ssl.SSLError, ConnectionError):
-                await greeting.shake_hands()
+                await probe.handshake()
                 return False
-            if not greeting.heard_wish_for_certificate:
+            if not probe.requested_certificate:
                 return False
     return True
 
 
-async def _end_of(host: str, addresses: Sequence[Address]) -> str:
-    """Look at the certificate that has expired: return since when, or nothing if it was hidden."""
-    with suppress(OSError), await _connected(addresses) as stream:
-        greeting = Greeting(stream, host, None, anybody=True)
-        await greeting.shake_hands()
-        if shown := greeting.certificate:
-            return f", on {x509.load_der_x509_certificate(shown).not_valid_after_utc:%Y-%m-%d}"
+async def _expiry_note(host: str, addresses: Sequence[Address]) -> str:
+    """Return ", on DATE" for the server's expired certificate; empty if it cannot be read."""
+    with suppress(OSError), await _connect(addresses) as stream:
+        probe = TlsProbe(stream, host, None, skip_verification=True)
+        await probe.handshake()
+        if presented := probe.certificate:
+            return f", on {x509.load_der_x509_certificate(presented).not_valid_after_utc:%Y-%m-%d}"
     return ""
 
 
-def _of_certificate(code: int, host: str, greeting: Greeting, end: str) -> Finding:
+def _diagnose_certificate(code: int, host: str, probe: TlsProbe, end: str) -> Diagnosis:
     clock = "or this machine's clock is wrong"
     if code == _EXPIRED:
-        why = (
+        reason = (
             f"its certificate has expired{end}: the cluster's operator must renew it (quorate "
             f"certificate renew), {clock}"
         )
     elif code == _NOT_YET_VALID:
-        why = f"its certificate is not valid yet: the node's clock was wrong, {clock}"
+        reason = f"its certificate is not valid yet: the node's clock was wrong, {clock}"
     elif code not in {_OTHER_HOST, _OTHER_ADDRESS}:
-        why = (
-            "its certificate is not of this cluster's CA: a wrong CA file, one from before the CA "
-            "was changed, or another cluster's address"
+        reason = (
+            "its certificate is not from this cluster's CA: the CA file is wrong or outdated, or "
+            "the address is another cluster's"
         )
-    elif not greeting.agreed_on_grpc:
-        return PEERS  # they have addresses of their own
+    elif not probe.negotiated_http2:
+        return PEER_PORT  # peer ports have their own addresses
     else:
-        why = (
+        reason = (
             f"its certificate does not name {host}: use an address that it names, or give the "
-            "node one with this"
+            "node a certificate with this name"
         )
-    return Finding(why, mistake=True)
+    return Diagnosis(reason, misconfigured=True)
 
 
-def _of_another_protocol(greeting: Greeting, trust: Trust | None) -> Finding:
-    if greeting.heard_tls:
-        return Finding("it broke off the TLS handshake")
-    if not greeting.heard_plain_http2:
-        return _STRANGER
+def _diagnose_protocol(probe: TlsProbe, trust: TlsSettings | None) -> Diagnosis:
+    if probe.received_tls:
+        return Diagnosis("it broke off the TLS handshake")
+    if not probe.received_plain_http2:
+        return _NOT_A_NODE
     return UNEXPLAINED if trust is None else _PLAINTEXT

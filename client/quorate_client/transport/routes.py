@@ -1,19 +1,91 @@
-"""Which door of the nodes to knock at, and with which certificate: voters' or officers'."""
+"""Routes to the voters' and the officers' listeners, and endpoint discovery.
+
+Responses list the members, so a client outlives its profile.
+
+Rule 1. A member that the profile names is also tried at the profile's address. The client may be
+        behind published ports, where advertised addresses do not work. Former members are dropped.
+Rule 2. Only a newer list counts, because a node may lag.
+Rule 3. An address is only a hint. The node there must still prove its identity by certificate.
+"""
 
 import random
-from collections.abc import Mapping
+import re
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
 
 from quorate_client.errors import LocalError
 from quorate_client.profile import OfficerRole, Profile
-from quorate_client.transport.calls import Route
-from quorate_client.transport.channels import Channels
-from quorate_client.transport.credentials import Tls, by_authority, credentials
-from quorate_client.transport.memory import Memory
-from quorate_client.transport.whereabouts import Whereabouts
+from quorate_client.transport.channels import ChannelPool
+from quorate_client.transport.retry_policy import EndpointHealth
+from quorate_client.transport.tls import Tls, load_tls, profiles_by_ca
+from quorate_common.address import parse_address
+
+MEMBERS_KEY = "quorate-members"
+_MEMBER_LIST = re.compile(r"(\d{1,18})((?: [^ =]+=[^ =]+)+)", re.ASCII)
+
+
+class Discovery:
+    """Keeps the voters' or the officers' endpoints in `health` up to date.
+
+    `configured` maps node names to the profile's endpoints. A typed endpoint is its own name.
+    """
+
+    def __init__(self, configured: Mapping[str, str], health: EndpointHealth) -> None:
+        self._configured = configured
+        self._health = health
+        self._last_advertised = ""
+        self._version = 0
+        self._advertised: Mapping[str, str] = {}
+
+    def update(self, advertised: str) -> None:
+        """Apply an advertised member list: its version, then NAME=HOST:PORT for each member."""
+        if advertised == self._last_advertised:  # the usual case
+            return
+        self._last_advertised = advertised
+        listed = _MEMBER_LIST.fullmatch(advertised)
+        if listed is None or int(listed[1]) <= self._version:
+            return
+        endpoints = dict(each.split("=") for each in listed[2].split())
+        try:
+            for endpoint in endpoints.values():
+                parse_address(endpoint)
+        except ValueError:  # perhaps a newer format
+            return
+        self._version, self._advertised = int(listed[1]), endpoints
+        configured = [
+            at for name, at in self._configured.items() if name in endpoints or name == at
+        ]
+        all_of_them = dict.fromkeys([*configured, *endpoints.values()])
+        known = [endpoint for endpoint in self._health.endpoints if endpoint in all_of_them]
+        self._health.endpoints = tuple(dict.fromkeys([*known, *all_of_them]))  # known: shuffled
+
+    def hint(self, leader: str) -> None:
+        """Prefer the member with this name, at its known endpoints."""
+        endpoints = (self._configured.get(leader), self._advertised.get(leader))
+        self._health.hint(*(place for place in endpoints if place is not None))
+
+    def suggest(self, leader: str) -> None:
+        """Like `hint`, but never prefer an endpoint that has failed since it last responded."""
+        endpoint = self._configured.get(leader) or self._advertised.get(leader)
+        if endpoint is not None and not self._health.has_failed(endpoint):
+            self._health.hint(endpoint)
+
+    def is_configured(self, endpoint: str) -> bool:
+        """Return whether the endpoint is in the profile, and so could be misconfigured."""
+        return endpoint in self._configured.values()
+
+
+@dataclass(frozen=True, slots=True)
+class Route:
+    """The voters' or the officers' endpoints, with their health and channels."""
+
+    health: EndpointHealth
+    channels: ChannelPool
+    discovery: Discovery
 
 
 class Routes:
-    """The routes to one cluster, each made when it is first needed."""
+    """The routes to one cluster, each created on first use."""
 
     def __init__(self, profile: Profile) -> None:
         self._profile = profile
@@ -22,30 +94,30 @@ class Routes:
         self._logins: dict[bytes | None, Route] = {}
 
     def clients(self) -> Route:
-        """Return the route for everyone: server certificates only, or plaintext in lab mode."""
+        """Return the voters' route: server certificates only, or plaintext in lab mode."""
         if self._clients is None:
-            tls = None if self._profile.lab else credentials(self._profile, None)
+            tls = None if self._profile.lab else load_tls(self._profile, None)
             endpoints = {node.name: node.client for node in self._profile.nodes}
             self._clients = _route(endpoints, tls, self._profile)
         return self._clients
 
     def logins(self) -> Mapping[bytes | None, Route]:
-        """Return the routes for logins, by what the cluster is called there; None in lab mode.
+        """Return the login routes by CA key hash, which is None in lab mode.
 
-        While one CA takes the place of another a profile has both. Whoever is reached by the route
-        of one has proven to be of that one, so a signature may name it.
+        During a CA rotation a profile has two CAs. Each route trusts only one, so a login signature
+        can safely name the CA of the node that it goes to.
         """
         if not self._logins:
-            profiles = {None: self._profile} if self._profile.lab else by_authority(self._profile)
+            profiles = {None: self._profile} if self._profile.lab else profiles_by_ca(self._profile)
             for name, profile in profiles.items():
                 alone = profile is self._profile
                 self._logins[name] = self.clients() if alone else Routes(profile).clients()
         return self._logins
 
     def officers(self, *roles: OfficerRole) -> Route:
-        """Return the route for the first of `roles` whose certificate this profile has.
+        """Return the route for the first of `roles` whose certificate the profile has.
 
-        In lab mode anyone is an officer, at the clients' door. LocalError without a certificate.
+        In lab mode this is the voters' route. Raises LocalError without a certificate.
         """
         if self._profile.lab:
             return self.clients()
@@ -55,17 +127,17 @@ class Routes:
                     endpoints = {n.name: n.officer for n in self._profile.nodes if n.officer}
                     if not endpoints:
                         raise LocalError("the profile names no officers' endpoints")
-                    tls = credentials(self._profile, officer)
+                    tls = load_tls(self._profile, officer)
                     self._officers[role] = _route(endpoints, tls, self._profile)
                 return self._officers[role]
         raise LocalError(
-            f"this is the {roles[0]}'s business; use a --cluster folder with that certificate"
+            f"this needs the {roles[0]}'s certificate; use a --cluster folder that has it"
         )
 
-    def best_informed(self) -> Route:
-        """Return an officer's route, who is told all, or everyone's if there is no such way."""
+    def most_privileged(self, roles: Sequence[OfficerRole] = ("operator", "registrar")) -> Route:
+        """Return the route of the first of `roles` that the profile has, else the voters'."""
         try:
-            return self.officers("operator", "registrar")
+            return self.officers(*roles)
         except LocalError:
             return self.clients()
 
@@ -79,6 +151,6 @@ class Routes:
 def _route(endpoint_of: Mapping[str, str], tls: Tls | None, profile: Profile) -> Route:
     endpoints = list(endpoint_of.values())
     random.shuffle(endpoints)  # so that not everyone begins with the first node
-    channels = Channels(tls, typed=not profile.cluster_id)
-    memory = Memory(endpoints)
-    return Route(memory, channels, Whereabouts(endpoint_of, memory))
+    channels = ChannelPool(tls, typed=not profile.cluster_id)
+    health = EndpointHealth(endpoints)
+    return Route(health, channels, Discovery(endpoint_of, health))

@@ -1,0 +1,1 @@
+"""The methods of `AsyncClient`, one group a module."""

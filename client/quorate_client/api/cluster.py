@@ -1,0 +1,148 @@
+"""Operators' calls: membership changes and backups."""
+
+import os
+from collections.abc import Callable, Sequence
+from typing import Literal
+
+from quorate_client import validation
+from quorate_client.api.base import ClientBase
+from quorate_client.files.backup import Backup, BackupWriter
+from quorate_client.models import (
+    PutMember,
+    PutMemberOutcome,
+    RemovedMember,
+    RemoveMemberOutcome,
+    parse_outcome,
+)
+from quorate_client.transport.streams import InvalidResponse, download
+from quorate_proto.v1 import members_pb2 as pb
+from quorate_proto.v1.backup_pb2 import GetBackupRequest, GetBackupResponse
+from quorate_proto.v1.backup_pb2_grpc import BackupServiceStub
+from quorate_proto.v1.members_pb2 import Member
+from quorate_proto.v1.members_pb2_grpc import MemberServiceStub
+
+Purpose = Literal["add", "move", "replace"]
+_PURPOSES = {
+    "add": pb.PUT_MEMBER_PURPOSE_ADD,
+    "move": pb.PUT_MEMBER_PURPOSE_MOVE,
+    "replace": pb.PUT_MEMBER_PURPOSE_REPLACE,
+}
+ATTEMPT_TIMEOUT_S, HEDGE_DELAY_S = 10.0, 4.0
+"""A node first probes every member and any new address, so hedging early would waste work."""
+
+
+class ClusterApi(ClientBase):
+    """Cluster membership and backups."""
+
+    async def list_members(self) -> Sequence[Member]:
+        """Return the members in name order, and which of them are voting members (operator)."""
+        answer = await self._new_call(attempt_timeout_s=ATTEMPT_TIMEOUT_S).run(
+            self._routes.officers("operator"),
+            lambda channel: MemberServiceStub(channel).ListMembers,
+            pb.ListMembersRequest(),
+            mutates=False,
+            hedge_delay_s=HEDGE_DELAY_S,
+        )
+        return tuple(answer.members)
+
+    async def put_member(  # noqa: PLR0913 - a member has that many addresses
+        self,
+        name: str,
+        purpose: Purpose,
+        *,
+        client: str = "",
+        officer: str = "",
+        peer: str = "",
+        even_unreachable: bool = False,
+    ) -> PutMember:
+        """Add a member, move it, or replace its disk (operator).
+
+        `client`, `officer` and `peer` are its host:port addresses for voters, officers and other
+        members. A moved or replaced member keeps any address that you omit. The change is refused
+        if the members cannot reach `peer`, unless `even_unreachable` is set.
+        """
+        if purpose not in _PURPOSES:
+            raise ValueError(f"purpose must be one of {', '.join(_PURPOSES)}, not {purpose!r}")
+        member = pb.Member(
+            name=validation.text(name, "name"),
+            client_endpoint=client,
+            officer_endpoint=officer,
+            peer_endpoint=peer,
+        )
+        call = self._new_call(attempt_timeout_s=ATTEMPT_TIMEOUT_S)
+        answer = await call.run(
+            self._routes.officers("operator"),
+            lambda channel: MemberServiceStub(channel).PutMember,
+            pb.PutMemberRequest(
+                member=member,
+                purpose=_PURPOSES[purpose],
+                accepted=[pb.RISK_UNREACHABLE] if even_unreachable else [],
+                request_id=call.request_id,
+            ),
+            mutates=True,
+            hedge_delay_s=HEDGE_DELAY_S,
+        )
+        outcome = parse_outcome(PutMemberOutcome, answer.outcome, call.request_id)
+        return PutMember(outcome, answer.members, answer.reason)
+
+    async def remove_member(
+        self, name: str, *, even_without_majority: bool = False
+    ) -> RemovedMember:
+        """Remove a member, whose node then stops (operator).
+
+        The change is refused unless a majority of the remaining members responds. If you override
+        that with `even_without_majority`, no ballot is accepted until a majority is back.
+        """
+        call = self._new_call(attempt_timeout_s=ATTEMPT_TIMEOUT_S)
+        answer = await call.run(
+            self._routes.officers("operator"),
+            lambda channel: MemberServiceStub(channel).RemoveMember,
+            pb.RemoveMemberRequest(
+                name=validation.text(name, "name"),
+                accepted=[pb.RISK_NO_MAJORITY] if even_without_majority else [],
+                request_id=call.request_id,
+            ),
+            mutates=True,
+            hedge_delay_s=HEDGE_DELAY_S,
+        )
+        outcome = parse_outcome(RemoveMemberOutcome, answer.outcome, call.request_id)
+        return RemovedMember(outcome, answer.members, answer.reason)
+
+    async def backup(
+        self, file: str | os.PathLike[str], *, progress: Callable[[int], None] | None = None
+    ) -> Backup:
+        """Write a backup of the whole cluster to a file, atomically (operator).
+
+        `progress` receives the number of bytes so far, which drops if the download restarts at
+        another node. The client's `timeout_s` limits the time without progress.
+        """
+        path = validation.path(file, "file")
+        self._check_open()
+        route = self._routes.officers("operator")
+        with BackupWriter(path, self._profile.former_ids) as writer:
+
+            def on_part(part: GetBackupResponse) -> bool:
+                match part.WhichOneof("part"):
+                    case "header":
+                        part.header.authorities = self._profile.all_cas
+                        writer.begin(part.header)
+                    case "state":
+                        writer.add(part.state)
+                    case "files":
+                        writer.add_files(part.files)
+                    case "end" if writer.is_complete(part.end):
+                        return True
+                    case _:
+                        raise InvalidResponse("the backup does not match the checksum that it sent")
+                if progress is not None:
+                    progress(writer.written_bytes)
+                return False
+
+            await download(
+                route,
+                lambda channel: BackupServiceStub(channel).GetBackup,
+                GetBackupRequest(with_files=True),
+                on_part,
+                timeout_s=self._timeout_s,
+            )
+            return writer.finish()

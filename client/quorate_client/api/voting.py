@@ -1,0 +1,460 @@
+"""Voters' calls: logins, casting and checking ballots, creating elections and reading results."""
+
+import asyncio
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, field
+from datetime import UTC, datetime
+from itertools import islice
+from typing import NamedTuple
+
+from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
+
+from quorate_client import validation
+from quorate_client.api.base import ClientBase, Listing
+from quorate_client.api.elections import (
+    RegistrarCreation,
+)
+from quorate_client.errors import (
+    LocalError,
+    NotDone,
+    QuorateError,
+    Unauthenticated,
+    Unknown,
+)
+from quorate_client.models import (
+    CastBallot,
+    CastBallotOutcome,
+    CheckBallotOutcome,
+    CheckedBallot,
+    CreateElectionOutcome,
+    ExtendElectionOutcome,
+    GetResultsOutcome,
+    Results,
+    Vote,
+)
+from quorate_client.tokens import Credential, VoterKey, look_up_code, redeem_challenge
+from quorate_client.transport.call import Call
+from quorate_client.transport.streams import Items, exchange
+from quorate_client.validation import new_request_id
+from quorate_proto.signing.confusables import lookalikes
+from quorate_proto.v1 import ballot_pb2, election_pb2
+from quorate_proto.v1.auth_pb2 import GetChallengeResponse
+from quorate_proto.v1.ballot_pb2_grpc import BallotServiceStub
+from quorate_proto.v1.election_pb2 import (
+    Election,
+)
+from quorate_proto.v1.election_pb2_grpc import ElectionServiceStub
+
+# Rejections that may not hold later, because the roll and the elections change.
+TRANSIENT_REJECTIONS = {
+    CastBallotOutcome.INVALID_TOKEN,
+    CastBallotOutcome.ELECTION_NOT_FOUND,
+    CastBallotOutcome.GROUP_NOT_ALLOWED,
+    CastBallotOutcome.ELECTION_NOT_OPEN,
+}
+_RESULTS_PENDING = {GetResultsOutcome.ELECTION_OPEN, GetResultsOutcome.COUNTING}
+_NOT_FOUND = {CheckBallotOutcome.NOT_COUNTED, CheckBallotOutcome.NOT_COUNTED_YET}
+FIRST_POLL_S = 0.2
+MAX_POLL_S = 5.0  # someone may extend the election, and this machine's clock may be wrong
+
+
+MAX_BATCH_BALLOTS = 2000  # ballots whose voters log in before any of them is cast
+MAX_CONCURRENT_LOGINS = 16  # as many as a node handles at once
+
+
+@dataclass(frozen=True, slots=True)
+class Ballot:
+    """A ballot for `cast_ballots`, with either `choice` or `vote`.
+
+    Attributes:
+        election: the election's name.
+        by: the voter's key or token.
+        choice: the name of one choice.
+        vote: the answers to all questions, as for `cast_vote`.
+        request_id: the idempotency key. Reuse it to repeat the ballot.
+    """
+
+    election: str
+    by: Credential
+    choice: str = ""
+    vote: Vote | None = None
+    request_id: bytes = field(default_factory=new_request_id)
+
+
+class VotingApi(RegistrarCreation):
+    """Voters' calls: one at a time, or many ballots over one stream for polling stations."""
+
+    async def authenticate(self, voter: str, key: Ed25519PrivateKey) -> bytes:
+        """Return a token for the voter. It is cached until five minutes before it expires."""
+        by = VoterKey(voter, key)
+        return await self._tokens.get(self._new_call(), by)
+
+    async def cast_ballot(
+        self,
+        election: str,
+        choice: str,
+        *,
+        by: Credential,
+        request_id: bytes | None = None,
+        repeated: bool = True,
+    ) -> CastBallot:
+        """Cast a ballot for one choice. Return the outcome, and a receipt if it is COUNTED.
+
+        After Unknown, repeat the call with the same `request_id`: the ballot is counted at most
+        once. Pass `repeated=False` if your `request_id` has never been sent.
+        """
+        request = ballot_pb2.CastBallotRequest(
+            election_name=validation.text(election, "election"),
+            choice=validation.text(choice, "choice"),
+        )
+        return await self._cast(by, self._new_call(request_id, repeated=repeated), request)
+
+    async def cast_vote(
+        self,
+        election: str,
+        vote: Vote,
+        *,
+        by: Credential,
+        request_id: bytes | None = None,
+        repeated: bool = True,
+    ) -> CastBallot:
+        """Cast a ballot that answers every question in order. Otherwise like `cast_ballot`.
+
+        Choices are numbered from 0. An answer is `[]` for blank, ascending choices such as `[0,
+        3]`, a ranking such as `[[2], [0, 1]]` with the best first, or one score per choice with -1
+        for none.
+        """
+        request = ballot_pb2.CastBallotRequest(
+            election_name=validation.text(election, "election"), vote=validation.json(vote, "vote")
+        )
+        return await self._cast(by, self._new_call(request_id, repeated=repeated), request)
+
+    async def check_ballot(self, election: str, *, voter: str, ballot_id: bytes) -> CheckedBallot:
+        """Check whether a ballot was counted. `ballot_id` is the request id it was cast with.
+
+        NOT_COUNTED is final, because the election is closed. After NOT_COUNTED_YET a request may
+        still be in flight: cast the ballot again with its id, or check again after the end.
+        """
+        request = ballot_pb2.CheckBallotRequest(
+            election_name=validation.text(election, "election"),
+            ballot_id=validation.request_id(ballot_id, "ballot_id"),
+        )
+        answer = ballot_pb2.CheckBallotResponse(outcome=ballot_pb2.CHECK_BALLOT_OUTCOME_NOT_COUNTED)
+        for name in lookalikes(validation.text(voter, "voter")):
+            if answer.outcome in _NOT_FOUND:
+                request.voter_name = name
+                answer = await self._query(lambda c: BallotServiceStub(c).CheckBallot, request)
+        outcome = CheckBallotOutcome(answer.outcome)
+        return CheckedBallot(outcome, answer.receipt, answer.annulled_because)
+
+    async def create_election(  # noqa: PLR0913 - an election has that many properties
+        self,
+        name: str,
+        *,
+        groups: Sequence[str],
+        choices: Sequence[str],
+        end_time: datetime,
+        by: Credential,
+        request_id: bytes | None = None,
+    ) -> CreateElectionOutcome:
+        """Create an election for the voters of `groups` that ends at `end_time`.
+
+        A voter who may not create elections can do so with the registrar's key in the profile.
+        """
+        request = election_pb2.CreateElectionRequest(
+            name=validation.text(name, "name"),
+            groups=validation.texts(groups, "groups"),
+            choices=validation.texts(choices, "choices"),
+            end_time=validation.timestamp(end_time, "end_time"),
+        )
+        outcome, _ = await self._send_as(
+            by,
+            self._new_call(request_id),
+            lambda channel: ElectionServiceStub(channel).CreateElection,
+            request,
+            CreateElectionOutcome,
+        )
+        if outcome is CreateElectionOutcome.NOT_A_CREATOR and self._holds_registrar_key():
+            return await self._create_as_registrar(request, self._tokens.owner(request.token))
+        return outcome
+
+    async def find_warnings(
+        self, *, groups: Sequence[str], choices: Sequence[str], by: Credential | None = None
+    ) -> Sequence[str]:
+        """Return warnings about likely typos in an election, before you create it.
+
+        `by` is the voter who will create it, or None for an officer.
+        """
+        call = self._new_call()
+        request = election_pb2.FindSlipsRequest(
+            groups=validation.texts(groups, "groups"), choices=validation.texts(choices, "choices")
+        )
+        if by is not None:
+            request.token = by if isinstance(by, bytes) else await self._tokens.get(call, by)
+        answer = await call.run(
+            self._route_for(as_officer=by is None),
+            lambda channel: ElectionServiceStub(channel).FindSlips,
+            request,
+            mutates=False,
+        )
+        return tuple(answer.warnings)
+
+    async def extend_election(
+        self, name: str, *, end_time: datetime, by: Credential, request_id: bytes | None = None
+    ) -> ExtendElectionOutcome:
+        """Postpone the end of an open election that the voter created."""
+        request = election_pb2.ExtendElectionRequest(
+            name=validation.text(name, "name"), end_time=validation.timestamp(end_time, "end_time")
+        )
+        outcome, _ = await self._send_as(
+            by,
+            self._new_call(request_id),
+            lambda channel: ElectionServiceStub(channel).ExtendElection,
+            request,
+            ExtendElectionOutcome,
+        )
+        return outcome
+
+    async def get_election(self, name: str, *, as_officer: bool = False) -> Election:
+        """Return an election, whose `state` is an ElectionState. Raises NotFound.
+
+        With `as_officer`, the turnout is included even if voters may not see it yet.
+        """
+        return (await self._get_election(name, as_officer=as_officer)).election
+
+    def list_elections(self, *, page_size: int = 100) -> Listing[Election]:
+        """Return every election, in name order."""
+        size = validation.page_size(page_size)
+
+        async def fetch(token: str) -> tuple[Sequence[Election], str]:
+            page = await self._query(
+                lambda channel: ElectionServiceStub(channel).ListElections,
+                election_pb2.ListElectionsRequest(page_size=size, page_token=token),
+            )
+            return page.elections, page.next_page_token
+
+        return Listing(fetch)
+
+    async def get_results(self, name: str) -> Results:
+        """Return an election's results, if they are AVAILABLE."""
+        answer = await self._query(
+            lambda channel: ElectionServiceStub(channel).GetResults,
+            election_pb2.GetResultsRequest(name=validation.text(name, "name")),
+        )
+        outcome = GetResultsOutcome(answer.outcome)
+        details = answer.annulled_because, answer.result, answer.waits_for
+        return Results(outcome, answer.counts, *details, dict(answer.casting_votes))
+
+    async def wait_results(self, name: str) -> Results:
+        """Wait until an election has ended and is counted, then return its results."""
+        poll_s = FIRST_POLL_S
+        while True:
+            results = await self.get_results(name)
+            if results.outcome not in _RESULTS_PENDING:
+                return results
+            end_time = (await self.get_election(name)).end_time.ToDatetime(UTC)
+            left_s = (end_time - datetime.now(UTC)).total_seconds()
+            poll_s = min(left_s, MAX_POLL_S) if left_s > 0 else min(2 * poll_s, MAX_POLL_S)
+            await asyncio.sleep(max(poll_s, FIRST_POLL_S))
+
+    async def _cast(
+        self, by: Credential, call: Call, request: ballot_pb2.CastBallotRequest
+    ) -> CastBallot:
+        outcome, answer = await self._send_as(
+            by,
+            call,
+            lambda channel: BallotServiceStub(channel).CastBallot,
+            request,
+            CastBallotOutcome,
+        )
+        if call.may_still_apply and outcome in TRANSIENT_REJECTIONS:
+            raise Unknown(
+                f"{outcome}, but an earlier attempt may yet be carried out", call.request_id
+            )
+        return CastBallot(outcome, answer.receipt, answer.annulled_because, answer.flaw)
+
+    async def cast_ballots(
+        self,
+        ballots: Sequence[Ballot],
+        *,
+        repeated: bool = False,
+        on_result: Callable[[int, CastBallot], None] | None = None,
+        told: Callable[[int, CastBallot], None] | None = None,
+    ) -> list[CastBallot]:
+        """Cast many ballots over one stream. Return their results in the same order.
+
+        A voter with a wrong key gets INVALID_TOKEN and does not delay the others. After Unknown or
+        NotDone, pass the same ballots again, or only the unanswered ones. Each is counted at most
+        once and gets its first result.
+
+        Args:
+            ballots: of any voters, in any elections.
+            repeated: whether they may have been sent before. If so, no failure is definite.
+            on_result: called with each ballot's index and result, as it arrives.
+            told: an earlier name of `on_result`.
+        """
+        self._check_open()
+        requests = [_request_for(ballot) for ballot in ballots]
+        answers = list[CastBallot]()
+        for first in range(0, len(ballots), MAX_BATCH_BALLOTS):
+            batch = slice(first, first + MAX_BATCH_BALLOTS)
+            repeated = repeated or first > 0
+            tokens = await self._log_in_all(ballots[batch], repeated=repeated)
+            for request, token in zip(requests[batch], tokens, strict=True):
+                request.token = token
+            items = _items(requests[batch], repeated=repeated)
+            async for response in exchange(
+                self._routes.clients(),
+                lambda channel: BallotServiceStub(channel).CastBallots,
+                items,
+                timeout_s=self._timeout_s,
+            ):
+                in_doubt = len(answers) - first < items.in_doubt
+                answer = await self._resolve(ballots[len(answers)], response, in_doubt=in_doubt)
+                answers.append(answer)
+                if callback := on_result or told:
+                    callback(len(answers) - 1, answers[-1])
+        return answers
+
+    async def _log_in_all(self, ballots: Sequence[Ballot], *, repeated: bool) -> list[bytes]:
+        """Return each ballot's token, or empty bytes where the login was refused."""
+        tokens = {ballot.by: b"" for ballot in ballots if isinstance(ballot.by, VoterKey)}
+        waiting = iter(list(tokens))
+
+        async def work() -> None:
+            for voter in waiting:
+                try:
+                    tokens[voter] = await self._tokens.get(self._new_call(), voter)
+                except Unauthenticated:
+                    continue
+
+        try:
+            await asyncio.gather(*(work() for _ in islice(tokens, MAX_CONCURRENT_LOGINS)))
+        except NotDone as error:
+            if not repeated:
+                raise
+            message = f"it may have been done before or not ({error}); repeat the call"
+            raise Unknown(message, ballots[0].request_id) from error
+        return [by if isinstance(by, bytes) else tokens[by] for by in (b.by for b in ballots)]
+
+    async def _resolve(
+        self, ballot: Ballot, response: ballot_pb2.CastBallotResponse, *, in_doubt: bool
+    ) -> CastBallot:
+        """Return a ballot's result, casting it again if its token had expired.
+
+        `in_doubt` means that an unresponsive node may still cast it. Raises Unknown.
+        """
+        outcome = CastBallotOutcome(response.outcome)
+        if outcome is CastBallotOutcome.INVALID_TOKEN and isinstance(ballot.by, VoterKey):
+            try:
+                token, _ = await self._tokens.request_new(self._new_call(), ballot.by)
+                return await self._cast(
+                    token, self._new_call(ballot.request_id), _request_for(ballot)
+                )
+            except Unauthenticated:
+                pass
+            except NotDone as error:
+                message = f"it may have been done before or not ({error}); repeat the call"
+                raise Unknown(message, ballot.request_id) from error
+        if in_doubt and outcome in TRANSIENT_REJECTIONS:
+            message = f"{outcome}, but an earlier attempt may yet be carried out; repeat the call"
+            raise Unknown(message, ballot.request_id)
+        if response.refused_because:  # every node would refuse it; newer ones have other limits
+            outcome = CastBallotOutcome.VOTE_INVALID
+        problem = response.flaw or response.refused_because
+        return CastBallot(outcome, response.receipt, response.annulled_because, problem)
+
+    # Names of earlier releases.
+    find_slips = find_warnings
+
+
+def _request_for(ballot: Ballot) -> ballot_pb2.CastBallotRequest:
+    return ballot_pb2.CastBallotRequest(
+        request_id=validation.request_id(ballot.request_id, "request_id"),
+        election_name=validation.text(ballot.election, "election"),
+        choice=validation.text(ballot.choice, "choice"),
+        vote=b"" if ballot.vote is None else validation.json(ballot.vote, "vote"),
+    )
+
+
+def _items(
+    requests: Sequence[ballot_pb2.CastBallotRequest], *, repeated: bool
+) -> Items[
+    ballot_pb2.CastBallotsRequest, ballot_pb2.CastBallotsResponse, ballot_pb2.CastBallotResponse
+]:
+    return Items(
+        [request.ByteSize() for request in requests],
+        lambda first, end: ballot_pb2.CastBallotsRequest(ballots=requests[first:end]),
+        lambda message: message.answers,
+        lambda index: requests[index].request_id,
+        repeated=repeated,
+    )
+
+
+class Login(NamedTuple):
+    """A voter's token, to pass as `by=`, and its expiry time."""
+
+    token: bytes
+    ends: datetime
+
+
+class Challenge(NamedTuple):
+    """A login challenge; see `quorate_proto.signing.login.login_message`.
+
+    `authority` identifies the cluster in the signed message, and is None in lab mode. `challenge`
+    has 32 bytes and is valid for a minute.
+    """
+
+    authority: bytes | None
+    challenge: bytes
+
+
+class LoginApi(ClientBase):
+    """Uncached logins on behalf of voters, for a web server. Mix it into an `AsyncClient`.
+
+    The voter's key may be in this process, or only in their browser. In that case the browser signs
+    the challenge, and the key never leaves it.
+    """
+
+    async def log_in(self, by: VoterKey) -> Login:
+        """Return a new token. Unlike `authenticate`, this does not cache it."""
+        return _login(*await self._tokens.request_new(self._new_call(), by))
+
+    async def get_challenge(self, voter: str) -> Challenge:
+        """Return a challenge for the voter to sign. Pass it to `log_in_signed` within a minute."""
+        challenge, _ = await self.get_challenge_by_code(voter, b"")
+        return challenge
+
+    async def get_challenge_by_code(
+        self, voter: str, lookup: bytes
+    ) -> tuple[Challenge, GetChallengeResponse]:
+        """Like `get_challenge`, for the voter whose code has this lookup key.
+
+        If the response has no `voter_name`, nobody was found, and the challenge is for `voter`.
+        """
+        name, call = validation.text(voter, "voter"), self._new_call()
+        errors: list[QuorateError] = []
+        for authority, route in self._routes.logins().items():
+            try:
+                found = await look_up_code(call, route, name, lookup)
+                return Challenge(authority, found.challenge), found
+            except (LocalError, Unauthenticated) as error:
+                errors.append(error)
+        raise errors[0]
+
+    async def log_in_signed(self, voter: str, given: Challenge, signature: bytes) -> Login:
+        """Exchange a signed challenge for a token. Raises Unauthenticated.
+
+        `given` is from `get_challenge` for the same voter, who signed it with their login key.
+        """
+        name = validation.text(voter, "voter")
+        route = self._routes.logins().get(given.authority)
+        if route is None:
+            raise NotDone("the cluster has another certificate authority since; try again")
+        return _login(
+            *await redeem_challenge(self._new_call(), route, name, given.challenge, signature)
+        )
+
+
+def _login(token: bytes, end_s: float) -> Login:
+    return Login(token, datetime.fromtimestamp(end_s, UTC))

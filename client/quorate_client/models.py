@@ -1,0 +1,494 @@
+"""The outcomes and results that client methods return, and the election that an officer specifies.
+
+Outcomes have the numbers of `quorate.v1`, so each equals its generated constant. An outcome that
+only a newer cluster knows is named OUTCOME_n. In every result, `annulled_because` is the officer's
+reason if the election is annulled, and empty otherwise.
+"""
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from datetime import datetime
+from enum import IntEnum
+from typing import Self, TypeVar
+
+from quorate_client.errors import Unknown
+from quorate_counting.decision import check_quorum
+from quorate_counting.definition import Definition
+from quorate_counting.result import QuorumCheck
+from quorate_counting.rules import Headcount
+from quorate_proto.v1.ballot_pb2 import Receipt
+from quorate_proto.v1.election_pb2 import ChoiceCount, Election
+from quorate_proto.v1.members_pb2 import Member
+from quorate_record.formats.signed_messages import Signer
+
+
+class Outcome(IntEnum):
+    """An outcome number that prints as its name."""
+
+    def __eq__(self, other: object) -> bool:
+        """Compare numbers. Declared so that type checkers allow comparison with `quorate.v1`."""
+        return int(self) == other
+
+    __hash__ = IntEnum.__hash__
+
+    def __str__(self) -> str:
+        return self.name
+
+    def __format__(self, specification: str) -> str:
+        return format(self.name, specification)
+
+    @classmethod
+    def _missing_(cls, value: object) -> Self | None:
+        if not isinstance(value, int):
+            return None
+        newer = int.__new__(cls, value)
+        newer._name_, newer._value_ = f"OUTCOME_{value}", value
+        return newer
+
+
+class CastBallotOutcome(Outcome):
+    """Whether a ballot was counted, or why not."""
+
+    COUNTED = 1
+    INVALID_TOKEN = 2
+    ELECTION_NOT_FOUND = 3
+    GROUP_NOT_ALLOWED = 4
+    ELECTION_CLOSED = 5
+    ALREADY_CAST = 6
+    CHOICE_NOT_FOUND = 7
+    ELECTION_ANNULLED = 8
+    ELECTION_NOT_OPEN = 9
+    VOTE_INVALID = 10
+
+
+class CheckBallotOutcome(Outcome):
+    """Whether a ballot is counted. NOT_COUNTED is final, NOT_COUNTED_YET is not."""
+
+    COUNTED = 1
+    ELECTION_NOT_FOUND = 2
+    NOT_COUNTED = 3
+    NOT_COUNTED_YET = 4
+    ELECTION_ANNULLED = 5
+    REPLACED = 6
+
+
+class CreateElectionOutcome(Outcome):
+    """Whether an election was created."""
+
+    CREATED = 1
+    INVALID_TOKEN = 2
+    GROUPS_OR_CHOICES_MISSING = 3
+    NAME_INVALID = 4
+    GROUPS_INVALID = 5
+    CHOICES_INVALID = 6
+    END_TIME_INVALID = 7
+    NAME_TAKEN = 8
+    TOO_MANY_ELECTIONS = 9
+    NOT_A_CREATOR = 10
+    BALLOT_PAPER_TOO_LARGE = 11
+    TOO_MANY_OPEN = 12
+    TOO_MANY_OF_CREATOR = 13
+    TOO_MUCH_TEXT_OF_CREATOR = 14
+    TOO_MUCH_TEXT = 15
+    WITHDRAWN = 16
+    REQUEST_ID_REUSED = 17
+
+
+class ExtendElectionOutcome(Outcome):
+    """Whether an election's end was postponed."""
+
+    EXTENDED = 1
+    INVALID_TOKEN = 2
+    ELECTION_NOT_FOUND = 3
+    NOT_CREATOR = 4
+    ELECTION_CLOSED = 5
+    END_TIME_INVALID = 6
+    END_TIME_NOT_LATER = 7
+    TOO_MANY_EXTENSIONS = 8
+    ELECTION_ANNULLED = 9
+
+
+class ElectionState(Outcome):
+    """The `state` of an Election."""
+
+    OPEN = 1
+    CLOSED = 2
+    ANNULLED = 3
+    ANNOUNCED = 4
+    PUBLISHED = 5
+
+
+class GetResultsOutcome(Outcome):
+    """Whether there are results."""
+
+    AVAILABLE = 1
+    ELECTION_NOT_FOUND = 2
+    ELECTION_OPEN = 3
+    ELECTION_ANNULLED = 4
+    COUNTING = 5
+    NOT_PUBLISHED = 6
+    BEING_OPENED = 7
+
+
+class WithdrawElectionOutcome(Outcome):
+    """Whether an election was deleted or annulled."""
+
+    WITHDRAWN = 1
+    ANNULLED = 2
+    REASON_INVALID = 3
+    ELECTION_NOT_FOUND = 4
+    ALREADY_ANNULLED = 5
+    REQUEST_ID_REUSED = 6
+
+
+class ActionOutcome(Outcome):
+    """Whether an officer's signed action was applied, or why not."""
+
+    DONE = 1
+    ANNULLED = 2
+    ID_TAKEN = 3
+    LOG_FULL = 4
+    ELECTION_NOT_FOUND = 5
+    ELECTION_ANNULLED = 6
+    ELECTION_CLOSED = 7
+    ELECTION_OPEN = 8
+    NOT_BY_HAND = 9
+    NAME_TAKEN = 10
+    DRAFT_NOT_FOUND = 11
+    DRAFT_CHANGED = 12
+    TOO_MANY_DRAFTS = 13
+    END_TIME_INVALID = 14
+    END_TIME_PASSED = 15
+    END_TIME_NOT_LATER = 16
+    TOO_MANY_EXTENSIONS = 17
+    VOTER_NOT_FOUND = 18
+    TOO_MANY_ELECTIONS = 19
+    TOO_MUCH_TEXT = 20
+    ROLL_DIFFERS = 21
+    ACT_REFUSED = 22
+    QUESTION_NOT_FOUND = 23
+    NOT_A_CANDIDATE = 24
+    ALREADY_WITHDRAWN = 25
+    NOT_TIED = 26
+    CASTING_VOTE_GIVEN = 27
+
+
+class SetCreatorsOutcome(Outcome):
+    """Whether the groups that may create elections were set."""
+
+    SET = 1
+    GROUPS_INVALID = 2
+
+
+class RegisterVoterOutcome(Outcome):
+    """Whether a voter is on the roll now."""
+
+    REGISTERED = 1
+    REPLACED = 2
+    NAME_INVALID = 3
+    GROUP_INVALID = 4
+    PUBLIC_KEY_INVALID = 5
+    ROLL_FULL = 6
+    REQUEST_ID_REUSED = 7
+    ON_SIGNED_ROLL = 8
+    NAME_TAKEN = 9
+
+
+class UnregisterVoterOutcome(Outcome):
+    """Whether a voter was removed from the roll."""
+
+    UNREGISTERED = 1
+    VOTER_NOT_FOUND = 2
+    ON_SIGNED_ROLL = 3
+
+
+class PutRollBatchOutcome(Outcome):
+    """Whether a signed batch of roll changes was applied, or why not."""
+
+    DONE = 1
+    CLUSTER_DIFFERS = 2
+    SEQ_TAKEN = 3
+    SIGNATURE_INVALID = 4
+    ACT_INVALID = 5
+    GROUP_INVALID = 6
+    WEIGHT_INVALID = 7
+    NUMBER_TAKEN = 8
+    NUMBER_UNKNOWN = 9
+    NAME_INVALID = 10
+    NAME_TAKEN = 11
+    KEYS_ARE_HERS = 12
+    VERSION_WRONG = 13
+    PUBLIC_KEY_INVALID = 14
+    KEY_TAKEN = 15
+    ROLL_FULL = 16
+    ROLL_FROZEN = 17
+    HAS_CAST = 18
+    HAS_OWN_KEYS = KEYS_ARE_HERS
+    """The voter has made their own keys. The name is printed as KEYS_ARE_HERS."""
+
+
+class ReplaceMyKeysOutcome(Outcome):
+    """Whether a voter's keys were replaced."""
+
+    REPLACED = 1
+    NUMBER_UNKNOWN = 2
+    VERSION_WRONG = 3
+    TOO_MANY_KEYS = 4
+    PUBLIC_KEY_INVALID = 5
+    KEY_TAKEN = 6
+    SIGNATURE_INVALID = 7
+    ROLL_FULL = 8
+    ROLL_FROZEN = 9
+
+
+class PutMemberOutcome(Outcome):
+    """Whether a member was added, moved or replaced."""
+
+    PUT = 1
+    UNCHANGED = 2
+    MEMBER_NOT_FOUND = 3
+    ELSEWHERE = 4
+    ADDRESS_TAKEN = 5
+    TOO_MANY_MEMBERS = 6
+    STILL_RUNNING = 7
+    UNREACHABLE = 8
+
+
+class RemoveMemberOutcome(Outcome):
+    """Whether a member was removed."""
+
+    REMOVED = 1
+    MEMBER_NOT_FOUND = 2
+    LAST_MEMBER = 3
+    NO_MAJORITY = 4
+
+
+T = TypeVar("T", bound=Outcome)
+
+
+def parse_outcome(kind: type[T], number: int, request_id: bytes) -> T:
+    """Return the outcome with this number. Raises Unknown if the response had none."""
+    if number == 0:  # in proto3, the same as an unset field
+        raise Unknown("the node answered without an outcome; repeat it", request_id)
+    return kind(number)
+
+
+Vote = Sequence[Sequence[int] | Sequence[Sequence[int]]]
+"""The answers to all questions of an election, in their order; see `AsyncClient.cast_vote`."""
+
+
+@dataclass(frozen=True, slots=True)
+class CastBallot:
+    """The result of casting a ballot. `receipt` is empty unless the outcome is COUNTED.
+
+    `flaw` is the same as `error`.
+    """
+
+    outcome: CastBallotOutcome
+    receipt: Receipt
+    annulled_because: str = ""
+    flaw: str = ""
+
+    @property
+    def error(self) -> str:
+        """The invalid answer and the reason, if the outcome is VOTE_INVALID."""
+        return self.flaw
+
+
+@dataclass(frozen=True, slots=True)
+class CheckedBallot:
+    """Whether a ballot is counted; `receipt` is empty unless the outcome is COUNTED."""
+
+    outcome: CheckBallotOutcome
+    receipt: Receipt
+    annulled_because: str = ""
+
+
+@dataclass(frozen=True, slots=True)
+class ElectionDetails:
+    """An election, its definition, and the cluster's time, by which it opens and ends.
+
+    `cluster_time` is None if a node of version 0.1 answered.
+    """
+
+    election: Election
+    definition: Definition
+    cluster_time: datetime | None
+
+    @property
+    def withdrawn(self) -> Mapping[str, tuple[int, ...]]:
+        """By question id, the numbers of the candidates who have withdrawn."""
+        return {key: tuple(each.choices) for key, each in self.election.withdrawn.items()}
+
+    @property
+    def quorums(self) -> Mapping[str, QuorumCheck]:
+        """By question id, the turnout against each quorum. Empty if the turnout is hidden."""
+        if not self.election.HasField("turnout"):
+            return {}
+        turnout = self.election.turnout
+        voted = Headcount(turnout.voted, turnout.voted_weight)
+        entitled = Headcount(turnout.eligible, turnout.eligible_weight)
+        return {
+            question.id: check_quorum(question.quorum, voted, entitled)
+            for question in self.definition.questions
+            if question.quorum is not None
+        }
+
+
+@dataclass(frozen=True, slots=True)
+class Results:
+    """An election's results, which are empty unless the outcome is AVAILABLE.
+
+    Attributes:
+        outcome: whether there are results.
+        counts: each choice with its count, in ballot order. Only for a single question.
+        annulled_because: the officer's reason, if the election is annulled.
+        result: the results of all questions as canonical JSON, identical on every node.
+        waits_for: the trustee who must open a sealed election next.
+        casting_votes: by question id, whether the chair decided a tied motion with yes. `result`
+            never changes, so it still says `tied`.
+    """
+
+    outcome: GetResultsOutcome
+    counts: Sequence[ChoiceCount]
+    annulled_because: str = ""
+    result: bytes = b""
+    waits_for: str = ""
+    casting_votes: Mapping[str, bool] = field(default_factory=dict[str, bool])
+
+
+@dataclass(frozen=True, slots=True)
+class ActionResult:
+    """The result of an officer's signed action.
+
+    `warnings` point out likely typos. If the outcome is ACT_REFUSED, `refused_because` names the
+    rule of sealed elections that the action breaks.
+    """
+
+    outcome: ActionOutcome
+    annulled_because: str = ""
+    warnings: Sequence[str] = ()
+    refused_because: str = ""
+
+
+@dataclass(frozen=True, slots=True)
+class AuditLogRow:
+    """An unverified audit log row as canonical JSON, and its signer's certificate (DER)."""
+
+    row: bytes
+    certificate: bytes = b""
+
+
+@dataclass(frozen=True, slots=True)
+class Withdrawal:
+    """The result of `withdraw_election`. `annulled_because` is the reason on record."""
+
+    outcome: WithdrawElectionOutcome
+    annulled_because: str = ""
+
+
+@dataclass(frozen=True, slots=True)
+class PutMember:
+    """The result of `put_member`: the current members, and the `reason` for a refusal."""
+
+    outcome: PutMemberOutcome
+    members: Sequence[Member]
+    reason: str = ""
+
+
+@dataclass(frozen=True, slots=True)
+class RemovedMember:
+    """The result of `remove_member`: the current members, and the `reason` for a refusal."""
+
+    outcome: RemoveMemberOutcome
+    members: Sequence[Member]
+    reason: str = ""
+
+
+class CastSealedBallotOutcome(Outcome):
+    """Whether a node accepted a sealed ballot, or why not."""
+
+    ACCEPTED = 1
+    ELECTION_NOT_FOUND = 2
+    ELECTION_ANNULLED = 3
+    SIGNATURE_INVALID = 4
+    NUMBER_UNKNOWN = 5
+    KEY_REPLACED = 6
+    GROUP_NOT_ALLOWED = 7
+    VOTE_INVALID = 8
+    ELECTION_CLOSED = 9
+    ELECTION_NOT_OPEN = 10
+    ALREADY_CAST = 11
+
+
+class SealedStage(Outcome):
+    """The stage that a sealed election has reached."""
+
+    ANNOUNCED = 1
+    READY = 2
+    OPEN = 3
+    CLOSED = 4
+    OPENING = 5
+    COUNTED = 6
+    PROVISIONAL = 7
+    FINAL = 8
+    ANNULLED = 9
+
+
+DAY_S = 86_400
+
+
+@dataclass(frozen=True, slots=True)
+class SealedTerms:
+    """The settings of a sealed election. Waiting periods are in seconds.
+
+    `trustees` are in opening order. `reissues` limits the lost letters that may be replaced while
+    the roll is frozen; None means 2% of the roll, and at least 5. `page` is the hash of the voting
+    page, or empty if that is published later. `key_holder` is "officer" if the officer's machine is
+    the only trustee; `trustees` is then empty. `held_by_officer` has the defaults for that.
+    """
+
+    trustees: tuple[str, ...]
+    auditors: tuple[Signer, ...] = ()
+    complaints: int = 7 * DAY_S
+    late_roll: bool = False
+    min_cast: int = 5
+    min_class: int = 20
+    opening_days: int = 7
+    page: bytes = b""
+    reissues: int | None = None
+    small: str = "withhold"
+    wait_board: int = DAY_S
+    wait_last: int = DAY_S
+    key_holder: str = ""
+
+    @classmethod
+    def held_by_officer(cls) -> "SealedTerms":
+        """Return the default settings of an election whose key the officer holds."""
+        return cls(
+            trustees=(),
+            key_holder="officer",
+            complaints=0,
+            min_cast=3,
+            min_class=3,
+            wait_board=0,
+            wait_last=0,
+        )
+
+
+@dataclass(frozen=True, slots=True)
+class WrittenElection:
+    """An election's name and definition, and its `sealed` settings if it is sealed.
+
+    `attachments` has the photos and long statements to upload with it, by hash.
+    `ignores_weights` says that its file has `weighted = false`, which a definition cannot tell from
+    the default.
+    """
+
+    name: str
+    definition: Definition
+    sealed: SealedTerms | None = None
+    attachments: Mapping[str, bytes] = field(
+        default_factory=dict[str, bytes], compare=False, repr=False
+    )
+    ignores_weights: bool = field(default=False, compare=False, repr=False)

@@ -1,1 +1,0 @@
-"""Letters to voters, out of the registrar's list: pages to print, and a table to merge."""

@@ -1,0 +1,261 @@
+"""Officers' and trustees' calls for sealed elections: setup, and uploading openings.
+
+An action's id is derived from its content, so every step is idempotent. It may be repeated on any
+machine until it is known to be done.
+"""
+
+import time
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
+from hashlib import sha256
+from unicodedata import normalize
+
+from cryptography import x509
+from cryptography.hazmat.primitives.serialization import Encoding
+from grpc import aio
+
+from quorate_client import validation
+from quorate_client.api.admin import AdminApi
+from quorate_client.api.audit_log import AuditLogApi, AuditLogReader, load_authorities
+from quorate_client.api.elections import ElectionQueries
+from quorate_client.api.roll import RollApi
+from quorate_client.errors import NotDone, NotFound, Unknown, local_error
+from quorate_client.keys import load_officer_key
+from quorate_client.models import ActionResult, WrittenElection
+from quorate_client.profile import OFFICER_ROLES
+from quorate_client.sealed.definition import ClusterFacts, build_definition, names_authority
+from quorate_client.transport.call import Failure, classify_error, trailing_metadata
+from quorate_client.transport.channels import NotConnected
+from quorate_client.transport.routes import Route
+from quorate_client.validation import new_request_id
+from quorate_proto.signing.actions import ID_BYTES
+from quorate_proto.signing.encoding import FieldReader, from_json, to_base64, to_json
+from quorate_proto.signing.x509 import ca_fingerprint, has_issued
+from quorate_proto.v1 import record_pb2
+from quorate_proto.v1.record_pb2 import PutOpeningRequest
+from quorate_proto.v1.record_pb2_grpc import RecordServiceStub
+from quorate_record.formats import audit_log
+from quorate_record.formats.archive import account_name, layers_in, list_name
+from quorate_record.formats.definition import RULES_VERSION, Definition, Trustee, read_head
+from quorate_record.formats.setup import Accept
+from quorate_record.formats.signed_messages import Head, Signed, Signer, signatures_json
+
+CHUNK_BYTES = 64 << 10
+MIN_UPLOAD_TIMEOUT_S = 60.0  # a node audits the upload, and a majority stores it
+
+
+class SealedAdminApi(AuditLogApi, RollApi, ElectionQueries, AdminApi):
+    """Setting up a sealed election, and uploads, which anyone may send to any node, repeatedly."""
+
+    async def define_sealed(
+        self, written: WrittenElection, election_id: bytes, trustees: Mapping[str, Trustee]
+    ) -> Definition:
+        """Build the definition of a sealed election from the current roll (registrar).
+
+        If the roll is already frozen for `election_id`, the frozen roll is used. Raises LocalError
+        if the election is invalid, or a node is unreachable: the definition needs every node's
+        receipt key.
+        """
+        rows = await self.get_roll_log()
+        if (frozen := await self._frozen_head(election_id)) is not None:
+            rows = rows[: frozen.count]
+        cluster = (await self.get_roll_head()).cluster
+        own = self._authority()
+        await self._check_audit_log(cluster)
+        others = tuple(
+            each.public_bytes(Encoding.DER)
+            for each in load_authorities(self._profile.all_cas)
+            if each != own
+        )
+        now_us = validation.timestamp(await self.cluster_clock(), "now").ToMicroseconds()
+        facts = ClusterFacts(
+            cluster, ca_fingerprint(own), await self._signers(), rows, now_us, others
+        )
+        return build_definition(written, election_id, trustees, facts)
+
+    async def officer_name(self) -> str:
+        """Return the name in the registrar's certificate, which signs this client's actions."""
+        self._check_open()
+        certificate = load_officer_key(self._profile, "registrar").certificate
+        subject = x509.load_der_x509_certificate(certificate).subject
+        names = subject.get_attributes_for_oid(x509.NameOID.COMMON_NAME)
+        return normalize("NFC", str(names[0].value)) if names else "registrar"
+
+    async def freeze_roll(self, definition: Definition) -> ActionResult:
+        """Freeze the signed roll for an election, at the head that its definition names."""
+        roll = {"count": definition.roll.count, "root": to_base64(definition.roll.root)}
+        return await self.submit_action_once(
+            "freeze", {"id": to_base64(definition.election_id), "roll": roll}
+        )
+
+    async def unfreeze_roll(self, election_id: bytes) -> ActionResult:
+        """Unfreeze the roll and abandon the election. Its id cannot be used again."""
+        return await self.submit_action_once("thaw", {"id": to_base64(election_id)})
+
+    async def announce_sealed(
+        self, definition: Definition, accepts: Sequence[Accept], checked: Sequence[Signed]
+    ) -> ActionResult:
+        """Announce a sealed election, with every trustee's acceptance and check.
+
+        Raises LocalError if the definition predates the CA of this officer's certificate.
+        """
+        if not self._profile.lab and not names_authority(self._authority(), definition):
+            raise local_error(
+                "the cluster has a new CA since this election was defined; unfreeze the "
+                "roll and start with a new draft",
+                code="ca-changed",
+            )
+        attachment = {
+            "accepts": [each.as_json() for each in accepts],
+            "checked": signatures_json(checked, "trustee"),
+            "definition": from_json(definition.written),
+        }
+        fields = {"election": to_base64(definition.e)}
+        async with self._needing_format_5(needs=definition.version >= RULES_VERSION):
+            return await self.submit_action_once("announce", fields, attachment=to_json(attachment))
+
+    async def close_election(self, name: str, *, act_id: bytes | None = None) -> ActionResult:
+        """Close an election now, if its definition has `close_by_hand`.
+
+        Closing a sealed election is always safe to repeat, and ignores `act_id`.
+        """
+        with suppress(NotFound):  # the action's outcome reports it
+            if e := (await self._get_election(name)).election.sealed:
+                return await self.submit_action_once("close-early", {"election": to_base64(e)})
+        return await self.submit_action("close", {"name": name}, act_id=act_id)
+
+    async def submit_action_once(
+        self, what: str, act_object: Mapping[str, object], *, attachment: bytes = b""
+    ) -> ActionResult:
+        """Submit an action whose id is derived from its content, so that repeating it is safe."""
+        act_id = sha256(what.encode() + b"\0" + to_json(act_object)).digest()[:ID_BYTES]
+        return await self.submit_action(what, act_object, attachment=attachment, act_id=act_id)
+
+    async def _frozen_head(self, election_id: bytes) -> Head | None:
+        """Return the head at which the roll is frozen for an election, if it is."""
+        id_field = b'"id":"%b"' % to_base64(election_id).encode()
+        found: Head | None = None
+        async for action in self.list_actions(page_size=1000):
+            if id_field in action.row:
+                row = audit_log.read(action.row)
+                if row.what == "freeze":
+                    found = FieldReader(dict(row.payload), "freeze").inner("roll", read_head)
+        return found
+
+    async def _signers(self) -> tuple[Signer, ...]:
+        """Return the voting members with their receipt keys."""
+        members = [node for node in (await self.cluster_status()).nodes if not node.learner]
+        if silent := [node.name for node in members if not node.receipt_key]:
+            raise local_error(
+                f"cannot get the receipt key of {', '.join(silent)}; all nodes must be "
+                "running this version",
+                code="nodes-unreachable",
+                nodes=", ".join(silent),
+            )
+        return tuple(Signer(node.name, node.receipt_key) for node in members)
+
+    async def _check_audit_log(self, cluster: bytes) -> None:
+        """Refuse an election that would fail its audit: its record includes the whole log."""
+        reader = AuditLogReader(self._profile.all_cas, (cluster.hex(),))
+        log = await self._read_audit_log(reader)
+        if reader.unknown_signers:
+            raise local_error(
+                f"actions of {', '.join(reader.unknown_signers)} are signed under a CA that is "
+                "not known here; ask the operator for former-cas.pem and put it beside "
+                "your cluster.toml",
+                code="former-ca-unknown",
+                officers=", ".join(reader.unknown_signers),
+            )
+        if any(action.error for action in log.actions):
+            raise local_error(
+                "the audit log has signatures for a different cluster than this roll's; "
+                "sealed elections need a new cluster",
+                code="audit-log-foreign",
+            )
+
+    def _authority(self) -> x509.Certificate:
+        """Return the authority that issued this officer's certificate."""
+        if self._profile.lab or self._profile.ca is None:
+            raise local_error(
+                "a lab has no officers' certificates: sealed elections need a cluster",
+                code="lab-cannot-seal",
+            )
+        own = x509.load_der_x509_certificate(
+            load_officer_key(self._profile, "registrar").certificate
+        )
+        for authority in load_authorities(self._profile.ca):
+            if has_issued(authority, own):
+                return authority
+        raise local_error(
+            "your certificate was not issued by the CA in the cluster's folder",
+            code="certificate-foreign",
+        )
+
+    async def put_opening(self, e: bytes, files: Mapping[str, bytes]) -> bytes:
+        """Upload one trustee's opening: a layer's lists and accounts, by their record names.
+
+        Returns the hash of the completed step. Raises InvalidRequest if the opening is wrong.
+        """
+        self._check_open()
+        layers = {layer for layer, _ in layers_in(files)}
+        if len(layers) != 1:
+            raise local_error(
+                "this is not one trustee's opening: it must have one layer", code="opening-invalid"
+            )
+        [layer], route = layers, self._upload_route()
+        deadline, definite = time.monotonic() + max(self._timeout_s, MIN_UPLOAD_TIMEOUT_S), True
+        untried = list(route.health.endpoints)
+        failure = Failure(definite=True, reason="no node has answered")
+        while untried and (left_s := deadline - time.monotonic()) > 0:
+            endpoint = route.health.best(untried, time.monotonic())
+            untried.remove(endpoint)
+            try:
+                async with route.channels.ready(endpoint) as lease:
+                    put = RecordServiceStub(lease.channel).PutOpening
+                    answer = await put(_upload_messages(e, layer, files), timeout=left_s)
+                    route.health.answered(endpoint)
+                    return bytes(answer.step)
+            except aio.AioRpcError as error:
+                failure = classify_error(error, trailing_metadata(error))
+            except NotConnected as error:
+                failure = Failure(definite=True, reason=error.diagnosis.reason)
+            definite = definite and failure.definite
+            route.health.failed(endpoint, time.monotonic())
+        if definite:
+            raise NotDone(f"{failure.reason}; try again")
+        raise Unknown(f"{failure.reason}; repeat the upload, which is safe", new_request_id())
+
+    async def put_note(self, what: str, said: Mapping[str, object]) -> None:
+        """Upload a note for the log, signed by an auditor ("seen") or a trustee ("here")."""
+        call = self._new_call()
+        await call.run(
+            self._upload_route(),
+            lambda channel: RecordServiceStub(channel).PutNote,
+            record_pb2.PutNoteRequest(
+                what=validation.text(what, "what"), object=validation.json(said, "said")
+            ),
+            mutates=True,
+        )
+
+    def _upload_route(self) -> Route:
+        """Prefer the officers' route, whose concurrency slots anonymous clients cannot fill."""
+        return self._routes.most_privileged(OFFICER_ROLES)
+
+    # Names of earlier releases.
+    act_once = submit_action_once
+    thaw_roll = unfreeze_roll
+
+
+def _upload_messages(
+    e: bytes, layer: int, files: Mapping[str, bytes]
+) -> Iterator[PutOpeningRequest]:
+    """Yield the upload stream: for each file a header, then its chunks."""
+    yield PutOpeningRequest(begin=PutOpeningRequest.Begin(election=e, layer=layer))
+    for _, weight in layers_in(files):
+        for name in (list_name(layer, weight), account_name(layer, weight)):
+            content = files[name]
+            is_list = name == list_name(layer, weight)
+            file = PutOpeningRequest.File(weight=weight, is_list=is_list, size=len(content))
+            yield PutOpeningRequest(file=file)
+            for at in range(0, len(content), CHUNK_BYTES):
+                yield PutOpeningRequest(data=content[at : at + CHUNK_BYTES])

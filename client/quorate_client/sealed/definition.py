@@ -1,0 +1,206 @@
+"""Builds a sealed election's definition from the officer's file, roll, nodes and trustees.
+
+Rule 1. The roll is replayed from its log, up to the head that the definition names. So anyone with
+        the log gets the same numbers.
+Rule 2. An election that would reveal how somebody voted, such as by a rare weight, is refused.
+"""
+
+from collections import Counter
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, replace
+from secrets import token_bytes
+from unicodedata import normalize
+
+from cryptography import x509
+from cryptography.hazmat.primitives.serialization import Encoding
+
+from quorate_client.errors import LocalError, local_error
+from quorate_client.models import SealedTerms, WrittenElection
+from quorate_counting.questions import Question
+from quorate_proto.signing.encoding import FieldReader, from_json, to_json
+from quorate_proto.signing.roll import Add, Change, Remove, parse_change
+from quorate_proto.signing.x509 import ca_fingerprint
+from quorate_record.formats.definition import (
+    ID_BYTES,
+    MAX_CLASSES,
+    MAX_PADDED,
+    PADDED_STEP,
+    Definition,
+    Trustee,
+    WeightClass,
+    max_ballot_bytes,
+)
+from quorate_record.formats.signed_messages import Head, Signer
+
+MIN_REISSUES, VOTERS_PER_REISSUE = 5, 50
+"""The default limit on replacing lost letters: one per 50 voters, and at least 5."""
+MINUTE_US = 60_000_000
+_BATCH_PREFIX = b'{"acts"'
+
+
+@dataclass(frozen=True, slots=True)
+class ClusterFacts:
+    """The cluster's inputs. `ca` is the SHA-256 of its CA's key; `roll` has the log's rows."""
+
+    cluster: bytes
+    ca: bytes
+    nodes: tuple[Signer, ...]
+    roll: Sequence[bytes]
+    now_us: int
+    other_cas: tuple[bytes, ...] = ()
+
+
+def build_definition(
+    written: WrittenElection,
+    election_id: bytes,
+    trustees: Mapping[str, Trustee],
+    facts: ClusterFacts,
+) -> Definition:
+    """Return the definition of a sealed election. Raises LocalError if it would be invalid.
+
+    `election_id` is that of the trustees' draft, and `trustees` has the keys of all whom `written`
+    names, or the officer's. `facts` has as much of the roll's log as the definition is to cover.
+    """
+    terms, plain = written.sealed, written.definition
+    if terms is None:
+        raise local_error(
+            f"{written.name}: its ballots are not sealed", code="not-sealed", name=written.name
+        )
+    questions = tuple(map(_normalized, plain.questions))
+    definition = Definition(
+        auditors=terms.auditors,
+        ca=facts.ca,
+        classes=(),
+        close_by_hand=plain.close_by_hand,
+        cluster=facts.cluster,
+        complaints_s=terms.complaints,
+        description=normalize("NFC", plain.description),
+        election_id=election_id,
+        ends_us=plain.ends_us,
+        groups=plain.groups,
+        key_holder=terms.key_holder,
+        late_roll=terms.late_roll,
+        min_cast=terms.min_cast,
+        min_class=terms.min_class,
+        nodes=facts.nodes,
+        opening_days=terms.opening_days,
+        opens_us=plain.opens_us or facts.now_us // MINUTE_US * MINUTE_US,
+        other_cas=facts.other_cas,
+        padded=_padded_length(questions),
+        page=terms.page,
+        questions=questions,
+        reissues=0,
+        roll=Head.of(facts.roll),
+        salt=token_bytes(ID_BYTES),
+        small=terms.small,
+        title=written.name,
+        trustees=tuple(
+            trustees[name] for name in (trustees if terms.key_holder else terms.trustees)
+        ),
+        wait_board_s=terms.wait_board,
+        wait_last_s=terms.wait_last,
+    )
+    voters = replay_roll(facts.roll)
+    classes = Counter(weight for group, weight in voters.values() if group in plain.groups)
+    is_stated = plain.states_weighting or plain.weighted or written.ignores_weights
+    _check_weights(classes, terms, weighted=is_stated)
+    if not plain.weighted and set(classes) != {1}:  # in a sealed election weights are the default
+        questions = tuple(replace(each, weighted=plain.is_weighted(each)) for each in questions)
+    most = max(MIN_REISSUES, -(-len(voters) // VOTERS_PER_REISSUE))
+    definition = replace(
+        definition,
+        classes=tuple(WeightClass(weight, classes[weight]) for weight in sorted(classes)),
+        questions=questions,
+        reissues=most if terms.reissues is None else terms.reissues,
+    )
+    try:
+        return Definition.read(definition.written)
+    except ValueError as error:
+        raise LocalError(f"{written.name}: {error}") from None
+
+
+def names_authority(authority: x509.Certificate, definition: Definition) -> bool:
+    """Return whether the definition names a CA, so that its officers may sign for it."""
+    written = authority.public_bytes(Encoding.DER)
+    return ca_fingerprint(authority) == definition.ca or written in definition.other_cas
+
+
+def replay_roll(rows: Sequence[bytes]) -> dict[int, tuple[str, int]]:
+    """Return each voter's group and weight, by roll number.
+
+    Signatures are not checked here: the nodes have checked them, and auditors will.
+    """
+    voters: dict[int, tuple[str, int]] = {}
+    for row in rows:
+        if not row.startswith(_BATCH_PREFIX):
+            continue  # a voter's new keys
+        for written in FieldReader(from_json(row)).array("acts"):
+            act = parse_change(to_json(written))
+            if isinstance(act, Add | Change):
+                voters[act.number] = act.group, act.weight
+            elif isinstance(act, Remove):
+                voters.pop(act.number, None)
+    return voters
+
+
+def _check_weights(classes: Mapping[int, int], terms: SealedTerms, *, weighted: bool) -> None:
+    """Refuse an election without voters, or one in which a weight identifies a voter."""
+    if not classes:
+        raise local_error(
+            "nobody on the signed roll is in the election's groups; see `quorate roll import`",
+            code="no-eligible-voters",
+        )
+    if not weighted and set(classes) != {1}:
+        raise local_error(
+            "voters have weights on the roll; set weighted = true to count them, "
+            "or weighted = false for one vote each",
+            code="weights-unconfirmed",
+        )
+    if len(classes) > MAX_CLASSES:
+        raise local_error(
+            f"the roll has {len(classes)} different weights, and at most {MAX_CLASSES} "
+            "are allowed; group voters into bands of equal weight",
+            code="too-many-weights",
+            count=len(classes),
+            most=MAX_CLASSES,
+        )
+    few = {weight: held for weight, held in classes.items() if held < terms.min_class}
+    if not few:
+        return
+    if len(classes) == 1:
+        [held] = few.values()
+        raise local_error(
+            f"only {held} may vote, and min_class is {terms.min_class}; with so few "
+            f"voters the result can reveal how somebody voted. Set min_class = {held} "
+            "if they accept that",
+            code="too-few-voters",
+            count=held,
+            least=terms.min_class,
+        )
+    examples = ", ".join(f"{weight} ({held})" for weight, held in sorted(few.items())[:5])
+    raise local_error(
+        f"fewer than {terms.min_class} voters (min_class) have these weights: "
+        f"{examples}. A rare weight can identify a voter; group voters into bands of "
+        "equal weight",
+        code="rare-weights",
+        least=terms.min_class,
+        weights=examples,
+    )
+
+
+def _padded_length(questions: Sequence[Question]) -> int:
+    """Return the length to which every ballot is padded."""
+    longest = max_ballot_bytes(questions)
+    if longest > MAX_PADDED:
+        raise local_error(
+            f"a ballot can have {longest} bytes, and {MAX_PADDED} are allowed: ask fewer "
+            "questions, or give them fewer choices",
+            code="ballot-too-long",
+        )
+    return -(-longest // PADDED_STEP) * PADDED_STEP
+
+
+def _normalized(question: Question) -> Question:
+    """Return the question in Unicode NFC, which readers of the record require."""
+    written = normalize("NFC", to_json(question.as_json()).decode())
+    return Question.from_json(from_json(written.encode()))

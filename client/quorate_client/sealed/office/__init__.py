@@ -1,1 +1,0 @@
-"""What officers do for a sealed election: define it, keep its papers, hand in what was opened."""

@@ -1,0 +1,68 @@
+"""The relay, which passes signed files between an officer and the trustees."""
+
+from collections.abc import Sequence
+
+from quorate_client import validation
+from quorate_client.api.base import ClientBase
+from quorate_client.profile import OFFICER_ROLES
+from quorate_proto.v1 import relay_pb2 as pb
+from quorate_proto.v1.relay_pb2_grpc import RelayServiceStub
+from quorate_record.trustees.relay import MAX_FILE_BYTES, link_hash
+
+
+class RelayApi(ClientBase):
+    """Calls that are safe to repeat. `quorate_office.relay.officer` has the officer's part."""
+
+    async def put_relay(  # noqa: PLR0913 - one for each field
+        self,
+        election_id: bytes,
+        tokens: Sequence[str],
+        *,
+        draft: bytes = b"",
+        definition: bytes = b"",
+        accepts: bytes = b"",
+        closed: bool = False,
+    ) -> None:
+        """Create or change an election's relay (registrar). With no `tokens`, delete it.
+
+        `tokens` are the secrets of the trustees' links, in the draft's order. Only their hashes are
+        sent. `closed` drops the trustees' files.
+        """
+        request = pb.PutRelayRequest(
+            election_id=election_id,
+            links=[link_hash(validation.text(token, "tokens")) for token in tokens],
+            draft=draft,
+            definition=definition,
+            accepts=accepts,
+            closed=closed,
+        )
+        await self._new_call().run(
+            self._routes.officers("registrar"),
+            lambda channel: RelayServiceStub(channel).PutRelay,
+            request,
+            mutates=True,
+        )
+
+    async def get_relay(self, token: str) -> pb.GetRelayResponse:
+        """Return the unverified files in the relay of a trustee's token. Raises NotFound."""
+        return await self._new_call().run(
+            self._routes.most_privileged(OFFICER_ROLES),
+            lambda channel: RelayServiceStub(channel).GetRelay,
+            pb.GetRelayRequest(token=validation.text(token, "token")),
+            mutates=False,
+        )
+
+    async def put_relay_file(self, token: str, content: bytes) -> bool:
+        """Send a trustee's file. Raises NotFound for an unknown token, and InvalidRequest.
+
+        Returns false if the trustee has sent other keys before, or the relay is closed.
+        """
+        if not 0 < len(content) <= MAX_FILE_BYTES:
+            raise ValueError(f"content must have 1 to {MAX_FILE_BYTES} bytes")
+        answer = await self._new_call().run(
+            self._routes.most_privileged(OFFICER_ROLES),
+            lambda channel: RelayServiceStub(channel).PutRelayFile,
+            pb.PutRelayFileRequest(token=validation.text(token, "token"), content=content),
+            mutates=True,
+        )
+        return not answer.conflict

@@ -1,0 +1,134 @@
+"""The checks before a ballot may be sealed to an election.
+
+Rule 1. Every signature is present: an officer's, each trustee's acceptance and check, and those
+        of a majority of the nodes. The error lists the missing ones.
+Rule 2. The election is the one on the voter's letter. Without a letter, its nodes and their
+        receipt keys are those of the client's own profile.
+"""
+
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
+from datetime import datetime
+
+from quorate_client.errors import LocalError, Untrusted
+from quorate_client.models import SealedStage
+from quorate_client.profile import Profile
+from quorate_client.tokens import VoterKey
+from quorate_client.validation import from_microseconds
+from quorate_proto.signing.encoding import to_base64
+from quorate_proto.v1.auth_pb2 import GetMyEntryResponse
+from quorate_proto.v1.record_pb2 import GetSealedElectionResponse
+from quorate_record.audit import officers as certificates
+from quorate_record.formats.definition import Definition, format_fingerprint
+from quorate_record.formats.setup import Announcement, announcement_gaps
+
+
+@dataclass(frozen=True, slots=True)
+class SealedElection:
+    """A sealed election as one node reported it.
+
+    `is_named` is the same as `is_identified`, and `told` the same as `response`.
+    """
+
+    definition: Definition
+    is_named: bool
+    told: GetSealedElectionResponse
+
+    @property
+    def fingerprint(self) -> str:
+        """The election fingerprint, as printed on voters' letters."""
+        return format_fingerprint(self.definition.e)
+
+    @property
+    def stage(self) -> SealedStage:
+        """The stage that the election has reached."""
+        return SealedStage(self.response.stage)
+
+    def check(self) -> None:
+        """Raise Untrusted, listing every problem, unless ballots may be sealed to it."""
+        if problems := _find_problems(self):
+            raise Untrusted(f"nothing may be sealed to this election: {'; '.join(problems)}")
+
+    @property
+    def ends(self) -> datetime:
+        """The current end time, including extensions."""
+        return from_microseconds(self.response.ends_us)
+
+    @property
+    def withdrawn(self) -> Mapping[str, tuple[int, ...]]:
+        """By question id, the candidates who have withdrawn, by this node's word."""
+        return {key: tuple(each.choices) for key, each in self.response.withdrawn.items()}
+
+    @property
+    def is_identified(self) -> bool:
+        """Whether the hash or the profile identifies it; if not, compare `fingerprint`."""
+        return self.is_named
+
+    @property
+    def response(self) -> GetSealedElectionResponse:
+        """The node's complete response."""
+        return self.told
+
+    # Names of earlier releases.
+    printed = fingerprint
+
+
+def parse_election(
+    response: GetSealedElectionResponse, e: bytes, profile: Profile
+) -> SealedElection:
+    """Parse a node's response, without checking signatures.
+
+    `e` is a known prefix of the election hash, or empty. A mismatch raises Untrusted.
+    """
+    try:
+        definition = Definition.read(response.definition)
+    except ValueError as error:
+        raise Untrusted(
+            f"this node has no readable definition ({error}); update quorate"
+        ) from error
+    if not definition.e.startswith(e):
+        raise Untrusted(
+            f"this is not the election you named: {format_fingerprint(definition.e)}; "
+            "show the officers your letter"
+        )
+    return SealedElection(
+        definition, bool(e) or not any(_unknown_nodes(definition, profile)), response
+    )
+
+
+def check_ballot_key(entry: GetMyEntryResponse, by: VoterKey) -> None:
+    """Raise an error unless the voter holds the ballot key that the roll has."""
+    if by.ballot_key is None:
+        raise LocalError(
+            "a sealed election needs two keys, and this file has one; see `quorate key new`"
+        )
+    if not entry.number or entry.ballot_key != by.public_pair[1]:
+        raise Untrusted("your ballot key is not on the roll; ask the registrar")
+
+
+def _find_problems(election: SealedElection) -> list[str]:
+    """Describe each violation of rule 1."""
+    definition = election.definition
+    try:
+        announcement = Announcement.read(election.response.announcement)
+        officers = certificates.read(election.response.certificates, definition.other_cas)
+    except ValueError as error:
+        return [f"its announcement can't be read: {error}"]
+    found = announcement_gaps(definition, announcement)
+    act = announcement.act
+    if officers.authority != definition.ca:
+        found.append("its officers' certificates are from a different CA than it names")
+    elif (act.what, act.payload) != ("announce", {"election": to_base64(definition.e)}):
+        found.append("it was not announced")
+    elif not officers.signed(act.by, act.message(definition.cluster), act.signature):
+        found.append("no officer has signed its announcement")
+    return found
+
+
+def _unknown_nodes(definition: Definition, profile: Profile) -> Iterator[str]:
+    """Yield the names of nodes that differ between the definition and the profile."""
+    known = {node.name: node.receipt_key for node in profile.nodes}
+    response = {node.name: node.key for node in definition.nodes}
+    for name in known | response:
+        if known.get(name) is None or known[name] != response.get(name):
+            yield name

@@ -1,0 +1,293 @@
+"""The retry policy: failover order, hedging, backoff and when to give up.
+
+It is pure. The driver (`call.py`) calls `next_step`, carries the step out and reports each
+attempt's result. Time and jitter are arguments, so a test can replay any run.
+
+Rule 1. No attempt or wait extends beyond the overall deadline.
+Rule 2. Hedging: after `hedge_delay_s` without a response, another endpoint is tried as well, and
+        the first response ends the call. A frozen node gives no error, and costs only that delay.
+        This is safe because every attempt carries the same request id.
+Rule 3. The hedge delay grows with recent latency. It and the attempt timeout double after each
+        round without any response. So a loaded cluster gets the time it needs, and not three
+        copies of each request. The next call's attempts get at least twice the last latency.
+Rule 4. A round tries every endpoint once before any twice. An endpoint has at most one attempt in
+        flight.
+Rule 5. The preferred endpoint goes first: the leader that a node hinted at, else the first
+        endpoint to respond. It loses the preference when it fails or stays silent.
+Rule 6. An endpoint that failed recently goes last, even the preferred one, because nodes hint at a
+        dead leader for a while. It is never excluded.
+Rule 7. After a full round comes an exponential backoff with jitter, of at most MAX_BACKOFF_S. A
+        leader election takes a few seconds, so rounds continue until the deadline.
+Rule 8. A failure is definite only if every attempt failed definitely. One attempt that may have
+        been applied makes the whole call indefinite, whatever later attempts report.
+Rule 9. A misconfiguration (certificate, port) does not go away. The call ends when a round finds
+        one at more than half of the endpoints and reaches no node. With fewer, it keeps trying.
+"""
+
+import math
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+FAILURE_PENALTY_S = 5.0
+MIN_HEDGE_DELAY_S = 0.3  # a TLS handshake with a busy node takes less
+HEDGE_LATENCY_FACTOR = 4.0  # times the smoothed latency
+SMOOTHING = 1 / 8  # the weight of the newest answer, as in TCP's round-trip time (RFC 6298)
+
+
+class EndpointHealth:
+    """What a client's calls have learned about the endpoints of one route (rules 3, 5 and 6).
+
+    The order of `endpoints` breaks ties. Clients shuffle it to spread their load.
+    """
+
+    def __init__(self, endpoints: Sequence[str]) -> None:
+        if not endpoints:
+            raise ValueError("a cluster has at least one endpoint")
+        self.endpoints = tuple(dict.fromkeys(endpoints))
+        """`Discovery` updates them."""
+        self._preferred: str | None = None
+        self._failed_at: dict[str, float] = {}
+        self._latency_s = 0.0  # smoothed
+        self.last_latency_s = 0.0
+        """The latency of the last response, even of a blocking call."""
+
+    @property
+    def hedge_delay_s(self) -> float:
+        """How long an attempt may stay silent before another endpoint is tried as well."""
+        return max(MIN_HEDGE_DELAY_S, HEDGE_LATENCY_FACTOR * self._latency_s)
+
+    def hint(self, *leader: str) -> None:
+        """Prefer the leader's endpoint, ignoring unknown ones.
+
+        Of several, choose the first that has not failed since it last responded.
+        """
+        known = [endpoint for endpoint in leader if endpoint in self.endpoints]
+        if known:
+            self._preferred = min(known, key=lambda endpoint: endpoint in self._failed_at)
+
+    def answered(self, endpoint: str, took_s: float | None = None) -> None:
+        """Clear the endpoint's failures, and prefer it if no other is preferred.
+
+        `took_s` is the latency, or None if the call may have blocked on something else.
+        """
+        self._failed_at.pop(endpoint, None)
+        if self._preferred is None:
+            self._preferred = endpoint
+        if took_s is not None:
+            self._latency_s += SMOOTHING * (took_s - self._latency_s)
+
+    def failed(self, endpoint: str, now: float) -> None:
+        """Avoid the endpoint for FAILURE_PENALTY_S."""
+        self._failed_at[endpoint] = now
+        if self._preferred == endpoint:
+            self._preferred = None
+
+    def has_failed(self, endpoint: str) -> bool:
+        """Return whether the endpoint has failed since it last responded."""
+        return endpoint in self._failed_at
+
+    def best(self, candidates: Sequence[str], now: float) -> str:
+        """Choose by rules 5 and 6 among `candidates` (at least one)."""
+
+        def rank(endpoint: str) -> tuple[bool, bool, float]:
+            failed_at = self._failed_at.get(endpoint, -math.inf)
+            recent = now - failed_at < FAILURE_PENALTY_S
+            return recent, endpoint != self._preferred, failed_at if recent else 0.0
+
+        return min(candidates, key=rank)
+
+
+FIRST_BACKOFF_S = 0.05
+MAX_BACKOFF_S = 1.0
+FAST_FAILURE_S = 0.3  # a failure this fast is a response; a slower one may be a timeout
+MIN_ATTEMPT_S = 0.001  # less is no attempt
+TRIES_WITHIN_DEADLINE = 3  # attempts that must fit into a short deadline
+
+
+@dataclass(frozen=True, slots=True)
+class Try:
+    """Start an attempt that connects and ends within `timeout_s`, then ask for the next step."""
+
+    endpoint: str
+    timeout_s: float
+
+
+@dataclass(frozen=True, slots=True)
+class Wait:
+    """Wait for `seconds` or until an attempt ends, then ask for the next step."""
+
+    seconds: float
+
+
+@dataclass(frozen=True, slots=True)
+class GiveUp:
+    """End the call. `definite` means that it was certainly not applied.
+
+    `reason` is the last one that a node gave, or else why none was reached. For `misconfigured`,
+    see rule 9.
+    """
+
+    definite: bool
+    reason: str
+    misconfigured: bool = False
+
+
+Step = Try | Wait | GiveUp
+
+
+class RetryPolicy:
+    """The retry state of one call.
+
+    `now` is one monotonic clock in seconds, and `jitter` is in [0, 1). Only a call that `mutates`
+    can become indefinite. Set `indefinite` if an earlier call with the same request id may have
+    been applied. `hedge_delay_s` overrides the measured delay, for a call known to be slow.
+    """
+
+    def __init__(  # noqa: PLR0913 - what the caller knows of the call
+        self,
+        health: EndpointHealth,
+        *,
+        now: float,
+        attempt_timeout_s: float = 2.0,
+        overall_timeout_s: float = 30.0,
+        hedge_delay_s: float | None = None,
+        mutates: bool = True,
+        indefinite: bool = False,
+    ) -> None:
+        self._health = health
+        self._deadline = now + overall_timeout_s
+        usual_s = min(attempt_timeout_s, overall_timeout_s / TRIES_WITHIN_DEADLINE)
+        self._attempt_timeout_s = max(usual_s, 2 * health.last_latency_s)
+        self._hedge_delay_s = health.hedge_delay_s if hedge_delay_s is None else hedge_delay_s
+        self._mutates = mutates
+        self._untried = list(health.endpoints)
+        self._in_flight: dict[str, float] = {}  # start times
+        self._rounds = 0
+        self._silent_rounds = 0  # consecutive rounds without any response
+        self._got_response = False
+        self._backoff_until = now
+        self._indefinite = indefinite
+        self._has_lost_attempt = False  # an attempt of this call failed indefinitely
+        self._last_reason: str | None = None
+        self._node_reason: str | None = None
+        self._misconfigurations: dict[str, str] = {}  # by endpoint
+
+    @property
+    def indefinite(self) -> bool:
+        """Whether any attempt with this request id may have been applied."""
+        return self._indefinite or (self._mutates and bool(self._in_flight))
+
+    @property
+    def may_still_apply(self) -> bool:
+        """Whether an attempt of this call may yet be applied."""
+        return self._has_lost_attempt or (self._mutates and bool(self._in_flight))
+
+    def next_step(self, now: float, jitter: float) -> Step:
+        """Decide what to do at `now`."""
+        left_s = self._deadline - now
+        if left_s < MIN_ATTEMPT_S:
+            return self._give_up()
+        pause_s = max(self._next_hedge_at(now), self._backoff_until) - now
+        if pause_s > 0:
+            return Wait(min(pause_s, left_s))
+        if not self._untried:
+            return self._end_round(now, jitter)
+        endpoint = self._health.best(self._untried, now)
+        self._untried.remove(endpoint)
+        self._in_flight[endpoint] = now
+        return Try(endpoint, min(self._attempt_s, left_s))
+
+    def ended(self, endpoint: str) -> None:
+        """Record that the attempt at `endpoint` ended. `failed` includes this."""
+        self._in_flight.pop(endpoint, None)
+
+    def failed(  # noqa: PLR0913 - what the driver knows of the attempt
+        self,
+        endpoint: str,
+        now: float,
+        *,
+        definite: bool,
+        reason: str,
+        reached: bool = False,
+        misconfigured: bool = False,
+    ) -> None:
+        """Record that the attempt at `endpoint` failed.
+
+        `reached` means that the node itself gave the reason, which is more informative than an
+        unreachable node. For `misconfigured`, see rule 9.
+        """
+        since = self._in_flight.get(endpoint, now)
+        self._got_response = self._got_response or now - since < min(
+            FAST_FAILURE_S, self._attempt_s / 4
+        )
+        self.ended(endpoint)
+        self._health.failed(endpoint, now)
+        self._has_lost_attempt = self._has_lost_attempt or (self._mutates and not definite)
+        self._indefinite = self._indefinite or self._has_lost_attempt
+        self._misconfigurations.pop(endpoint, None)
+        if misconfigured:
+            self._misconfigurations[endpoint] = reason
+        elif reached:
+            self._node_reason = f"{endpoint}: {reason}"
+        else:
+            self._last_reason = f"{endpoint}: {reason}"
+
+    @property
+    def _timeout_factor(self) -> float:
+        return 2.0 ** min(self._silent_rounds, 16)
+
+    @property
+    def _attempt_s(self) -> float:
+        return self._attempt_timeout_s * self._timeout_factor
+
+    @property
+    def _current_hedge_delay_s(self) -> float:
+        return min(self._hedge_delay_s * self._timeout_factor, self._attempt_s)
+
+    def _next_hedge_at(self, now: float) -> float:
+        """Return when the next attempt may start, and mark silent endpoints as failed."""
+        hedge_delay_s = self._current_hedge_delay_s
+        for endpoint, since in self._in_flight.items():
+            if now - since >= hedge_delay_s:
+                self._health.failed(endpoint, now)
+                self._last_reason = f"{endpoint}: no answer in time"
+        return max(self._in_flight.values(), default=-math.inf) + hedge_delay_s
+
+    def _end_round(self, now: float, jitter: float) -> Step:
+        left_s = self._deadline - now
+        if self._is_misconfigured:
+            return Wait(left_s) if self._in_flight else self._give_up()
+        self._untried = [e for e in self._health.endpoints if e not in self._in_flight]
+        if not self._untried:  # every endpoint has an attempt in flight
+            return Wait(left_s)
+        self._rounds += 1
+        self._silent_rounds = 0 if self._got_response else self._silent_rounds + 1
+        self._got_response = False
+        wait_s = self._backoff_s(jitter)
+        if wait_s + MIN_ATTEMPT_S > left_s:
+            return Wait(left_s) if self._in_flight else self._give_up()
+        self._backoff_until = now + wait_s
+        return Wait(wait_s)
+
+    @property
+    def _is_misconfigured(self) -> bool:
+        return self._node_reason is None and 2 * len(self._misconfigurations) > len(
+            self._health.endpoints
+        )
+
+    def _give_up(self) -> GiveUp:
+        reason = self._node_reason or self._unreachable_reason()
+        return GiveUp(not self.indefinite, reason, self._is_misconfigured)
+
+    def _unreachable_reason(self) -> str:
+        """Report each kind of misconfiguration once, then the last other failure."""
+        first = dict[str, str]()
+        for endpoint, reason in self._misconfigurations.items():
+            first.setdefault(reason, f"{endpoint}: {reason}")
+        others = [self._last_reason] if self._last_reason and not self._is_misconfigured else []
+        return "; ".join([*first.values(), *others]) or "timed out before the first attempt"
+
+    def _backoff_s(self, jitter: float) -> float:
+        doublings = min(self._rounds - 1, 16)
+        ceiling = min(MAX_BACKOFF_S, FIRST_BACKOFF_S * 2.0**doublings)
+        return ceiling * (0.5 + jitter / 2)

@@ -1,0 +1,303 @@
+"""Streaming calls with failover: `watch`, `exchange` and `download`."""
+
+import asyncio
+import time
+from collections.abc import AsyncGenerator, AsyncIterator, Callable, Sequence
+from contextlib import aclosing, suppress
+from typing import Generic, Protocol, TypeVar
+
+from grpc import aio
+
+from quorate_client.errors import LocalError, NotDone, Unknown
+from quorate_client.transport.call import Failure, classify_error, trailing_metadata
+from quorate_client.transport.channels import NotConnected
+from quorate_client.transport.routes import Route
+
+WATCH_IDLE_TIMEOUT_S = 12.0
+WATCH_PAUSE_S = 0.2  # after all have failed
+
+A = TypeVar("A")
+M_co = TypeVar("M_co", covariant=True)
+
+
+class ResponseStream(Protocol[M_co]):
+    """A streaming call in flight."""
+
+    async def read(self) -> M_co | object:
+        """Return the next message, or `aio.EOF`. May raise EndedEarly."""
+        ...
+
+    def cancel(self) -> object:
+        """Cancel the call."""
+        ...
+
+
+class EndedEarly(Exception):  # noqa: N818 - an outcome, handled here
+    """The node ended the stream normally, but responses are missing."""
+
+
+async def watch(
+    route: Route,
+    begin: Callable[[aio.Channel], ResponseStream[A]],
+    *,
+    timeout_s: float,
+    idle_timeout_s: float = WATCH_IDLE_TIMEOUT_S,
+) -> AsyncIterator[A]:
+    """Yield a stream's messages until a node ends it, resuming at another node after a failure.
+
+    Rule 1. Each message is self-contained, so failover loses only time.
+    Rule 2. A node that is silent for `idle_timeout_s` has failed. Nodes send every five seconds.
+    Rule 3. It gives up after `timeout_s` without any message. A rejection ends it at once, and
+            so does a call that no node knows.
+
+    `begin` starts the call on a channel. Raises the cluster's rejection, LocalError if every
+    endpoint is misconfigured, and NotDone.
+    """
+    untried, last_message_at = list(route.health.endpoints), time.monotonic()
+    last_failures = dict[str, Failure]()
+    while True:
+        endpoint = route.health.best(untried, time.monotonic())
+        untried.remove(endpoint)
+        failures: list[Failure] = []
+        async for message in _read_stream(route, endpoint, begin, idle_timeout_s, failures):
+            last_message_at = time.monotonic()
+            untried = [e for e in route.health.endpoints if e != endpoint]
+            yield message
+        if not failures:
+            return
+        (failure,) = failures
+        if not failure.unsupported:  # it still serves other calls
+            route.health.failed(endpoint, time.monotonic())
+        last_failures[endpoint] = failure
+        of_all = [last_failures.get(each) for each in route.health.endpoints]
+        if all(each and each.misconfigured for each in of_all):
+            raise LocalError(f"{endpoint}: {failure.reason}")
+        if all(each and each.unsupported for each in of_all):
+            raise NotDone(f"{endpoint}: {failure.reason}")
+        if time.monotonic() - last_message_at >= timeout_s:
+            raise NotDone(f"{endpoint}: {failure.reason}; try again, or look at the nodes' logs")
+        if not untried:
+            untried = list(route.health.endpoints)
+            await asyncio.sleep(WATCH_PAUSE_S)
+
+
+async def _read_stream(
+    route: Route,
+    endpoint: str,
+    begin: Callable[[aio.Channel], ResponseStream[A]],
+    idle_timeout_s: float,
+    failures: list[Failure],
+) -> AsyncGenerator[A]:
+    """Yield one node's messages. Append to `failures` if the stream ends abnormally."""
+    try:
+        async with route.channels.ready(endpoint) as lease:
+            answer = begin(lease.channel)
+            try:
+                while True:
+                    async with asyncio.timeout(idle_timeout_s):
+                        message = await answer.read()
+                    if message is aio.EOF:
+                        return
+                    lease.answered_at = time.monotonic()
+                    yield message  # type: ignore[misc] # it is no EOF
+            except aio.AioRpcError as error:
+                failures.append(classify_error(error, trailing_metadata(error)))
+            except EndedEarly:
+                failures.append(Failure(definite=True, reason="it ended the call too early"))
+            except TimeoutError:
+                route.channels.retire(endpoint, lease)
+                failures.append(Failure(definite=True, reason="it stopped responding"))
+            finally:
+                answer.cancel()
+    except NotConnected as error:
+        failures.append(Failure.of(error))
+
+
+MAX_IN_FLIGHT = 1000
+MAX_MESSAGE_BYTES = 32 * 1024  # in one message
+EXCHANGE_IDLE_TIMEOUT_S = 3.0  # a leader election takes about one second
+
+Q = TypeVar("Q")
+
+R = TypeVar("R")
+ExchangeMethod = Callable[[aio.Channel], aio.StreamStreamMultiCallable[Q, A]]
+
+
+class Items(Generic[Q, A, R]):
+    """The requests of an `exchange`, and its progress.
+
+    `sizes` are the items' encoded sizes in bytes. `pack` builds a message of a range of indexes,
+    `unpack` returns a response's results, and `id_of` the request id at an index. `repeated` means
+    that the items may have been sent before.
+    """
+
+    def __init__(
+        self,
+        sizes: Sequence[int],
+        pack: Callable[[int, int], Q],
+        unpack: Callable[[A], Sequence[R]],
+        id_of: Callable[[int], bytes],
+        *,
+        repeated: bool,
+    ) -> None:
+        self.sizes, self.pack, self.unpack, self.id_of = sizes, pack, unpack, id_of
+        self.answered = 0
+        self.was_sent = repeated
+        """Whether any of them may have been sent."""
+        self.sent = self.in_doubt = 0
+        """How many were sent, and how many of them an abandoned node may still apply."""
+
+    def message_end(self, first: int) -> int:
+        """Return the end index of the message that starts with item `first`."""
+        end, bytes_left = first, MAX_MESSAGE_BYTES
+        while end < len(self.sizes) and (end == first or bytes_left >= self.sizes[end]):
+            bytes_left -= self.sizes[end]
+            end += 1
+        return end
+
+
+async def exchange(
+    route: Route, method: ExchangeMethod[Q, A], items: Items[Q, A, R], *, timeout_s: float
+) -> AsyncIterator[R]:
+    """Send many items over one stream, and yield each item's result.
+
+    Rule 1. Results arrive in order, so the unanswered items are known. After a failure they go to
+            the next node, which deduplicates them.
+    Rule 2. At most MAX_IN_FLIGHT items are unanswered.
+    Rule 3. A node that is silent for EXCHANGE_IDLE_TIMEOUT_S has failed.
+
+    Raises what `watch` raises, but Unknown instead of NotDone once an item may have been sent.
+    """
+
+    def begin(channel: aio.Channel) -> _Exchange[Q, A, R]:
+        return _Exchange(method(channel)(), items)
+
+    try:
+        while items.answered < len(items.sizes):
+            messages: AsyncIterator[A] = watch(
+                route, begin, timeout_s=timeout_s, idle_timeout_s=EXCHANGE_IDLE_TIMEOUT_S
+            )
+            async for message in messages:
+                for answer in items.unpack(message):
+                    items.answered += 1
+                    yield answer
+    except NotDone as error:
+        if not items.was_sent:
+            raise
+        text = f"some may have been done or not ({error}); repeat the call"
+        raise Unknown(text, items.id_of(items.answered)) from error
+
+
+class _Exchange(Generic[Q, A, R]):
+    """The `ResponseStream` of an exchange with one node."""
+
+    def __init__(self, call: "aio.StreamStreamCall[Q, A]", items: Items[Q, A, R]) -> None:
+        self._call, self._items = call, items
+        self._answered = asyncio.Event()
+        self._writing = asyncio.create_task(self._write())
+
+    async def read(self) -> A | object:
+        """Return the next message."""
+        self._answered.set()  # the previous message's results are counted by now
+        message = await self._call.read()
+        if message is aio.EOF and self._items.answered < len(self._items.sizes):
+            raise EndedEarly
+        return message
+
+    def cancel(self) -> None:
+        """Cancel the call."""
+        self._writing.cancel()
+        self._call.cancel()
+
+    async def _write(self) -> None:
+        items = self._items
+        items.in_doubt, sent = items.sent, items.answered
+        with suppress(aio.AioRpcError, asyncio.InvalidStateError):  # `read` reports it
+            while sent < len(items.sizes):
+                while sent - items.answered >= MAX_IN_FLIGHT:
+                    self._answered.clear()
+                    await self._answered.wait()
+                end = items.message_end(sent)
+                items.was_sent, items.sent = True, max(items.sent, end)
+                await self._call.write(items.pack(sent, end))
+                sent = end
+            await self._call.done_writing()
+
+
+DOWNLOAD_IDLE_TIMEOUT_S = 12.0  # longer than a node looks for a leader
+DOWNLOAD_PAUSE_S = 0.5  # after all have failed
+
+
+DownloadMethod = Callable[[aio.Channel], aio.UnaryStreamMultiCallable[Q, A]]
+PartHandler = Callable[[A], bool]
+
+
+class InvalidResponse(Exception):  # noqa: N818 - an outcome of an attempt
+    """A downloaded part is inconsistent; the message says how."""
+
+
+async def download(  # noqa: PLR0913 - a call, and how long it may take
+    route: Route,
+    method: DownloadMethod[Q, A],
+    request: Q,
+    on_part: PartHandler[A],
+    *,
+    timeout_s: float,
+    resumes: bool = False,
+) -> None:
+    """Pass each part of a response to `on_part`, until that returns True for the last one.
+
+    Rule 1. All parts come from one node, because two nodes are never in the same state. If all
+            nodes have the same bytes, set `resumes`, and update `request` to ask for the rest.
+    Rule 2. A node has failed if it breaks off, sends an invalid part, or is silent for
+            DOWNLOAD_IDLE_TIMEOUT_S.
+    Rule 3. `timeout_s` restarts whenever an attempt gets further than any before.
+    Rule 4. It ends when every endpoint is misconfigured (certificate, older version).
+
+    Raises the cluster's rejection, LocalError by rule 4, and NotDone.
+    """
+    farthest, deadline = 0, time.monotonic() + timeout_s
+    untried, misconfigured_endpoints = list(route.health.endpoints), set[str]()
+    while True:
+        endpoint = route.health.best(untried, time.monotonic())
+        untried.remove(endpoint)
+        failure, parts = await _attempt(route, endpoint, method, request, on_part)
+        if failure is None:
+            route.health.answered(endpoint)
+            return
+        now = time.monotonic()
+        route.health.failed(endpoint, now)
+        if parts > (0 if resumes else farthest):
+            farthest, deadline = parts, now + timeout_s
+        if failure.misconfigured:
+            misconfigured_endpoints.add(endpoint)
+        if len(misconfigured_endpoints) == len(route.health.endpoints):
+            raise LocalError(f"{endpoint}: {failure.reason}")
+        if now >= deadline:
+            raise NotDone(f"{endpoint}: {failure.reason}; try again, or look at the nodes' logs")
+        if not untried:
+            untried = list(route.health.endpoints)
+            await asyncio.sleep(DOWNLOAD_PAUSE_S)
+
+
+async def _attempt(
+    route: Route, endpoint: str, method: DownloadMethod[Q, A], request: Q, on_part: PartHandler[A]
+) -> tuple[Failure | None, int]:
+    """Download from one node. Return the failure, if any, and the number of parts received."""
+    parts, failures = 0, list[Failure]()
+    stream: AsyncGenerator[A] = _read_stream(
+        route, endpoint, lambda channel: method(channel)(request), DOWNLOAD_IDLE_TIMEOUT_S, failures
+    )
+    try:
+        async with aclosing(stream):
+            async for part in stream:
+                parts += 1
+                if on_part(part):
+                    return None, parts
+    except InvalidResponse as error:
+        return Failure(definite=True, reason=str(error)), parts
+    except asyncio.CancelledError:
+        if (task := asyncio.current_task()) is None or task.cancelling():
+            raise
+        return Failure(definite=True, reason="the connection was closed"), parts  # by this client
+    return failures[0] if failures else Failure(definite=True, reason="it broke off"), parts
