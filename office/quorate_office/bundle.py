@@ -1,0 +1,290 @@
+"""Ballot bundles: ballots filled in elsewhere, one JSON object per line, and their log.
+
+A plain line names the voter and carries a credential. A sealed line is signed and not secret.
+
+The log is a file beside the bundle, which lets the same command resume:
+
+Rule 1. The ballots' ids are synced to it before the first is sent. After any crash, each ballot
+        is cast again with its own id.
+Rule 2. Results are appended as they arrive. One lost in a crash is requested again.
+Rule 3. It has mode 0600, is locked by one process at a time, and contains no choice.
+Rule 4. It is deleted if definitely nothing was cast, so that the bundle may be changed.
+"""
+
+import codecs
+import io
+import json
+import os
+import re
+from collections import Counter
+from collections.abc import Generator, Iterator, Mapping, Sequence
+from contextlib import contextmanager
+from dataclasses import dataclass
+from hashlib import sha256
+from pathlib import Path
+
+from quorate_client import LocalError, NotDone, new_request_id
+from quorate_client.files.ballot_file import open_locked
+from quorate_client.files.io import read_file, write_error, writing
+from quorate_common.files.parsing import ParseError, decode_text, parse_json
+from quorate_common.files.reading import GIB, MIB, format_size
+from quorate_common.files.writing import sync_folder, write_all
+from quorate_proto.signing.codes import read_code
+from quorate_proto.signing.encoding import FieldReader, to_base64, to_json
+from quorate_record.formats.definition import PUBLIC_KEY_BYTES
+
+MAX_BUNDLE_BYTES = 256 << 20
+MAX_ERRORS = 10  # reading stops after so many bad lines
+MAX_LINE_BYTES = MIB
+MAX_NAME_BYTES = 256
+ELECTION_HASH_BYTES, SIGNATURE_BYTES = 32, 64
+MAX_VOTE_BYTES = 60_000  # just below a node's request limit
+_LINE = re.compile(rb"\S[^\n]*")
+
+
+@dataclass(frozen=True, slots=True)
+class PlainLine:
+    """A ballot with a `choice` or a `vote`, and one credential: `key` file, `code` or `token`."""
+
+    line: int
+    election: str
+    voter: str
+    choice: str = ""
+    vote: tuple[object, ...] | None = None
+    key: Path | None = None
+    code: str = ""
+    token: bytes = b""
+
+
+@dataclass(frozen=True, slots=True)
+class SealedLine:
+    """The envelope of a sealed ballot. `e` is the election hash."""
+
+    line: int
+    e: bytes
+    number: int
+    key: bytes
+    ballot: bytes
+    signature: bytes
+
+    @property
+    def encoded(self) -> bytes:
+        """The line as it is written to a bundle."""
+        members = {
+            "ballot": to_base64(self.ballot),
+            "election": to_base64(self.e),
+            "key": to_base64(self.key),
+            "number": self.number,
+            "signature": to_base64(self.signature),
+        }
+        return json.dumps(members).encode() + b"\n"
+
+
+Line = PlainLine | SealedLine
+
+
+def read_bundle(path: Path) -> tuple[bytes, list[Line]]:
+    """Return a bundle's bytes and ballots. Raises LocalError, listing the invalid lines."""
+    content = read_file(path, missing="no such bundle", limit=MAX_BUNDLE_BYTES)
+    found, errors, seen = list[Line](), list[str](), dict[bytes, int]()
+    more = ""
+    for number, written in _lines(_as_utf8(path, content)):
+        if len(errors) == MAX_ERRORS:
+            more = f"; line {number} and later lines were not checked"
+            break
+        try:
+            line = _parse_line(number, _parse_json(written), path.parent)
+        except ValueError as error:
+            errors.append(f"line {number}: {error}")
+            continue
+        if isinstance(line, SealedLine) and seen.setdefault(line.signature, number) != number:
+            errors.append(f"line {number}: the same ballot as in line {seen[line.signature]}")
+        found.append(line)
+    if errors:
+        if not found:
+            more += "; a bundle has one JSON object on each line, with no list around them"
+        raise LocalError(f"{path}: {'; '.join(errors)}{more}; nothing was cast")
+    if not found:
+        raise LocalError(f"{path}: there is no ballot in it")
+    return content, found
+
+
+def _as_utf8(path: Path, content: bytes) -> bytes:
+    """Return the text with line feeds and no byte order mark, whichever editor saved it."""
+    if content.startswith((codecs.BOM_UTF8, codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
+        try:
+            content = decode_text(content).encode()
+        except ParseError as error:
+            raise LocalError(f"{path}: {error}") from None
+    return content if b"\n" in content else content.replace(b"\r", b"\n")
+
+
+def _lines(content: bytes) -> Iterator[tuple[int, bytes]]:
+    """Yield the lines that are not blank, with their numbers, one at a time."""
+    number, counted_to = 1, 0
+    for line in _LINE.finditer(content):
+        number += content.count(b"\n", counted_to, line.start())
+        counted_to = line.end()
+        yield number, line[0]
+
+
+def _parse_json(line: bytes) -> object:
+    if len(line) > MAX_LINE_BYTES:
+        raise ValueError(f"longer than {format_size(MAX_LINE_BYTES)}")
+    try:
+        return parse_json(line)
+    except json.JSONDecodeError as error:
+        raise ValueError(f"not a JSON object (column {error.colno})") from None
+
+
+def _parse_line(line: int, value: object, folder: Path) -> Line:
+    def read(members: FieldReader) -> Line:
+        is_sealed = members.has("ballot")
+        return _parse_sealed(line, members) if is_sealed else _parse_plain(line, members, folder)
+
+    return FieldReader.read(value, read)
+
+
+def _parse_sealed(line: int, members: FieldReader) -> SealedLine:
+    return SealedLine(
+        line,
+        members.data("election", ELECTION_HASH_BYTES),
+        members.integer("number", 1),
+        members.data("key", PUBLIC_KEY_BYTES),
+        members.data("ballot"),
+        members.data("signature", SIGNATURE_BYTES),
+    )
+
+
+def _parse_plain(line: int, members: FieldReader, folder: Path) -> PlainLine:
+    choices = [name for name in ("choice", "vote") if members.has(name)]
+    proofs = [name for name in ("key", "code", "token") if members.has(name)]
+    if len(choices) != 1:
+        raise members.error("choice", "give either a choice or a vote")
+    if len(proofs) != 1:
+        raise members.error("key", "give exactly one of key, code and token")
+    return PlainLine(
+        line,
+        members.text("election", MAX_NAME_BYTES, least=1),
+        members.text("voter", MAX_NAME_BYTES, least=1),
+        choice=members.text("choice", MAX_NAME_BYTES, least=1) if choices == ["choice"] else "",
+        vote=_parse_vote(members) if choices == ["vote"] else None,
+        key=folder / members.text("key", least=1) if proofs == ["key"] else None,
+        code=_parse_code(members) if proofs == ["code"] else "",
+        token=members.data("token") if proofs == ["token"] else b"",
+    )
+
+
+def _parse_vote(members: FieldReader) -> tuple[object, ...]:
+    vote = tuple(members.array("vote"))
+    try:
+        size = len(to_json(vote))
+    except ValueError:
+        raise members.error("vote", "must be lists of whole numbers and texts") from None
+    if size > MAX_VOTE_BYTES:
+        raise members.error("vote", f"has {size} bytes; {MAX_VOTE_BYTES} are allowed")
+    return vote
+
+
+def _parse_code(members: FieldReader) -> str:
+    code = members.text("code", MAX_NAME_BYTES, least=1)
+    try:
+        return read_code(code)
+    except ValueError as error:
+        raise members.error("code", str(error)) from None
+
+
+MAX_LOG_BYTES = GIB
+
+
+class BundleLog:
+    """The locked log of one bundle."""
+
+    def __init__(
+        self, path: Path, descriptor: int, ids: Sequence[bytes], known: set[int], *, is_new: bool
+    ) -> None:
+        self.path = path
+        self.ids = ids
+        """The ballots' request ids, in order."""
+        self.answered = known
+        """The lines whose ballots have an answer."""
+        self.counts = dict[str, int]()
+        """The number of ballots per outcome, including earlier runs."""
+        self.is_new = is_new
+        """Whether nothing can have been sent before."""
+        self._descriptor = descriptor
+
+    @property
+    def is_untouched(self) -> bool:
+        """Whether no ballot has a result, and none was sent by an earlier run."""
+        return self.is_new and not self.answered
+
+    def add(self, line: int, outcome: str, more: Mapping[str, object]) -> None:
+        """Append the result of the ballot on a line. Raises LocalError."""
+        written = json.dumps({"line": line, "outcome": outcome, **more}).encode() + b"\n"
+        with writing(self.path):
+            write_all(self._descriptor, written)
+        self.answered.add(line)
+        self.counts[outcome] = self.counts.get(outcome, 0) + 1
+
+
+@contextmanager
+def open_bundle_log(bundle: Path, content: bytes, ballots: int) -> Generator[BundleLog]:
+    """Create or resume a bundle's log. Raises LocalError.
+
+    If the block raises NotDone, it must have sent nothing.
+    """
+    path = bundle.with_name(f"{bundle.name}.cast")
+    with writing(path):
+        descriptor = open_locked(path)
+    try:
+        log = _create_or_resume(path, descriptor, sha256(content).hexdigest(), ballots)
+        try:
+            yield log
+        except NotDone:
+            if log.is_untouched:
+                path.unlink(missing_ok=True)
+            raise
+        os.fsync(descriptor)
+    finally:
+        os.close(descriptor)
+
+
+def _create_or_resume(path: Path, descriptor: int, bundle: str, ballots: int) -> BundleLog:
+    content = read_file(path, limit=MAX_LOG_BYTES)
+    intact_bytes = content.rfind(b"\n") + 1  # a crash may have torn the last line
+    lines = io.BytesIO(content[:intact_bytes])
+    try:
+        head = parse_json(lines.readline()) if intact_bytes else {}
+        ids = [bytes.fromhex(each) for each in head["ballot_ids"]] if intact_bytes else []
+        outcomes = [(int(row["line"]), str(row["outcome"])) for row in map(parse_json, lines)]
+    except (ValueError, KeyError, TypeError, OverflowError):
+        raise LocalError(f"{path}: not the log of a bundle; move it away") from None
+    is_new = not intact_bytes
+    if is_new:  # new, or left by a crash before anything was sent
+        ids = [new_request_id() for _ in range(ballots)]
+        head = {"bundle": bundle, "ballot_ids": [each.hex() for each in ids]}
+        _write_header(path, descriptor, json.dumps(head).encode() + b"\n")
+    elif head.get("bundle") != bundle:
+        raise LocalError(
+            f"{path}: the bundle was changed after some of its ballots were cast; undo that, or "
+            "put new ballots into another bundle"
+        )
+    else:
+        os.ftruncate(descriptor, intact_bytes)
+    os.lseek(descriptor, 0, os.SEEK_END)
+    log = BundleLog(path, descriptor, ids, {line for line, _ in outcomes}, is_new=is_new)
+    log.counts.update(Counter(outcome for _, outcome in outcomes))
+    return log
+
+
+def _write_header(path: Path, descriptor: int, head: bytes) -> None:
+    try:
+        os.ftruncate(descriptor, 0)
+        os.lseek(descriptor, 0, os.SEEK_SET)
+        write_all(descriptor, head)
+        os.fsync(descriptor)
+        sync_folder(path.parent)
+    except OSError as error:
+        path.unlink(missing_ok=True)
+        raise write_error(path, error) from error

@@ -1,0 +1,36 @@
+"""Translations: one gettext catalogue, `LANGUAGE.po`, for each language other than English.
+
+A catalogue covers the voters' pages, the desk, the letters and the booth. English is the source
+text. `python -m quorate_web.i18n.update` brings the catalogues up to date with the source.
+"""
+
+from functools import cache
+from gettext import NullTranslations
+from io import BytesIO
+from pathlib import Path
+
+from babel.messages.catalog import Catalog
+from babel.messages.mofile import write_mo
+from babel.messages.pofile import read_po
+from babel.support import Translations
+
+CATALOGUE_FOLDER = Path(__file__).parent
+SOURCE_LANGUAGE = "en"
+LANGUAGES = (SOURCE_LANGUAGE, *sorted(file.stem for file in CATALOGUE_FOLDER.glob("*.po")))
+
+
+def read_catalogue(language: str) -> Catalog:
+    """Parse a language's `.po` file."""
+    with (CATALOGUE_FOLDER / f"{language}.po").open("rb") as file:
+        return read_po(file, locale=language)
+
+
+@cache
+def translations(language: str) -> NullTranslations:
+    """Return a language's translations. A text without one stays English."""
+    if language == SOURCE_LANGUAGE:
+        return NullTranslations()
+    compiled = BytesIO()
+    write_mo(compiled, read_catalogue(language))
+    compiled.seek(0)
+    return Translations(compiled)

@@ -1,0 +1,247 @@
+"""A mailing: its sender, election, voting sites and recipients.
+
+The code list is checked against the current roll. Since the codes were issued, voters may have been
+removed, or have new weights, their own keys or a code on another list. A letter with an invalid
+code would cost somebody their vote.
+"""
+
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from datetime import datetime, tzinfo
+from pathlib import Path
+from urllib.parse import quote, urlencode, urlsplit
+
+from quorate_client import Client, ElectionState, LocalError
+from quorate_client.errors import local_error
+from quorate_client.files.io import read_file
+from quorate_client.validation import from_microseconds
+from quorate_common.messages import Message
+from quorate_counting.definition import Definition as PlainDefinition
+from quorate_office.election_toml import read_election_file
+from quorate_office.roll.apply import public_keys_of
+from quorate_office.roll.credentials import Letter
+from quorate_office.roll.links import personal_link
+from quorate_office.sealed.setup_folder import SetupFolder
+from quorate_proto.v1.roll_pb2 import Voter
+from quorate_record.formats.booth_manifest import PATH
+from quorate_record.formats.definition import Definition, format_fingerprint
+from quorate_record.trustees.files import MAX_BYTES
+
+PAPERS = {"a4": "A4", "letter": "letter"}
+"""What `@page` calls them."""
+LOCAL = ("localhost", "127.0.0.1", "::1")
+MAX_URL_BYTES = 200
+SMALL_PRINT_PATH = "small-print"
+
+
+@dataclass(frozen=True, slots=True)
+class LetterElection:
+    """The election that letters are for. Times are Unix times in microseconds.
+
+    `opens_us` is 0 if it opens when announced. `sealed` is its definition if it is sealed.
+    """
+
+    name: str
+    title: str
+    groups: tuple[str, ...]
+    opens_us: int
+    ends_us: int
+    weighted: bool
+    sealed: Definition | None = None
+
+    @classmethod
+    def of_sealed(cls, definition: Definition, ends_us: int = 0) -> "LetterElection":
+        """Describe a sealed election. `ends_us` overrides its end after an extension."""
+        d = definition
+        return cls(d.title, d.title, d.groups, d.opens_us, ends_us or d.ends_us, True, d)
+
+    @classmethod
+    def of_plain(cls, name: str, definition: PlainDefinition, ends_us: int = 0) -> "LetterElection":
+        """Describe a plain election. `ends_us` overrides its end after an extension."""
+        d = definition
+        return cls(name, d.title, d.groups, d.opens_us, ends_us or d.ends_us, d.weighted)
+
+    @property
+    def e(self) -> str:
+        """The election fingerprint in groups of four; empty if it is not sealed."""
+        return "" if self.sealed is None else format_fingerprint(self.sealed.e)
+
+
+@dataclass(frozen=True, slots=True)
+class Mailing:
+    """The settings of one batch of letters.
+
+    Each of `sites` ends in a slash. `zone` is None for this machine's time zone. `ballot` is None
+    for an invitation to all future elections. `text` has the organisation's own words.
+    """
+
+    organisation: str
+    contact: str
+    sites: tuple[str, ...]
+    zone: tzinfo | None = None
+    ballot: LetterElection | None = None
+    text: str = ""
+
+    @property
+    def pages(self) -> Sequence[str]:
+        """The URLs to vote at. For a sealed election, that is the hashed booth.
+
+        No other page may see the code, because only the booth's files can be verified.
+        """
+        sealed = self.ballot is not None and self.ballot.sealed is not None
+        return [f"{site}{PATH if sealed else ''}" for site in self.sites]
+
+    def link(self, letter: Letter) -> str:
+        """Return the link that takes a voter to the ballot."""
+        name, e = ("", "") if self.ballot is None else (self.ballot.name, self.ballot.e)
+        return personal_link(self.sites[0], letter, election=name, fingerprint=e)
+
+    @property
+    def small_print_url(self) -> str:
+        """The page of the voting site that states the election's risks and rules."""
+        ballot, page = self.ballot, f"{self.sites[0]}{SMALL_PRINT_PATH}"
+        if ballot is None:
+            return page
+        query = {"e": ballot.e.replace("-", "")} if ballot.sealed else {"name": ballot.name}
+        return f"{page}?{urlencode(query, quote_via=quote)}"
+
+    def local(self, moment_us: int) -> datetime:
+        """Return a time in the mailing's zone, or in UTC if that would overflow."""
+        moment = from_microseconds(moment_us)
+        try:
+            return moment.astimezone(self.zone)
+        except OverflowError:
+            return moment
+
+
+def parse_site_url(typed: str) -> str:
+    """Validate a voting site's URL, and end it with a slash. Raises LocalError."""
+    try:
+        parts = urlsplit(typed)
+        host, port = parts.hostname or "", parts.port
+    except ValueError as error:
+        raise local_error(
+            f"{typed!r} is not a web address: {error}", code="address-invalid", address=typed
+        ) from None
+    plain = typed.isascii() and typed.isprintable() and not set(typed) & set(" \"'<>\\^`{|}?#@")
+    if not plain or not host or port == 0 or len(typed) > MAX_URL_BYTES:
+        raise local_error(
+            f"{typed!r} is not a plain web address such as https://vote.example.org/",
+            code="address-invalid",
+            address=typed,
+        )
+    if parts.scheme != "https" and not (parts.scheme == "http" and host in LOCAL):
+        raise local_error(
+            f"{typed}: must begin with https://, or the connection is not encrypted",
+            code="address-not-https",
+            address=typed,
+        )
+    return f"{typed.rstrip('/')}/".removesuffix(PATH)
+
+
+def parse_root_url(typed: str) -> str:
+    """Like `parse_site_url`, but refuse a path: `quorate-web` serves only at a host's root."""
+    address = parse_site_url(typed)
+    if urlsplit(address).path != "/":
+        raise local_error(
+            f"{typed}: the voting site cannot be below a path; give it a host name of its own, "
+            "such as https://vote.example.org",
+            code="address-has-path",
+            address=typed,
+        )
+    return address
+
+
+FILES = (".toml", ".json")
+_OVER = {ElectionState.CLOSED, ElectionState.PUBLISHED, ElectionState.ANNULLED}
+
+
+def election_from_cluster(client: Client, name: str) -> tuple[LetterElection, bool]:
+    """Return an election from the cluster, and whether its fingerprint is trustworthy.
+
+    It is if the definition's nodes match the profile; otherwise somebody must compare it. Raises
+    NotFound, LocalError if the election is over, and Untrusted if it lacks a signature.
+    """
+    now = client.get_election_details(name)
+    if now.election.state in _OVER:
+        raise local_error(
+            f"{name}: the election is over, so no letters are needed",
+            code="election-over",
+            name=name,
+        )
+    if not now.election.sealed:
+        ends_us = now.election.end_time.ToMicroseconds()
+        return LetterElection.of_plain(name, now.definition, ends_us), True
+    sealed = client.get_sealed_election(name)
+    sealed.check()
+    found = LetterElection.of_sealed(sealed.definition, sealed.response.ends_us)
+    return replace(found, name=name), sealed.is_identified
+
+
+def election_from_file(file: Path) -> LetterElection:
+    """Return the election in an officer's TOML file or a sealed definition.
+
+    Raises LocalError, also for a sealed election that has no fingerprint yet.
+    """
+    if file.suffix == ".json":
+        try:
+            return LetterElection.of_sealed(Definition.read(read_file(file, limit=MAX_BYTES)))
+        except ValueError as error:
+            raise LocalError(f"{file}: not the definition of a sealed election: {error}") from None
+    written = read_election_file(file)
+    if written.sealed is None:
+        return LetterElection.of_plain(written.name, written.definition)
+    definition = SetupFolder(file).definition()
+    if definition is None:
+        raise LocalError(
+            f"{file}: letters need the election fingerprint, which `quorate election freeze` "
+            "creates. To write letters for all future elections now, leave --election out"
+        )
+    return replace(LetterElection.of_sealed(definition), name=written.name)
+
+
+@dataclass(frozen=True, slots=True)
+class Recipients:
+    """The letters to print, and the names of voters who get none, by reason."""
+
+    letters: Sequence[Letter]
+    others: Mapping[str, Sequence[str]] = field(default_factory=dict[str, Sequence[str]])
+
+
+def in_groups(letters: Iterable[Letter], groups: Sequence[str]) -> list[Letter]:
+    """Return the letters of voters in `groups`, or all letters if `groups` is empty."""
+    return [letter for letter in letters if not groups or letter.group in groups]
+
+
+def check_against_roll(
+    letters: Iterable[Letter], roll: Iterable[Voter], cluster: bytes, groups: Sequence[str]
+) -> Recipients:
+    """Return the letters, updated from the roll.
+
+    `cluster` is the roll's 16-byte cluster id. With no `groups`, everybody gets a letter.
+    """
+    signed = {voter.number: voter for voter in roll if voter.number}
+    kept: list[Letter] = []
+    removed: list[str] = []
+    recoded: list[str] = []
+    for letter in letters:
+        voter = signed.pop(letter.number, None)
+        if voter is None:
+            removed.append(letter.name)
+            continue
+        if groups and voter.group not in groups:
+            continue
+        code = "" if voter.own_keys else letter.code
+        if code and public_keys_of(letter, cluster) != (voter.public_key, voter.ballot_key):
+            recoded.append(letter.name)
+            continue
+        kept.append(letter._replace(group=voter.group, weight=voter.weight, code=code))
+    unlisted = [v.name for v in signed.values() if not groups or v.group in groups]
+    reasons: dict[str, list[str]] = {
+        Message("not on the roll any more", code="letter-voter-removed"): removed,
+        Message(
+            "has another code since, which is on another list", code="letter-code-replaced"
+        ): recoded,
+        Message("on the roll, and not on this list", code="letter-voter-unlisted"): unlisted,
+    }
+    return Recipients(kept, {reason: names for reason, names in reasons.items() if names})

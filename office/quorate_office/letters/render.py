@@ -1,0 +1,179 @@
+"""Renders letters as one self-contained HTML page, or as CSV for a mail merge.
+
+Output is streamed, because ten thousand letters take some hundred megabytes. Their folder is
+written atomically and is private from the first byte, because its codes let anyone vote.
+"""
+
+import csv
+import shutil
+import tempfile
+from collections.abc import Iterable, Iterator, Mapping
+from contextlib import ExitStack
+from importlib import resources
+from io import StringIO
+from pathlib import Path
+
+import jinja2
+import segno
+
+from quorate_client.errors import local_error
+from quorate_client.files.io import write_error
+from quorate_common.files.writing import atomic_write, folder_entries, sync_folder
+from quorate_counting.publishing.markup import FILTERS
+from quorate_office.letters.mailing import PAPERS, Mailing
+from quorate_office.letters.wording import Wording
+from quorate_office.roll.credentials import Letter
+from quorate_office.roll.csv_table import escape_formulas, format_roll_number
+from quorate_proto.signing.codes import format_code
+
+MAX_OWN_LINES = 10
+_LINE_CHARACTERS = 75
+_QR_MASK = 3
+"""A fixed mask pattern, one of the eight in ISO/IEC 18004.
+
+Trying all eight takes three times as long, and helps only repetitive content.
+"""
+
+
+def qr_svg(link: str) -> str:
+    """Return a QR code as SVG, with the white border that readers need."""
+    code = segno.make(link, error="m", mask=_QR_MASK, micro=False, boost_error=False)
+    drawn: str = code.svg_inline(omitsize=True, svgclass=None, lineclass=None, border=4)
+    return drawn
+
+
+def write_pages(
+    mailing: Mailing, letters: Iterable[Letter], *, language: str = "en", paper: str = "a4"
+) -> Iterator[str]:
+    """Yield the HTML in chunks, one sheet per voter. See `LANGUAGES` and `PAPERS`."""
+    environment = jinja2.Environment(
+        autoescape=True, undefined=jinja2.StrictUndefined, trim_blocks=True, lstrip_blocks=True
+    )
+    environment.filters.update(FILTERS)
+    source = resources.files(__package__ or "").joinpath("letter.html").read_text("utf-8")
+    wording = Wording(language)
+    common = _common(mailing, wording) | {
+        "language": language,
+        "paper": PAPERS[paper],
+        "text": wording,
+    }
+    personal = (_personal(mailing, wording, letter) for letter in letters)
+    return environment.from_string(source).generate(common, letters=personal)
+
+
+def fits_letter(text: str) -> bool:
+    """Return whether the organisation's own words leave a letter on one sheet.
+
+    A second sheet might go into the next voter's envelope, so longer words are left out.
+    """
+    lines = text.split("\n")
+    return sum(len(line) // _LINE_CHARACTERS + 1 for line in lines) <= MAX_OWN_LINES
+
+
+def _common(mailing: Mailing, wording: Wording) -> dict[str, object]:
+    """Return the template variables that all letters share."""
+    ballot, pages = mailing.ballot, mailing.pages
+    title = wording("letter.invitation") if ballot is None else ballot.title or ballot.name
+    opening = "" if ballot is None else wording("mail.invitation.text", title=title)
+    return {
+        "organisation": mailing.organisation,
+        "title": title,
+        "own_words": mailing.text if fits_letter(mailing.text) else "",
+        "opening": opening,
+        "when": wording.period(mailing),
+        "scan": wording("letter.scan" if len(pages) == 1 else "letter.scan_several"),
+        "pages": pages,
+        "is_sealed": ballot is not None and ballot.sealed is not None,
+        "help": mailing.contact and wording("letter.ask", contact=mailing.contact),
+        "small_print": mailing.small_print_url,
+    }
+
+
+def _personal(mailing: Mailing, wording: Wording, letter: Letter) -> Mapping[str, object]:
+    """Return the template variables that differ between letters."""
+    return {
+        "name": letter.display_name,
+        "code": letter.code and format_code(letter.code),
+        "qr_code": letter.code and qr_svg(mailing.link(letter)),
+        "facts": wording.facts(mailing.ballot, letter),
+        "reference": wording.reference(letter),
+    }
+
+
+COLUMNS = (
+    *("name", "group", "weight", "number", "code", "salt", "organisation", "contact"),
+    *("election", "e", "opens", "ends", "pages", "link"),
+    *("email", "display_name", "small_print"),
+)
+_BOM = "\ufeff"  # by which spreadsheets know UTF-8
+
+
+def write_table(mailing: Mailing, letters: Iterable[Letter]) -> Iterator[str]:
+    """Yield CSV rows. The `link` column contains the code, and is suitable for a QR code."""
+    ballot, pages = mailing.ballot, mailing.pages
+    times, title, e = ["", ""], "", ""
+    if ballot is not None:
+        title, e = ballot.title, ballot.e
+        times = [
+            mailing.local(time).isoformat(" ", "minutes") if time else ""
+            for time in (ballot.opens_us, ballot.ends_us)
+        ]
+    yield _BOM + _row(COLUMNS)
+    for letter in letters:
+        code = letter.code and format_code(letter.code)
+        personal = [
+            letter.name,
+            letter.group,
+            str(letter.weight),
+            format_roll_number(letter.number),
+            code,
+        ]
+        common = [letter.salt, mailing.organisation, mailing.contact, title, e, *times]
+        link = mailing.link(letter) if code else ""
+        later = [letter.email, letter.display_name, mailing.small_print_url]
+        yield _row(escape_formulas([*personal, *common, " ".join(pages), link, *later]))
+
+
+def _row(cells: Iterable[str]) -> str:
+    text = StringIO()
+    csv.writer(text).writerow(cells)
+    return text.getvalue()
+
+
+def write_folder(folder: Path, files: Mapping[str, Iterable[str]]) -> None:
+    """Write files (mode 0600) into a new folder (0700) or an empty one, durably.
+
+    `files` maps names to chunks of text. Raises LocalError, also if the folder is not empty.
+    """
+    try:
+        if not folder.exists():
+            _write_beside(folder, files)
+        elif folder.is_dir() and not folder_entries(folder):
+            _write_into(folder, files)  # it may be a mount point, which cannot be renamed onto
+        else:
+            raise local_error(
+                f"{folder}: already exists; remove it, or choose another folder",
+                code="file-exists",
+                file=folder,
+            )
+    except OSError as error:
+        raise write_error(folder, error) from error
+
+
+def _write_beside(folder: Path, files: Mapping[str, Iterable[str]]) -> None:
+    staging = Path(tempfile.mkdtemp(prefix=f".{folder.name}.", dir=folder.parent))
+    try:
+        _write_into(staging, files)
+        staging.rename(folder)
+    except BaseException:
+        shutil.rmtree(staging, ignore_errors=True)
+        raise
+    sync_folder(folder.parent)
+
+
+def _write_into(folder: Path, files: Mapping[str, Iterable[str]]) -> None:
+    with ExitStack() as undo:
+        for name, chunks in files.items():
+            atomic_write(folder / name, map(str.encode, chunks), replace=False)
+            undo.callback((folder / name).unlink)
+        undo.pop_all()

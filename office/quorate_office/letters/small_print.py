@@ -1,0 +1,112 @@
+"""The small print that letters and mail link to, on a page of the voting site.
+
+It states every risk that concerns the voter, however unwelcome. It is the same for all voters of an
+election; the personal facts that it refers to are on the invitation.
+"""
+
+import shlex
+from collections.abc import Iterator
+from typing import NamedTuple
+
+from markupsafe import Markup
+
+from quorate_counting.display import visible
+from quorate_office.letters.mailing import LetterElection
+from quorate_office.letters.wording import Wording
+from quorate_record.formats.definition import Definition
+
+
+class Paragraph(NamedTuple):
+    """A paragraph of the small print."""
+
+    title: Markup
+    text: Markup
+
+
+def small_print(wording: Wording, ballot: LetterElection | None) -> Iterator[Paragraph]:
+    """Yield the small print of an election, or with None that of a code for all future ones."""
+    sealed = None if ballot is None else ballot.sealed
+    kind = "ahead" if ballot is None else "plain" if sealed is None else "sealed"
+    own_keys = wording(f"code.{kind}", command=_command("quorate", "key", "replace", "--help"))
+    yield Paragraph(wording("code.title"), wording("code.keep") + " " + own_keys)
+    if ballot is not None:
+        yield Paragraph(wording("page.title"), wording(f"page.{kind}"))
+    if sealed is not None:
+        yield from _sealed(wording, sealed)
+    elif ballot is not None and ballot.weighted:
+        yield Paragraph(wording("weight.title"), wording("weight.plain"))
+    command, key_file = _command(*_vote_command(ballot)), _command("--key", "FILE.pem")
+    typed = wording("typed.text", command=command, code=_command("--code"), key_file=key_file)
+    yield Paragraph(wording("typed.title"), typed)
+    yield Paragraph(wording("roll.title"), wording("roll.text"))
+
+
+def _command(*words: str) -> Markup:
+    return Markup('<code translate="no">{}</code>').format(visible(shlex.join(words)))
+
+
+def _vote_command(ballot: LetterElection | None) -> list[str]:
+    words = ["--as", "NAME", "--code"]
+    if ballot is None:
+        return ["quorate", "election", "mine", *words]
+    # The fingerprint is to be copied from the invitation, since this page might be a false one.
+    words += ["--fingerprint", "FINGERPRINT"] if ballot.sealed else []
+    if ballot.name.startswith("-"):
+        return ["quorate", "vote", *words, "--", ballot.name]
+    return ["quorate", "vote", ballot.name, *words]
+
+
+def _sealed(wording: Wording, definition: Definition) -> Iterator[Paragraph]:
+    names = [trustee.name for trustee in definition.trustees]
+    if definition.key_holder:
+        opened = wording("trustees.officer", names=wording.names(names))
+    elif len(names) == 1:
+        opened = wording("trustees.one", names=wording.names(names))
+    else:
+        enough = len(names) // 2 + 1
+        opened = wording("trustees.many", names=wording.names(names), enough=enough)
+    yield Paragraph(wording("trustees.title"), opened)
+    if definition.close_by_hand:
+        yield Paragraph(wording("early.title"), wording("early.text"))
+    yield Paragraph(
+        wording("look.title"), Markup(" ").join(_verification_notes(wording, definition))
+    )
+    yield Paragraph(wording("weight.title"), _weight(wording, definition))
+    if definition.min_cast > 1:
+        text = wording(f"small.{definition.small}", least=definition.min_cast)
+        yield Paragraph(wording("small.title"), text)
+    yield Paragraph(wording("published.title"), wording("published.text"))
+
+
+def _verification_notes(wording: Wording, definition: Definition) -> Iterator[Markup]:
+    """Explain how to verify a ballot, and how much time there is for it."""
+    board, last = definition.wait_board_s, definition.wait_last_s
+    if len(definition.trustees) == 1:
+        board, last = max(board, last), 1  # the longer of both waits holds, and there is one step
+    yield wording("look.file")
+    yield (
+        wording("look.board", wait=wording.format_duration(board))
+        if board
+        else wording("look.no_board")
+    )
+    if len(definition.trustees) > 1:
+        yield (
+            wording("look.last", wait=wording.format_duration(last))
+            if last
+            else wording("look.no_last")
+        )
+    yield wording(
+        "look.absent", command=_command("quorate", "vote", "NAME", "--check", "--number", "N")
+    )
+
+
+def _weight(wording: Wording, definition: Definition) -> Markup:
+    if len(definition.classes) == 1:
+        [only] = definition.classes
+        times = wording("weight.times", count=only.weight)
+        return wording("weight.same", times=times, holders=wording.number(only.holders))
+    classes = (
+        wording("weight.class", weight=wording.number(c.weight), holders=wording.number(c.holders))
+        for c in definition.classes
+    )
+    return Markup(" ").join((wording("weight.classes"), *classes))

@@ -1,0 +1,316 @@
+"""The English texts of letters, mail and their small print, with translation and formatting.
+
+Rule 1. Every inserted value is escaped and isolated with `<bdi>`, so that a right-to-left name
+        cannot reorder the text around it.
+Rule 2. No text is assembled from parts of sentences, because languages order them differently.
+
+In `TEXTS`, braces are placeholders. A key that ends in `.one` is the form for a count of 1.
+`locale` and `date` are the Babel locale and date pattern, which each language sets like any other
+text. Translations are in `quorate_office.i18n`.
+"""
+
+from collections.abc import Mapping, Sequence
+from datetime import datetime, timedelta
+
+from babel.dates import format_datetime
+from babel.lists import format_list
+from babel.numbers import format_decimal
+from babel.units import format_unit
+from markupsafe import Markup, escape
+
+from quorate_counting.display import visible
+from quorate_counting.publishing import markup
+from quorate_office.i18n import LANGUAGES, translations
+from quorate_office.letters.mailing import LetterElection, Mailing
+from quorate_office.roll.credentials import Letter
+
+TEXTS: Mapping[str, str] = {
+    "locale": "en_GB",
+    "date": "EEEE, d MMMM y, HH:mm",
+    "letter.invitation": "Your voting code",
+    "letter.period": "You can vote from {opens} until {ends}.",
+    "letter.until": "You can vote until {ends}.",
+    "letter.ahead": (
+        "This letter is valid for all future elections. We will tell you when there is one."
+    ),
+    "letter.scan": "Scan the QR code with your phone. Or open this address, and enter your code:",
+    "letter.scan_several": (
+        "Scan the QR code with your phone. Or open one of these addresses, and enter your code:"
+    ),
+    "letter.compare": (
+        "The page shows an election fingerprint of 32 characters. Vote only if it matches the one"
+        " here. If it does not, stop and contact us."
+    ),
+    "letter.own_keys": (
+        "You have made keys of your own, so you get no code, and any earlier code is no longer "
+        "valid. Vote with your key file, as “What you should know” explains."
+    ),
+    "letter.secret": "Your code",
+    "letter.election": "Fingerprint",
+    "letter.number": "Your number",
+    "letter.ask": "Questions? {contact}",
+    "letter.keep": (
+        "The code is yours alone. Keep this letter to yourself, and keep it until the result is "
+        "known."
+    ),
+    "letter.print": "Print single-sided, so that no two letters share a sheet.",
+    "letter.small_print": "What you should know",
+    "letter.scan_label": "QR code with your voting link",
+    "letter.weight": "Your weight",
+    "letter.login": "Login name: {name}",
+    "letter.entry": "Entry on the roll: {number} / {salt}",
+    "trustee.button": "Open your trustee page",
+    "trustee.keep": (
+        "The link is yours alone, and the same in every mail. Do not pass it on. Always use the "
+        "same browser and device."
+    ),
+    "trustee.lost": "The key of {name} is reported lost.",
+    "trustee.keys.subject": "Please make your key: {title}",
+    "trustee.keys.text": (
+        "You are a trustee of “{title}”. The trustees keep the votes secret: the ballots can be "
+        "opened only with their keys. Please make your key, on a device that only you use. It "
+        "takes a few minutes."
+    ),
+    "trustee.accept.subject": "Please review and accept: {title}",
+    "trustee.accept.text": (
+        "All trustees have made their keys. Please review the election. Before you accept it, "
+        "compare the fingerprint on your page with the other trustees, in person or by phone."
+    ),
+    "trustee.check.subject": "One last check before voting: {title}",
+    "trustee.check.text": (
+        "All trustees have accepted. Please let your page check their signatures and your key. "
+        "Voting cannot open until every trustee has done so."
+    ),
+    "trustee.look.subject": "Please open your page now: {title}",
+    "trustee.look.text": (
+        "Your key is needed soon, after a waiting period. The wait begins when you open your "
+        "page, so please do that now. The page tells you when to come back."
+    ),
+    "trustee.open.subject": "Your turn to open the ballots: {title}",
+    "trustee.open.text": (
+        "Voting has ended, and it is your turn to open the ballots. Your page checks everything "
+        "first, and asks you before it opens them."
+    ),
+    "trustee.stand_in.subject": "Can you stand in? {title}",
+    "trustee.stand_in.text": (
+        "One trustee has to open the ballots instead. Agree with the others who does, and offer "
+        "it on your page."
+    ),
+    "trustee.object.subject": "Your key is declared lost: {title}",
+    "trustee.object.text": (
+        "The election officer has declared your key lost, so another trustee will open the "
+        "ballots instead. If that is right, you need do nothing. If you still have your key, "
+        "object on your page at once, and phone the other trustees."
+    ),
+    "trustee.help.subject": "Please help with a lost key: {title}",
+    "trustee.help.text": (
+        "Your share is needed to rebuild it. First ask its owner, in person or by phone, whether "
+        "it is really lost. Do not rely on this mail."
+    ),
+    "trustee.destroy.subject": "Please destroy your key: {title}",
+    "trustee.destroy.text": (
+        "“{title}” is over, and your key is no longer needed. Please destroy it and its backup, "
+        "so that the votes stay secret for good. Thank you for your help."
+    ),
+    "mail.greeting": "Hello {name},",
+    "mail.invitation.subject": "Please vote: {title}",
+    "mail.invitation.text": "You are invited to vote in “{title}”.",
+    "mail.reminder.subject": "Reminder: {title}",
+    "mail.reminder.text": "There is still time to vote in “{title}”.",
+    "mail.reminder.done": "If you have already voted, thank you. There is nothing more to do.",
+    "mail.notice.subject": "Coming up: {title}",
+    "mail.notice.text": "You will soon be invited to vote in “{title}”.",
+    "mail.notice.next": (
+        "Your voting link will come to this address. If you prefer another one, please tell us now."
+    ),
+    "mail.results.subject": "Result: {title}",
+    "mail.results.text": "The votes in “{title}” are counted. Thank you to all who took part.",
+    "mail.results.open": "See the full result",
+    "mail.vote": "Open your ballot",
+    "mail.typed": "If the link does not work, open {page} and enter your code.",
+    "mail.keep": "The link and the code are yours alone. Please do not forward this e-mail.",
+    "mail.sample_name": "Sample Member",
+    "mail.test.subject": "[Test] {subject}",
+    "mail.test.title": "Your mail account works",
+    "mail.test.text": "Quorate can send e-mail through your account.",
+    "code.title": "Your code.",
+    "code.keep": (
+        "Anyone with your code or your link can vote in your place. If the page says “already "
+        "voted” though you have not, contact us."
+    ),
+    "code.sealed": (
+        "We created it, so we know it and could vote before you. The page would then say that you"
+        " have already voted. If so, complain, and not only to us. Keys that only you know must "
+        "be made before the roll is frozen. It is too late for this election; for the next one: "
+        "{command}"
+    ),
+    "code.plain": (
+        "We created it, so we know it and could vote before you. To prevent that, make your own "
+        "keys before you vote: {command}"
+    ),
+    "code.ahead": (
+        "We created it, so we know it and could vote before you. To prevent that, make your own "
+        "keys now. Once the roll is frozen for an election, it is too late: {command}"
+    ),
+    "page.title": "The page.",
+    "page.sealed": (
+        "Its operator could send you a false page that reads or changes your vote. So check your "
+        "ballot on another device. That reveals a changed vote, but not one that was only read. "
+        "The command line does not have this weakness."
+    ),
+    "page.plain": (
+        "This election is not sealed. Anyone who runs the page or its servers, or has their "
+        "disks, can find out how you voted, and could change your vote."
+    ),
+    "trustees.title": "Who opens the ballots.",
+    "trustees.one": "{names}, who could also find out how each of you voted.",
+    "trustees.officer": (
+        "The election officer ({names}), who alone holds the key. This officer, whoever controls "
+        "the computer with the key, and whoever serves the voting page could find out how you "
+        "voted."
+    ),
+    "trustees.many": (
+        "{names}, in this order. Any {enough} of them together could find out, against the "
+        "rules, how each of you voted."
+    ),
+    "early.title": "The end.",
+    "early.text": "The officers may end voting early, so do not wait until the last moment.",
+    "look.title": "Check your ballot.",
+    "look.file": (
+        "After voting ends, open your link again in the same browser. It keeps your ballot, "
+        "encrypted with your code. Anyone with both can see how you voted, so on a shared device "
+        "save the ballot file instead, and keep it private."
+    ),
+    "look.board": "You have {wait} to check before opening starts.",
+    "look.no_board": "Opening starts as soon as voting ends, without waiting for your check.",
+    "look.last": "You have {wait} more before ballots can be read.",
+    "look.no_last": (
+        "The last step is not delayed: if a ballot is missing, others may be read before that "
+        "is known."
+    ),
+    "look.absent": "If you do not vote, check that nobody voted for you: {command}",
+    "weight.title": "Your weight.",
+    "weight.same": "Your ballot counts {times}, as do those of all {holders} voters.",
+    "weight.classes": (
+        "Your ballot counts as many times as the weight on your invitation. The weight is "
+        "published with each vote: the fewer share it, the easier yours is guessed."
+    ),
+    "weight.class": "Voters with weight {weight}: {holders}.",
+    "weight.plain": "Your ballot counts as many times as the weight on your invitation.",
+    "weight.times": "{count} times",
+    "weight.times.one": "once",
+    "small.title": "Low turnout.",
+    "small.withhold": (
+        "If fewer than {least} ballots of one weight are cast, they are never opened, and do "
+        "not count."
+    ),
+    "small.accept": (
+        "Even if fewer than {least} ballots of one weight are cast, they are opened and "
+        "counted. Then others may find out how these people voted."
+    ),
+    "published.title": "What is published.",
+    "published.text": (
+        "The numbers that voted, with their weights, and all votes, shuffled and without numbers."
+        " No names, but anyone with the list of voters knows your number."
+    ),
+    "roll.title": "Your entry on the roll.",
+    "roll.text": (
+        "It has your number, and a hash of your login name and a salt. The last line of your "
+        "invitation has the number and then the salt."
+    ),
+    "typed.title": "Without the page.",
+    "typed.text": (
+        "On a computer with Quorate, type this, with your login name for NAME: {command} With keys "
+        "of your own, replace the word {code} by {key_file}"
+    ),
+}
+
+
+_UNITS = (("duration-day", 86_400), ("duration-hour", 3_600), ("duration-minute", 60))
+
+
+class Wording:
+    """The letters' texts in one language. Raises ValueError for an unknown language."""
+
+    def __init__(self, language: str) -> None:
+        if language not in LANGUAGES:
+            raise ValueError(f"no language is called {language!a}")
+        self._translations = translations(language)
+        self._locale = self._text("locale")
+
+    def _text(self, key: str) -> str:
+        return self._translations.pgettext(f"letter:{key}", TEXTS[key])
+
+    def __call__(self, key: str, *, count: int | None = None, **values: object) -> Markup:
+        """Return the text with this key, filled with `values`. `count` selects the plural form."""
+        if count is not None:
+            values["count"] = self.number(count)
+        text = self._text(f"{key}.one" if count == 1 else key)
+        return escape(text).format(**{name: _isolate(value) for name, value in values.items()})
+
+    def plain(self, key: str, **values: str) -> str:
+        """Return the text with this key without markup, for the text part of a mail."""
+        return self._text(key).format(**values)
+
+    def period(self, mailing: Mailing) -> str:
+        """Return the sentence on when to vote, without markup."""
+        ballot = mailing.ballot
+        if ballot is None:
+            return self.plain("letter.ahead")
+        ends = mailing.local(ballot.ends_us)
+        until = self.format_time(ends).unescape()
+        if not ballot.opens_us:
+            return self.plain("letter.until", ends=until)
+        opens = mailing.local(ballot.opens_us)
+        moved = opens.utcoffset() != ends.utcoffset()  # daylight saving time changes in between
+        start = self.format_time(opens, with_zone=moved).unescape()
+        return self.plain("letter.period", opens=start, ends=until)
+
+    def facts(self, ballot: LetterElection | None, letter: Letter) -> list[tuple[str, str]]:
+        """Return the labelled values that a voter needs besides the code, without markup."""
+        facts = []
+        if ballot is not None and ballot.sealed is not None:
+            facts = [("letter.election", ballot.e), ("letter.number", str(letter.number))]
+        if ballot is not None and ballot.weighted:
+            facts.append(("letter.weight", str(self.number(letter.weight))))
+        return [(self.plain(key), value) for key, value in facts]
+
+    def reference(self, letter: Letter) -> list[str]:
+        """Return the personal facts that the small print refers to, without markup."""
+        entry = self.plain("letter.entry", number=str(letter.number), salt=letter.salt or "-")
+        return [self.plain("letter.login", name=visible(letter.name)), entry]
+
+    def number(self, amount: int) -> Markup:
+        """Format a number with thousands separators."""
+        return escape(format_decimal(amount, locale=self._locale))
+
+    def names(self, names: Sequence[str]) -> Markup:
+        """Format a list of names, such as `Ann, Ben and Cyn`."""
+        return Markup(format_list([_isolate(name) for name in names], locale=self._locale))  # noqa: S704 - of escaped names
+
+    def format_time(self, at: datetime, *, with_zone: bool = True) -> Markup:
+        """Return a time: Thursday, 31 January 2030, 20:00 (CET, UTC+1)."""
+        pattern = self._text("date")
+        date = format_datetime(at.replace(tzinfo=None), pattern, locale=self._locale)
+        return escape(f"{date} ({_zone(at)})" if with_zone else date)
+
+    def format_duration(self, seconds: int) -> Markup:
+        """Format a duration in the largest unit that divides it, such as `36 hours`."""
+        unit, length = next((each for each in _UNITS if seconds % each[1] == 0), _UNITS[-1])
+        return escape(format_unit(-(-seconds // length), unit, locale=self._locale))
+
+
+def _isolate(value: object) -> Markup:
+    """Escape a user's text, and isolate its writing direction."""
+    return markup.name(value) if type(value) is str else escape(value)
+
+
+def _zone(at: datetime) -> str:
+    """Format a time's zone: its name, if any, and its offset from UTC."""
+    offset, name = at.utcoffset() or timedelta(), at.tzname() or ""
+    if not offset:
+        return "UTC"
+    hours, minutes = divmod(abs(offset) // timedelta(minutes=1), 60)
+    sign, rest = "-" if offset < timedelta() else "+", f":{minutes:02}" if minutes else ""
+    written = f"UTC{sign}{hours}{rest}"
+    return f"{name}, {written}" if name.isalpha() else written

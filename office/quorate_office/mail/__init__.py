@@ -1,0 +1,33 @@
+"""E-mail to voters: invitations, reminders, notices and results, from the officer's machine.
+
+mailer = Mailer(Path("."))
+plan = mailer.plan(client, Request("board", Kind.INVITATION))
+print(plan.preview.text, len(plan.pending), plan.estimate_s)
+report = mailer.send(client, Request("board", Kind.INVITATION))
+"""
+
+from quorate_office.mail.compose import Words
+from quorate_office.mail.mailer import Mailer, Plan, Report, Request, describe_reason
+from quorate_office.mail.message import Mail
+from quorate_office.mail.outbox import Outbox
+from quorate_office.mail.queue import FAILED, PENDING, Batch, Delivery, Kind, State
+from quorate_office.mail.sending import Ending, Progress
+
+__all__ = [
+    "FAILED",
+    "PENDING",
+    "Batch",
+    "Delivery",
+    "Ending",
+    "Kind",
+    "Mail",
+    "Mailer",
+    "Outbox",
+    "Plan",
+    "Progress",
+    "Report",
+    "Request",
+    "State",
+    "Words",
+    "describe_reason",
+]

@@ -1,0 +1,118 @@
+"""Who gets an election's mail, by the cluster's present state and the code list."""
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from hashlib import sha256
+from pathlib import Path
+
+from quorate_client import Client, ElectionState, GetResultsOutcome, NotFound
+from quorate_client.errors import local_error
+from quorate_counting.definition import Definition
+from quorate_counting.publishing.publication import Publication
+from quorate_office.election_toml import read_election_file
+from quorate_office.letters.mailing import LetterElection, check_against_roll, election_from_cluster
+from quorate_office.mail.queue import Kind
+from quorate_office.publishing import fetch_publication
+from quorate_office.roll.credentials import CodeList, Letter
+from quorate_proto.signing.encoding import from_json
+from quorate_proto.v1.election_pb2 import Election
+
+_PAGE_SIZE = 1000
+
+
+@dataclass(frozen=True, slots=True)
+class Audience:
+    """An election, and the voters who are to get one kind of mail about it.
+
+    Attributes:
+        election: what the mail says about the election.
+        identity: tells it from an earlier election of the same name. Empty for a notice.
+        letters: the voters, with or without an address.
+        skipped: the login ids of voters whom the code list cannot serve, by reason.
+        voted: how many get no reminder because they have voted. None if officers may not know.
+        publication: the result, for that kind of mail.
+        is_verified: false if somebody must compare a sealed election's fingerprint.
+    """
+
+    election: LetterElection
+    identity: str
+    letters: Sequence[Letter]
+    skipped: Mapping[str, Sequence[str]]
+    voted: int | None = None
+    publication: Publication | None = None
+    is_verified: bool = True
+
+
+def identity_of(election: Election) -> str:
+    """Return a value that differs between two elections that had the same name."""
+    ballot = repr((list(election.groups), list(election.choices))).encode()
+    return (election.sealed or election.definition_hash or sha256(ballot).digest()).hex()
+
+
+def find_audience(
+    client: Client, name: str, kind: Kind, codes: CodeList, language: str
+) -> Audience:
+    """Return the audience of a mail. Raises NotFound, and LocalError if it is not the time for it.
+
+    For a notice, `name` may also be a draft's, or the path of an election file.
+    """
+    identity, publication, is_verified = "", None, True
+    if kind == Kind.NOTICE:
+        election = _planned_election(client, name)
+    else:
+        details = client.get_election_details(name)
+        identity = identity_of(details.election)
+        if kind == Kind.RESULTS:
+            publication = _publication(client, name, language)
+            election = LetterElection.of_plain(name, details.definition)
+        else:
+            _check_open(details.election, kind)
+            election, is_verified = election_from_cluster(client, name)
+    roll = client.list_voters(page_size=_PAGE_SIZE)
+    found = check_against_roll(codes, roll, client.get_roll_head().cluster, election.groups)
+    letters, voted = found.letters, None
+    if kind == Kind.REMINDER and election.sealed is None:
+        letters, voted = _without_those_who_voted(client, name, letters)
+    return Audience(election, identity, letters, found.others, voted, publication, is_verified)
+
+
+def _check_open(election: Election, kind: Kind) -> None:
+    name = election.name
+    if election.state == ElectionState.ANNOUNCED and kind == Kind.REMINDER:
+        problem = f"{name}: voting has not begun, so there is nobody to remind"
+        raise local_error(problem, code="mail-not-open", name=name)
+    if election.state not in {ElectionState.ANNOUNCED, ElectionState.OPEN}:
+        problem = f"{name}: voting is over, so nobody is invited or reminded"
+        raise local_error(problem, code="mail-over", name=name)
+
+
+def _planned_election(client: Client, name: str) -> LetterElection:
+    if name.endswith(".toml"):
+        written = read_election_file(Path(name))
+        return LetterElection.of_plain(written.name, written.definition)
+    try:
+        details = client.get_election_details(name)
+    except NotFound:
+        definition = Definition.from_json(from_json(client.get_draft(name).definition))
+        return LetterElection.of_plain(name, definition)
+    _check_open(details.election, Kind.NOTICE)
+    ends_us = details.election.end_time.ToMicroseconds()
+    return LetterElection.of_plain(name, details.definition, ends_us)
+
+
+def _publication(client: Client, name: str, language: str) -> Publication:
+    results = client.get_results(name)
+    if results.outcome != GetResultsOutcome.AVAILABLE:
+        problem = f"{name}: no result is published; see `quorate election results`"
+        raise local_error(problem, code="mail-no-result", name=name)
+    return fetch_publication(client, name, results, language=language)
+
+
+def _without_those_who_voted(
+    client: Client, name: str, letters: Sequence[Letter]
+) -> tuple[Sequence[Letter], int | None]:
+    voted = client.who_has_voted(name)
+    if voted is None:
+        return letters, None
+    left = [letter for letter in letters if letter.name not in voted]
+    return left, len(letters) - len(left)

@@ -1,0 +1,179 @@
+"""The content of each kind of mail, as plain text and as HTML with the same words.
+
+The HTML loads nothing, so it tracks nobody. The organisation's own words are plain text in both.
+"""
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from functools import cache
+from importlib import resources
+from urllib.parse import quote, urlencode
+
+import jinja2
+
+from quorate_common.messages import Message
+from quorate_counting.display import visible
+from quorate_counting.publishing.publication import Publication
+from quorate_counting.publishing.sentences import CountWording, display_names
+from quorate_counting.publishing.verdict import verdict
+from quorate_office.i18n import translations
+from quorate_office.letters.mailing import Mailing
+from quorate_office.letters.wording import Wording
+from quorate_office.mail.message import LOGO_ID, Mail, one_line
+from quorate_office.mail.queue import Kind
+from quorate_office.mail_account import SettingError, check_line
+from quorate_office.roll.credentials import Letter
+from quorate_proto.signing.codes import format_code
+
+MAX_SUBJECT_CHARS = 200
+MAX_TEXT_CHARS = 5000
+
+
+@dataclass(frozen=True, slots=True)
+class Words:
+    """The organisation's own subject and text. Empty keeps the standard one. Raises SettingError.
+
+    The text stands between the greeting and the link.
+    """
+
+    subject: str = ""
+    text: str = ""
+
+    def __post_init__(self) -> None:
+        check_line("subject", self.subject, MAX_SUBJECT_CHARS)
+        if len(self.text) > MAX_TEXT_CHARS:
+            problem = f"has more than {MAX_TEXT_CHARS} characters; shorten it"
+            message = Message(problem, code="mail-text-too-long", most=MAX_TEXT_CHARS)
+            raise SettingError("text", message)
+        lines = "\n".join(self.text.strip().splitlines())
+        object.__setattr__(self, "text", visible(lines, keep="\n\t"))
+
+
+class Composer:
+    """Writes one batch's mail for each voter.
+
+    Args:
+        mailing: the organisation, its voting site and the election.
+        kind: what the mail is for.
+        words: the organisation's own words.
+        language: one of `quorate_office.i18n.LANGUAGES`.
+        publication: the result, for that kind of mail.
+        logo: the organisation's logo, from `logo_part`.
+    """
+
+    def __init__(  # noqa: PLR0913 - all that a mail is made of
+        self,
+        mailing: Mailing,
+        kind: Kind,
+        words: Words,
+        language: str,
+        publication: Publication | None = None,
+        *,
+        logo: str = "",
+    ) -> None:
+        if mailing.ballot is None:
+            raise ValueError("mail is about one election")
+        self.language, self._logo = language, logo
+        self._mailing, self._ballot, self._kind = mailing, mailing.ballot, kind
+        self._wording = Wording(language)
+        self._say = cache(self._wording.plain)
+        self._title = one_line(mailing.ballot.title or mailing.ballot.name)
+        self._subject = words.subject.strip() or self._say(
+            f"mail.{kind}.subject", title=self._title
+        )
+        own = [each.strip("\n") for each in words.text.split("\n\n") if each.strip()]
+        self._opening = [
+            *(own or [self._say(f"mail.{kind}.text", title=self._title)]),
+            *(self._period() if publication is None else _outcomes(publication, language)),
+        ]
+
+    def compose(self, letter: Letter, address: str) -> Mail:
+        """Return one voter's mail."""
+        say, mailing = self._say, self._mailing
+        greeting = self._wording.plain("mail.greeting", name=one_line(letter.display_name))
+        button, link = self._button(letter)
+        facts, notes = self._credentials(letter) if self._kind.has_code else ([], [])
+        if mailing.contact:
+            notes.append(say("letter.ask", contact=one_line(mailing.contact)))
+        small_print = mailing.small_print_url if self._kind.has_code else ""
+        reference = self._wording.reference(letter) if self._kind.has_code else []
+        organisation = one_line(mailing.organisation)
+        blocks = (
+            greeting,
+            *self._opening,
+            link and f"{button}:\n{link}",
+            "\n".join(f"{label}: {value}" for label, value in facts),
+            *notes,
+            organisation,
+            small_print and f"{say('letter.small_print')}:\n{small_print}",
+            "\n".join(reference),
+        )
+        html = html_template().render(
+            language=self.language,
+            subject=one_line(self._subject),
+            organisation=organisation,
+            logo=self._logo and LOGO_ID,
+            title=self._title,
+            paragraphs=(greeting, *self._opening),
+            button=button,
+            link=link,
+            facts=facts,
+            notes=notes,
+            reference=reference,
+            small_print=small_print,
+            small_print_label=say("letter.small_print"),
+        )
+        text = "\n\n".join(filter(None, blocks))
+        return Mail(address, one_line(self._subject), f"{text}\n", html, self._logo)
+
+    def _period(self) -> list[str]:
+        period = self._wording.period(self._mailing)
+        after = {Kind.NOTICE: "mail.notice.next", Kind.REMINDER: "mail.reminder.done"}
+        return [period, *([self._say(after[self._kind])] if self._kind in after else [])]
+
+    def _button(self, letter: Letter) -> tuple[str, str]:
+        """Return the label and the address of the mail's one link."""
+        site, name = self._mailing.sites[0], self._ballot.name
+        if self._kind.has_code:
+            return self._say("mail.vote"), self._mailing.link(letter)
+        if self._kind == Kind.RESULTS:
+            query = urlencode({"name": name}, quote_via=quote)
+            return self._say("mail.results.open"), f"{site}result?{query}"
+        return "", ""
+
+    def _credentials(self, letter: Letter) -> tuple[list[tuple[str, str]], list[str]]:
+        """Return what the voter needs if the link fails, as labelled values and as advice."""
+        say = self._say
+        facts = [(say("letter.secret"), format_code(letter.code))] if letter.code else []
+        page = self._mailing.pages[0]
+        notes = [say("mail.typed", page=page) if letter.code else say("letter.own_keys")]
+        if self._ballot.sealed is not None:
+            notes.append(say("letter.compare"))
+        if letter.code:
+            notes.append(say("mail.keep"))
+        return facts + self._wording.facts(self._ballot, letter), notes
+
+
+def _outcomes(publication: Publication, language: str) -> Sequence[str]:
+    """Return each question with its outcome, and what else is published with the result."""
+    gettext = translations(language).gettext
+
+    def questions() -> Iterator[str]:
+        for question, result in publication.counted:
+            names = [one_line(name) for name in display_names(question, gettext)]
+            headline = verdict(CountWording(question, result, names, gettext=gettext)).headline
+            yield f"{one_line(question.text)}\n{headline}".strip()
+
+    about_sealed = "\n".join(map(one_line, publication.about_sealed))
+    return [*questions(), *([about_sealed] if about_sealed else [])]
+
+
+@cache
+def html_template() -> jinja2.Template:
+    """Return the layout of every mail."""
+    environment = jinja2.Environment(
+        autoescape=True, undefined=jinja2.StrictUndefined, trim_blocks=True, lstrip_blocks=True
+    )
+    return environment.from_string(
+        resources.files(__package__ or "").joinpath("mail.html").read_text("utf-8")
+    )

@@ -1,0 +1,51 @@
+"""The mail account's credentials and TLS settings, which SMTP and IMAP share."""
+
+import ssl
+from base64 import b64encode
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, field
+
+from quorate_client.errors import LocalError, local_error
+
+
+@dataclass(frozen=True, slots=True)
+class Login:
+    """A user with a password, or with a function that returns a fresh XOAUTH2 token."""
+
+    user: str = ""
+    password: str = field(default="", repr=False)
+    token: Callable[[], str] | None = None
+    _used: set[str] = field(default_factory=set[str], repr=False)
+
+    def sasl(self, offered: Sequence[str]) -> tuple[str, list[bytes]]:
+        """Choose a SASL mechanism, and return it with its responses. Raises LocalError."""
+        if self.token is not None:
+            secret = self.token()
+            mechanism, responses = "XOAUTH2", [f"user={self.user}\1auth=Bearer {secret}\1\1"]
+        elif not (secret := self.password):
+            raise local_error(
+                f"no password is stored for {self.user}; set it with `quorate organisation set "
+                "--ask-password`, or give --password-from",
+                code="mail-no-password",
+                user=self.user,
+            )
+        elif "PLAIN" not in offered and "LOGIN" in offered:
+            mechanism, responses = "LOGIN", [self.user, secret]
+        else:
+            mechanism, responses = "PLAIN", [f"\0{self.user}\0{secret}"]
+        self._used.update((secret, b64encode(responses[-1].encode()).decode()))
+        return mechanism, [response.encode() for response in responses]
+
+    def redact(self, text: str) -> str:
+        """Return a server's text without the secrets that were sent to it."""
+        for secret in sorted({*self._used, self.password} - {""}, key=len, reverse=True):
+            text = text.replace(secret, "...")
+        return text
+
+
+def tls_context(ca: str) -> ssl.SSLContext:
+    """Return a context that verifies by a CA's file, or by the system's CAs. Raises LocalError."""
+    try:
+        return ssl.create_default_context(cafile=ca or None)
+    except OSError as error:
+        raise LocalError(f"{ca}: not a readable CA certificate: {error.strerror}") from None

@@ -1,0 +1,497 @@
+"""`Mailer`: plans, sends and tracks the mail of one officer's folder."""
+
+import time
+from collections import Counter
+from collections.abc import Callable, Collection, Generator, Iterable, Sequence
+from contextlib import closing, contextmanager
+from dataclasses import dataclass, field
+from datetime import UTC, datetime
+from pathlib import Path
+from threading import Event
+from typing import NamedTuple
+
+from quorate_client import Client, ElectionState, NotDone
+from quorate_client.errors import LocalError, local_error
+from quorate_common.messages import Message
+from quorate_common.sample_members import is_practice
+from quorate_office.letters.mailing import LetterElection
+from quorate_office.letters.wording import Wording
+from quorate_office.mail.audience import Audience, find_audience, identity_of
+from quorate_office.mail.bounces import read_bounces
+from quorate_office.mail.compose import Composer, Words
+from quorate_office.mail.login import Login
+from quorate_office.mail.message import Mail, Sender, encode, logo_part
+from quorate_office.mail.outbox import Outbox
+from quorate_office.mail.pacing import Pacer, estimate_s
+from quorate_office.mail.planning import failed_addresses, is_over, reconcile
+from quorate_office.mail.queue import (
+    FAILED,
+    PENDING,
+    Batch,
+    Delivery,
+    Kind,
+    MailQueue,
+    State,
+    new_token,
+    open_queue,
+    sender_lock,
+)
+from quorate_office.mail.replies import Outcome
+from quorate_office.mail.sending import Ending, Progress, SendLoop, Transport
+from quorate_office.mail.smtp import SmtpTransport
+from quorate_office.mail_account import MailAccount, parse_email
+from quorate_office.organisation import Organisation, load_password
+from quorate_office.roll.credentials import CodeList, Letter
+from quorate_office.roll.renewal import check_renewal, renew_codes
+from quorate_proto.v1.election_pb2 import Election
+
+CODES_FILE = "letters.csv"
+QUEUE_FOLDER = "mail"
+MAX_REMINDERS = 10
+REPLAN_S = 300
+"""How often a long run looks again at the election, the roll and who has voted."""
+LONG_PAUSES_S = (300, 900, 3600, 4 * 3600)
+"""With `wait`: the pauses after the server has deferred mail for a minute."""
+_LOCK_POLL_S = 10
+_PRACTICE_ACCOUNT = MailAccount(sender="practice@example.invalid")
+_SAMPLE_CODE = "X" * 26
+
+
+@dataclass(frozen=True, slots=True)
+class Request:
+    """One kind of mail about one election.
+
+    Attributes:
+        election: its name. For a notice also a draft's name, or the path of an election file.
+        kind: what the mail is for.
+        again: begin a new batch, although everybody has had this mail lately.
+        resend: the login ids of voters who get the mail once more. Nobody else gets any.
+        resend_failed: likewise for all whose mail was refused, has bounced or is still unsent.
+        words: the subject and text, if not the stored ones. Sending stores them.
+        fresh_codes: replace the voters' codes first, unless this invitation or notice has begun.
+    """
+
+    election: str
+    kind: Kind = Kind.INVITATION
+    again: bool = False
+    resend: Collection[str] = ()
+    resend_failed: bool = False
+    words: Words | None = None
+    fresh_codes: bool = False
+
+
+@dataclass(frozen=True, slots=True)
+class Plan:
+    """What sending would do now. Making it changes nothing.
+
+    Attributes:
+        audience: the election and its voters.
+        batch: the id of the batch that is continued, or None for a new one.
+        deliveries: the whole batch, including what was sent before.
+        pending: the mails to send.
+        estimate_s: how long they take, by the account's rate and daily limit.
+        preview: the mail, for a sample voter with a code that does not work.
+        composer: writes each voter's mail.
+        renews_codes: sending begins by replacing the voters' codes.
+    """
+
+    audience: Audience
+    batch: int | None
+    deliveries: Sequence[Delivery] = field(repr=False)
+    pending: Sequence[Delivery] = field(repr=False)
+    estimate_s: float
+    preview: Mail
+    composer: Composer = field(repr=False)
+    renews_codes: bool
+
+    @property
+    def counts(self) -> Counter[State]:
+        """The number of the batch's voters in each state."""
+        return Counter(delivery.state for delivery in self.deliveries)
+
+    @property
+    def is_practice(self) -> bool:
+        """Whether the mail goes to the outbox instead of a server."""
+        return is_practice(self.audience.election.groups)
+
+    @property
+    def ends_too_late(self) -> bool:
+        """Whether the limits would keep some voters' codes until voting is over."""
+        ends = self.audience.election.ends_us / 1e6
+        is_result = self.audience.publication is not None
+        return bool(self.pending) and not is_result and time.time() + self.estimate_s > ends
+
+
+class Report(NamedTuple):
+    """How a run ended, what it did, and the id of its batch."""
+
+    ending: Ending
+    progress: Progress
+    batch: int
+
+
+class _BusyError(LocalError):
+    """Another sender holds the lock."""
+
+
+class Mailer:
+    """The mail of an officer's folder. Any thread may use it. Every method raises LocalError.
+
+    Args:
+        folder: has the code list and the organisation's settings. The queue is kept in `mail/`.
+        organisation: the settings, if not the stored ones.
+        codes: the code list, if not `letters.csv`.
+        password: the mail password, if not the stored one.
+        run_command: returns the output of the account's token command. This library starts no
+            processes itself; pass `quorate_common.commands.command_output`.
+    """
+
+    def __init__(
+        self,
+        folder: Path,
+        organisation: Organisation | None = None,
+        *,
+        codes: Path | None = None,
+        password: str | None = None,
+        run_command: Callable[[str], str] | None = None,
+    ) -> None:
+        self.organisation = organisation or Organisation.load(folder)
+        self._folder, self._queue_folder = folder, folder / QUEUE_FOLDER
+        self.codes = codes or folder / CODES_FILE
+        self._password, self._run_command = password, run_command
+
+    def plan(self, client: Client, request: Request) -> Plan:
+        """Return what `send` would do. Needs the registrar's client; raises NotFound too."""
+        audience = self._audience(client, request)
+        with open_queue(self._queue_folder, create=False) as queue:
+            plan = self._plan(queue, request, audience)
+        if plan.renews_codes:
+            check_renewal(client, audience.election.name, audience.election.groups)
+        return plan
+
+    def send(
+        self,
+        client: Client,
+        request: Request,
+        *,
+        stop: Event | None = None,
+        wait: bool = False,
+        progress: Callable[[Progress], None] = lambda _: None,
+    ) -> Report:
+        """Send a mail to all who have not had it. After any interruption, call it again.
+
+        Args:
+            client: with the registrar's profile.
+            request: the mail.
+            stop: set it from another thread to end the run after the current mail.
+            wait: also wait for hours, if the daily limit or the server demands it.
+            progress: called after every attempt, in this thread.
+        """
+        audience = self._audience(client, request)
+        transport, pauses = self._transport(audience.election), iter(LONG_PAUSES_S)
+        if request.fresh_codes:
+            audience = self._with_fresh_codes(client, request)
+        loop = SendLoop(transport, stop or Event(), progress)
+        batch = None
+        with closing(transport):
+            while True:
+                try:
+                    ending, batch = self._send_for_a_while(loop, request, audience, batch)
+                    resume_at = 0.0
+                except _BusyError:
+                    if batch is None:
+                        raise
+                    ending, resume_at = None, time.time() + _LOCK_POLL_S  # it began in our pause
+                if wait and ending == Ending.DAILY_LIMIT:
+                    resume_at = loop.progress.resume_at
+                elif wait and ending == Ending.DEFERRED and (pause_s := next(pauses, 0)):
+                    resume_at = time.time() + pause_s
+                elif ending is not None:
+                    return Report(ending, loop.progress, batch)
+                if not loop.pause(resume_at):
+                    return Report(Ending.STOPPED, loop.progress, batch)
+                audience = self._refreshed(client, request, audience)
+
+    def check_account(self, plan: Plan) -> None:
+        """Raise LocalError if the plan needs a mail account, and none is set up."""
+        self._transport(plan.audience.election)
+
+    def send_test(self, address: str = "", plan: Plan | None = None) -> str:
+        """Send a plan's preview, or else a mail that tests the account. Returns the address.
+
+        Without `address`, it goes to the sender.
+        """
+        election = plan.audience.election if plan else None
+        wording = Wording(self.organisation.language)
+        text = wording.plain("mail.test.text")
+        mail = plan.preview if plan else Mail("", wording.plain("mail.test.title"), text, text)
+        subject = wording.plain("mail.test.subject", subject=mail.subject)
+        return self.send_one(mail._replace(to=address, subject=subject), election)
+
+    def send_one(self, mail: Mail, election: LetterElection | None = None) -> str:
+        """Send one mail at once, to the sender if it has no address. Returns the address.
+
+        It counts towards the account's limits. A practice `election` keeps it in the outbox.
+        """
+        with closing(self._transport(election)) as transport:
+            sender = self._sender(election)
+            mail = mail._replace(to=parse_email(mail.to or sender.address))
+            content = encode(mail, sender, new_token(), self.organisation.language)
+            with open_queue(self._queue_folder) as queue:
+                outcome, reply = transport.send(
+                    mail.to, content, lambda: queue.begin_sending("", time.time())
+                )
+        if outcome != Outcome.SENT:
+            raise LocalError(describe_reason(reply))
+        return mail.to
+
+    def batches(self, election: Election | str | None = None) -> list[Batch]:
+        """Return the batches of one election or of all, oldest first.
+
+        Given a whole election, it leaves out those of an earlier one with the same name.
+        """
+        name = election.name if isinstance(election, Election) else election
+        with open_queue(self._queue_folder, create=False) as queue:
+            self._recover_if_idle(queue, name)
+            found = queue.batches(name)
+        if isinstance(election, Election):
+            return [batch for batch in found if batch.identity in {"", identity_of(election)}]
+        return found
+
+    def deliveries(self, batch: int) -> list[Delivery]:
+        """Return the state of each voter's mail in a batch."""
+        with open_queue(self._queue_folder, create=False) as queue:
+            return queue.deliveries(batch)
+
+    def unreachable(self, election: str | None, letters: Iterable[Letter]) -> list[Letter]:
+        """Return the voters who need paper: they have no address, or mail to it has failed."""
+        with open_queue(self._queue_folder, create=False) as queue:
+            rows = [row for each in queue.batches(election) for row in queue.deliveries(each.id)]
+        failed = failed_addresses(rows)
+        return [each for each in letters if not each.email or (each.name, each.email) in failed]
+
+    def words(self, election: str, kind: Kind) -> Words:
+        """Return the organisation's stored words for a mail."""
+        with open_queue(self._queue_folder, create=False) as queue:
+            return Words(*queue.words(election, kind))
+
+    def set_words(self, election: str, kind: Kind, words: Words) -> None:
+        """Store the organisation's words for a mail."""
+        with open_queue(self._queue_folder) as queue:
+            queue.set_words(election, kind, words.subject, words.text)
+
+    def reminders(self, election: str) -> list[datetime]:
+        """Return the times of an election's scheduled reminders that have not begun."""
+        with open_queue(self._queue_folder, create=False) as queue:
+            scheduled = queue.reminders()
+        return [datetime.fromtimestamp(due, UTC) for name, due in scheduled if name == election]
+
+    def set_reminders(self, election: str, times: Collection[datetime]) -> None:
+        """Replace an election's scheduled reminders. The times must have a zone."""
+        if len(times) > MAX_REMINDERS:
+            problem = f"at most {MAX_REMINDERS} reminders can be scheduled"
+            raise local_error(problem, code="mail-too-many-reminders", most=MAX_REMINDERS)
+        with open_queue(self._queue_folder) as queue:
+            queue.set_reminders(election, [each.timestamp() for each in times])
+
+    def due_reminders(self, client: Client) -> list[Request]:
+        """Return the reminders to `send` now. Several that were missed become one.
+
+        The schedule of an election that is over is dropped.
+        """
+        with open_queue(self._queue_folder, create=False) as queue:
+            due = dict.fromkeys(name for name, at in queue.reminders() if at <= time.time())
+            states = {each.name: each.state for each in client.list_elections()} if due else {}
+            for name in due:
+                if states.get(name) not in {ElectionState.OPEN, ElectionState.ANNOUNCED}:
+                    queue.set_reminders(name, [])
+        is_open = [name for name in due if states.get(name) == ElectionState.OPEN]
+        return [Request(name, Kind.REMINDER, again=True) for name in is_open]
+
+    def read_bounces(self) -> int:
+        """Mark the mails that have bounced, and return how many are new. The roll is unchanged."""
+        account = self.organisation.mail
+        with open_queue(self._queue_folder, create=False) as queue:
+            batches = queue.batches()
+            if not account.bounces or not batches:
+                return 0
+            bounces = read_bounces(account, self._login(), since=batches[0].created)
+            return sum(queue.mark_bounced(*bounce, time.time()) for bounce in bounces)
+
+    def outbox(self, election: str) -> Outbox:
+        """Return the outbox that keeps a practice election's mail."""
+        return Outbox(self._queue_folder, election)
+
+    def forget(self, election: str) -> None:
+        """Erase an election's mail: states, addresses, words, schedule and outbox."""
+        with open_queue(self._queue_folder, create=False) as queue:
+            queue.forget(election)
+        self.outbox(election).clear()
+
+    def _audience(self, client: Client, request: Request) -> Audience:
+        if not self.codes.exists():
+            raise local_error(
+                f"{self.codes}: no such file; `quorate roll import --codes` writes it",
+                code="file-missing",
+                file=self.codes,
+            )
+        codes, language = CodeList(self.codes), self.organisation.language
+        return find_audience(client, request.election, request.kind, codes, language)
+
+    def _refreshed(self, client: Client, request: Request, former: Audience) -> Audience:
+        """Look again during a run. It goes on without the cluster, unless voting may be over."""
+        try:
+            return self._audience(client, request)
+        except NotDone:
+            if request.kind.has_code and time.time() * 1e6 >= former.election.ends_us:
+                raise
+            return former
+
+    def _with_fresh_codes(self, client: Client, request: Request) -> Audience:
+        with self._locked():
+            plan = self.plan(client, request)
+            if plan.renews_codes:
+                election = plan.audience.election
+                renew_codes(client, CodeList(self.codes), election.name, election.groups)
+        return self._audience(client, request)
+
+    def _plan(
+        self, queue: MailQueue, request: Request, audience: Audience, batch: int | None = None
+    ) -> Plan:
+        """Plan the request, or with `batch` the rest of a run that has begun."""
+        election, kind, now = audience.election, request.kind, time.time()
+        batches = [b for b in queue.batches(election.name) if b.identity in {"", audience.identity}]
+        rows = {each.id: queue.deliveries(each.id) for each in batches}
+        is_first_look = batch is None
+        if is_first_look and not request.again:
+            batch = max((each.id for each in batches if each.kind == kind), default=None)
+            if batch and kind == Kind.REMINDER and is_over(rows[batch], now):
+                batch = None
+        known = rows.pop(batch or 0, [])
+        chosen = _chosen(request, known, audience)
+        deliveries = list(
+            reconcile(
+                known,
+                audience.letters,
+                kind,
+                repeat=chosen if is_first_look and chosen else (),
+                failures=failed_addresses(row for each in rows.values() for row in each),
+            )
+        )
+        listed = {letter.name for letter in audience.letters}
+        wanted = listed if chosen is None else listed & chosen
+        pending = [each for each in deliveries if each.state in PENDING and each.voter in wanted]
+        words = request.words or Words(*queue.words(election.name, kind))
+        language, mailing = self.organisation.language, self.organisation.mailing(election)
+        logo = self.organisation.logo and logo_part(self._folder / self.organisation.logo)
+        composer = Composer(mailing, kind, words, language, audience.publication, logo=logo)
+        name = Wording(language).plain("mail.sample_name")
+        preview = composer.compose(Letter(10**11, name, "", 1, _SAMPLE_CODE, ""), "")
+        seconds = estimate_s(self._account(election), queue.handovers(now), len(pending), now)
+        renews = request.fresh_codes and batch is None and kind in {Kind.NOTICE, Kind.INVITATION}
+        return Plan(audience, batch, deliveries, pending, seconds, preview, composer, renews)
+
+    def _send_for_a_while(
+        self, loop: SendLoop, request: Request, audience: Audience, batch: int | None
+    ) -> tuple[Ending | None, int]:
+        """Store the plan and send, for REPLAN_S at most. Returns the ending and the batch."""
+        election, kind = audience.election, request.kind
+        with self._locked(), open_queue(self._queue_folder) as queue:
+            now = time.time()
+            queue.recover(now)
+            plan = self._plan(queue, request, audience, batch)
+            if request.words is not None:
+                queue.set_words(election.name, kind, request.words.subject, request.words.text)
+            stored = queue.store(
+                plan.batch,
+                plan.deliveries,
+                election=election.name,
+                kind=kind,
+                identity=audience.identity,
+                now=now,
+            )
+            letters = {letter.name: letter for letter in audience.letters}
+            sender = self._sender(election)
+
+            def write(delivery: Delivery) -> tuple[str, bytes]:
+                mail = plan.composer.compose(letters[delivery.voter], parse_email(delivery.address))
+                return mail.to, encode(mail, sender, delivery.token, plan.composer.language)
+
+            pacer = Pacer(self._account(election), queue.handovers(now))
+            until = time.time() + REPLAN_S
+            return loop.run(queue, plan.pending, write=write, pacer=pacer, until=until), stored
+
+    @contextmanager
+    def _locked(self) -> Generator[None]:
+        with sender_lock(self._queue_folder) as is_free:
+            if not is_free:
+                problem = "mail is being sent from this folder already; wait until that has ended"
+                raise _BusyError(Message(problem, code="mail-busy"))
+            yield
+
+    def _recover_if_idle(self, queue: MailQueue, election: str | None) -> None:
+        """Show a mail as UNKNOWN, not as SENDING, once its sender has died."""
+        if any(batch.counts[State.SENDING] for batch in queue.batches(election)):
+            with sender_lock(self._queue_folder, timeout_s=0) as is_free:
+                if is_free:
+                    queue.recover(time.time())
+
+    def _account(self, election: LetterElection | None) -> MailAccount:
+        is_kept = election is not None and is_practice(election.groups)
+        return _PRACTICE_ACCOUNT if is_kept else self.organisation.mail
+
+    def _sender(self, election: LetterElection | None) -> Sender:
+        return Sender(self.organisation.name, parse_email(self._account(election).sender))
+
+    def _transport(self, election: LetterElection | None) -> Transport:
+        if election is not None and is_practice(election.groups):
+            return self.outbox(election.name)
+        if not self.organisation.mail.is_set_up:
+            raise local_error(
+                "no mail account is set up; give --smtp and --from, or store them with "
+                "`quorate organisation set`",
+                code="mail-no-account",
+            )
+        return SmtpTransport(self.organisation.mail, self._login())
+
+    def _login(self) -> Login:
+        account, run = self.organisation.mail, self._run_command
+        if not account.token_command:
+            password = load_password(self._folder) if self._password is None else self._password
+            return Login(account.user, password)
+        if run is None:
+            raise LocalError("the mail account has a token command: give Mailer a `run_command`")
+
+        def token() -> str:
+            try:
+                return run(account.token_command)
+            except OSError as error:
+                problem = f"the token command failed: {error}"
+                raise local_error(problem, code="mail-token-failed", reason=str(error)) from None
+
+        return Login(account.user or account.sender, token=token)
+
+
+def describe_reason(reason: str) -> Message:
+    """Return a run's `reason` as a message for the officer."""
+    if isinstance(reason, Message):
+        return reason
+    problem = f"the mail server did not take the mail: {reason}"
+    return Message(problem, code="mail-not-taken", reply=reason)
+
+
+def _chosen(request: Request, known: Sequence[Delivery], audience: Audience) -> set[str] | None:
+    """Return the login ids that a resend is for, or None if the request is for everybody."""
+    if not request.resend and not request.resend_failed:
+        return None
+    addresses = {letter.name: letter.email for letter in audience.letters}
+    for voter in request.resend:
+        if not addresses.get(voter):
+            raise local_error(
+                f"{voter} has no e-mail address or no valid code on the list, or may not vote in "
+                "this election",
+                code="mail-not-a-recipient",
+                name=voter,
+            )
+    unfinished = (each.voter for each in known if each.state in FAILED | PENDING)
+    return {*request.resend, *(unfinished if request.resend_failed else ())}

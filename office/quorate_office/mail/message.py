@@ -1,0 +1,118 @@
+"""A mail, and its encoding as a MIME message.
+
+The parts are joined here: `email.message.EmailMessage` parses every header that it is given,
+and takes longer for one mail than everything else together.
+
+No user's text reaches a header as it is. It is made one line, and encoded by RFC 2047 unless it is
+plain ASCII that cannot be mistaken for an encoded word.
+"""
+
+import re
+from base64 import encodebytes
+from binascii import b2a_qp
+from email.header import Header
+from email.utils import formatdate, quote
+from pathlib import Path
+from typing import NamedTuple
+
+from quorate_client.files.io import read_file
+from quorate_counting.display import visible
+
+MESSAGE_ID = re.compile(rb"<quorate\.([0-9a-f]{32})@")
+"""Finds our Message-IDs in a bounce. The group is a delivery's token."""
+LOGO_ID = "logo@quorate.invalid"
+"""The Content-ID by which the HTML shows the attached logo."""
+MAX_LOGO_BYTES = 100 << 10
+"""Every mail carries the logo, so a larger one is left out."""
+_LOGO_TYPES = {".png": "png", ".jpg": "jpeg", ".jpeg": "jpeg"}  # many mail programs show no other
+_MAX_LINE_BYTES = 998
+
+
+class Mail(NamedTuple):
+    """One mail. `to` is a bare address."""
+
+    to: str
+    subject: str
+    text: str
+    html: str
+    logo: str = ""
+    """The MIME part that the HTML refers to, from `logo_part`."""
+
+    @property
+    def link(self) -> str:
+        """The address behind the mail's button."""
+        found = re.search(r'<a href="([^"]*)"', self.html)
+        return found[1].replace("&amp;", "&") if found else ""
+
+
+class Sender(NamedTuple):
+    """The organisation's name, which may be empty, and its validated address."""
+
+    name: str
+    address: str
+
+
+def one_line(text: str) -> str:
+    """Return a text with single spaces for its line breaks, and no control characters."""
+    return visible(" ".join(text.split()))
+
+
+def logo_part(file: Path) -> str:
+    """Return a logo as a MIME part, or "" if there is none that suits mail. Raises LocalError."""
+    subtype = _LOGO_TYPES.get(file.suffix.lower())
+    if not subtype or not file.is_file() or file.stat().st_size > MAX_LOGO_BYTES:
+        return ""
+    lines = (
+        f"Content-Type: image/{subtype}",
+        "Content-Transfer-Encoding: base64",
+        f"Content-ID: <{LOGO_ID}>",
+        f'Content-Disposition: inline; filename="logo.{subtype}"',
+        "",
+        *encodebytes(read_file(file, limit=MAX_LOGO_BYTES)).decode().splitlines(),
+    )
+    return "\r\n".join(lines)
+
+
+def encode(mail: Mail, sender: Sender, token: str, language: str) -> bytes:
+    """Return a mail as it is sent. `mail.to` must come from `parse_email`."""
+    name = one_line(sender.name)
+    phrase = name and (f'"{quote(name)}"' if _is_plain(name) else _header(name, "From") + "\r\n")
+    html = _part("html", mail.html)
+    if mail.logo:
+        html = _multipart('related; type="text/html"', f"=_related_{token}", html, mail.logo)
+    lines = (
+        f"From: {phrase} <{sender.address}>" if phrase else f"From: {sender.address}",
+        f"To: {mail.to}",
+        f"Subject: {_header(one_line(mail.subject), 'Subject')}",
+        f"Date: {formatdate(usegmt=False, localtime=True)}",
+        f"Message-ID: <quorate.{token}@{sender.address.rpartition('@')[2]}>",
+        "Auto-Submitted: auto-generated",
+        f"Content-Language: {language}",
+        "MIME-Version: 1.0",
+        _multipart("alternative", f"=_{token}", _part("plain", mail.text), html),
+        "",
+    )
+    return "\r\n".join(lines).encode()
+
+
+def _multipart(subtype: str, boundary: str, *parts: str) -> str:
+    body = "".join(f"--{boundary}\r\n{part}\r\n" for part in parts)
+    return f'Content-Type: multipart/{subtype}; boundary="{boundary}"\r\n\r\n{body}--{boundary}--'
+
+
+def _is_plain(text: str) -> bool:
+    return text.isascii() and "=?" not in text and len(text) < _MAX_LINE_BYTES // 2
+
+
+def _header(text: str, name: str) -> str:
+    charset = "us-ascii" if _is_plain(text) else "utf-8"
+    return Header(text, charset, maxlinelen=76, header_name=name).encode(linesep="\r\n")
+
+
+def _part(subtype: str, text: str) -> str:
+    """Return a part's headers and body. Plain ASCII stays readable, with its links unbroken."""
+    encoding = "7bit"
+    if not text.isascii() or max(map(len, text.split("\n"))) > _MAX_LINE_BYTES:
+        encoding, text = "quoted-printable", b2a_qp(text.encode()).decode()
+    headers = f"Content-Type: text/{subtype}; charset=utf-8\nContent-Transfer-Encoding: {encoding}"
+    return f"{headers}\n\n{text}".replace("\n", "\r\n")

@@ -1,0 +1,51 @@
+"""The account's rate and daily limit. Times are Unix times, passed in by the caller."""
+
+from collections import deque
+from collections.abc import Iterable
+
+from quorate_office.mail.queue import DAY_S
+from quorate_office.mail_account import MailAccount, parse_server
+
+ASSUMED_REMOTE_S, ASSUMED_LOCAL_S = 0.3, 0.005
+"""For estimates only: the time for one mail at a provider, and at a server on this machine."""
+
+
+class Pacer:
+    """Says when the next mail may go. The daily limit holds for every span of 24 hours.
+
+    Args:
+        account: has the limits.
+        handovers: the times of the mails of the last 24 hours, in order.
+    """
+
+    def __init__(self, account: MailAccount, handovers: Iterable[float]) -> None:
+        self._interval_s = 60 / account.rate if account.rate else 0.0
+        self._limit = account.daily_limit
+        self._recent = deque(handovers)
+        self._last = self._recent[-1] if self._recent else -self._interval_s
+
+    def rate_allows_at(self) -> float:
+        """Return the earliest time for the next attempt, by the rate."""
+        return self._last + self._interval_s
+
+    def limit_allows_at(self) -> float:
+        """Return the earliest time for the next mail, by the daily limit."""
+        is_reached = 0 < self._limit <= len(self._recent)
+        return self._recent[-self._limit] + DAY_S if is_reached else 0.0
+
+    def record(self, at: float, *, handed_over: bool) -> None:
+        """Count an attempt."""
+        self._last = at
+        if handed_over:
+            self._recent.append(at)
+
+
+def estimate_s(account: MailAccount, handovers: Iterable[float], mails: int, now: float) -> float:
+    """Return how long `mails` mails take from `now`, if the server accepts each at once."""
+    pacer, at = Pacer(account, handovers), now
+    is_local = bool(account.server) and parse_server(account.server).is_loopback
+    for _ in range(mails):
+        at = max(at, pacer.rate_allows_at(), pacer.limit_allows_at())
+        pacer.record(at, handed_over=True)
+        at += ASSUMED_LOCAL_S if is_local else ASSUMED_REMOTE_S
+    return at - now

@@ -1,0 +1,37 @@
+"""The servers and usual limits of common mail providers, so that an officer need not know them."""
+
+from collections.abc import Mapping
+from typing import NamedTuple
+
+from quorate_office.mail_account import MailAccount
+
+
+class Provider(NamedTuple):
+    """A provider whose login name is the address. The rest is as in `MailAccount`."""
+
+    name: str
+    server: str
+    bounces: str
+    rate: int = 0
+    daily_limit: int = 0
+
+
+_GOOGLE = ("smtp://smtp.gmail.com", "imaps://imap.gmail.com")
+PROVIDERS: Mapping[str, Provider] = {
+    "gmail": Provider("Gmail", *_GOOGLE, daily_limit=500),
+    "workspace": Provider("Google Workspace", *_GOOGLE, daily_limit=2000),
+    "microsoft": Provider(
+        "Microsoft 365", "smtp://smtp.office365.com", "imaps://outlook.office365.com", 30, 10_000
+    ),
+    "icloud": Provider("iCloud", "smtp://smtp.mail.me.com", "imaps://imap.mail.me.com"),
+    "gmx": Provider("GMX", "smtp://mail.gmx.net", "imaps://imap.gmx.net"),
+    "webde": Provider("WEB.DE", "smtp://smtp.web.de", "imaps://imap.web.de"),
+}
+
+
+def provider_of(account: MailAccount) -> str:
+    """Return the key of the provider that an account is with, or "" for any other."""
+    if account.user != account.sender:
+        return ""
+    keys = [key for key, each in PROVIDERS.items() if each.server == account.server]
+    return min(keys, key=lambda key: PROVIDERS[key].daily_limit != account.daily_limit, default="")

@@ -1,0 +1,218 @@
+"""Sending through the organisation's SMTP server.
+
+Rule 1. The connection has TLS with a verified certificate. Only one to this machine may be plain.
+Rule 2. MAIL, RCPT and DATA are separate steps. `smtplib.sendmail` raises the same error for a break
+        before the body, when nothing was sent, and for one after it, when the outcome is unknown.
+Rule 3. No reply or error that leaves this module contains the password or a token.
+"""
+
+import re
+import smtplib
+import ssl
+from base64 import b64encode
+from collections.abc import Callable
+from contextlib import suppress
+
+from quorate_client.errors import LocalError
+from quorate_common.messages import Message, message_of
+from quorate_office.mail.login import Login, tls_context
+from quorate_office.mail.replies import Attempt, Outcome, Step, classify, clean_reply
+from quorate_office.mail_account import MailAccount, parse_email, parse_server
+
+CONNECT_TIMEOUT_S = 30
+COMMAND_TIMEOUT_S = 300
+FINAL_REPLY_TIMEOUT_S = 600
+"""This and the one before are those of RFC 5321 section 4.5.3.2."""
+MAILS_PER_CONNECTION = 100
+"""Providers limit a session's length, and tokens expire."""
+_QUIT_TIMEOUT_S = 2
+_AUTHENTICATED, _OK, _WILL_FORWARD, _CHALLENGE, _SEND_BODY = 235, 250, 251, 334, 354
+_LEADING_DOT = re.compile(rb"(?m)^\.")
+
+
+class _NegativeReplyError(Exception):
+    """Ends an attempt."""
+
+    def __init__(self, attempt: Attempt) -> None:
+        self.attempt = attempt
+
+
+class SmtpTransport:
+    """A connection to the mail server, which is opened on demand and again after a break."""
+
+    def __init__(self, account: MailAccount, login: Login) -> None:
+        self._server = parse_server(account.server)
+        self._sender = parse_email(account.sender)
+        self._login = login
+        self._ca = account.ca
+        self._smtp: smtplib.SMTP | None = None
+        self._mails = 0
+        self._was_reached = False
+        self._body_sent = False
+
+    def send(self, recipient: str, content: bytes, before_body: Callable[[], None]) -> Attempt:
+        """Try once to send a mail. `before_body` is called at the last moment to back out."""
+        self._body_sent = False
+        if self._mails >= MAILS_PER_CONNECTION:
+            self.close()
+        try:
+            return self._transact(self._smtp or self._open(), recipient, content, before_body)
+        except _NegativeReplyError as negative:
+            self._reset(negative.attempt.outcome)
+            return negative.attempt
+        except (OSError, UnicodeError) as error:  # smtplib's and ssl's errors are OSErrors
+            self._drop()
+            return self._broken(error)
+        except BaseException:
+            self._drop()  # QUIT might be read as a part of the body
+            raise
+
+    def close(self) -> None:
+        """End the session, if there is one."""
+        if self._smtp is not None:
+            with suppress(OSError):
+                _set_timeout(self._smtp, _QUIT_TIMEOUT_S)
+                self._smtp.quit()
+        self._drop()
+
+    def _transact(
+        self, smtp: smtplib.SMTP, recipient: str, content: bytes, before_body: Callable[[], None]
+    ) -> Attempt:
+        needs_utf8 = not (self._sender + recipient).isascii()
+        if needs_utf8 and not smtp.has_extn("smtputf8"):
+            outcome = Outcome.REFUSED if self._sender.isascii() else Outcome.BLOCKED
+            problem = "the mail server takes no address with special characters before the @"
+            return Attempt(outcome, Message(problem, code="mail-no-smtputf8"))
+        self._mails += 1
+        _set_timeout(smtp, COMMAND_TIMEOUT_S)
+        sender = f"FROM:<{self._sender}>{' SMTPUTF8' if needs_utf8 else ''}"
+        self._expect(Step.SESSION, smtp.docmd("MAIL", sender), _OK)
+        self._expect(Step.RECIPIENT, smtp.docmd("RCPT", f"TO:<{recipient}>"), _OK, _WILL_FORWARD)
+        self._expect(Step.DATA, smtp.docmd("DATA"), _SEND_BODY)
+        before_body()
+        self._body_sent = True
+        _set_timeout(smtp, FINAL_REPLY_TIMEOUT_S)
+        smtp.send(_LEADING_DOT.sub(b"..", content) + b".\r\n")
+        return Attempt(Outcome.SENT, self._expect(Step.DATA, smtp.getreply(), _OK))
+
+    def _open(self, *, plain: bool = False) -> smtplib.SMTP:
+        """Connect, secure the connection, and log in."""
+        server = self._server
+        try:
+            smtp = self._connect()
+            if server.scheme == "smtp" and not plain:
+                self._start_tls(smtp)
+            if self._login.user:
+                self._authenticate(smtp)
+        except ssl.SSLCertVerificationError:
+            # A mail server on this machine often has a certificate that it made for itself.
+            if server.scheme != "smtp" or not server.is_loopback or self._login.user or self._ca:
+                raise
+            self._drop()
+            return self._open(plain=True)
+        except LocalError as error:
+            raise _NegativeReplyError(Attempt(Outcome.BLOCKED, message_of(error))) from None
+        return smtp
+
+    def _connect(self) -> smtplib.SMTP:
+        scheme, host, port, _ = self._server
+        name = self._sender.rpartition("@")[2]  # this machine's name is slow to find, and private
+        try:
+            if scheme == "smtps":
+                context = tls_context(self._ca)
+                self._smtp = smtplib.SMTP_SSL(
+                    host, port, name, timeout=CONNECT_TIMEOUT_S, context=context
+                )
+            else:
+                self._smtp = smtplib.SMTP(host, port, name, timeout=CONNECT_TIMEOUT_S)
+        except smtplib.SMTPConnectError as error:
+            self._was_reached = True
+            self._expect(Step.SESSION, (error.smtp_code, error.smtp_error))
+            raise
+        self._was_reached = True
+        self._smtp.command_encoding = "utf-8"
+        self._greet(self._smtp)
+        return self._smtp
+
+    def _greet(self, smtp: smtplib.SMTP) -> None:
+        reply = smtp.ehlo()
+        if classify(Step.SESSION, reply[0], "") == Outcome.BLOCKED:
+            reply = smtp.helo()
+        self._expect(Step.SESSION, reply, _OK)
+
+    def _start_tls(self, smtp: smtplib.SMTP) -> None:
+        if smtp.has_extn("starttls"):
+            try:
+                smtp.starttls(context=tls_context(self._ca))
+            except smtplib.SMTPResponseException as error:
+                self._expect(Step.SESSION, (error.smtp_code, error.smtp_error))
+            self._greet(smtp)
+        elif not self._server.is_loopback:
+            problem = f"{self._server} offers no encryption, so nothing was sent; try smtps://"
+            raise LocalError(Message(problem, code="mail-no-tls", server=str(self._server)))
+
+    def _authenticate(self, smtp: smtplib.SMTP) -> None:
+        """Log in. `smtplib.login` is of no use: it has no XOAUTH2, and takes only ASCII."""
+        offered = smtp.esmtp_features.get("auth", "").upper().split()
+        mechanism, responses = self._login.sasl(offered)
+        encoded = [b64encode(response).decode() for response in responses]
+        initial = "" if mechanism == "LOGIN" else f" {encoded.pop(0)}"
+        reply = smtp.docmd("AUTH", mechanism + initial)
+        for response in (*encoded, ""):  # XOAUTH2 reports a failure as one more challenge
+            if reply[0] == _CHALLENGE:
+                reply = smtp.docmd(response)
+        if classify(Step.SESSION, reply[0], "") == Outcome.BLOCKED:
+            text = self._text(reply)
+            problem = f"the mail server refused the login; check the user and password: {text}"
+            raise LocalError(Message(problem, code="mail-login-refused", reply=text))
+        self._expect(Step.SESSION, reply, _AUTHENTICATED)
+
+    def _expect(self, step: Step, reply: tuple[int, bytes | str], *codes: int) -> str:
+        """Return the reply as a line if it has one of `codes`, or else end the attempt."""
+        code, text = reply[0], self._text(reply)
+        if code in codes:
+            return text
+        if code // 100 not in {4, 5}:
+            raise smtplib.SMTPException(f"unexpected reply: {text}")
+        raise _NegativeReplyError(Attempt(classify(step, code, text), text))
+
+    def _text(self, reply: tuple[int, bytes | str]) -> str:
+        code, text = reply
+        decoded = text if isinstance(text, str) else text.decode(errors="replace")
+        return clean_reply(self._login.redact(f"{code} {decoded}"))
+
+    def _broken(self, error: Exception) -> Attempt:
+        """Return the outcome of an attempt that ended without a reply."""
+        server = str(self._server)
+        if isinstance(error, ssl.SSLCertVerificationError):
+            reason = error.verify_message
+            problem = f"the certificate of {server} is not trusted, so nothing was sent: {reason}"
+            message = Message(problem, code="mail-untrusted", server=server, reason=reason)
+            return Attempt(Outcome.BLOCKED, message)
+        reason = clean_reply(self._login.redact(getattr(error, "strerror", "") or str(error)))
+        if self._body_sent:
+            return Attempt(Outcome.UNKNOWN, reason)
+        has_hung_up = isinstance(error, smtplib.SMTPServerDisconnected | ConnectionResetError)
+        if self._was_reached or (has_hung_up and not isinstance(error.__context__, TimeoutError)):
+            return Attempt(Outcome.UNAVAILABLE, reason)
+        problem = f"cannot connect to {server}: {reason}; check its address and port"
+        message = Message(problem, code="mail-unreachable", server=server, reason=reason)
+        return Attempt(Outcome.BLOCKED, message)
+
+    def _reset(self, outcome: Outcome) -> None:
+        """Make the session ready for the next mail, or end it."""
+        if self._smtp is not None and outcome in {Outcome.DEFERRED, Outcome.REFUSED}:
+            with suppress(OSError):
+                if self._smtp.rset()[0] == _OK:
+                    return
+        self.close()
+
+    def _drop(self) -> None:
+        if self._smtp is not None:
+            self._smtp.close()
+        self._smtp, self._mails = None, 0
+
+
+def _set_timeout(smtp: smtplib.SMTP, seconds: float) -> None:
+    if smtp.sock is not None:
+        smtp.sock.settimeout(seconds)

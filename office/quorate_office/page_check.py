@@ -1,0 +1,283 @@
+"""The page check: fetch every file of a voting page and compare it with its manifest.
+
+A server could send each voter a different page, so many people should check from many places. The
+requests have the headers of Chrome on Linux. A server can still recognise them by the TLS
+handshake, HTTP/1.1, the order of headers and files, and the request for the manifest.
+
+Rule 1. Redirects are not followed: a page that sends browsers elsewhere is not this page.
+Rule 2. Every response has a size limit, and one deadline covers them all.
+"""
+
+import ssl
+import zlib
+from collections.abc import Generator, Iterator
+from contextlib import contextmanager, suppress
+from dataclasses import dataclass
+from http.client import HTTPConnection, HTTPException, HTTPSConnection
+from importlib.util import find_spec
+from pathlib import Path, PurePosixPath
+from socket import SHUT_RDWR, socket
+from threading import Event, Timer
+from urllib.parse import urlsplit
+
+from quorate_client import LocalError, NotDone
+from quorate_common.address import format_host
+from quorate_record.formats import trustee_page
+from quorate_record.formats.booth_manifest import (
+    INDEX,
+    MANIFEST,
+    MAX_MANIFEST_BYTES,
+    PATH,
+    PageFile,
+    hash_of,
+    read_folder,
+    read_manifest,
+    write_manifest,
+)
+
+_VERSION = 156
+_CLIENT_HINTS = {
+    "sec-ch-ua": f'"Not:A-Brand";v="8", "Chromium";v="{_VERSION}"',
+    "sec-ch-ua-mobile": "?0",
+    "sec-ch-ua-platform": '"Linux"',
+}
+_USER_AGENT = (
+    "Mozilla/5.0 (X11; Linux x86_64) AppleWebKit/537.36 (KHTML, like Gecko) "
+    f"Chrome/{_VERSION}.0.0.0 Safari/537.36"
+)
+_PREFERENCES = {"Accept-Encoding": "gzip, deflate, br, zstd", "Accept-Language": "en-US,en;q=0.9"}
+_NAVIGATION = {
+    "Upgrade-Insecure-Requests": "1",
+    "Accept": "text/html,application/xhtml+xml,application/xml;q=0.9,image/jxl,image/avif,"
+    "image/webp,image/apng,*/*;q=0.8,application/signed-exchange;v=b3;q=0.7",
+    "Sec-Fetch-Site": "none",
+    "Sec-Fetch-Mode": "navigate",
+    "Sec-Fetch-User": "?1",
+    "Sec-Fetch-Dest": "document",
+}
+_IMAGES = "image/jxl,image/avif,image/webp,image/apng,image/svg+xml,image/*,*/*;q=0.8"
+_WORKERS = ("worker.js", "worker.bundle.js")
+_RESOURCES = {
+    "start.js": ("*/*", "no-cors", "script"),
+    **dict.fromkeys(_WORKERS, ("*/*", "same-origin", "worker")),
+    ".js": ("*/*", "cors", "script"),
+    ".css": ("text/css,*/*;q=0.1", "no-cors", "style"),
+    ".svg": (_IMAGES, "no-cors", "image"),
+}
+"""Accept, Sec-Fetch-Mode and Sec-Fetch-Dest, by a file's name or else its suffix."""
+_FETCHED = ("*/*", "cors", "empty")
+
+
+def headers_for(origin: str, path: str) -> dict[str, str]:
+    """Return the headers with which a browser asks for a file of the voting page."""
+    hints = {} if PurePosixPath(path).name in _WORKERS else _CLIENT_HINTS
+    common = {"Connection": "keep-alive", **hints, "User-Agent": _USER_AGENT}
+    if path.endswith(("/", ".html")):
+        return common | _NAVIGATION | _PREFERENCES
+    file = PurePosixPath(path)
+    accept, mode, destination = _RESOURCES.get(file.name) or _RESOURCES.get(file.suffix, _FETCHED)
+    if (mode, destination) == ("cors", "script"):  # a module
+        common["Origin"] = origin
+    return {
+        **common,
+        "Accept": accept,
+        "Sec-Fetch-Site": "same-origin",
+        "Sec-Fetch-Mode": mode,
+        "Sec-Fetch-Dest": destination,
+        "Referer": f"{origin}/",
+        **_PREFERENCES,
+    }
+
+
+def decode(body: bytes, encoding: str, limit: int) -> bytes:
+    """Undo a Content-Encoding, and stop soon after `limit` bytes. Raises ValueError."""
+    match encoding.strip().lower():
+        case "" | "identity":
+            return body
+        case "gzip" | "deflate":
+            return _inflate(body, limit)
+        case "br":
+            return _decode_brotli(body, limit)
+        case "zstd":
+            return _decode_zstandard(body, limit)
+        case _:
+            raise ValueError(f"unknown encoding {encoding[:40]!a}")
+
+
+def _inflate(body: bytes, limit: int) -> bytes:
+    decoder = zlib.decompressobj(32 + zlib.MAX_WBITS)  # with a gzip or a zlib header
+    try:
+        content = decoder.decompress(body, limit)
+    except zlib.error as error:
+        raise ValueError(str(error)) from error
+    if decoder.unused_data:  # browsers differ in whether they read on
+        raise ValueError("more data follow the compressed stream")
+    return content
+
+
+def _decode_brotli(body: bytes, limit: int) -> bytes:
+    import brotli  # noqa: PLC0415 - few commands need it, and every command would load it
+
+    try:
+        return brotli.Decompressor().process(body, output_buffer_limit=limit)
+    except brotli.error as error:
+        raise ValueError(str(error)) from error
+
+
+def _decode_zstandard(body: bytes, limit: int) -> bytes:
+    import zstandard  # noqa: PLC0415 - as above
+
+    try:
+        reader = zstandard.ZstdDecompressor().stream_reader(body, read_across_frames=True)
+        return reader.read(limit)
+    except zstandard.ZstdError as error:
+        raise ValueError(str(error)) from error
+
+
+_COMPRESSION_OVERHEAD = 1024  # bytes by which compression may make a file longer
+_LOADS_MORE = ("Refresh", "Link")
+"""Headers that make browsers load what is in no file."""
+_HTTP_OK = 200
+
+
+@dataclass(frozen=True, slots=True)
+class ServedPage:
+    """The voting page that a site serves.
+
+    `manifest` is empty if it cannot be read. `problems` pairs file names with what is wrong.
+    """
+
+    address: str
+    manifest: bytes
+    problems: tuple[tuple[str, str], ...]
+
+    @property
+    def hash(self) -> bytes:
+        """The page hash, valid only without `problems`; empty without a manifest."""
+        return hash_of(self.manifest) if self.manifest else b""
+
+
+def fetch_page(site_url: str, timeout_s: float) -> ServedPage:
+    """Fetch and check a site's voting page within `timeout_s`. Raises NotDone."""
+    parts = urlsplit(site_url)
+    host, port = parts.hostname or "", parts.port
+    if parts.scheme == "https":
+        context = ssl.create_default_context()
+        connection: HTTPConnection = HTTPSConnection(host, port, timeout=timeout_s, context=context)
+    else:
+        connection = HTTPConnection(host, port, timeout=timeout_s)
+    address = f"{site_url}{PATH}"
+    try:
+        with _deadline(connection, timeout_s):
+            return _fetch_files(connection, address, f"{parts.path}{PATH}")
+    except (OSError, HTTPException) as error:
+        reason = str(error) or type(error).__name__
+        raise NotDone(f"{address}: can't be fetched: {reason}") from error
+
+
+def installed_manifest() -> bytes:
+    """Return the manifest of the page that this installation serves. Raises LocalError."""
+    return folder_manifest(_web_package("voting page; name a folder, or a hash") / PATH)
+
+
+def installed_trustee_page() -> bytes:
+    """Return the trustee's page that this installation serves. Raises LocalError."""
+    package = _web_package("trustee's page")
+    try:
+        return trustee_page.build(package).content
+    except (OSError, ValueError) as error:
+        raise LocalError(f"{package}: no trustee's page: {error}") from None
+
+
+def _web_package(wanted: str) -> Path:
+    found = find_spec("quorate_web")
+    if found is None or not found.submodule_search_locations:
+        raise LocalError(f"this installation serves no {wanted}")
+    return Path(found.submodule_search_locations[0])
+
+
+def folder_manifest(folder: Path) -> bytes:
+    """Return the manifest of the page in a folder. Raises LocalError."""
+    try:
+        return write_manifest(read_folder(folder))
+    except (OSError, ValueError) as error:
+        raise LocalError(f"{folder}: no voting page: {error}") from None
+
+
+def _fetch_files(connection: HTTPConnection, address: str, path: str) -> ServedPage:
+    """Fetch the manifest and every file in it."""
+    manifest, problem = _get(connection, path + MANIFEST, MAX_MANIFEST_BYTES)
+    try:
+        files = () if problem else read_manifest(manifest)
+    except ValueError as error:
+        problem, files = f"can't be read: {error}", ()
+    if problem:
+        return ServedPage(address, b"", ((MANIFEST, problem),))
+    return ServedPage(address, manifest, tuple(_check_files(connection, path, files)))
+
+
+def _check_files(
+    connection: HTTPConnection, path: str, files: tuple[PageFile, ...]
+) -> Iterator[tuple[str, str]]:
+    for file in files:
+        for name in ("", INDEX) if file.name == INDEX else (file.name,):
+            content, problem = _get(connection, path + name, file.size)
+            if not problem and PageFile.of(file.name, content) != file:
+                problem = "does not match the list of files"
+            if problem:
+                yield name or "(the page itself)", problem
+
+
+def _get(connection: HTTPConnection, path: str, limit: int) -> tuple[bytes, str]:
+    """Return a file's content, and its problem if it has one."""
+    connection.request("GET", path, headers=headers_for(_origin(connection), path))
+    answer = connection.getresponse()
+    body = answer.read(limit + _COMPRESSION_OVERHEAD + 1)
+    if len(body) > limit + _COMPRESSION_OVERHEAD:
+        connection.close()  # the rest is not worth its time
+        return b"", "is longer than allowed"
+    if to := answer.headers.get("Location"):
+        return b"", f"sends browsers to {to:.200}"
+    if answer.status != _HTTP_OK:
+        return b"", f"is not there: the answer is {answer.status}"
+    for name in _LOADS_MORE:
+        if name in answer.headers:
+            return b"", f"has a header {name}, which loads something else"
+    try:
+        content = decode(body, answer.getheader("Content-Encoding", ""), limit + 1)
+    except ValueError as error:
+        return b"", f"can't be decompressed: {error}"
+    return (b"", "is longer than allowed") if len(content) > limit else (content, "")
+
+
+def _origin(connection: HTTPConnection) -> str:
+    scheme = "https" if isinstance(connection, HTTPSConnection) else "http"
+    host = format_host(connection.host)
+    port = "" if connection.port == connection.default_port else f":{connection.port}"
+    return f"{scheme}://{host}{port}"
+
+
+@contextmanager
+def _deadline(connection: HTTPConnection, timeout_s: float) -> Generator[None]:
+    """Shut the connection down after `timeout_s`, and then raise TimeoutError."""
+    is_over = Event()
+
+    def end() -> None:
+        is_over.set()
+        if connection.sock is not None:
+            with suppress(OSError):  # it is closed already
+                socket.shutdown(connection.sock, SHUT_RDWR)  # wakes a blocked read
+
+    timer = Timer(timeout_s, end)
+    timer.daemon = True
+    timer.start()
+    try:
+        yield
+    except (OSError, HTTPException):
+        if not is_over.is_set():
+            raise
+    finally:
+        timer.cancel()
+        connection.close()
+    if is_over.is_set():
+        raise TimeoutError(f"it takes longer than {timeout_s:g} seconds")

@@ -1,0 +1,156 @@
+"""The practice election: sample members on the roll, and an open election for them alone.
+
+Rule 1. Sample members have a reserved group, which keeps them out of every real election; see
+        `quorate_common.sample_members`. Their addresses are reserved for examples.
+Rule 2. A marker file in the officer's folder is written before anything else and removed last. So
+        an interrupted `begin` or `end` can be repeated, and either can follow the other.
+"""
+
+import json
+import re
+from collections.abc import Callable
+from datetime import timedelta
+from itertools import count
+from pathlib import Path
+
+from quorate_client import (
+    ActionOutcome,
+    Client,
+    ElectionState,
+    PutRollBatchOutcome,
+    RollChanged,
+    validation,
+)
+from quorate_client.errors import local_error
+from quorate_client.files.io import write_file
+from quorate_common.sample_members import GROUP, is_practice
+from quorate_counting.definition import Definition
+from quorate_office.i18n import SOURCE_LANGUAGE, translations
+from quorate_office.mail import Mailer
+from quorate_office.roll.apply import RollUpdater
+from quorate_office.roll.credentials import CodeList
+from quorate_office.roll.csv_import import ListOptions, read_member_list
+from quorate_office.roll.plan import Plan, compare
+from quorate_proto.v1.roll_pb2 import Voter
+
+__all__ = ["GROUP", "begin", "end", "is_practice", "is_running"]
+
+CODES_FILE = "letters.csv"
+MARKER = "practice.txt"
+DURATION = timedelta(days=7)
+SAMPLE_MEMBERS = ("Alex", "Billie", "Charlie", "Dana", "Eli")
+_MARKER_TEXT = b"A practice election is running. End it at the desk; that removes this file.\n"
+_PAGE_SIZE = 1000
+
+
+def is_running(folder: Path) -> bool:
+    """Return whether a practice was begun from this folder, and has not been ended."""
+    return (folder / MARKER).exists()
+
+
+def begin(client: Client, folder: Path, *, language: str = SOURCE_LANGUAGE) -> str:
+    """Put sample members on the roll, and open an election for them. Returns its name.
+
+    If a practice election is open already, that one is returned. Raises LocalError if the cluster
+    refuses a step.
+
+    Args:
+        client: with the registrar's profile.
+        folder: the officer's folder. The members' codes are added to its `letters.csv`.
+        language: the language of the ballot.
+    """
+    write_file(folder / MARKER, _MARKER_TEXT)
+    rows = (f"{name} Sample,{name.lower()}@example.org" for name in SAMPLE_MEMBERS)
+    sheet = "\n".join(("name,email", *rows)).encode()
+    entries = read_member_list(sheet, folder / "samples.csv", ListOptions())
+    plan = compare(entries, _sample_members(client), group=GROUP)
+    updater = RollUpdater(client, CodeList(folder / CODES_FILE), lambda _: None)
+    _check_roll(updater.apply(plan))
+
+    elections = client.list_elections(page_size=_PAGE_SIZE)
+    for election in elections:
+        if is_practice(election.groups) and election.state == ElectionState.OPEN:
+            return election.name
+    definition = _definition(client, translations(language).gettext)
+    taken = {election.name for election in elections}
+    names = ("practice" if number == 1 else f"practice-{number}" for number in count(1))
+    drafts = {draft.name: draft for draft in client.list_drafts()}
+    taken |= {name for name in drafts if not _is_practice_draft(client, name)}
+    name = next(name for name in names if name not in taken)
+    replaces = drafts[name].definition_hash if name in drafts else b""
+    _check_action(client.put_draft(name, definition, replaces=replaces).outcome)
+    _check_action(client.announce_election(name, definition).outcome)
+    return name
+
+
+def end(client: Client, folder: Path) -> None:
+    """Annul the practice elections, and remove the sample members, their codes and their mail.
+
+    Real members and elections are not touched, nor are the officer's own drafts. The audit log
+    keeps its rows. Raises LocalError if the cluster refuses a step.
+    """
+    for draft in client.list_drafts():
+        if _is_practice_draft(client, draft.name):
+            _check_action(client.drop_draft(draft.name, replaces=draft.definition_hash).outcome)
+    for election in client.list_elections(page_size=_PAGE_SIZE):
+        if is_practice(election.groups) and election.state != ElectionState.ANNULLED:
+            Mailer(folder).forget(election.name)
+            _check_action(client.annul_election(election.name, reason="Practice").outcome)
+    plan = Plan(absent=_sample_members(client))
+    _check_roll(RollUpdater(client, None, lambda _: None).apply(plan, remove=True))
+    CodeList(folder / CODES_FILE).drop_group(GROUP)
+    (folder / MARKER).unlink(missing_ok=True)
+
+
+def _sample_members(client: Client) -> list[Voter]:
+    return [voter for voter in client.list_voters(page_size=_PAGE_SIZE) if voter.group == GROUP]
+
+
+def _is_practice_draft(client: Client, name: str) -> bool:
+    """Return whether this is a draft that an interrupted `begin` has left."""
+    is_ours = re.fullmatch(r"practice(-\d+)?", name) is not None
+    return is_ours and is_practice(json.loads(client.get_draft(name).definition)["groups"])
+
+
+def _definition(client: Client, gettext: Callable[[str], str]) -> Definition:
+    ends = (client.cluster_clock() + DURATION).replace(minute=0, second=0, microsecond=0)
+    question = {
+        "id": "1",
+        "text": gettext("Where shall we go on our summer outing?"),
+        "choices": [gettext("The lake"), gettext("The mountains"), gettext("The old town")],
+        "method": "plurality",
+        "quorum": {"at_least": 1},
+    }
+    return Definition.from_json(
+        {
+            "version": 1,
+            "title": gettext("Practice election"),
+            "groups": [GROUP],
+            "ends": validation.timestamp(ends, "ends").ToMicroseconds(),
+            "close_by_hand": True,
+            "questions": [question],
+        }
+    )
+
+
+def _check_roll(result: RollChanged) -> None:
+    if result.outcome == PutRollBatchOutcome.ROLL_FROZEN:
+        raise local_error(
+            "the roll is frozen for a sealed election; try again when that election has ended",
+            code="practice-roll-frozen",
+        )
+    if result.outcome != PutRollBatchOutcome.DONE:
+        raise _refused(result.outcome.name)
+
+
+def _check_action(outcome: ActionOutcome) -> None:
+    if outcome not in {ActionOutcome.DONE, ActionOutcome.ANNULLED}:
+        raise _refused(outcome.name)
+
+
+def _refused(outcome: str) -> Exception:
+    return local_error(
+        f"the cluster refused a step of the practice ({outcome}); try again",
+        code="practice-refused",
+        outcome=outcome,
+    )

@@ -1,0 +1,71 @@
+"""The trustees' addresses and links, and which mails they have had, as the officer stores them."""
+
+import secrets
+from dataclasses import asdict, dataclass, field
+from json import dumps, loads
+from pathlib import Path
+from typing import Self
+
+from quorate_client import LocalError
+from quorate_client.files.io import read_file, write_file
+
+PAGE = "trustee/"
+_TOKEN_BYTES = 32
+
+
+@dataclass(slots=True)
+class Contact:
+    """How one trustee is reached.
+
+    Attributes:
+        email: the address, or "" if the officer passes the link on.
+        token: the secret in the link.
+        mailed: the turns that a mail server has taken a mail for.
+        problem: why the last mail was not sent. It is tried again from `retry_at`.
+    """
+
+    email: str = ""
+    token: str = field(default_factory=lambda: secrets.token_urlsafe(_TOKEN_BYTES), repr=False)
+    mailed: list[str] = field(default_factory=list[str])
+    problem: str = ""
+    retry_at: float = 0.0
+
+
+@dataclass(slots=True)
+class Contacts:
+    """The trustees of the draft with `election_id` (hexadecimal), in its order.
+
+    `finished` means that the election is over, and everybody has been told.
+    """
+
+    site: str = ""
+    election_id: str = ""
+    trustees: dict[str, Contact] = field(default_factory=dict[str, Contact])
+    finished: bool = False
+
+    @classmethod
+    def load(cls, file: Path) -> Self:
+        """Read the file, if there is one. Raises LocalError."""
+        if not file.exists():
+            return cls()
+        try:
+            stored = loads(read_file(file))
+            trustees = {name: Contact(**each) for name, each in stored["trustees"].items()}
+            return cls(**stored | {"trustees": trustees})
+        except (AttributeError, KeyError, TypeError, ValueError):
+            raise LocalError(f"{file}: is damaged; delete it, and send new links") from None
+
+    def save(self, file: Path) -> None:
+        """Write the file, for its owner only, if it has changed. Raises LocalError."""
+        content = dumps(asdict(self), indent=1).encode()
+        if not file.exists() or read_file(file) != content:
+            write_file(file, content)
+
+    @property
+    def tokens(self) -> list[str]:
+        """The secrets of all links."""
+        return [each.token for each in self.trustees.values()]
+
+    def link(self, name: str) -> str:
+        """Return a trustee's link. Its secret is in the fragment, which no server sees."""
+        return f"{self.site}{PAGE}#{self.trustees[name].token}"

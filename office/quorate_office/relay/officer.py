@@ -1,0 +1,393 @@
+"""An officer's part in a sealed election whose trustees' files are relayed.
+
+Rule 1. The setup folder stays the officer's source of truth. Relayed files are copied into it and
+        verified there like files carried by hand, so the two ways can be mixed.
+Rule 2. `advance` compares the folder with the cluster and does what is missing. So it can be
+        interrupted anywhere, and it repairs a relay that a restored backup has set back.
+Rule 3. `advance` never freezes the roll, announces or declares a key lost. The officer does.
+Rule 4. A link is mailed only once it works. A mail is noted after it is sent, so a crash may repeat
+        one but loses none.
+"""
+
+import time
+from collections.abc import Generator, Mapping, Sequence
+from contextlib import contextmanager
+from dataclasses import dataclass
+from pathlib import Path
+
+from quorate_client import (
+    ActionOutcome,
+    ActionResult,
+    Client,
+    LocalError,
+    NotDone,
+    NotFound,
+    SealedElection,
+    SealedStage,
+)
+from quorate_client.errors import local_error
+from quorate_client.files.io import read_file, writing
+from quorate_office.election_toml import read_election_file
+from quorate_office.letters.mailing import parse_root_url
+from quorate_office.mail import Mailer
+from quorate_office.mail.queue import sender_lock
+from quorate_office.mail_account import parse_email
+from quorate_office.relay.links import Contact, Contacts
+from quorate_office.relay.turn_mail import compose_turn
+from quorate_office.relay.turns import OpeningState, Task, Turn, read_losses, setup_turns
+from quorate_office.sealed import actions
+from quorate_office.sealed.setup_folder import SetupFolder, Step, setup_status
+from quorate_proto.v1.relay_pb2 import GetRelayResponse, RelayedFile
+from quorate_record.formats.definition import format_fingerprint
+from quorate_record.trustees.files import MAX_BYTES, Accepted, Checked, Draft, PublicKeys
+from quorate_record.trustees.relay import DEPOSIT, link_hash
+
+SUFFIX = ".trustees"
+"""Of the private folder, beside the election's file, that has the links."""
+RETRY_S = 300
+POLL_S = 3
+"""The pause between two calls of `advance` by a program that keeps running."""
+_LOCK_TIMEOUT_S = 60
+_COPIED = (PublicKeys.NAME, Accepted.NAME, Checked.NAME, DEPOSIT)
+_OVER = {SealedStage.FINAL, SealedStage.ANNULLED}
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Progress:
+    """Where an election's trustees stand.
+
+    Attributes:
+        step: the setup's next step; None once there is an `election`.
+        turns: what the trustees have to do now.
+        reported_lost: trustees who say that their key is lost, until the officer declares it.
+        offers: offers to stand in, one of which the officer has to declare.
+    """
+
+    contacts: Contacts
+    step: Step | None = None
+    election: SealedElection | None = None
+    turns: Sequence[Turn] = ()
+    reported_lost: Sequence[str] = ()
+    offers: Sequence[actions.Loss] = ()
+
+    @property
+    def awaited(self) -> list[str]:
+        """The trustees whom the election waits for."""
+        idle = {Task.OBJECT, Task.DESTROY}
+        return list(dict.fromkeys(each.trustee for each in self.turns if each.task not in idle))
+
+    @property
+    def to_open(self) -> list[str]:
+        """The trustees whose layers are not opened yet, once voting has ended."""
+        layer = 0 if self.election is None else self.election.response.layer
+        return list(self.contacts.trustees)[layer - 1 :] if layer else []
+
+    def is_mailed(self, name: str) -> bool:
+        """Return whether it is a trustee's turn, and the mail that says so has been sent."""
+        keys = {each.key for each in self.turns if each.trustee == name}
+        return bool(keys) and keys <= set(self.contacts.trustees[name].mailed)
+
+
+class TrusteeRelay:
+    """The trustees of the election in the TOML `file`.
+
+    Methods take a registrar's client, block, and are safe to repeat. They raise LocalError, and
+    what the client raises.
+    """
+
+    def __init__(self, file: Path) -> None:
+        self.setup = SetupFolder(file)
+        self._folder = file.with_suffix(SUFFIX)
+        self._file = self._folder / "links.json"
+
+    @classmethod
+    def all_in(cls, folder: Path) -> "list[TrusteeRelay]":
+        """Return the relays of an officer's folder."""
+        found = (cls(each.with_suffix(".toml")) for each in sorted(folder.glob(f"*{SUFFIX}")))
+        return [each for each in found if each.is_used]
+
+    @property
+    def is_used(self) -> bool:
+        """Whether the trustees have been invited."""
+        return self._file.exists()
+
+    def contacts(self) -> Contacts:
+        """Return the trustees' addresses and the state of their mail."""
+        return Contacts.load(self._file)
+
+    def links(self) -> dict[str, str]:
+        """Return each trustee's link, by name."""
+        contacts = self.contacts()
+        return {name: contacts.link(name) for name in contacts.trustees}
+
+    def fingerprint(self) -> str:
+        """Return the election's fingerprint, or "" until the roll is frozen."""
+        definition = self.setup.definition()
+        return "" if definition is None else format_fingerprint(definition.e)
+
+    def invite(self, client: Client, site: str, addresses: Mapping[str, str]) -> None:
+        """Give every trustee a link to the voting `site`, and write the draft if there is none.
+
+        `addresses` are by name; trustees without one get no mail. Changing an address replaces the
+        link, since a stranger may have the old one. `advance` sends the mails.
+        """
+        site = parse_root_url(site)
+        emails = {name: parse_email(typed) if typed else "" for name, typed in addresses.items()}
+        with self._locked() as contacts:
+            draft = self._current_draft(client)
+            _require_trustees(draft, list(emails))
+            self._follow_draft(client, contacts, draft)
+            for name, email in emails.items():
+                if contacts.trustees[name].email not in {"", email}:
+                    self._replace_link(contacts, name)
+                contacts.trustees[name].email = email
+            if site != contacts.site:
+                for contact in contacts.trustees.values():
+                    contact.mailed.clear()
+            contacts.site = site
+        self.advance(client)
+
+    def renew_link(self, client: Client, name: str) -> None:
+        """Replace a trustee's link. Before the roll is frozen, the trustee then makes a new key."""
+        with self._locked() as contacts:
+            _require_trustees(self._draft(), [name])
+            self._replace_link(contacts, name)
+        self.advance(client)
+
+    def remind(self) -> None:
+        """Let the next `advance` mail the trustees whose turn it is once more."""
+        with self._locked() as contacts:
+            for contact in contacts.trustees.values():
+                contact.mailed, contact.retry_at = [], 0.0
+
+    def advance(
+        self, client: Client, mailer: Mailer | None = None, *, polling: bool = False
+    ) -> Progress:
+        """Exchange files with the cluster, and mail the trustees whose turn has come.
+
+        With `polling`, a mail that has failed is tried again only after RETRY_S.
+        """
+        if not self.is_used:
+            raise LocalError(f"{self.setup.file}: its trustees have no links yet")
+        with self._locked() as contacts:
+            draft = self.setup.draft()
+            self._follow_draft(client, contacts, draft)
+            if draft is None:
+                return Progress(contacts=contacts, step=Step.DRAFT)
+            election = self._announced(client)
+            if contacts.finished:
+                return Progress(contacts=contacts, election=election)
+            is_over = election is not None and election.stage in _OVER
+            files = self._publish(client, contacts, draft, closed=is_over)
+            self._copy(contacts, files)
+            if election is None and self._collect():
+                self._publish(client, contacts, draft, closed=False)
+            progress = self._progress(client, contacts, election, files)
+            if mailer is not None:
+                self._mail(mailer, draft, progress, polling=polling)
+            with_address = (name for name, each in contacts.trustees.items() if each.email)
+            contacts.finished = is_over and all(map(progress.is_mailed, with_address))
+            return progress
+
+    def progress(self, client: Client) -> Progress:
+        """Return the progress without changing anything, or waiting for a mail to be sent."""
+        contacts, election = self.contacts(), self._announced(client)
+        is_opening = election is not None and election.stage == SealedStage.OPENING
+        files = _fetch(client, contacts).files if is_opening else ()
+        return self._progress(client, contacts, election, files)
+
+    def freeze(self, client: Client) -> ActionResult:
+        """Freeze the roll, and publish the definition. Raises NotDone while keys are missing."""
+        if self._wait_for(client, Step.FREEZE, Step.KEYS) != Step.FREEZE:
+            return ActionResult(ActionOutcome.DONE)
+        written = read_election_file(self.setup.file)
+        definition = actions.define(client, self.setup, written)
+        definition, act = actions.freeze(client, self.setup, written, definition)
+        if act.outcome == ActionOutcome.DONE:
+            self.setup.put(self.setup.definition_file, definition.written)
+            self.advance(client)
+        return act
+
+    def announce(self, client: Client) -> ActionResult:
+        """Announce the election. Raises NotDone until all trustees have checked."""
+        self._wait_for(client, Step.ANNOUNCE, Step.KEYS, Step.ACCEPT, Step.CHECK)
+        if (definition := self.setup.definition()) is None:
+            raise NotDone("the roll is not frozen yet")
+        accepts = self.setup.accepts(definition)
+        act = client.announce_sealed(definition, accepts, self.setup.checked(definition, accepts))
+        if act.outcome == ActionOutcome.DONE:
+            actions.await_signatures(client, definition)
+        return act
+
+    def declare_lost(self, client: Client, offer: actions.Loss) -> ActionResult:
+        """Declare a key lost. First ask its owner, in person or by phone."""
+        return client.submit_action("lost", offer.takes.payload, act_id=offer.takes.action_id)
+
+    def _wait_for(self, client: Client, step: Step, *earlier: Step) -> Step | None:
+        progress = self.advance(client)
+        if progress.step in earlier:
+            names = ", ".join(progress.awaited)
+            raise NotDone(f"cannot {step.name.lower()} yet: waiting for {names}")
+        return progress.step
+
+    @contextmanager
+    def _locked(self) -> Generator[Contacts]:
+        """Yield the contacts, and save them if the block ends well."""
+        with sender_lock(self._folder, _LOCK_TIMEOUT_S) as is_free:
+            if not is_free:
+                problem = "mail is being sent from this folder already; wait until that has ended"
+                raise local_error(problem, code="mail-busy")
+            contacts = self.contacts()
+            yield contacts
+            contacts.save(self._file)
+
+    def _draft(self) -> Draft:
+        if (draft := self.setup.draft()) is None:
+            file = self.setup.draft_file
+            raise local_error(f"{file}: is missing", code="file-missing", file=file)
+        return draft
+
+    def _current_draft(self, client: Client) -> Draft:
+        """Return the draft. Until the roll is frozen, it follows the election's file."""
+        if self.setup.definition() is not None:
+            return self._draft()
+        written = read_election_file(self.setup.file)
+        if written.sealed is None or not written.sealed.trustees:
+            raise LocalError(f"{self.setup.file}: names no trustees")
+        try:
+            client.get_election(written.name)
+        except NotFound:
+            return self.setup.write_draft(written.name, written.sealed.trustees)[0]
+        raise LocalError(f"{self.setup.file}: there is an election of that name already")
+
+    def _follow_draft(self, client: Client, contacts: Contacts, draft: Draft | None) -> None:
+        """Give each of the draft's trustees a link. An abandoned draft's relay is deleted."""
+        election_id = "" if draft is None else draft.election_id.hex()
+        if contacts.election_id != election_id:
+            if contacts.election_id:
+                client.put_relay(bytes.fromhex(contacts.election_id), [])
+            for name in contacts.trustees:
+                self._replace_link(contacts, name)
+            contacts.election_id, contacts.finished = election_id, False
+        if draft is not None:
+            known = contacts.trustees
+            contacts.trustees = {name: known.get(name) or Contact() for name in draft.trustees}
+        if contacts.site:
+            contacts.save(self._file)  # before the cluster or a trustee learns of a new link
+
+    def _replace_link(self, contacts: Contacts, name: str) -> None:
+        former = contacts.trustees[name]
+        if self.setup.definition() is None:
+            for kind in _COPIED:
+                with writing(path := self._copy_of(former, kind)):
+                    path.unlink(missing_ok=True)
+        contacts.trustees[name] = Contact(former.email)
+
+    def _announced(self, client: Client) -> SealedElection | None:
+        if (definition := self.setup.definition()) is None:
+            return None
+        try:
+            return client.get_sealed_election(definition.title, e=definition.e)
+        except NotFound:
+            return None
+
+    def _publish(
+        self, client: Client, contacts: Contacts, draft: Draft, *, closed: bool
+    ) -> Sequence[RelayedFile]:
+        """Bring the relay up to date with the folder, and return the trustees' files."""
+        definition, accepts = (
+            read_file(path, limit=MAX_BYTES) if path.exists() else b""
+            for path in (self.setup.definition_file, self.setup.accepts_file)
+        )
+        relay = _fetch(client, contacts)
+        present = (list(relay.links), relay.draft, relay.definition, relay.accepts, relay.closed)
+        links = list(map(link_hash, contacts.tokens))
+        if present == (links, draft.written, definition, accepts, closed):
+            return relay.files
+        client.put_relay(
+            draft.election_id,
+            contacts.tokens,
+            draft=draft.written,
+            definition=definition,
+            accepts=accepts,
+            closed=closed,
+        )
+        return _fetch(client, contacts).files
+
+    def _copy(self, contacts: Contacts, files: Sequence[RelayedFile]) -> None:
+        """Put the setup's files, and any evidence, into the folder."""
+        senders = dict(enumerate(contacts.trustees.values(), 1))
+        for file in files:
+            kind = next((each for each in _COPIED if file.name.startswith(each)), None)
+            if kind is not None and file.trustee in senders:
+                self.setup.put(self._copy_of(senders[file.trustee], kind), file.content)
+
+    def _copy_of(self, contact: Contact, kind: str) -> Path:
+        file, link = self.setup.file, link_hash(contact.token).hex()[:8]
+        return file.with_name(f"{file.stem}.{link}.{kind}.json")
+
+    def _collect(self) -> bool:
+        """Write the acceptances' file once all have accepted. Returns whether it has changed."""
+        definition = self.setup.definition()
+        if definition is None:
+            return False
+        accepts = self.setup.accepts(definition)
+        is_complete = len(accepts) == len(definition.trustees)
+        return is_complete and self.setup.put_accepts(definition, accepts)
+
+    def _progress(
+        self,
+        client: Client,
+        contacts: Contacts,
+        election: SealedElection | None,
+        files: Sequence[RelayedFile],
+    ) -> Progress:
+        if election is None:
+            status = setup_status(self.setup, client.cluster_clock())
+            return Progress(contacts=contacts, step=status.step, turns=setup_turns(status))
+        if election.stage != SealedStage.OPENING or not election.response.layer:
+            names = contacts.trustees if election.stage in _OVER else ()
+            turns = [Turn(name, Task.DESTROY) for name in names]
+            return Progress(contacts=contacts, election=election, turns=turns)
+        now_us = int(client.cluster_clock().timestamp() * 1e6)
+        state = OpeningState(election, files, read_losses(client, election.definition), now_us)
+        return Progress(
+            contacts=contacts,
+            election=election,
+            turns=list(state.turns()),
+            reported_lost=state.reported_lost(),
+            offers=state.offers(),
+        )
+
+    def _mail(self, mailer: Mailer, draft: Draft, progress: Progress, *, polling: bool) -> None:
+        """Mail each turn once."""
+        contacts = progress.contacts
+        for turn in progress.turns:
+            contact, key = contacts.trustees[turn.trustee], turn.key
+            if not contact.email or key in contact.mailed:
+                continue
+            if not polling or time.time() >= contact.retry_at:
+                link = contacts.link(turn.trustee)
+                try:
+                    mailer.send_one(
+                        compose_turn(mailer.organisation, draft.title, turn, contact.email, link)
+                    )
+                except LocalError as error:
+                    contact.problem, contact.retry_at = str(error), time.time() + RETRY_S
+                else:
+                    contact.problem = ""
+                    contact.mailed.append(key)
+                contacts.save(self._file)
+
+
+def _fetch(client: Client, contacts: Contacts) -> GetRelayResponse:
+    """Return the relay, which is empty if the cluster does not know the first link."""
+    try:
+        return client.get_relay(contacts.tokens[0])
+    except NotFound:
+        return GetRelayResponse()
+
+
+def _require_trustees(draft: Draft, names: Sequence[str]) -> None:
+    if unknown := [name for name in names if name not in draft.trustees]:
+        raise LocalError(f"{unknown[0]!r} is no trustee; they are {', '.join(draft.trustees)}")

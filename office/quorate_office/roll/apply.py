@@ -1,0 +1,228 @@
+"""Applies an import plan: it saves the codes first, then signs and submits the changes."""
+
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Set as AbstractSet
+from dataclasses import dataclass
+from functools import partial
+
+from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
+
+from quorate_client import (
+    Client,
+    ElectionState,
+    PutRollBatchOutcome,
+    RollChange,
+    RollChanged,
+    VoterKey,
+)
+from quorate_office.roll.credentials import CodeList, Letter
+from quorate_office.roll.csv_import import Entry
+from quorate_office.roll.plan import Plan
+from quorate_proto.signing.codes import derive_lookup, derive_seeds
+from quorate_proto.signing.roll import Add, Change, Reissue, Remove, hash_name
+from quorate_proto.v1.roll_pb2 import Voter, VoterDetails
+
+_ALREADY_ISSUED = (PutRollBatchOutcome.NUMBER_TAKEN, PutRollBatchOutcome.KEY_TAKEN)
+
+
+@dataclass(frozen=True, slots=True)
+class RollUpdater:
+    """Changes the signed roll.
+
+    Args:
+        client: with the registrar's profile.
+        letters: the registrar's code list.
+        progress: called with the number of changes applied.
+    """
+
+    client: Client
+    letters: CodeList | None
+    progress: Callable[[int], None] = lambda _: None
+
+    def apply(self, plan: Plan, *, remove: bool = False, strike: bool = False) -> RollChanged:
+        """Apply a plan. With `remove`, also remove the voters who are not in the file.
+
+        Corrected names and addresses are applied even if a frozen roll refuses the rest. An
+        interrupted import can be repeated: the next plan omits what was already applied. `strike`
+        is the former name of `remove`.
+        """
+        cluster = self.client.get_roll_head().cluster
+        if self.letters is not None:
+            self._save(plan, self.letters)
+        removed = plan.absent if remove or strike else ()
+        others = [*_removals(removed), *_changes(plan), *_reissues(plan)]
+        result = self.client.change_roll(others, progress=self.progress)
+        if result.outcome == PutRollBatchOutcome.DONE:
+            result = self._add(plan.new, cluster, len(others))
+        if self.letters is not None or plan.renamed:
+            self.publish(names={entry.name: entry.display_name for _, entry in plan.renamed})
+        return result
+
+    def reissue(self, name: str, *, replaces: int = 0) -> RollChanged:
+        """Give a voter a new code, which invalidates the old one. Raises NotFound.
+
+        The outcome is NUMBER_UNKNOWN if the voter is not on the signed roll, and HAS_OWN_KEYS if
+        they have made their own keys.
+
+        Args:
+            name: the voter's name.
+            replaces: the key pair to replace, as `key_pairs` counts them; 0 for the current one.
+                If it is already replaced, nothing changes, and the outcome is VERSION_WRONG
+                unless this list has the new code.
+        """
+        if self.letters is None:
+            raise ValueError("reissuing a code needs a code list")
+        voter = self.client.get_voter(name)
+        if not voter.number:
+            return RollChanged(PutRollBatchOutcome.NUMBER_UNKNOWN, 0)
+        if voter.own_keys:
+            return RollChanged(PutRollBatchOutcome.HAS_OWN_KEYS, 0)
+        cluster = self.client.get_roll_head().cluster
+        if replaces not in {0, voter.key_pairs}:
+            known = self.letters.get(name)
+            if known is None or not _is_valid(known, voter, cluster):
+                return RollChanged(PutRollBatchOutcome.VERSION_WRONG, 0)
+            self.publish([voter])
+            return RollChanged(PutRollBatchOutcome.DONE, 0)
+        letter = self.letters.reissue_code(voter)
+        self.letters.save()
+        keys = public_keys_of(letter, cluster)
+        act = Reissue(voter.number, voter.key_pairs + 1, *keys)
+        result = self.client.change_roll([RollChange(act, name)], progress=self.progress)
+        if result.outcome == PutRollBatchOutcome.DONE:
+            self.publish([self.client.get_voter(name)])
+        return result
+
+    def publish(
+        self,
+        voters: Iterable[Voter] | None = None,
+        *,
+        names: Mapping[str, str] | None = None,
+    ) -> int | None:
+        """Send the nodes the display names and the lookup keys of codes that they lack.
+
+        Returns the number of voters concerned, or None if the cluster is not yet upgraded. Voters
+        then log in with their login id and their code.
+
+        Args:
+            voters: whom to check; by default the whole roll.
+            names: display names by login id, which take precedence over the code list.
+        """
+        head = self.client.get_roll_head()
+        if not head.takes_details:
+            return None
+        missing = list[VoterDetails]()
+        for voter in self.client.list_voters(page_size=1000) if voters is None else voters:
+            letter = None if self.letters is None else self.letters.get(voter.name)
+            letter = letter if letter and letter.number == voter.number else None
+            name = (names or {}).get(voter.name) or (letter.shown_as if letter else "")
+            details = VoterDetails(number=voter.number, key_pairs=voter.key_pairs)
+            if name != (voter.display_name or voter.name):
+                details.display_name = name
+            if letter and not voter.has_code_lookup and _is_valid(letter, voter, head.cluster):
+                details.code_lookup = derive_lookup(letter.code)
+            if voter.number and (details.display_name or details.code_lookup):
+                missing.append(details)
+        self.client.put_voter_details(missing)
+        return len(missing)
+
+    def _save(self, plan: Plan, letters: CodeList) -> None:
+        """Store the new voters and the corrections in the code list."""
+        for entry in plan.new:
+            letters.issue(entry.name, entry.group, entry.weight or 1, with_code=entry.keys is None)
+        corrected = (entry for _, entry in (*plan.renamed, *plan.readdressed, *plan.renumbered))
+        changes = letters.set_emails(plan.emails)
+        for entry in (*plan.new, *corrected):
+            changes += letters.update(
+                entry.name,
+                display_name=entry.display_name,
+                email=entry.email or None,
+                member_number=entry.member_number or None,
+            )
+        if changes or plan.new:
+            letters.save()
+
+    def _add(self, new: Sequence[Entry], cluster: bytes, before: int) -> RollChanged:
+        """Add voters. `before` is the number of other changes already applied."""
+        done = 0
+        while True:
+            progress = partial(self._report_progress, before + done)
+            changes = self._additions(new[done:], cluster)
+            result = self.client.change_roll(changes, progress=progress)
+            done += result.done
+            refused = result.refused
+            if result.outcome not in _ALREADY_ISSUED or refused is None or self.letters is None:
+                return result._replace(done=before + done)
+            letter = self.letters.get(refused.name)
+            if letter is None or (result.outcome != _ALREADY_ISSUED[0] and not letter.code):
+                return result._replace(done=before + done)
+            # The number or code belonged to a voter who has been removed, so issue new ones.
+            with_code = bool(letter.code)
+            self.letters.issue(
+                letter.name, letter.group, letter.weight, with_code=with_code, fresh=True
+            )
+            self.letters.save()
+
+    def _report_progress(self, before: int, done: int) -> None:
+        self.progress(before + done)
+
+    def _additions(self, new: Sequence[Entry], cluster: bytes) -> Iterator[RollChange]:
+        for entry in new:
+            letter = None if self.letters is None else self.letters.get(entry.name)
+            if letter is None:
+                raise ValueError("a voter without a letter")
+            keys = entry.keys or public_keys_of(letter, cluster)
+            name = hash_name(entry.name, letter.number, bytes.fromhex(letter.salt))
+            add = Add(letter.number, entry.group, entry.weight or 1, *keys, name)
+            yield RollChange(add, entry.name)
+
+
+def public_keys_of(letter: Letter, cluster: bytes) -> tuple[bytes, bytes]:
+    """Return the public keys that a letter's code derives."""
+    return VoterKey.from_code(letter.name, letter.code, cluster).public_pair
+
+
+def _is_valid(letter: Letter, voter: Voter, cluster: bytes) -> bool:
+    """Return whether a letter's code derives the voter's current login key."""
+    if not letter.code:
+        return False
+    seed = derive_seeds(letter.code, cluster, letter.name).login
+    key = Ed25519PrivateKey.from_private_bytes(seed).public_key()
+    return key.public_bytes_raw() == voter.public_key
+
+
+def open_elections(client: Client, moved: AbstractSet[str]) -> Iterator[str]:
+    """Yield the open elections of the groups that voters leave or join.
+
+    A voter who changes group now may gain or lose a vote in them.
+    """
+    for election in client.list_elections(page_size=1000) if moved else ():
+        if election.state == ElectionState.OPEN and moved & set(election.groups):
+            yield election.name
+
+
+def risks_second_ballot(client: Client, plan: Plan) -> bool:
+    """Return whether a voter in `plan.maybe_known` could vote in an open or announced election."""
+    groups = {entry.group for entry in plan.maybe_known}
+    return bool(groups) and any(
+        election.state in {ElectionState.ANNOUNCED, ElectionState.OPEN}
+        and groups & set(election.groups)
+        for election in client.list_elections(page_size=1000)
+    )
+
+
+def _removals(voters: Sequence[Voter]) -> Iterator[RollChange]:
+    for voter in voters:
+        yield RollChange(Remove(voter.number), voter.name)
+
+
+def _changes(plan: Plan) -> Iterator[RollChange]:
+    for voter, entry in plan.changed:
+        group, weight = entry.group or voter.group, entry.weight or voter.weight
+        yield RollChange(Change(voter.number, group, weight), voter.name)
+
+
+def _reissues(plan: Plan) -> Iterator[RollChange]:
+    for voter, entry in plan.rekeyed:
+        if entry.keys is not None:
+            yield RollChange(Reissue(voter.number, voter.key_pairs + 1, *entry.keys), voter.name)

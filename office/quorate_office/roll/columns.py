@@ -1,0 +1,248 @@
+"""Finds the header of a member list, and the column of each field.
+
+Headings are compared by their letters and digits alone, so `First_Name` is `first name`.
+"""
+
+import re
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+
+from quorate_client import LocalError
+from quorate_common.messages import Message
+from quorate_counting.formats.table import MAX_HEADER_ROW, Row, fold, heading_key
+
+FIELDS: Mapping[str, Sequence[str]] = {
+    "name": (
+        *("name", "full name", "voter name", "member name", "display name", "contact name"),
+        *("vollständiger name", "vor und nachname", "mitgliedsname", "name vorname", "your name"),
+        *("last name first name", "nachname vorname", "voter", "member", "mitglied"),
+    ),
+    "first name": (
+        *("first name", "given name", "forename", "vorname", "first names", "given names"),
+        *("forenames", "vornamen", "first", "fname", "member first name", "contact first name"),
+        *("christian name", "name first"),
+    ),
+    "last name": (
+        *("last name", "surname", "family name", "nachname", "familienname", "zuname", "last"),
+        *("lname", "member last name", "contact last name", "name last"),
+    ),
+    "group": ("group", "voter group", "gruppe", "wählergruppe"),
+    "weight": ("weight", "votes", "shares", "gewicht", "stimmgewicht", "stimmen", "anteile"),
+    "email": (
+        *("email", "email address", "primary email", "member email", "contact email", "mail"),
+        *("email 1", "email 1 value", "email adresse", "mailadresse", "user email", "home email"),
+        *("email home", "email primary", "your email", "your email address", "email privat"),
+    ),
+    "member number": (
+        *("member number", "member no", "member id", "membership number", "membership no"),
+        *("membership id", "mitgliedsnummer", "mitglieds nr", "mitglied nr", "mitgl nr"),
+        *("mem no", "memb no", "member nr", "member ref", "membership ref", "card number"),
+        *("mitglieds id", "user id", "contact id", "id", "number", "no", "nr"),
+    ),
+    "key": ("key", "key file"),
+    "login key": ("login key",),
+    "ballot key": ("ballot key",),
+    "roll number": ("roll number",),
+}
+"""The accepted headings of each field, in English and German, the preferred one first."""
+NAME_PARTS = ("first name", "last name")
+_NAME_OR_NUMBER = frozenset({"voter", "member", "mitglied"})
+_MAYBE_OTHER_NAME = _NAME_OR_NUMBER | {"displayname", "contactname"}
+"""Headings that yield to a first and a last name, unless their cells have these."""
+_MAYBE_ROW_NUMBER = frozenset({"number", "no", "nr"})
+_USER_NAME = re.compile("[a-z0-9._]+")
+_REQUIRED = re.compile(r"\((?:required|optional|pflichtfeld)\)", re.IGNORECASE)
+_ANY_OF_SEVERAL = frozenset({"email", "member number"})
+"""Fields for which the first of two columns with one heading will do."""
+_SAMPLE_ROWS = 200
+
+Columns = dict[str, list[int]]
+"""The columns of each field. Several are joined with a space."""
+
+
+class HeaderError(LocalError):
+    """The columns cannot be identified. `titles` is the row that looks most like a header."""
+
+    def __init__(self, message: str, titles: Sequence[str]) -> None:
+        super().__init__(message)
+        self.titles = titles
+
+
+def find_columns(rows: Sequence[Row], path: Path, named: Mapping[str, str]) -> tuple[int, Columns]:
+    """Return the index of the header, and each field's columns. Raises LocalError.
+
+    `named` has headings by field. "First+Last" joins two columns, and "" means no column.
+    """
+    if unknown := sorted(named.keys() - FIELDS.keys()):
+        raise LocalError(f"--map: there is no field {unknown[0]!r}; there are {', '.join(FIELDS)}")
+    head = rows[:MAX_HEADER_ROW]
+    found = [(at, _match(row, named)) for at, row in enumerate(head)]
+    usable = [(at, each) for at, each in found if _has_names(each) and not _missing(named, each)]
+    if not usable:
+        raise _header_error(max(head, key=lambda row: len(row.filled), default=None), path, named)
+    header, columns = max(usable, key=lambda each: len(each[1]))  # a title may say "Name: ..."
+    _check_unique(rows[header], columns, path)
+    if not named.get("name"):
+        _settle_name(rows[header:], columns, path)
+    for half in NAME_PARTS:
+        columns.pop(half, None)
+    return header, columns
+
+
+def has_header(rows: Sequence[Row], named: Mapping[str, str]) -> bool:
+    """Return whether a table has a column of names."""
+    return any(_has_names(_match(row, named)) for row in rows[:MAX_HEADER_ROW])
+
+
+def find_column(header: Row, title: str) -> int | None:
+    """Return the column with the heading that a user typed."""
+    for same in (fold, heading_key):
+        if (wanted := same(title)) and wanted in (titles := list(map(same, header.cells))):
+            return titles.index(wanted)
+    return None
+
+
+def _match(row: Row, named: Mapping[str, str]) -> Columns:
+    keys, columns = [heading_key(_REQUIRED.sub("", cell)) for cell in row.cells], Columns()
+    for field, text in named.items():
+        whole = find_column(row, text) if "+" not in text or text in row.cells else None
+        places = [find_column(row, part) for part in text.split("+")] if whole is None else [whole]
+        if None not in places:
+            columns[field] = [place for place in places if place is not None]
+    taken = {place for field in columns.keys() - {"name"} for place in columns[field]}
+    for field in FIELDS.keys() - named.keys():
+        places = [keys.index(key) for key in map(heading_key, FIELDS[field]) if key in keys]
+        if free := [place for place in places if place not in taken]:
+            columns[field] = free[:1]
+    return {field: columns[field] for field in FIELDS if field in columns}
+
+
+def _missing(named: Mapping[str, str], columns: Columns) -> list[str]:
+    return sorted(field for field, title in named.items() if title and field not in columns)
+
+
+def _has_names(columns: Columns) -> bool:
+    return "name" in columns or all(half in columns for half in NAME_PARTS)
+
+
+def _header_error(row: Row | None, path: Path, named: Mapping[str, str]) -> HeaderError:
+    titles = row.filled if row else []
+    has = ", ".join(map(repr, titles)) or "nothing"
+    if row and (missing := _missing(named, _match(row, named))):
+        wrong = f"--map: there is no column {named[missing[0]]!r}; line {row.line} has {has}"
+        return HeaderError(f"{path}: {wrong}", titles)
+    return HeaderError(
+        f"{path}: no column has the names: a line must say what the columns are, and line "
+        f"{row.line if row else 1} has {has}; say which one by --map name=COLUMN",
+        titles,
+    )
+
+
+def _check_unique(header: Row, columns: Columns, path: Path) -> None:
+    titles = list(map(fold, header.cells))
+    for field, places in columns.items():
+        twice = [titles[place] for place in places if titles.count(titles[place]) > 1]
+        if twice and field not in _ANY_OF_SEVERAL:
+            raise LocalError(
+                Message(
+                    f"{path}: line {header.line}: two columns are named {twice[0]!r}",
+                    code="csv-duplicate-column",
+                    title=twice[0],
+                )
+            )
+
+
+def _settle_name(rows: Sequence[Row], columns: Columns, path: Path) -> None:
+    """Choose the columns that form the name, where the headings alone do not say."""
+    header, sample = rows[0], rows[1 : _SAMPLE_ROWS + 1]
+    halves = [place for half in NAME_PARTS for place in columns.get(half, ())]
+    vague = [at for at, cell in enumerate(header.cells) if heading_key(cell) in _NAME_OR_NUMBER]
+    has_halves, name = len(halves) == len(NAME_PARTS), columns.get("name", [])
+    numbers = [at for at in vague + name if are_numbers([row.text([at]) for row in sample])]
+    if has_halves and name and name[0] not in numbers:
+        is_contact = heading_key(header.text(name)) == "contactname"  # often a relative
+        if not _has_part(sample, name, halves[:1] if is_contact else halves[-1:]):
+            _require_vague_heading(header, name, halves, path)
+            columns["name"] = halves
+    elif has_halves:
+        columns["name"] = halves
+    elif len(halves) == 1 and name[0] not in numbers:
+        columns["name"] = _name_beside_half(rows, columns, path)
+    if others := [at for at in numbers if at not in columns["name"]]:
+        known = columns.get("member number", ())
+        if not known or heading_key(header.text(known)) in _MAYBE_ROW_NUMBER:
+            columns["member number"] = others[:1]
+
+
+def _has_part(rows: Sequence[Row], name: Sequence[int], half: Sequence[int]) -> bool:
+    """Return whether a first or last name is part of the name, in at least half of the rows."""
+    pairs = [(fold(row.text(name)), fold(row.text(half))) for row in rows]
+    found = [
+        part in whole and (not _USER_NAME.fullmatch(whole) or part == whole)
+        for whole, part in pairs
+        if part
+    ]
+    return 2 * sum(found) >= len(found)
+
+
+def _require_vague_heading(
+    header: Row, name: Sequence[int], halves: Sequence[int], path: Path
+) -> None:
+    """Raise LocalError if a column `Name` contradicts the first and last names."""
+    title, both = header.text(name), "+".join(header.cells[half] for half in halves)
+    if heading_key(title) not in _MAYBE_OTHER_NAME:
+        raise LocalError(
+            Message(
+                f"{path}: {title!r} and {both!r} have different names; choose with --map "
+                f"'name={title}' or --map 'name={both}'",
+                code="csv-two-names",
+                column=title,
+                both=both,
+            )
+        )
+
+
+def are_numbers(cells: Sequence[str]) -> bool:
+    """Return whether most cells look like `1001` or `M-17`."""
+    filled = [cell for cell in cells if cell]
+    numbers = [c for c in filled if re.fullmatch(r"(?:\S{0,4}|[A-Z]+[-/])[0-9][-0-9./ ]*", c)]
+    return 2 * len(numbers) > len(filled)
+
+
+def are_row_numbers(header: Row, rows: Sequence[Row], column: Sequence[int]) -> bool:
+    """Return whether a column such as `No.` only counts the rows. Sorting changes such numbers."""
+    if heading_key(header.text(column)) not in _MAYBE_ROW_NUMBER:
+        return False
+    return all(row.text(column).rstrip(".") == str(at) for at, row in enumerate(rows, 1))
+
+
+def _name_beside_half(rows: Sequence[Row], columns: Columns, path: Path) -> list[int]:
+    """Return the columns that form the name. Beside a first name, `name` may be the last name.
+
+    The cells decide. Raises LocalError if some have full names and others do not.
+    """
+    header, name = rows[0], columns["name"]
+    (other,) = (columns[half] for half in NAME_PARTS if half in columns)
+    found = dict[bool, Row]()
+    for row in rows[1:]:
+        half, whole = (
+            set(row.text(places).casefold().replace(",", " ").split()) for places in (other, name)
+        )
+        if half and whole and row.cells != header.cells:
+            found.setdefault(half <= whole, row)
+    parts = other + name if "first name" in columns else name + other
+    if len(found) > 1:
+        title, both = header.text(name), "+".join(header.cells[part] for part in parts)
+        raise LocalError(
+            Message(
+                f"{path}: the column {title!r} has a full name on line {found[True].line} "
+                f"and part of a name on line {found[False].line}; use --map "
+                f"'name={title}' or --map 'name={both}'",
+                code="csv-mixed-names",
+                column=title,
+                whole=found[True].line,
+                part=found[False].line,
+                both=both,
+            )
+        )
+    return parts if False in found else name

@@ -1,0 +1,537 @@
+"""Finds the voters in a member list, and every error in it.
+
+The header names the columns, in any order; other columns are ignored. All errors are reported
+together, so that the file needs fixing only once.
+"""
+
+import re
+import unicodedata
+from collections import Counter
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from datetime import date
+from pathlib import Path
+from types import MappingProxyType
+from typing import NamedTuple
+
+from quorate_client import LocalError
+from quorate_client.keys import read_public_keys
+from quorate_common.messages import Message, message_of
+from quorate_counting.display import quoted
+from quorate_counting.formats.model import excerpt, listing
+from quorate_counting.formats.table import (
+    SPREADSHEET_ERROR,
+    Row,
+    Table,
+    is_remark,
+    is_total,
+    plain_digits,
+    stated_count,
+)
+from quorate_office.roll.columns import FIELDS as FIELDS  # noqa: PLC0414
+from quorate_office.roll.columns import (
+    Columns,
+    are_numbers,
+    are_row_numbers,
+    find_column,
+    find_columns,
+    has_header,
+)
+from quorate_office.roll.columns import HeaderError as HeaderError  # noqa: PLC0414
+from quorate_office.roll.csv_table import parse_tables
+from quorate_office.roll.eligibility import Filter, apply_filters, find_lapsed
+from quorate_office.roll.findings import Finding as Finding  # noqa: PLC0414
+from quorate_office.roll.findings import note
+from quorate_proto.signing.confusables import MAX_NAME_BYTES, legibility_error, tidy, visual_form
+from quorate_proto.signing.ed25519 import is_voter_key
+
+MAX_WEIGHT = 1_000_000
+MAX_MISTAKES = 10_000  # reading stops after so many
+MAX_EMAIL_CHARS = 254
+_MAX_DIGITS = 15  # of any number here
+_EMAIL = re.compile(r"""(?![=+-])[^\s@<>(),;:"\\]+@[\w-]+(?:\.[\w-]+)+""")
+_NO_NAME = re.compile(r".*(?::|[0-9][-./][0-9]+[-./][0-9]).*|[\W\d_]+|(?i:n/a)")
+_GARBLED = re.compile("\ufffd|[ÃÂ][\x80-\xbf\u0152-\u2122]|[?]|</[a-z]+>|&#?[a-z0-9]+;")
+"""Traces of a wrong encoding or of HTML from an earlier program."""
+_LABEL_WORDS = frozenset({"members", "mitglieder", "prepared", "vacant", "unknown", "tbc", "tbd"})
+_NAME_WITH_ADDRESS = re.compile(r"([^<>@]*[^<>@ ]) ?<([^<>@ ]+@[^<>@ ]+)>")
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ListOptions:
+    """How to read a member list.
+
+    Attributes:
+        encoding: of a CSV file that is not Unicode.
+        sheet: of a workbook in which several have names.
+        named: headings by field. "First+Last" joins two columns with a space.
+        filters: conditions that a row must meet.
+        number_namesakes: add the member number to each name that several members have.
+    """
+
+    encoding: str | None = None
+    sheet: str = ""
+    named: Mapping[str, str] = field(default_factory=dict[str, str])
+    filters: Sequence[Filter] = ()
+    number_namesakes: bool = False
+
+
+class Entry(NamedTuple):
+    """A voter in the file. An empty, zero or None field was not given."""
+
+    line: int
+    name: str
+    group: str = ""
+    weight: int = 0
+    keys: tuple[bytes, bytes] | None = None
+    """The voter's own public login key and ballot key."""
+    number: int = 0
+    """The number on the roll, from an export of it."""
+    member_number: str = ""
+    """The organisation's own number. Like the address, it identifies them in the next import."""
+    email: str = ""
+    """It is saved in the code list, and never sent to a node."""
+    shown_as: str = ""
+    """In a plan, `name` is the login id, and this is the display name if it differs."""
+
+    @property
+    def display_name(self) -> str:
+        """The voter's name as people should see it."""
+        return self.shown_as or self.name
+
+    def with_login_id(self, login_id: str) -> "Entry":
+        """Return the entry under a login id. Its name becomes the display name."""
+        return self._replace(name=login_id, shown_as="" if login_id == self.name else self.name)
+
+
+class Entries(NamedTuple):
+    """The voters of a file, in its order. `columns` has the headings that each field came from."""
+
+    voters: list[Entry]
+    findings: list[Finding]
+    columns: Mapping[str, Sequence[str]] = MappingProxyType({})
+
+
+def read_member_list(data: bytes, path: Path, options: ListOptions) -> Entries:
+    """Return the voters in a CSV file or a workbook. Raises LocalError if it cannot be read.
+
+    `path` appears in errors, and key files are relative to its folder.
+    """
+    tables = parse_tables(data, path, options.encoding, options.sheet)
+    lists = [table for table in tables if has_header(table.rows, options.named)]
+    if len(lists) > 1:
+        names = listing(table.sheet for table in lists)
+        raise LocalError(
+            Message(
+                f"{path}: several sheets have names: {names}; choose one with --sheet NAME",
+                code="sheet-ambiguous",
+                sheets=names,
+            )
+        )
+    table = max(lists or tables, key=lambda table: len(table.rows))
+    entries = _find_entries(table.rows, path, options)
+    entries.findings[:0] = _workbook_notes(table, tables)
+    return entries
+
+
+def find_entries(
+    rows: Sequence[Row], path: Path, *, named: Mapping[str, str] | None = None
+) -> Entries:
+    """Like `read_member_list`, for a table's rows."""
+    return _find_entries(rows, path, ListOptions(named=named or {}))
+
+
+def _workbook_notes(table: Table, tables: Sequence[Table]) -> Iterator[Finding]:
+    if len(tables) > 1:
+        text = f"only the sheet {table.sheet!r} is read; see --sheet"
+        yield note(0, Message(text, code="sheet-chosen", sheet=table.sheet))
+    if table.hides_rows:
+        text = "the workbook has hidden rows, which are read like the others; see --where"
+        yield note(0, Message(text, code="rows-hidden"))
+
+
+def _find_entries(rows: Sequence[Row], path: Path, options: ListOptions) -> Entries:
+    at, columns = find_columns(rows, path, options.named)
+    header, findings = rows[at], list[Finding]()
+    titles = {name: [header.cells[place] for place in places] for name, places in columns.items()}
+    filtered = {find_column(header, each.column) for each in options.filters}
+    used = {place for places in columns.values() for place in places}
+    others = [place for place, title in enumerate(header.cells) if title and place not in used]
+    headings = [repr(header.cells[place]) for place in others if place not in filtered]
+    headings += (
+        f"#{place + 1}"
+        for place, title in enumerate(header.cells)
+        if not title and any(row.text([place]) for row in rows[at + 1 :])
+    )
+    if unused := ", ".join(headings):
+        text = f"columns that are not used: {unused}; use --map to assign them"
+        findings.append(note(header.line, Message(text, code="csv-unused-columns", columns=unused)))
+    members = without_remarks(rows, at, columns, findings)
+    counts_rows = "member number" not in options.named and are_row_numbers(
+        header, members, columns.get("member number", ())
+    )
+    members, left_out = apply_filters(header, members, options.filters, path)
+    findings += left_out
+    voters, mistakes = list[Entry](), 0
+    for row in members:
+        if mistakes >= MAX_MISTAKES:
+            text = f"stopped after {MAX_MISTAKES:,} mistakes; is it the right file?"
+            stopped = Finding(0, Message(text, code="csv-too-many-errors", most=MAX_MISTAKES))
+            return Entries(voters, [stopped, *findings], titles)
+        before = len(findings)
+        if any(row.cells[len(header.cells) :]):
+            findings.append(_too_many_cells(row, header))
+        else:
+            voters.append(_parse_entry(row, columns, path, findings))
+        mistakes += sum(finding.wrong for finding in findings[before:])
+    if options.number_namesakes:
+        voters = _with_numbered_namesakes(voters)
+    findings += _check_are_people(voters, header.text(columns["name"]))
+    if counts_rows:
+        voters = [voter._replace(member_number="") for voter in voters]
+    _check_duplicates(voters, findings)
+    findings += _check_shared_fields(voters)
+    findings += _check_addresses(voters, has_column="email" in columns)
+    today = date.today()  # noqa: DTZ011 - the officer's own day
+    findings += find_lapsed(
+        header, members, [*others, *columns.get("group", ())], columns["name"], today
+    )
+    return Entries(voters, findings, titles)
+
+
+def without_remarks(
+    rows: Sequence[Row], header: int, columns: Columns, findings: list[Finding]
+) -> list[Row]:
+    """Return the rows that are members. Titles, totals and footers get a note."""
+    end, email = len(rows), columns.get("email", ())
+    while end > header + 1 and is_remark(rows[end - 1]) and "@" not in rows[end - 1].text(email):
+        end -= 1
+    members, remarks = list[Row](), [*rows[:header], *rows[end:]]
+    for row in rows[header + 1 : end]:
+        if row.cells == rows[header].cells:
+            message = Message("the header is repeated; skipped", code="csv-repeated-header")
+            findings.append(note(row.line, message))
+        else:
+            (remarks if is_total(row) and "@" not in row.text(email) else members).append(row)
+    for row in remarks:
+        text = excerpt(", ".join(row.filled))
+        message = Message(f"{text} is not a member; skipped", code="csv-remark", text=text)
+        findings.append(note(row.line, message))
+        if (stated := stated_count(row)) not in (None, len(members)):
+            message = Message(
+                f"this line says {stated:,}, but the list has {len(members):,}; check that the "
+                "file is complete",
+                code="csv-count-differs",
+                stated=stated,
+                count=len(members),
+            )
+            findings.append(note(row.line, message))
+    return members
+
+
+def _too_many_cells(row: Row, header: Row) -> Finding:
+    cells, titles = len(row.cells), len(header.cells)
+    message = Message(
+        f"{cells} cells, and the header has {titles}; put values that contain a comma in quotation "
+        "marks",
+        code="csv-too-many-cells-in-row",
+        cells=cells,
+        titles=titles,
+    )
+    return Finding(row.line, message)
+
+
+def _parse_entry(
+    row: Row, columns: Mapping[str, list[int]], path: Path, findings: list[Finding]
+) -> Entry:
+    def say(message: str) -> None:
+        findings.append(Finding(row.line, message))
+
+    def cell(field: str) -> str:
+        return row.text(columns[field]) if field in columns else ""
+
+    name, group = tidy(cell("name")), tidy(cell("group"))
+    address = cell("email")
+    if "<" in name and (found := _NAME_WITH_ADDRESS.fullmatch(name)):
+        name, address = found[1], address or found[2]
+    weight, number = cell("weight"), cell("roll number").replace("-", "")
+    if not name:
+        say(Message("the name is missing", code="name-missing"))
+    elif problem := text_problem(name):
+        say(
+            Message(
+                f"the name {quoted(name)} {problem}",
+                code="name-invalid",
+                name=name,
+                problem=problem,
+            )
+        )
+    if group and (problem := text_problem(group)):
+        say(
+            Message(
+                f"the group {quoted(group)} {problem}",
+                code="group-invalid",
+                group=group,
+                problem=problem,
+            )
+        )
+    digits = weight if not weight or _is_number(weight) else plain_digits(weight)
+    votes = int(digits) if _is_number(digits) else 0
+    if weight and not 0 < votes <= MAX_WEIGHT:
+        say(
+            Message(
+                f"the weight {weight!r} is not a whole number from 1 to {MAX_WEIGHT:,}",
+                code="weight-invalid",
+                weight=weight,
+                most=MAX_WEIGHT,
+            )
+        )
+        votes = 0
+    keys = None
+    try:
+        keys = _parse_keys(cell("key"), cell("login key"), cell("ballot key"), path.parent)
+    except LocalError as error:
+        say(message_of(error))
+    on_roll = int(number) if _is_number(number) else 0
+    email = _parse_email(address, row.line, findings)
+    return Entry(row.line, name, group, votes, keys, on_roll, cell("member number"), email)
+
+
+def is_email(text: str) -> bool:
+    """Return whether a text is one bare e-mail address."""
+    return len(text) <= MAX_EMAIL_CHARS and text.isprintable() and bool(_EMAIL.fullmatch(text))
+
+
+def member_number_key(number: str) -> str:
+    """Return the form in which member numbers are compared. Spreadsheets drop leading zeros."""
+    return number.lstrip("0").casefold()
+
+
+def _parse_email(text: str, line: int, findings: list[Finding]) -> str:
+    """Return the address in a cell such as `Ann <ann@example.org>`, or "" with a note."""
+    address = text.rpartition("<")[2].removesuffix(">").removeprefix("mailto:")
+    if not text or (len(text) <= MAX_EMAIL_CHARS and text.count("@") == 1 and is_email(address)):
+        return address
+    message = Message(
+        f"{excerpt(text)} is not one e-mail address, and is not kept",
+        code="email-invalid",
+        address=excerpt(text),
+    )
+    findings.append(note(line, message))
+    return ""
+
+
+def _parse_keys(file: str, login: str, ballot: str, folder: Path) -> tuple[bytes, bytes] | None:
+    if file:
+        (first, second), _ = read_public_keys(folder / file)
+        if second is None:
+            raise LocalError(
+                Message(
+                    f"{file} has no ballot key: an earlier version made it; see `quorate key new`",
+                    code="key-file-outdated",
+                    file=file,
+                )
+            )
+        return first.public_bytes_raw(), second.public_bytes_raw()
+    if not login and not ballot:
+        return None
+    try:
+        keys = bytes.fromhex(login), bytes.fromhex(ballot)
+    except ValueError:
+        keys = (b"", b"")
+    if not all(map(is_voter_key, keys)):
+        raise LocalError(
+            Message(
+                "a login key and a ballot key are 64 hexadecimal digits each", code="keys-malformed"
+            )
+        )
+    return keys
+
+
+def text_problem(text: str) -> str | None:
+    """Return why a text cannot be a name or a group, as a phrase to follow it, or None."""
+    size = len(text.encode())
+    if size > MAX_NAME_BYTES:
+        return Message(
+            f"has {size} bytes of UTF-8, and {MAX_NAME_BYTES} are allowed",
+            code="too-long",
+            size=size,
+            most=MAX_NAME_BYTES,
+        )
+    if any(map(SPREADSHEET_ERROR.fullmatch, text.split())):
+        return Message("is a spreadsheet error or formula", code="spreadsheet-error")
+    return legibility_error(text)
+
+
+def _with_numbered_namesakes(voters: Sequence[Entry]) -> list[Entry]:
+    names = Counter(visual_form(voter.name) for voter in voters)
+    return [
+        voter._replace(name=name)
+        if voter.member_number
+        and names[visual_form(voter.name)] > 1
+        and not text_problem(name := f"{voter.name} ({tidy(voter.member_number)})")
+        else voter
+        for voter in voters
+    ]
+
+
+def _check_shared_fields(voters: Sequence[Entry]) -> Iterator[Finding]:
+    """Report a member number or an address that several voters have. Families share both."""
+    numbers, addresses = dict[str, Entry](), dict[str, Entry]()
+    for voter in voters:
+        number = member_number_key(voter.member_number)
+        if number and (first := numbers.setdefault(number, voter)) is not voter:
+            message = Message(
+                f"the member number {excerpt(voter.member_number)} is also on line {first.line}; "
+                "if that is one person, they get two ballots",
+                code="member-number-repeated",
+                number=voter.member_number,
+                line=first.line,
+            )
+            yield note(voter.line, message)
+        elif (
+            voter.email and (first := addresses.setdefault(voter.email.lower(), voter)) is not voter
+        ):
+            message = Message(
+                f"the e-mail address of {quoted(voter.name)} is also on line {first.line}; its "
+                "owner would get both codes",
+                code="email-repeated",
+                name=voter.name,
+                line=first.line,
+            )
+            yield note(voter.line, message)
+
+
+def _check_addresses(voters: Sequence[Entry], *, has_column: bool) -> Iterator[Finding]:
+    """Report addresses that would reach the nodes. As a group, one has slipped from its column."""
+    for voter in voters:
+        for text, is_wrong in ((voter.name, False), (voter.group, has_column)):
+            if "@" in text and _EMAIL.search(text, 0, MAX_EMAIL_CHARS):
+                message = Message(
+                    f"{quoted(text)} has an e-mail address, and names and groups are stored on the "
+                    "nodes; put it in a column called email",
+                    code="email-on-roll",
+                    name=text,
+                )
+                yield Finding(voter.line, message, is_wrong)
+
+
+def _check_are_people(voters: Sequence[Entry], column: str) -> Iterator[Finding]:
+    """Report names that are numbers, dates or labels, or are garbled."""
+    if voters and all(are_numbers([v.name]) and not v.name[0].islower() for v in voters):
+        message = Message(
+            f"the names in {column!r} are numbers, and voters will log in with them; if another "
+            "column has the names, add --map name=COLUMN",
+            code="names-are-numbers",
+            column=column,
+        )
+        yield note(voters[0].line, message)
+        return
+    are_numbered = 2 * sum(bool(voter.member_number) for voter in voters) > len(voters)
+    for voter in voters:
+        is_bare = not (voter.member_number or voter.email or voter.group or voter.weight)
+        if voter.name and ((are_numbered and is_bare) or _is_unlikely(voter.name)):
+            message = Message(
+                f"{quoted(voter.name)} is imported as a voter, but does not look like a name",
+                code="name-unlikely",
+                name=voter.name,
+            )
+            yield note(voter.line, message)
+
+
+def _is_unlikely(name: str) -> bool:
+    if not _LABEL_WORDS.isdisjoint(name.lower().split()) or "NULL" in name.split():
+        return True
+    has_signs = not name.replace(" ", "").isalpha()
+    return has_signs and bool(
+        _NO_NAME.fullmatch(name) or _GARBLED.search(name) or is_remark(Row(0, [name]))
+    )
+
+
+def _check_namesake(voter: Entry, first: Entry, marks: set[tuple[str, object]]) -> list[Finding]:
+    """Accept a repeated name if a number or an address tells the voters apart.
+
+    `marks` has the names and such values of the namesakes so far, and is extended.
+    """
+    pairs = (
+        (voter.number, first.number),
+        (member_number_key(voter.member_number), member_number_key(first.member_number)),
+        (voter.email.lower(), first.email.lower()),
+    )
+    own, other = next((pair for pair in pairs if all(pair)), ("", ""))
+    mark = (visual_form(voter.name), own)
+    if own == other or mark in marks:
+        message = Message(
+            f"{quoted(voter.name)} is already on line {first.line}; if that is one person, delete "
+            "one line; two people need different member numbers or e-mail addresses",
+            code="name-duplicate",
+            name=voter.name,
+            line=first.line,
+        )
+        return [Finding(voter.line, message)]
+    marks.add(mark)
+    message = Message(
+        f"{quoted(voter.name)} is also on line {first.line}, with another member number or "
+        "address; they are taken for two people, and each gets a ballot",
+        code="name-shared",
+        name=voter.name,
+        line=first.line,
+    )
+    return [note(voter.line, message)]
+
+
+def _check_duplicates(voters: Sequence[Entry], findings: list[Finding]) -> None:
+    """Report lines that may be one person, confusable names, and duplicate keys."""
+    marks = set[tuple[str, object]]()
+    skeletons, spelt, owners = dict[str, Entry](), dict[str, Entry](), dict[bytes, Entry]()
+    for voter in voters:
+        if not voter.name:
+            continue
+        seen = visual_form(voter.name)
+        first, similar = skeletons.setdefault(seen, voter), spelt.setdefault(seen.casefold(), voter)
+        if first is not voter:
+            findings += _check_namesake(voter, first, marks)
+        elif similar is not voter:
+            message = Message(
+                f"{quoted(voter.name)} differs from line {similar.line} only in upper and "
+                "lower case",
+                code="name-differs-in-case",
+                name=voter.name,
+                line=similar.line,
+            )
+            findings.append(Finding(voter.line, message, wrong=False))
+        if mixed := _mixed_scripts(voter.name):
+            message = Message(
+                f"{quoted(voter.name)} has letters of {mixed}, which may look alike",
+                code="name-mixed-alphabets",
+                name=voter.name,
+            )
+            findings.append(Finding(voter.line, message, wrong=False))
+        for key in voter.keys or ():
+            owner = owners.setdefault(key, voter)
+            if owner is not voter or (voter.keys and voter.keys[0] == voter.keys[1]):
+                message = Message(
+                    f"a key of {quoted(voter.name)} is already on line {owner.line}",
+                    code="key-duplicate",
+                    name=voter.name,
+                    line=owner.line,
+                )
+                findings.append(Finding(voter.line, message))
+                break
+
+
+def _mixed_scripts(name: str) -> str:
+    """Name the scripts of a name that mixes Latin with Cyrillic or Greek; else empty."""
+    if name.isascii():
+        return ""
+    scripts = {unicodedata.name(c, "").partition(" ")[0] for c in name if c.isalpha()}
+    similar = sorted(scripts & {"CYRILLIC", "GREEK"})
+    return (
+        " and ".join(["Latin", *map(str.capitalize, similar)])
+        if (similar and "LATIN" in scripts)
+        else ""
+    )
+
+
+def _is_number(text: str) -> bool:
+    return text.isascii() and text.isdecimal() and len(text) <= _MAX_DIGITS

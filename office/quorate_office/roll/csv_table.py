@@ -1,0 +1,144 @@
+"""Reads a member list as a table, and exports the roll for editing in a spreadsheet.
+
+Login ids cannot be corrected, so an encoding is never guessed. Text that is not Unicode is
+read only if the user names its encoding, or if the usual ones all give the same letters.
+"""
+
+import csv
+import io
+import re
+from collections.abc import Iterable
+from dataclasses import replace
+from pathlib import Path
+
+from quorate_client import LocalError
+from quorate_client.files.io import read_file_or_pipe
+from quorate_common.messages import Message
+from quorate_counting.formats.table import Row as Row  # noqa: PLC0414
+from quorate_counting.formats.table import Table, read_tables
+from quorate_counting.formats.text import InputError
+from quorate_proto.v1.roll_pb2 import Voter
+
+MAX_BYTES = 256 << 20  # two million voters with long names
+_FORMULA = ("=", "+", "-", "@", "\t", "\r")
+"""A spreadsheet evaluates a cell that starts like this (CSV injection)."""
+_SAME_LETTERS = "ÁÂÄÇÉËÍÎÓÔÖÚÜßáâäçéëíîóôöúü\N{NO-BREAK SPACE}".encode("cp1252")
+"""The Western and Central European code pages agree on these."""
+_AMBIGUOUS = re.compile(rb"[^\x00-\x7f%s]|[\x80-\xff]{4}" % _SAME_LETTERS)
+
+
+class EncodingError(LocalError):
+    """A file is not in the expected encoding. `line` is the first that cannot be decoded."""
+
+    def __init__(self, message: str, line: int) -> None:
+        super().__init__(message)
+        self.line = line
+
+
+def read_rows(path: Path, encoding: str | None = None, *, marked: bool = True) -> list[Row]:
+    """Return a file's non-empty rows. Raises LocalError.
+
+    With `marked`, remove the apostrophes with which a spreadsheet marks text.
+    """
+    return parse_rows(read_file_or_pipe(path, MAX_BYTES), path, encoding, marked=marked)
+
+
+def parse_rows(
+    data: bytes, path: Path, encoding: str | None = None, *, marked: bool = True
+) -> list[Row]:
+    """Like `read_rows`, for a file's content. `path` appears in errors."""
+    return parse_tables(data, path, encoding, marked=marked)[0].rows
+
+
+def parse_tables(
+    data: bytes, path: Path, encoding: str | None = None, sheet: str = "", *, marked: bool = True
+) -> list[Table]:
+    """Return the table of a CSV file, or the sheets of a workbook. Raises LocalError."""
+    try:
+        tables = read_tables(data, encoding, sheet)
+    except InputError as error:
+        raise _as_local_error(error, path) from error
+    if tables[0].guessed_encoding and (found := _AMBIGUOUS.search(data)):
+        line = data.count(b"\n", 0, found.start()) + 1
+        raise _as_local_error(InputError("encoding", "", line), path, "UTF-8")
+    return [replace(table, rows=_unescaped(table.rows, marked=marked)) for table in tables]
+
+
+def escape_formulas(cells: list[str]) -> list[str]:
+    """Escape cells so that a spreadsheet evaluates none as a formula."""
+    return [f"'{cell}" if cell.startswith(_FORMULA) else cell for cell in cells]
+
+
+def format_roll_number(number: int) -> str:
+    """Format a number with dashes, so that a spreadsheet does not round it."""
+    return f"{number:,}".replace(",", "-")
+
+
+def _as_local_error(
+    error: InputError, path: Path, encoding: str = "in that encoding"
+) -> LocalError:
+    line = error.line
+    text = f"{path}: line {line}: {error}" if line else f"{path}: {error}"
+    match error.kind:
+        case "encoding":
+            return EncodingError(
+                f"{path}: line {line}: not {encoding}; say which --encoding it has (Excel writes "
+                "cp1252 in Western Europe), or save it as .xlsx or UTF-8",
+                line,
+            )
+        case "csv":
+            return LocalError(Message(text, code="csv-malformed", line=line))
+        case "cells":
+            return LocalError(Message(text, code="csv-too-many-cells"))
+        case "size":
+            return LocalError(Message(text, code="file-too-large", file=path))
+        case "sheet":
+            return LocalError(Message(text, code="sheet-unknown"))
+        case "workbook":
+            return LocalError(Message(text, code="workbook-unreadable"))
+        case _:
+            return LocalError(Message(text, code="csv-not-text"))
+
+
+def _unescaped(rows: list[Row], *, marked: bool) -> list[Row]:
+    """Undo `escape_formulas`. With `marked`, also remove Excel's text marker.
+
+    That marker is an apostrophe in a whole column. A single one is part of a name: 't Hooft.
+    """
+    quoted = {at for row in rows for at, cell in enumerate(row.cells) if cell[:1] == "'"}
+    if not quoted:
+        return rows
+    whole = set[int]()
+    for at in quoted if marked else ():
+        below = [cell for row in rows[1:] if (cell := row.text([at]))]
+        if len(below) > 1 and all(cell.startswith("'") for cell in below):
+            whole.add(at)
+
+    def plain(at: int, cell: str) -> str:
+        is_marked = cell[:1] == "'" and (at in whole or cell[1:].startswith(_FORMULA))
+        return cell[1:].strip() if is_marked else cell
+
+    return [Row(row.line, [plain(*each) for each in enumerate(row.cells)]) for row in rows]
+
+
+COLUMNS = ("name", "group", "weight", "roll number", "login key", "ballot key")
+_NUMBER_COLUMN = COLUMNS.index("roll number")
+
+
+def voter_row(voter: Voter) -> list[str]:
+    """Return a voter's row."""
+    number = str(voter.number or "")
+    keys = voter.public_key.hex(), voter.ballot_key.hex()
+    return [voter.name, voter.group, str(voter.weight or 1), number, *keys]
+
+
+def roll_as_csv(roll: Iterable[Voter]) -> str:
+    """Return the roll as CSV with a header."""
+    text = io.StringIO(newline="")
+    rows = csv.writer(text)
+    rows.writerow(COLUMNS)
+    for voter in roll:
+        cells = voter_row(voter)
+        cells[_NUMBER_COLUMN] = format_roll_number(voter.number) if voter.number else ""
+        rows.writerow(escape_formulas(cells))
+    return text.getvalue()

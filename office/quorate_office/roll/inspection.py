@@ -1,0 +1,155 @@
+"""A first look at a member list: its sheets, columns and values, before anything is imported.
+
+It lets an officer map and filter the columns by choosing from what the file has.
+"""
+
+from collections import Counter
+from collections.abc import Collection, Iterable, Mapping, Sequence
+from dataclasses import dataclass
+from datetime import date
+from pathlib import Path
+from typing import NamedTuple
+
+from quorate_client import LocalError
+from quorate_client.errors import local_error
+from quorate_counting.formats.table import MAX_HEADER_ROW, Row, Table, fold
+from quorate_office.roll.columns import (
+    Columns,
+    are_row_numbers,
+    find_column,
+    find_columns,
+    has_header,
+)
+from quorate_office.roll.csv_import import without_remarks
+from quorate_office.roll.csv_table import parse_tables
+from quorate_office.roll.eligibility import Filter, comparable, lapsed_test
+
+SAMPLE_ROWS = 5
+MAX_VALUES = 12
+"""Of a column with more different values, only those of lapsed members are offered."""
+
+
+class Value(NamedTuple):
+    """A value of a column, in the spellings that a filter treats as one, such as `yes` and `Y`."""
+
+    spellings: Sequence[str]
+    rows: int
+    seems_lapsed: bool
+
+
+class Column(NamedTuple):
+    """A column that has a heading. `values` is empty unless it is suitable for a filter."""
+
+    title: str
+    sample: Sequence[str]
+    values: Sequence[Value]
+
+    def without(self, values: Iterable[Value]) -> list[Filter]:
+        """Return the filters that leave out the rows with these values."""
+        return [
+            Filter(self.title, text, negated=True) for each in values for text in each.spellings
+        ]
+
+
+@dataclass(frozen=True, slots=True)
+class ListOverview:
+    """What one sheet of a member list holds.
+
+    Attributes:
+        sheet: the sheet's name, or "" for CSV.
+        sheets: the names of all sheets that are not empty.
+        rows: the number of rows, without titles and totals.
+        columns: in the file's order.
+        fields: the headings that each field would be read from. Empty if no names were recognised.
+    """
+
+    sheet: str
+    sheets: Sequence[str]
+    rows: int
+    columns: Sequence[Column]
+    fields: Mapping[str, Sequence[str]]
+
+    def column_with(self, groups: Collection[str]) -> str:
+        """Return the heading of a column that has several of these groups, or ""."""
+        for column in self.columns:
+            if sum(value.spellings[0] in groups for value in column.values) > 1:
+                return column.title
+        return ""
+
+
+def inspect_member_list(
+    data: bytes, path: Path, *, encoding: str | None = None, sheet: str = ""
+) -> ListOverview:
+    """Return an overview of a sheet, by default the longest with names. Raises LocalError."""
+    tables = parse_tables(data, path, encoding)
+    named = [table for table in tables if fold(table.sheet) == fold(sheet)]
+    lists = [table for table in tables if has_header(table.rows, {})]
+    table = max(named or lists or tables, key=lambda each: len(each.rows))
+    at, fields = _find_header(table, path)
+    header, rows = table.rows[at], without_remarks(table.rows, at, fields, [])
+    if "email" not in fields and (addresses := _address_column(header, rows)) is not None:
+        fields["email"] = [addresses]
+    if are_row_numbers(header, rows, fields.get("member number", ())):
+        del fields["member number"]
+    personal = {at for name in ("name", "email", "member number") for at in fields.get(name, ())}
+    columns = [
+        Column(
+            title,
+            [row.text([place]) for row in rows[:SAMPLE_ROWS]],
+            () if place in personal else _values(title, [row.text([place]) for row in rows]),
+        )
+        for place, title in enumerate(header.cells)
+        if find_column(header, title) == place
+    ]
+    titles = {name: [header.cells[at] for at in places] for name, places in fields.items()}
+    sheets = [each.sheet for each in tables if each.sheet]
+    return ListOverview(table.sheet, sheets, len(rows), columns, titles)
+
+
+def _find_header(table: Table, path: Path) -> tuple[int, Columns]:
+    """Return the header's index and the fields. With unknown headings, it is the widest row."""
+    if not table.rows:
+        raise local_error(f"{path}: the list is empty", code="csv-empty")
+    try:
+        return find_columns(table.rows, path, {})
+    except LocalError:
+        head = table.rows[:MAX_HEADER_ROW]
+        at = max(range(len(head)), key=lambda at: len(head[at].filled))
+    if any("@" in cell for cell in head[at].cells):
+        raise local_error(
+            f"{path}: the list has no headings; add a first line such as Name,Email",
+            code="headings-missing",
+        )
+    return at, {}
+
+
+def _address_column(header: Row, rows: Sequence[Row]) -> int | None:
+    """Return the first column in which most rows have an e-mail address."""
+    for place, title in enumerate(header.cells):
+        if title and 2 * sum("@" in row.text([place]) for row in rows) > len(rows):
+            return place
+    return None
+
+
+def _values(title: str, cells: Sequence[str]) -> list[Value]:
+    """Return a column's values, the commonest first, if they sort the members into a few kinds."""
+    counts = Counter(cells)
+    are_letters = all(len(cell) <= 1 for cell in counts)
+    are_codes = are_letters and not set(map(comparable, counts)) <= {"yes", "no", ""}
+    kinds = dict[str, list[str]]()
+    for cell, _ in counts.most_common():
+        kinds.setdefault(fold(cell) if are_codes else comparable(cell), []).append(cell)
+    if len(kinds) <= 1:
+        return []
+    is_lapsed = lapsed_test(title, date.today())  # noqa: DTZ011 - the officer's own day
+    values = [
+        Value(texts, sum(counts[text] for text in texts), bool(is_lapsed(fold(texts[0]))))
+        for texts in kinds.values()
+    ]
+    if len(values) > MAX_VALUES:  # such as remarks, of which a few say "deceased"
+        lapsed = [value for value in values if value.seems_lapsed]
+        return lapsed if len(lapsed) <= MAX_VALUES else []
+    is_useful = any(
+        value.seems_lapsed or (value.rows > 1 and value.spellings[0]) for value in values
+    )
+    return sorted(values, key=lambda value: -value.rows) if is_useful else []

@@ -1,0 +1,289 @@
+"""Single members: list, search, add, edit, remove, and give a new code.
+
+A member is a voter on the roll together with their details in the registrar's code list. The
+functions that change one raise `MemberError` for a wrong value and `RollRefused` if the cluster
+refuses. Nothing is changed then.
+"""
+
+from collections import Counter
+from collections.abc import Iterable
+from typing import NamedTuple
+
+from quorate_client import (
+    Client,
+    LocalError,
+    PutRollBatchOutcome,
+    QuorateError,
+    RollChange,
+    RollChanged,
+)
+from quorate_common import sample_members
+from quorate_common.messages import Message
+from quorate_counting.display import quoted
+from quorate_office.roll.apply import RollUpdater
+from quorate_office.roll.credentials import CodeList, Letter
+from quorate_office.roll.csv_import import (
+    MAX_WEIGHT,
+    Entry,
+    is_email,
+    member_number_key,
+    text_problem,
+)
+from quorate_office.roll.matching import (
+    LoginIds,
+    Matcher,
+    Person,
+    known_people,
+    person_of,
+    typo_variants,
+)
+from quorate_office.roll.plan import DEFAULT_GROUP, Plan
+from quorate_proto.signing.confusables import name_key, tidy
+from quorate_proto.signing.roll import Change, Remove
+from quorate_proto.v1.roll_pb2 import Voter
+
+_PAGE_SIZE = 1000
+
+
+class Member(NamedTuple):
+    """A voter. `number` is that on the signed roll, or 0. `has_code`: the code list has one."""
+
+    login_id: str
+    display_name: str
+    group: str
+    weight: int
+    number: int
+    email: str
+    member_number: str
+    own_keys: bool
+    key_pairs: int
+    has_code: bool
+
+
+class MemberError(LocalError):
+    """A value is wrong. `field` is name, email, member_number, group or weight."""
+
+    def __init__(self, message: str, field: str) -> None:
+        super().__init__(message)
+        self.field = field
+
+
+class RollRefused(QuorateError):  # noqa: N818 - an outcome's name
+    """The cluster has refused a change. If the roll is frozen, `result` says until when."""
+
+    exit_code = 3
+    code = "rejected"
+
+    def __init__(self, result: RollChanged) -> None:
+        reason = f"{result.outcome} {result.refused_because}".strip()
+        super().__init__(f"the roll was not changed: {reason}")
+        self.result = result
+
+
+def list_members(client: Client, letters: CodeList | None) -> list[Member]:
+    """Return everybody on the roll, by display name."""
+    members = (_member(voter, letters) for voter in client.list_voters(page_size=_PAGE_SIZE))
+    return sorted(members, key=lambda each: [name_key(w) for w in each.display_name.split()])
+
+
+def get_member(client: Client, letters: CodeList | None, login: str) -> Member:
+    """Return the member with a login id. Raises NotFound."""
+    return _member(client.get_voter(login), letters)
+
+
+def search_members(members: Iterable[Member], text: str = "", *, group: str = "") -> list[Member]:
+    """Return those who have every word of `text` in a name, number or address, in any case."""
+    words = name_key(text).split()
+
+    def matches(each: Member) -> bool:
+        known = name_key(f"{each.display_name} {each.login_id} {each.email} {each.member_number}")
+        return all(word in known or word.replace("-", "") == str(each.number) for word in words)
+
+    return [each for each in members if group in ("", each.group) and (not words or matches(each))]
+
+
+def count_by_group(members: Iterable[Member]) -> dict[str, int]:
+    """Return the size of each group, in the order of their names."""
+    return dict(sorted(Counter(each.group for each in members).items()))
+
+
+def add_member(  # noqa: PLR0913 - a member has that many properties
+    client: Client,
+    letters: CodeList,
+    name: str,
+    *,
+    group: str = "",
+    weight: int = 1,
+    email: str = "",
+    member_number: str = "",
+    namesake: bool = False,
+) -> Member:
+    """Put a member on the roll, and save their code in the code list.
+
+    Somebody with the name or the member number of a voter is refused with the code "namesake",
+    unless `namesake` confirms that they are another person. `group` may be left out while the roll
+    has only the default group.
+    """
+    name, group, email, number = tidy(name), tidy(group), email.strip(), tidy(member_number)
+    _check(name, email, number, group or None, weight)
+    _check_no_samples(group)
+    roll = client.list_voters(page_size=_PAGE_SIZE)
+    if not group and any(v.group not in {DEFAULT_GROUP, sample_members.GROUP} for v in roll):
+        text = f"{quoted(name)} is new, and has no group; see --group"
+        raise MemberError(Message(text, code="group-missing", name=name), "group")
+    entry = Entry(0, name, group or DEFAULT_GROUP, weight, member_number=number, email=email)
+    people = known_people(roll, letters)
+    _check_is_new(entry, [person for person in people if person.voter], namesake=namesake)
+    former = Matcher([entry], [person for person in people if not person.voter]).found.get(0)
+    login = former.login_id if former else LoginIds(each.login_id for each in people).make(name)
+    entry = entry.with_login_id(login)
+    _require_done(RollUpdater(client, letters).apply(Plan(new=[entry])))
+    return get_member(client, letters, login)
+
+
+def edit_member(  # noqa: PLR0913 - a member has that many properties
+    client: Client,
+    letters: CodeList,
+    login: str,
+    *,
+    display_name: str | None = None,
+    email: str | None = None,
+    member_number: str | None = None,
+    group: str | None = None,
+    weight: int | None = None,
+) -> Member:
+    """Change what is given. An empty address or member number deletes it. Raises NotFound.
+
+    The login id and the code stay the same. While the roll is frozen, only the group and the weight
+    cannot change.
+    """
+    voter = client.get_voter(login)
+    before = _member(voter, letters)
+    name = before.display_name if display_name is None else tidy(display_name)
+    email = before.email if email is None else email.strip()
+    number = before.member_number if member_number is None else tidy(member_number)
+    group = before.group if group is None or group == before.group else tidy(group)
+    weight = before.weight if weight is None else weight
+    _check(name, email, number, None if group == before.group else group, weight)
+    if group != before.group:
+        _check_no_samples(group, before.group)
+    if not voter.number:
+        raise RollRefused(RollChanged(PutRollBatchOutcome.NUMBER_UNKNOWN, 0))
+    if letters.get(voter.name) is None and (email or number):
+        message = Message(
+            f"{quoted(name)} is not in this codes file, so it cannot keep their details; use the "
+            "file of their import, or give them a new code first",
+            code="member-unlisted",
+            name=name,
+        )
+        raise MemberError(message, "email" if email else "member_number")
+    if (group, weight) != (before.group, before.weight):
+        change = RollChange(Change(voter.number, group, weight), voter.name)
+        _require_done(client.change_roll([change]))
+    if letter := letters.get(voter.name):
+        letters.issue(voter.name, group, weight, with_code=bool(letter.code))
+        letters.update(voter.name, display_name=name, email=email, member_number=number)
+        letters.save()
+    RollUpdater(client, letters).publish([voter], names={voter.name: name})
+    return get_member(client, letters, voter.name)
+
+
+def remove_member(client: Client, login: str) -> None:
+    """Take a member off the roll. Their ballots still count. Raises NotFound."""
+    voter = client.get_voter(login)
+    if not voter.number:
+        raise RollRefused(RollChanged(PutRollBatchOutcome.NUMBER_UNKNOWN, 0))
+    _require_done(client.change_roll([RollChange(Remove(voter.number), voter.name)]))
+
+
+def reissue_code(client: Client, letters: CodeList, login: str, *, replaces: int = 0) -> Letter:
+    """Give a member a new code, and return their letter. The old code stops working.
+
+    With `replaces`, the member's `key_pairs` as last seen, a repeated call makes no third code.
+    """
+    name = client.get_voter(login).name
+    _require_done(RollUpdater(client, letters).reissue(name, replaces=replaces))
+    return letters[name]
+
+
+def _member(voter: Voter, letters: CodeList | None) -> Member:
+    letter = None if letters is None else letters.get(voter.name)
+    person = person_of(voter, letter)
+    has_code = letter is not None and letter.number == voter.number and bool(letter.code)
+    return Member(
+        login_id=voter.name,
+        display_name=person.display_name,
+        group=voter.group,
+        weight=voter.weight or 1,
+        number=voter.number,
+        email=person.email,
+        member_number=person.member_number,
+        own_keys=voter.own_keys,
+        key_pairs=voter.key_pairs,
+        has_code=has_code and not voter.own_keys,
+    )
+
+
+def _require_done(result: RollChanged) -> None:
+    if result.outcome != PutRollBatchOutcome.DONE:
+        raise RollRefused(result)
+
+
+def _check(name: str, email: str, number: str, group: str | None, weight: int) -> None:
+    """Raise MemberError for the first wrong value. `group` is None if it needs no check."""
+    if not name:
+        raise MemberError(Message("the name is missing", code="name-missing"), "name")
+    if problem := text_problem(name):
+        text = f"the name {quoted(name)} {problem}"
+        raise MemberError(Message(text, code="name-invalid", name=name, problem=problem), "name")
+    if email and not is_email(email):
+        text = f"{quoted(email)} is not an e-mail address such as ann@example.org"
+        raise MemberError(Message(text, code="member-email-invalid", address=email), "email")
+    if number and (problem := text_problem(number)):
+        text = f"the member number {problem}"
+        message = Message(text, code="member-number-invalid", problem=problem)
+        raise MemberError(message, "member_number")
+    if group == "":
+        raise MemberError(Message("the group is missing", code="member-group-empty"), "group")
+    if group and (problem := text_problem(group)):
+        text = f"the group {quoted(group)} {problem}"
+        message = Message(text, code="group-invalid", group=group, problem=problem)
+        raise MemberError(message, "group")
+    if not 0 < weight <= MAX_WEIGHT:
+        text = f"the weight {weight} is not a whole number from 1 to {MAX_WEIGHT:,}"
+        message = Message(text, code="weight-invalid", weight=weight, most=MAX_WEIGHT)
+        raise MemberError(message, "weight")
+
+
+def _check_no_samples(*groups: str) -> None:
+    """Keep sample members out of real elections, and real ones from ending with the practice."""
+    if sample_members.GROUP in groups:
+        text = "nobody can join or leave the group of the practice's sample members"
+        raise MemberError(Message(text, code="practice-group"), "group")
+
+
+def _check_is_new(entry: Entry, voters: Iterable[Person], *, namesake: bool) -> None:
+    """Raise MemberError if the entry may be one of the voters."""
+    name, number, email = name_key(entry.name), member_number_key(entry.member_number), entry.email
+    doubtful = None
+    for person in voters:
+        has_name = name == name_key(person.display_name)
+        has_number = number == member_number_key(person.member_number)
+        has_email = email.lower() == person.email.lower()
+        if has_name and has_number and (number or has_email):
+            text = (
+                f"{quoted(entry.name)} is on the roll already; another member of that name needs "
+                "another member number or e-mail address"
+            )
+            raise MemberError(Message(text, code="member-exists", name=entry.name), "name")
+        is_close = email and has_email and typo_variants(name) & typo_variants(person.display_name)
+        if has_name or (number and has_number) or is_close:
+            doubtful = doubtful or person
+    if doubtful and not namesake:
+        message = Message(
+            f"{quoted(doubtful.display_name)} is on the roll already, and may be the same person; "
+            "if this is another person, confirm with --namesake",
+            code="namesake",
+            other=doubtful.display_name,
+        )
+        raise MemberError(message, "name")

@@ -1,0 +1,367 @@
+"""The import plan: the changes that make the roll match a file.
+
+`matching` finds the lines that are voters already. A voter who is not in the file stays on the
+roll, unless removal is requested. A corrected name changes only the display name. In a list that
+has nothing but names, a corrected typo looks like a new member, so the plan warns of near misses.
+"""
+
+import unicodedata
+from collections import Counter
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+
+from quorate_client import LocalError
+from quorate_common import sample_members
+from quorate_common.messages import Message
+from quorate_counting.display import quoted
+from quorate_office.roll.credentials import Letter
+from quorate_office.roll.csv_import import Entries, Entry
+from quorate_office.roll.findings import Finding, note
+from quorate_office.roll.matching import LoginIds, Matcher, Person, known_people, typo_variants
+from quorate_proto.signing.confusables import tidy, visual_form
+from quorate_proto.v1.roll_pb2 import Voter
+
+DEFAULT_GROUP = "members"
+
+
+def find_renamed(new: Sequence[Entry], others: Sequence[Voter]) -> Iterator[Finding]:
+    """Yield notes for new voters who may be on the roll under another name.
+
+    Args:
+        new: voters in the file who are not on the roll.
+        others: voters on the roll who are not in the file.
+    """
+    written = {each: e for e in new if others for each in typo_variants(e.display_name)}
+    reported = set[int]()
+    for voter in others if written else ():
+        former = voter.display_name or voter.name
+        entry = next((written[each] for each in typo_variants(former) if each in written), None)
+        if entry is not None and entry.line not in reported:
+            reported.add(entry.line)
+            message = Message(
+                f"{quoted(entry.display_name)} is new, and {quoted(former)} is on the roll "
+                "but not in the list; if they are one person, first correct the name "
+                "with `quorate roll edit`, or that person gets two ballots",
+                code="maybe-renamed",
+                name=entry.display_name,
+                other=former,
+            )
+            yield note(entry.line, message)
+
+
+@dataclass(frozen=True, slots=True)
+class Plan:
+    """The difference between a file and the roll. Each entry's `name` is a login id."""
+
+    new: list[Entry] = field(default_factory=list[Entry])
+    changed: list[tuple[Voter, Entry]] = field(default_factory=list[tuple[Voter, Entry]])
+    """Voters with a new group or weight."""
+    rekeyed: list[tuple[Voter, Entry]] = field(default_factory=list[tuple[Voter, Entry]])
+    """Voters with new keys of their own."""
+    same: list[Entry] = field(default_factory=list[Entry])
+    absent: list[Voter] = field(default_factory=list[Voter])
+    """On the signed roll, and not in the file."""
+    findings: list[Finding] = field(default_factory=list[Finding])
+    columns: Mapping[str, Sequence[str]] = field(default_factory=dict[str, Sequence[str]])
+    """The headings that each field was read from."""
+    emails: dict[str, str] = field(default_factory=dict[str, str])
+    """The addresses in the file by login id, for the code list."""
+    renamed: list[tuple[str, Entry]] = field(default_factory=list[tuple[str, Entry]])
+    """Voters with a new display name, after the former one."""
+    readdressed: list[tuple[str, Entry]] = field(default_factory=list[tuple[str, Entry]])
+    """Voters in the code list with a new address, after the former one."""
+    renumbered: list[tuple[str, Entry]] = field(default_factory=list[tuple[str, Entry]])
+    """Voters in the code list with a new member number, after the former one."""
+    maybe_known: list[Entry] = field(default_factory=list[Entry])
+    """New voters who may be absent ones under a corrected name, and would get a second ballot."""
+
+    def count(self, *, remove: bool) -> int:
+        """Return the number of changes. With `remove`, the absent voters are among them."""
+        signed = len(self.new) + len(self.changed) + len(self.rekeyed) + len(self.absent) * remove
+        return signed + self.corrections
+
+    @property
+    def corrections(self) -> int:
+        """The number of changes that are not signed, and so are possible during a freeze."""
+        return len(self.renamed) + len(self.readdressed) + len(self.renumbered)
+
+    @property
+    def wrong(self) -> list[Finding]:
+        """The errors, which prevent the import."""
+        return [finding for finding in self.findings if finding.wrong]
+
+    @property
+    def maybe_renamed(self) -> list[Voter]:
+        """The absent voters that `maybe_known` may be: those of their groups, or else all."""
+        groups = {entry.group for entry in self.maybe_known}
+        return [voter for voter in self.absent if voter.group in groups] or self.absent
+
+    @property
+    def moved(self) -> set[str]:
+        """The groups that voters leave or join."""
+        changed = ((voter.group, entry.group) for voter, entry in self.changed if entry.group)
+        return {group for before, now in changed if before != now for group in (before, now)}
+
+    def check_removals(self, roll: Sequence[Voter]) -> None:
+        """Raise LocalError if most voters would be removed, as by a truncated file.
+
+        A removed voter needs a new letter to return.
+        """
+        absent, signed = len(self.absent), sum(1 for voter in roll if voter.number)
+        if absent > signed / 2:
+            raise LocalError(
+                Message(
+                    f"{absent:,} of {signed:,} voters are not in the file and would be "
+                    "removed; check that the file is complete, or confirm with "
+                    "--allow-mass-removal; "
+                    "nothing was done",
+                    code="removes-most-voters",
+                    absent=absent,
+                    total=signed,
+                )
+            )
+
+
+def compare(
+    entries: Entries,
+    roll: Sequence[Voter],
+    *,
+    letters: Iterable[Letter] = (),
+    group: str = "",
+    only_new: bool = False,
+) -> Plan:
+    """Return the plan that makes the roll match the file.
+
+    Args:
+        entries: the voters in the file.
+        roll: the voters in the cluster.
+        letters: the code list. Without it, voters are recognised only by name and roll number.
+        group: the default group of new voters. Without it, a list that has no groups joins
+            `DEFAULT_GROUP`, unless the roll has others.
+        only_new: whether a voter who is already on the roll is an error.
+    """
+    if group != sample_members.GROUP:  # no list of real members has the samples
+        roll = [voter for voter in roll if voter.group != sample_members.GROUP]
+    known = {voter.name: voter for voter in roll}
+    skeletons = {visual_form(voter.name): voter.name for voter in roll}
+    owners = {key: voter.name for voter in roll for key in _keys_of(voter)}
+    plan = Plan(findings=list(entries.findings), columns=entries.columns)
+    has_groups = "group" in entries.columns or any(entry.group for entry in entries.voters)
+    uses_default = not group and not has_groups and all(v.group == DEFAULT_GROUP for v in roll)
+    group = DEFAULT_GROUP if uses_default else group
+    listed = {letter.name: letter for letter in letters}
+    people = known_people(roll, listed.values())
+    matcher = Matcher(entries.voters, people)
+    doubts = dict(matcher.doubts())
+    identified = _with_login_ids(entries.voters, matcher.found, people)
+    voters = list(_with_groups(identified, roll, tidy(group)))
+    for at, entry in enumerate(voters):
+        voter = known.get(entry.name)
+        if at in doubts:
+            plan.findings.append(doubts[at])
+        elif conflict := _conflict(entry, voter, skeletons, owners, only_new=only_new):
+            plan.findings.append(Finding(entry.line, conflict))
+        elif voter is None or not voter.number:
+            plan.new.append(entry)
+        else:
+            is_corrected = _compare_details(plan, matcher.found[at], entry, listed.get(entry.name))
+            if not _compare_signed(plan, voter, entry) and not is_corrected:
+                plan.same.append(entry)
+    if uses_default and plan.new:
+        text = f"the list has no groups, so new voters join {quoted(group)}; see --group"
+        plan.findings.append(note(0, Message(text, code="group-default", group=group)))
+    plan.emails.update((entry.name, entry.email) for entry in voters if entry.email)
+    in_file = {entry.name for entry in voters}
+    others = [voter for voter in roll if voter.name not in in_file]
+    plan.absent.extend(voter for voter in others if voter.number)
+    near_misses = list(find_renamed(plan.new, others))
+    plan.findings.extend(near_misses)
+    plan.maybe_known.extend(_maybe_known(plan, near_misses, listed, roll))
+    plan.findings.extend(_similar_groups(voters, roll))
+    plan.findings.sort(key=lambda finding: finding.line)
+    return plan
+
+
+def _maybe_known(
+    plan: Plan, near_misses: Sequence[Finding], letters: Mapping[str, Letter], roll: Sequence[Voter]
+) -> Iterator[Entry]:
+    """Yield the new voters whom nothing tells apart from an absent one.
+
+    In a list of the whole roll or a whole group, any name may have replaced a missing one, as after
+    a marriage, unless both have member numbers. A list of latecomers misses nearly everybody, so
+    there only a similar name counts.
+    """
+    similar = {finding.line for finding in near_misses}
+    sizes, missing = Counter(v.group for v in roll), Counter(v.group for v in plan.absent)
+    numbered = {name for name, letter in letters.items() if letter.member_number}
+    unnumbered = {voter.group for voter in plan.absent if voter.name not in numbered}
+    is_whole = 0 < len(plan.absent) <= len(roll) / 2
+    for entry in plan.new:
+        has_gaps = is_whole or 0 < missing[entry.group] <= sizes[entry.group] / 2
+        is_distinct = entry.member_number and entry.group not in unnumbered
+        if entry.line in similar or (has_gaps and not is_distinct):
+            yield entry
+
+
+def _with_login_ids(
+    entries: Sequence[Entry], found: Mapping[int, Person], people: Sequence[Person]
+) -> Iterator[Entry]:
+    """Yield the entries with their login ids. `found` has the known people by index."""
+    # A name on the unsigned roll is not avoided: `_conflict` reports it.
+    matched = {person.login_id for person in found.values()}
+    ids = LoginIds(
+        each.login_id
+        for each in people
+        if each.voter is None or each.voter.number or each.login_id in matched
+    )
+    for at, entry in enumerate(entries):
+        if (person := found.get(at)) is None:
+            yield entry.with_login_id(entry.name and ids.make(entry.name))
+            continue
+        # An export has login ids, and an older list may have nothing else. Neither undoes a
+        # correction.
+        is_bare = entry.number or not (entry.member_number or entry.email)
+        keeps = entry.name == tidy(person.display_name) or (
+            is_bare and entry.name == tidy(person.login_id)
+        )
+        name = person.display_name if keeps else entry.name
+        yield entry._replace(name=name).with_login_id(person.login_id)
+
+
+def _with_groups(entries: Iterable[Entry], roll: Sequence[Voter], group: str) -> Iterator[Entry]:
+    """Yield the entries with default groups, and with groups spelled as on the roll."""
+    signed = {voter.name for voter in roll if voter.number}
+    groups = {voter.group for voter in roll}
+    spelt = {tidy(group): group for group in groups} | {group: group for group in groups}
+    for entry in entries:
+        named = entry.group or ("" if entry.name in signed else group)
+        yield entry._replace(group=spelt.get(named, named))
+
+
+def _similar_groups(entries: Sequence[Entry], roll: Sequence[Voter]) -> Iterator[Finding]:
+    """Report new groups that look like a typo for another. Their voters would have no vote."""
+    known = dict.fromkeys(voter.group for voter in roll)
+    sizes = Counter(entry.group for entry in entries if entry.group)
+    lines = {entry.group: entry.line for entry in reversed(entries)}
+    usual = dict[str, str]()
+    for group in (*known, *(group for group, _ in sizes.most_common())):
+        normalized = unicodedata.normalize("NFKC", visual_form(group)).casefold().rstrip(".,;: ")
+        other = usual.setdefault(normalized, group)
+        if other != group and group not in known:
+            message = Message(
+                f"the groups {quoted(group)} and {quoted(other)} are nearly the same; an "
+                "election for one does not include the other",
+                code="groups-similar",
+                one=group,
+                other=other,
+            )
+            yield Finding(lines[group], message, wrong=False)
+
+
+def _conflict(
+    entry: Entry,
+    voter: Voter | None,
+    skeletons: dict[str, str],
+    owners: dict[bytes, str],
+    *,
+    only_new: bool,
+) -> str:
+    """Return why an entry cannot be applied; empty if it can."""
+    if not entry.name:
+        return ""
+    owner = next(
+        (owners[k] for k in entry.keys or () if owners.get(k, entry.name) != entry.name), ""
+    )
+    if owner:
+        return Message(
+            f"a key of {quoted(entry.name)} belongs to {quoted(owner)}, who is on the "
+            "roll; if they are one person, correct the name with `quorate roll edit`",
+            code="key-taken",
+            name=entry.name,
+            other=owner,
+        )
+    if voter is None:
+        twin = skeletons.get(visual_form(entry.name))
+        if twin is not None:
+            return Message(
+                f"{entry.name!a} looks the same as {twin!a}, who is on the roll",
+                code="name-confusable",
+                name=ascii(entry.name),
+                other=ascii(twin),
+            )
+        return (
+            ""
+            if entry.group
+            else Message(
+                f"{quoted(entry.name)} is new, and has no group; see --group",
+                code="group-missing",
+                name=entry.name,
+            )
+        )
+    if only_new:
+        return Message(
+            f"{quoted(entry.name)} is on the roll already ({voter.group})",
+            code="name-on-roll",
+            name=entry.name,
+        )
+    if entry.number and entry.number != voter.number:
+        return Message(
+            f"{quoted(entry.name)} has the number {voter.number} on the roll; is this "
+            "another person?",
+            code="number-differs",
+            name=entry.name,
+            number=voter.number,
+        )
+    if voter.number:
+        return ""
+    if entry.keys is None or entry.keys[0] != voter.public_key:
+        return Message(
+            f"{quoted(entry.name)} was registered by `quorate voter register` with "
+            "another key; if this is the same person, run `quorate voter unregister` "
+            "first",
+            code="registered-with-other-key",
+            name=entry.name,
+        )
+    return (
+        ""
+        if entry.group
+        else Message(
+            f"{quoted(entry.name)} has no group; see --group", code="group-missing", name=entry.name
+        )
+    )
+
+
+def _compare_details(plan: Plan, person: Person, entry: Entry, letter: Letter | None) -> bool:
+    """Add a voter's corrections to the plan. Returns whether there are any."""
+    before = plan.corrections
+    if entry.display_name != person.display_name:
+        plan.renamed.append((person.display_name, entry))
+    if letter and entry.email not in ("", letter.email):
+        plan.readdressed.append((letter.email, entry))
+    if letter and entry.member_number not in ("", letter.member_number):
+        plan.renumbered.append((letter.member_number, entry))
+    return plan.corrections > before
+
+
+def _compare_signed(plan: Plan, voter: Voter, entry: Entry) -> bool:
+    """Add a voter's changes on the signed roll to the plan. Returns whether there are any."""
+    same = True
+    if (entry.group or voter.group, entry.weight or voter.weight) != (voter.group, voter.weight):
+        plan.changed.append((voter, entry))
+        same = False
+    if entry.keys is not None and entry.keys != (voter.public_key, voter.ballot_key):
+        if voter.own_keys:
+            message = Message(
+                f"{quoted(entry.name)} has replaced these keys and keeps the new ones",
+                code="keeps-own-keys",
+                name=entry.name,
+            )
+            plan.findings.append(Finding(entry.line, message, wrong=False))
+        else:
+            plan.rekeyed.append((voter, entry))
+            same = False
+    return not same
+
+
+def _keys_of(voter: Voter) -> Iterable[bytes]:
+    return filter(None, (voter.public_key, voter.ballot_key))

@@ -1,0 +1,95 @@
+"""Builds the run-off of an election in which candidates missed the required majority.
+
+The run-off is an election of its own, with the same groups, rules and description. It has one
+question for each that needs a run-off, and in it the most votes win. A sealed election's run-off
+is sealed too, with the same trustees, who make new keys for it.
+"""
+
+from dataclasses import replace
+from datetime import datetime
+
+from quorate_client import LocalError, SealedElection, SealedTerms, WrittenElection, validation
+from quorate_client.errors import local_error
+from quorate_counting.decision import runoff_question
+from quorate_counting.definition import Definition, DefinitionError
+from quorate_counting.publishing.publication import Publication
+from quorate_office.weighting import with_one_vote_each
+from quorate_record.formats.definition import Definition as SealedDefinition
+
+
+def needs_runoff(publication: Publication) -> bool:
+    """Return whether any question of a result has gone to a run-off."""
+    return any(result.decision == "run-off" for result in publication.results)
+
+
+def default_name(election: str) -> str:
+    """Return a name for an election's run-off."""
+    return f"{election} run-off" if " " in election else f"{election}-runoff"
+
+
+def plan_runoff(
+    publication: Publication,
+    *,
+    name: str,
+    ends: datetime,
+    title: str = "",
+    sealed: SealedElection | None = None,
+) -> WrittenElection:
+    """Return the run-off, which opens when it is announced. Raises LocalError.
+
+    Args:
+        publication: the first round's result.
+        name: the run-off's name.
+        ends: when it ends.
+        title: the default follows the first round's. A sealed election's title is its name.
+        sealed: the first round, if it was sealed.
+    """
+    if not needs_runoff(publication):
+        raise local_error(
+            f"{publication.name}: no question needs a run-off",
+            code="no-runoff",
+            name=publication.name,
+        )
+    first = publication.definition
+    has_title = first.title != publication.name
+    definition = replace(
+        first,
+        title=title or (f"{first.title}: run-off" if has_title else name),
+        questions=tuple(
+            runoff_question(question, result)
+            for question, result in publication.counted
+            if result.decision == "run-off"
+        ),
+        opens_us=0,
+        ends_us=validation.timestamp(ends, "ends").ToMicroseconds(),
+    )
+    if first.states_weighting and not definition.states_weighting:  # no warning about weights
+        definition = with_one_vote_each(definition)
+    if sealed is not None:
+        definition = replace(definition, title=name, turnout="everyone")  # as in its file
+    try:
+        Definition.from_json(definition.as_json())
+    except DefinitionError as error:
+        raise LocalError(f"{name}: {error}") from None
+    return WrittenElection(
+        name, definition, None if sealed is None else sealed_terms(sealed.definition)
+    )
+
+
+def sealed_terms(definition: SealedDefinition) -> SealedTerms:
+    """Return the settings of a sealed election, without the page's hash, which may be outdated."""
+    names = tuple(trustee.name for trustee in definition.trustees)
+    return SealedTerms(
+        trustees=() if definition.key_holder else names,
+        key_holder=definition.key_holder,
+        auditors=definition.auditors,
+        complaints=definition.complaints_s,
+        late_roll=definition.late_roll,
+        min_cast=definition.min_cast,
+        min_class=definition.min_class,
+        opening_days=definition.opening_days,
+        reissues=definition.reissues,
+        small=definition.small,
+        wait_board=definition.wait_board_s,
+        wait_last=definition.wait_last_s,
+    )

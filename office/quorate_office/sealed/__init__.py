@@ -1,0 +1,1 @@
+"""An officer's part in a sealed election: setup, signed actions and checks."""

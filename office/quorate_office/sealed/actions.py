@@ -1,0 +1,196 @@
+"""The signed actions that freeze, extend, annul, unblock and finish a sealed election.
+
+Each builder returns an action's name and fields, as in `quorate/v1/office.proto`, for
+`Client.submit_action_once`. This module also parses the files that trustees send after the end.
+"""
+
+import time
+from collections.abc import Iterable, Mapping
+from datetime import datetime
+from typing import NamedTuple
+
+from quorate_client import (
+    ActionOutcome,
+    ActionResult,
+    Client,
+    SealedElection,
+    SealedStage,
+    WrittenElection,
+    validation,
+)
+from quorate_client.errors import local_error
+from quorate_common.messages import Message
+from quorate_counting.pitfalls import find_pitfalls
+from quorate_office.sealed.setup_folder import SetupFolder
+from quorate_office.weighting import count_weights, state_weighting
+from quorate_proto.signing.encoding import FieldReader, digest, from_json, to_base64
+from quorate_record import evidence
+from quorate_record.formats import archive
+from quorate_record.formats.definition import (
+    HASH_BYTES,
+    Definition,
+)
+from quorate_record.trustees.decrypt import AuditedRecord
+from quorate_record.trustees.files import LossObjection, Takeover
+
+ActionRequest = tuple[str, Mapping[str, object]]
+
+
+def extension(e: bytes, ends: datetime) -> ActionRequest:
+    """Postpone the end of election `e`."""
+    ends_us = validation.timestamp(ends, "ends").ToMicroseconds()
+    return "extend", {"election": to_base64(e), "ends": ends_us}
+
+
+def annulment(e: bytes, reason: str) -> ActionRequest:
+    """Annul election `e`, at any time before confirmation. The record keeps the reason."""
+    return "annul", {"election": to_base64(e), "reason": reason}
+
+
+def publication(election: SealedElection) -> ActionRequest:
+    """Publish the outcome that a majority of the nodes counted. Raises LocalError without one."""
+    return "outcome", _counted(election)
+
+
+def confirmation(election: SealedElection) -> ActionRequest:
+    """Confirm the published outcome. This cannot be undone."""
+    return "confirm", _counted(election)
+
+
+def _counted(election: SealedElection) -> Mapping[str, object]:
+    if not election.response.outcome:
+        raise local_error("there is no outcome yet", code="no-outcome")
+    e, outcome = election.definition.e, digest(election.response.outcome)
+    return {"election": to_base64(e), "hash": to_base64(outcome)}
+
+
+class Opening(NamedTuple):
+    """The lists and accounts of one layer, by their names in a record of the election `e`."""
+
+    e: bytes
+    files: Mapping[str, bytes]
+
+
+def read_trustee_file(content: bytes) -> Opening | LossObjection:
+    """Parse a trustee's opening, or their objection to a declared loss. Raises ValueError."""
+    if content.startswith(b"{"):
+        return LossObjection.read(content)
+    files = archive.read(content)
+    contents = FieldReader(from_json(files.pop(archive.CONTENTS, b"")), archive.CONTENTS)
+    return Opening(contents.data("election", HASH_BYTES), files)
+
+
+class Loss(NamedTuple):
+    """A declared key loss: `opener` will open the layer of `owner`."""
+
+    takes: Takeover
+    owner: str
+    opener: str
+
+
+class Continuation(NamedTuple):
+    """The action that lets a layer be opened despite `listed` pieces of evidence.
+
+    `missing` of them concern missing ballots.
+    """
+
+    act: ActionRequest
+    layer: int
+    listed: int
+    missing: int
+
+
+def opening_extension(e: bytes, days: int) -> ActionRequest:
+    """Set the total number of days that the trustees have for opening."""
+    return "lengthen", {"election": to_base64(e), "opening_days": days}
+
+
+def read_loss(definition: Definition, content: bytes) -> Loss:
+    """Parse a trustee's request to take over a lost key. Raises ValueError.
+
+    Submit it as the action "lost", with the id that the request specifies.
+    """
+    takes = Takeover.read(content)
+    names = [trustee.name for trustee in definition.trustees]
+    layer, by = takes.payload.get("layer"), takes.payload.get("by")
+    if takes.payload.get("election") != to_base64(definition.e):
+        raise ValueError(f"belongs to a different election than {definition.title}")
+    if not isinstance(layer, int) or not isinstance(by, int):
+        raise ValueError("does not say who opens for whom")  # noqa: TRY004 - bad content
+    if not 0 < layer <= len(names) or not 0 < by <= len(names):
+        raise ValueError(f"names a trustee that {definition.title} does not have")
+    return Loss(takes, names[layer - 1], names[by - 1])
+
+
+def hash_of_evidence(content: bytes) -> bytes:
+    """Return the hash that identifies a piece of evidence. Raises ValueError."""
+    return evidence.evidence_hash(evidence.read(content))
+
+
+def continuation(definition: Definition, record: bytes, known: Iterable[bytes]) -> Continuation:
+    """Allow the next layer to be opened despite `known` evidence hashes and missing ballots.
+
+    Audits the record first. Raises ValueError if it fails, or has no bulletin board yet.
+    """
+    audited = AuditedRecord.read(archive.read(record), definition)
+    if not audited.turn:
+        raise ValueError("the list of ballots is not final yet, so there is nothing to open")
+    missing = audited.history.differs
+    listed = sorted({*known, *missing})
+    fields = {
+        "election": to_base64(definition.e),
+        "evidence": list(map(to_base64, listed)),
+        "layer": audited.turn,
+        "step": to_base64(audited.steps[-1]),
+    }
+    return Continuation(("go-on", fields), audited.turn, len(listed), len(missing))
+
+
+SIGNATURE_TIMEOUT_S = 10.0  # until a majority of the nodes has signed that it holds an election
+POLL_INTERVAL_S = 0.2
+MAX_ATTEMPTS = 5  # to freeze: one is lost whenever the roll changes after it was read
+
+
+def define(client: Client, folder: SetupFolder, written: WrittenElection) -> Definition:
+    """Build the election's definition from the current roll. Raises LocalError."""
+    draft = folder.draft()
+    if draft is None:
+        raise local_error(
+            f"{folder.draft_file}: is missing", code="file-missing", file=folder.draft_file
+        )
+    return client.define_sealed(written, draft.election_id, folder.keys(draft))
+
+
+def draft_warnings(client: Client, written: WrittenElection) -> list[Message]:
+    """Return warnings about the rules of an election's file, which no node has seen yet."""
+    weights = count_weights(client, written.definition.groups)
+    asked = state_weighting(written, weights).definition
+    return [Message(it.text, it.code, **it.params) for it in find_pitfalls(asked, weights)]
+
+
+def freeze(
+    client: Client, folder: SetupFolder, written: WrittenElection, definition: Definition
+) -> tuple[Definition, ActionResult]:
+    """Freeze the roll for a definition, rebuilding it if the roll has changed meanwhile.
+
+    Returns the final definition and the action's result.
+    """
+    for content in written.attachments.values():  # the nodes keep them while the roll is frozen
+        client.put_attachment(content)
+    result = client.freeze_roll(definition)
+    for _ in range(MAX_ATTEMPTS - 1):
+        if result.outcome != ActionOutcome.ROLL_DIFFERS:
+            break
+        definition = define(client, folder, written)
+        result = client.freeze_roll(definition)
+    return definition, result
+
+
+def await_signatures(client: Client, definition: Definition) -> SealedStage:
+    """Wait briefly for the nodes' signatures, and return the election's stage."""
+    until = time.monotonic() + SIGNATURE_TIMEOUT_S
+    while True:
+        stage = client.get_sealed_election(definition.title, e=definition.e).stage
+        if stage != SealedStage.ANNOUNCED or time.monotonic() > until:
+            return stage
+        time.sleep(POLL_INTERVAL_S)

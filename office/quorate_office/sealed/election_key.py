@@ -1,0 +1,190 @@
+"""The key of an election whose only trustee is its officer, and where it is stored.
+
+It is an ordinary trustee's key file with its signing log: `keys/ID.secret` and `keys/ID.signed`
+beside the election's file, where ID is the election id. Neither is ever sent to a node. A copy of
+the key file is the backup. A key that was made without a passphrase has the empty one.
+"""
+
+import os
+import re
+import secrets
+from collections.abc import Generator
+from contextlib import ExitStack, contextmanager, suppress
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Self
+
+from quorate_client import LocalError
+from quorate_client.errors import local_error
+from quorate_client.files.io import read_file, write_file, writing
+from quorate_common.files.staging import PRIVATE_FOLDER
+from quorate_common.files.writing import sync_folder
+from quorate_record.crypto.onion import SEED_BYTES
+from quorate_record.formats.definition import Definition
+from quorate_record.trustees.files import MAX_BYTES, Draft
+from quorate_record.trustees.keystore import KeyFile
+from quorate_record.trustees.session import (
+    MADE,
+    MAX_LOG_BYTES,
+    RefusedError,
+    SigningLog,
+    TrusteeSession,
+    open_signing_log,
+)
+
+FOLDER = "keys"
+MIN_PASSPHRASE_LETTERS = 18
+"""As in six of the shortest words. The key file's encryption ignores all but a to z."""
+
+
+@dataclass(frozen=True, slots=True)
+class ElectionKey:
+    """One election's key file, which need not exist."""
+
+    path: Path
+
+    @classmethod
+    def at(cls, folder: Path, election_id: bytes) -> Self:
+        """Return the key's place in the folder of the election's file."""
+        return cls(folder.absolute() / FOLDER / f"{election_id.hex()}.secret")
+
+    @classmethod
+    def find(cls, folder: Path, election_id: bytes) -> Self:
+        """Return the key in `folder`, or else in a folder that `remember_folder` has noted."""
+        here = cls.at(folder, election_id)
+        with suppress(LocalError, RuntimeError):  # no note, or no home
+            there = cls.at(Path(os.fsdecode(read_file(_note(election_id)))), election_id)
+            if not here.exists and there.path.parent.is_dir():
+                return there
+        return here
+
+    @property
+    def exists(self) -> bool:
+        """Whether the file is there."""
+        return self.path.exists()
+
+    @property
+    def _log(self) -> Path:
+        return self.path.with_suffix(".signed")
+
+    @property
+    def is_copy(self) -> bool:
+        """Whether the key came here without its log, so that another copy may have been used."""
+        try:
+            return SigningLog(
+                read_file(self._log, limit=MAX_LOG_BYTES).splitlines()[:1]
+            ).is_key_copy
+        except (LocalError, ValueError):
+            return True
+
+    def read(self) -> KeyFile:
+        """Return the encrypted key. Raises LocalError."""
+        try:
+            return KeyFile.read(read_file(self.path, limit=MAX_BYTES))
+        except (LocalError, ValueError):
+            raise local_error(
+                f"{self.path}: the election's key is missing or damaged",
+                code="key-missing",
+                file=self.path,
+            ) from None
+
+    def create(self, draft: Draft, passphrase: str) -> None:
+        """Make the key for a draft's only trustee, unless it exists. Raises LocalError."""
+        if passphrase and len(re.findall("[a-z]", passphrase.lower())) < MIN_PASSPHRASE_LETTERS:
+            raise local_error(
+                f"a passphrase needs at least {MIN_PASSPHRASE_LETTERS} letters from a to z",
+                code="passphrase-short",
+                least=MIN_PASSPHRASE_LETTERS,
+            )
+        with self._signing_log() as signing_log:
+            if not self.exists:
+                signing_log.record_once(MADE, b"")
+                seed, [name] = secrets.token_bytes(SEED_BYTES), draft.trustees
+                file = KeyFile.lock(seed, draft.election_id, draft.title, name, passphrase)
+                write_file(self.path, file.written)
+
+    def restore(self, backup: KeyFile, definition: Definition, passphrase: str) -> None:
+        """Put a backup in place, if it is this election's key and unlocks. Raises LocalError."""
+        if backup.trustee not in definition.trustees:
+            raise local_error("this is the backup of another key", code="backup-foreign")
+        with self._signing_log() as signing_log:
+            _unlock(backup, passphrase, signing_log)
+            write_file(self.path, backup.written)
+
+    @contextmanager
+    def unlock(self, passphrase: str) -> Generator[TrusteeSession]:
+        """Yield the private keys, with the signing log locked. Raises LocalError."""
+        file = self.read()
+        with self._signing_log() as signing_log:
+            yield _unlock(file, passphrase, signing_log)
+
+    def delete(self) -> bool:
+        """Delete the key and its log. Return whether there was a key. Raises LocalError."""
+        existed = self.exists
+        with writing(self.path):
+            self.path.unlink(missing_ok=True)
+            self._log.unlink(missing_ok=True)
+        return existed
+
+    @contextmanager
+    def _signing_log(self) -> Generator[SigningLog]:
+        with writing(self.path):
+            self.path.parent.mkdir(PRIVATE_FOLDER, exist_ok=True)
+            sync_folder(self.path.parent.parent)
+        with ExitStack() as stack:
+            try:
+                signing_log = stack.enter_context(open_signing_log(self._log))
+            except BlockingIOError:
+                raise local_error(
+                    f"{self.path}: the key is in use; try again in a moment", code="key-busy"
+                ) from None
+            except (OSError, ValueError):
+                raise local_error(
+                    f"{self._log}: cannot be read or written; move it away, and try again",
+                    code="key-log-unusable",
+                    file=self._log,
+                ) from None
+            try:
+                yield signing_log
+            except RefusedError as refused:
+                raise local_error(str(refused), code="key-refused", reason=str(refused)) from None
+
+
+def retire_key(folder: Path, definition: Definition) -> Path | None:
+    """Delete the officer's key of a confirmed or annulled election. Return where it was, if any.
+
+    The encrypted ballots stay public, so they are secret only as long as every copy of the key is.
+    """
+    key = ElectionKey.find(folder, definition.election_id)
+    return key.path if definition.key_holder and key.delete() else None
+
+
+def read_backup(content: bytes) -> KeyFile:
+    """Parse a copy of a key file. Raises LocalError."""
+    try:
+        return KeyFile.read(content.strip())
+    except ValueError:
+        raise local_error("this is not the backup of a key", code="backup-invalid") from None
+
+
+def _unlock(file: KeyFile, passphrase: str, signing_log: SigningLog) -> TrusteeSession:
+    try:
+        return TrusteeSession(file.unlock(passphrase), file.election_id, signing_log)
+    except ValueError as error:
+        raise local_error(str(error), code="passphrase-wrong") from None
+
+
+def remember_folder(folder: Path, election_id: bytes) -> None:
+    """Note in the user's home where a key is, so that `find` works from any folder.
+
+    The note is only a convenience, so a home that cannot be written is no error.
+    """
+    with suppress(LocalError, OSError, RuntimeError):
+        note = _note(election_id)
+        note.parent.mkdir(PRIVATE_FOLDER, parents=True, exist_ok=True)
+        write_file(note, os.fsencode(folder.absolute()))
+
+
+def _note(election_id: bytes) -> Path:
+    state = os.environ.get("XDG_STATE_HOME") or Path.home() / ".local" / "state"
+    return Path(state, "quorate", "key-folders", election_id.hex())

@@ -1,0 +1,87 @@
+"""Which of a sealed election's nodes can still sign for it.
+
+The definition names its nodes by their receipt keys, and a majority of those keys must sign each
+step until the election is final. A member with the same name and a new key signs nothing.
+"""
+
+from collections.abc import Collection, Iterable
+from dataclasses import dataclass
+from typing import Self
+
+from cryptography import x509
+
+from quorate_client.sealed.definition import names_authority
+from quorate_proto.v1.cluster_pb2 import NodeStatus
+from quorate_record.formats.definition import Definition
+
+
+@dataclass(frozen=True, slots=True)
+class SigningNodes:
+    """The names of the election's nodes, grouped by the state of their receipt keys."""
+
+    election: str
+    needed: int
+    can_sign: tuple[str, ...]
+    """A member that answers holds the key."""
+    unknown: tuple[str, ...]
+    """The member does not answer, or does not report its key."""
+    key_missing: tuple[str, ...]
+    """The member was removed, or has another key now."""
+    not_exported: tuple[str, ...]
+    """Those of `can_sign` that have no record of an export of the key."""
+    ca_replaced: bool = False
+    """The definition names none of the cluster's CAs, as after a restore. No key helps then."""
+
+    @classmethod
+    def of(
+        cls,
+        definition: Definition,
+        members: Iterable[NodeStatus],
+        authorities: Collection[x509.Certificate] = (),
+    ) -> Self:
+        """Compare a definition with the members' status and, if given, the cluster's CAs."""
+        is_named = any(names_authority(each, definition) for each in authorities)
+        members = list(members)
+        holders = {member.receipt_key: member for member in members if member.receipt_key}
+        silent = {member.name for member in members if not member.receipt_key}
+        held = {node.name: holders[node.key] for node in definition.nodes if node.key in holders}
+        others = [node.name for node in definition.nodes if node.name not in held]
+        return cls(
+            election=definition.title,
+            needed=definition.majority,
+            can_sign=tuple(held),
+            unknown=tuple(name for name in others if name in silent),
+            key_missing=tuple(name for name in others if name not in silent),
+            not_exported=tuple(name for name, by in held.items() if not by.receipt_key_exported),
+            ca_replaced=bool(authorities) and not is_named,
+        )
+
+    @property
+    def is_stuck(self) -> bool:
+        """Whether it cannot be finished, even if every silent member comes back with its key."""
+        return self.ca_replaced or len(self.can_sign) + len(self.unknown) < self.needed
+
+    @property
+    def summary(self) -> str:
+        """How many can sign, and why the others can't, in one line."""
+        if self.ca_replaced:
+            return "it was defined under a former CA, as before a restore; it cannot be finished"
+        total = len(self.can_sign) + len(self.unknown) + len(self.key_missing)
+        parts = [f"{len(self.can_sign)} of its {total} nodes can sign, and it needs {self.needed}"]
+        if self.key_missing:
+            parts.append(f"no member has the receipt key of {', '.join(self.key_missing)}")
+        if self.unknown:
+            parts.append(f"no answer from {', '.join(self.unknown)}")
+        if self.is_stuck:
+            parts.append("it cannot be finished")
+        return "; ".join(parts)
+
+    @property
+    def advice(self) -> str:
+        """What to do; empty if nothing is wrong, or if members are only silent."""
+        if self.ca_replaced:
+            return "annul it with `quorate election annul`, and hold it again"
+        if not self.key_missing:
+            return ""
+        restore = "stop each such node and restore its key: quorate node import-receipt-key"
+        return f"{restore}; without a copy, hold the election again" if self.is_stuck else restore
