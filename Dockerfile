@@ -1,19 +1,19 @@
-# Quorate's image: its commands, `quorate`, `quorate-node` and `quorate-web`, and nothing that builds.
+# Quorate's image: the commands `quorate`, `quorate-node` and `quorate-web`, without build tools.
 #
-# BASE_IMAGE   Debian or alike with Python 3.11 or newer. What is pinned is its version; pin its
-#              digest as well with BASE_IMAGE=python:...@sha256:...
-# BUILD_IMAGE  what the packages are installed in; nothing of it is in the final image but them. It is
-#              BASE_IMAGE, with whatever it takes to reach a package index from here (a CA of yours, a
-#              pip.conf); the two must have the same Python in the same place.
+# BASE_IMAGE   A Debian-like image with Python 3.11 or newer. The default pins only the version; pin
+#              the digest as well with BASE_IMAGE=python:...@sha256:...
+# BUILD_IMAGE  The image in which the packages are installed. Only they reach the final image. It is
+#              BASE_IMAGE plus what you need to reach a package index (your CA, a pip.conf). Both
+#              images must have the same Python at the same path.
 #
-# Both builders can read this file, BuildKit and the one before it, for which each step is dear.
+# This file works with BuildKit and with the legacy builder, where each step is slow.
 ARG BASE_IMAGE=python:3.11.13-slim-bookworm
 ARG BUILD_IMAGE
 
 
 FROM ${BUILD_IMAGE:-${BASE_IMAGE}} AS build
 COPY requirements.lock requirements-build.lock /build/
-# PySyncObj comes as source: pure Python, made into a wheel by the setuptools of the build's lock.
+# PySyncObj has no wheel. It is pure Python, and is built with the locked setuptools.
 RUN cd /build && export PIP_DISABLE_PIP_VERSION_CHECK=1 PIP_NO_CACHE_DIR=1 \
  && python3 -m venv pip && python3 -m venv --without-pip /opt/quorate \
  && pip/bin/pip install -q --require-hashes --only-binary :all: -r requirements-build.lock \
@@ -25,8 +25,8 @@ RUN cd /build/source && ../pip/bin/hatchling build -t wheel -d /build/dist \
  && ../pip/bin/pip --python /opt/quorate install -q --no-deps --no-index /build/dist/*.whl
 
 
-# The base without pip, documentation, and any file that runs as another user than its caller; with the
-# folders that volumes are put on: a new volume takes over their owner.
+# The base without pip, documentation, and setuid or setgid bits. It has the volumes' mount points,
+# because a new volume inherits their owner.
 FROM ${BASE_IMAGE} AS base
 RUN stdlib=$(python3 -c 'import sysconfig; print(sysconfig.get_path("stdlib"))') \
  && rm -rf "$stdlib"/ensurepip "$stdlib"/idlelib "$stdlib"/lib2to3 "$stdlib"/tkinter \
@@ -43,7 +43,7 @@ RUN stdlib=$(python3 -c 'import sysconfig; print(sysconfig.get_path("stdlib"))')
         /nodes/n1 /nodes/n2 /nodes/n3 /nodes/n4 /nodes/n5 /nodes/n6 /nodes/n7 /nodes/n8 /nodes/n9
 
 
-# The settings come first, while there is nothing in it.
+# The settings come first, because these steps are fast while the image is empty.
 FROM scratch
 ENV PATH=/opt/quorate/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin \
     LANG=C.UTF-8 \
@@ -52,9 +52,10 @@ ENV PATH=/opt/quorate/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbi
 USER 10001:10001
 ENTRYPOINT ["quorate-node"]
 CMD ["--config", "/var/lib/quorate/node/node.toml"]
-# On a busy machine a Python takes seconds to start: a check that is cut short there never succeeds, and
-# a node that serves is called ill. What does not answer is found out by the check itself, in 5 s.
-HEALTHCHECK --interval=3s --timeout=60s --start-period=20s --retries=3 \
+# On a busy machine Python takes seconds to start, so a short timeout would mark a working node as
+# unhealthy. The check has its own timeout of 5 s for a node that does not answer.
+# Each check starts a Python, so a shorter interval would cost more CPU than an idle node does.
+HEALTHCHECK --interval=10s --timeout=60s --start-period=30s --retries=3 \
     CMD ["python3", "-P", "-m", "quorate_node.commands.health", "--config", "/var/lib/quorate/node/node.toml"]
 COPY --from=base / /
 COPY --from=build /opt/quorate /opt/quorate

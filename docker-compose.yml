@@ -1,7 +1,7 @@
-# A Quorate cluster of three nodes, on this machine: docs/COMPOSE.md.
+# A Quorate cluster of three nodes, on this machine: docs/operations/docker-compose.md.
 #
-# More nodes: `quorate compose --nodes 5 > docker-compose.override.yml`, which repeats what is said of a
-# node here. Both generations of Compose can read this file, v2 and 1.29.
+# More nodes: `quorate compose --nodes 5 > docker-compose.override.yml`, which repeats the node
+# settings below. This file works with Compose v2 and 1.29.
 
 x-node: &node
   image: ${QUORATE_IMAGE:-quorate:local}
@@ -9,14 +9,14 @@ x-node: &node
     init:
       condition: service_completed_successfully
   restart: unless-stopped
-  stop_grace_period: 20s  # it sends callers elsewhere, and ends what is under way: 5 s at most
+  stop_grace_period: 20s  # a node drains its calls within 5 s
   networks: [cluster]
   read_only: true
   tmpfs: ["/tmp:size=16m"]
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
-  mem_limit: 512m  # several times what it needs: whatever makes it grow ends it, not the machine
-  pids_limit: 400  # threads: a dozen, and more with every core of the host
+  mem_limit: 512m  # several times the normal use; a leak kills the container, not the host
+  pids_limit: 400  # a dozen threads, and more for each core of the host
   cpus: 1.0
   logging:
     driver: json-file
@@ -24,7 +24,7 @@ x-node: &node
 
 x-tool: &tool
   image: ${QUORATE_IMAGE:-quorate:local}
-  healthcheck: {disable: true}  # of a node
+  healthcheck: {disable: true}  # the image's check is for nodes
   read_only: true
   tmpfs: ["/tmp:size=16m"]
   cap_drop: [ALL]
@@ -52,7 +52,7 @@ x-web: &web
   networks: [cluster]
   volumes: ["web:/web:ro"]
   read_only: true
-  tmpfs: ["/tmp:size=256m"]  # records of sealed elections: see docs/WEB.md
+  tmpfs: ["/tmp:size=256m"]  # records of sealed elections: see docs/operations/web-server.md
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
   mem_limit: 512m
@@ -63,7 +63,7 @@ x-web: &web
     options: {max-size: 10m, max-file: "3"}
 
 services:
-  # Makes the keys and certificates, once, and gives every volume its own. It alone sees the vault.
+  # Creates the keys and certificates once, and fills the volumes. Only this service mounts the vault.
   init:
     <<: *tool
     build:
@@ -82,7 +82,7 @@ services:
       - n2:/nodes/n2
       - n3:/nodes/n3
 
-  # Their health check is the image's: "ready" means that a node votes, and knows a leader.
+  # The nodes use the image's health check: a healthy node votes and knows a leader.
   n1:
     <<: *node
     hostname: n1
@@ -102,7 +102,7 @@ services:
     ports:
       - "127.0.0.1:${QUORATE_N3_PORT:-7403}:7400"
 
-  # The pages for voters, docs/WEB.md: an entrance beside each node, for browsers on this machine.
+  # The voting site: one web server for each node, for browsers on this machine.
   w1:
     <<: *web
     ports:
@@ -127,7 +127,7 @@ services:
     volumes: ["officers:/home/quorate"]
 
 networks:
-  cluster:  # the nodes and the CLI, among themselves: nothing in it reaches out of it
+  cluster:  # without masquerading, so the containers cannot reach other networks
     driver: bridge
     driver_opts:
       com.docker.network.bridge.enable_ip_masquerade: "false"

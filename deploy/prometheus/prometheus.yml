@@ -1,11 +1,17 @@
-# How Prometheus finds a cluster: docs/OPERATING.md, "Watching it". For a cluster on one machine, as
-# `quorate init` makes it; for several, the targets are HOST:PORT of `metrics` in each node.toml.
+# Prometheus settings for a cluster on one machine, as `quorate init` creates it. For several machines,
+# the targets are the `metrics` addresses in each node.toml. See docs/operations/monitoring.md.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s
 
 rule_files:
   - quorate.rules.yml
+
+# Alertmanager sends the alerts to people. Without one they show only on Prometheus's own page.
+alerting:
+  alertmanagers:
+    - static_configs:
+        - targets: ["127.0.0.1:9093"]
 
 scrape_configs:
   - job_name: quorate  # the rules and the dashboard look for this name

@@ -1,9 +1,9 @@
-# `promtool test rules deploy/prometheus/quorate.rules.test.yml`: each alert comes when it should, and
-# a cluster that is well has none. The node n3 is what is wrong; n1 and n2 are well.
+# `promtool test rules deploy/prometheus/quorate.rules.test.yml`: each alert fires when it should, and
+# a healthy cluster has none. The node n3 is faulty; n1 and n2 are healthy.
 rule_files: [quorate.rules.yml]
 evaluation_interval: 1m
 tests:
-  - name: a cluster that is well, then loses its majority
+  - name: a healthy cluster loses its majority
     interval: 1m
     input_series:
       - {series: 'up{job="quorate", cluster="c", instance="n1"}', values: "1x60"}
@@ -21,20 +21,20 @@ tests:
           - exp_labels: {severity: warning, job: quorate, cluster: c, instance: n3}
             exp_annotations:
               summary: "A node does not answer"
-              description: "n3 is down, or can't be reached. The others go on, if they are a majority: bring it back before another fails."
+              description: "n3 is down or unreachable. The other nodes continue if they are a majority. Restart it before another fails."
       - eval_time: 30m
         alertname: QuorateNoBallots
         exp_alerts:
           - exp_labels: {severity: critical, cluster: c}
             exp_annotations:
-              summary: "No node takes ballots"
-              description: "No node of cluster c is ready. Start those that are down; the log of one that runs says what it waits for."
+              summary: "No node accepts ballots"
+              description: "No node of cluster c is ready. Start the nodes that are down. The log of a running node says what it is waiting for."
       - eval_time: 30m
         alertname: QuorateNodeNotReady
         exp_alerts:
           - exp_labels: {severity: warning, cluster: c, instance: n1}
             exp_annotations:
-              summary: "A node runs, and takes no ballots"
+              summary: "A node is running but not ready"
               description: "http://n1/readyz says why."
 
   - name: all nodes are down
@@ -47,10 +47,10 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, cluster: c}
             exp_annotations:
-              summary: "No node takes ballots"
-              description: "No node of cluster c is ready. Start those that are down; the log of one that runs says what it waits for."
+              summary: "No node accepts ballots"
+              description: "No node of cluster c is ready. Start the nodes that are down. The log of a running node says what it is waiting for."
 
-  - name: all else that can be wrong, and what is nearly so
+  - name: all other alerts, and values just below their thresholds
     interval: 1m
     input_series:
       - {series: 'quorate_calls_total{cluster="c", instance="n1", outcome="answered"}', values: "0+600x40"}
@@ -91,7 +91,7 @@ tests:
           - {labels: '{alertname="QuoratePeerBehind", instance="n1", peer="n3"}', value: 1}
           - {labels: '{alertname="QuorateSlowDisk", instance="n3"}', value: 1}
 
-  - name: an upgrade that was left half-way
+  - name: an unfinished upgrade
     interval: 4m
     input_series:
       - {series: 'quorate_node_info{cluster="c", instance="n1", version="0.1.0"}', values: "1x400"}

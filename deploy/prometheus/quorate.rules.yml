@@ -1,18 +1,18 @@
-# Alerts on a Quorate cluster. What each means, and what to do: docs/OPERATING.md, "Watching it".
+# Alerts on a Quorate cluster. docs/operations/monitoring.md says what each means, and what to do.
 #
-# severity: critical   ballots are not taken, or will not be soon: somebody must come now
-#           warning    the next failure may be the one too many: somebody must look today
+# severity: critical   ballots are not accepted, or soon will not be: act now
+#           warning    one more failure may cause an outage: act today
 groups:
   - name: quorate
     rules:
-      # ------------------------------------------------------------------ are ballots taken?
+      # ------------------------------------------------------------------ availability
       - alert: QuorateNoBallots
         expr: (sum by (cluster) (quorate_ready) or sum by (cluster) (up{job="quorate"})) == 0
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: "No node takes ballots"
-          description: "No node of cluster {{ $labels.cluster }} is ready. Start those that are down; the log of one that runs says what it waits for."
+          summary: "No node accepts ballots"
+          description: "No node of cluster {{ $labels.cluster }} is ready. Start the nodes that are down. The log of a running node says what it is waiting for."
 
       - alert: QuorateCallsFail
         expr: >-
@@ -21,24 +21,24 @@ groups:
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: "Callers are told to try again"
-          description: "{{ $value | humanize }} calls a second fail in cluster {{ $labels.cluster }}: more than one in twenty. Look at the leader, its disk, and the lines between the nodes."
+          summary: "More than 5% of calls fail"
+          description: "{{ $value | humanize }} calls a second fail in cluster {{ $labels.cluster }}. Check the leader, its disk, and the network between the nodes."
 
-      # ------------------------------------------------------------------ does a node fail?
+      # ------------------------------------------------------------------ nodes
       - alert: QuorateNodeDown
         expr: up{job="quorate"} == 0
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: "A node does not answer"
-          description: "{{ $labels.instance }} is down, or can't be reached. The others go on, if they are a majority: bring it back before another fails."
+          description: "{{ $labels.instance }} is down or unreachable. The other nodes continue if they are a majority. Restart it before another fails."
 
       - alert: QuorateNodeNotReady
         expr: quorate_ready == 0
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: "A node runs, and takes no ballots"
+          summary: "A node is running but not ready"
           description: "http://{{ $labels.instance }}/readyz says why."
 
       - alert: QuoratePeerBehind
@@ -46,30 +46,30 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "A member does not keep up"
-          description: "{{ $labels.peer }} lacks {{ $value }} entries that the others have: its disk or its line is too slow, or it is down."
+          summary: "A member lags behind"
+          description: "{{ $labels.peer }} is {{ $value }} entries behind. Check that it runs, and that its disk and network are fast enough."
 
       - alert: QuorateLeaderChanges
         expr: increase(quorate_raft_leader_changes_total[15m]) > 3
         labels: {severity: warning}
         annotations:
-          summary: "The leader changes again and again"
-          description: "{{ $labels.instance }} has seen {{ $value | humanize }} leaders in 15 minutes: nodes are overloaded, or lose one another."
+          summary: "The leader changes often"
+          description: "{{ $labels.instance }} has seen {{ $value | humanize }} leaders in 15 minutes. Check the nodes' load and the network between them."
 
-      # ------------------------------------------------------------------ what runs out
+      # ------------------------------------------------------------------ resources
       - alert: QuorateCertificateEnds
         expr: quorate_certificate_end_timestamp_seconds - time() < 30 * 86400
         labels: {severity: warning}
         annotations:
-          summary: "A certificate ends soon"
-          description: "The {{ $labels.certificate }} certificate of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}."
+          summary: "A certificate expires soon"
+          description: "The {{ $labels.certificate }} certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}. Renew it with `quorate certificate renew`."
 
       - alert: QuorateCertificateEndsNow
         expr: quorate_certificate_end_timestamp_seconds - time() < 3 * 86400
         labels: {severity: critical}
         annotations:
-          summary: "A certificate ends in days"
-          description: "The {{ $labels.certificate }} certificate of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}; then no other node and no client talks to it."
+          summary: "A certificate expires within three days"
+          description: "The {{ $labels.certificate }} certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}. Nodes and clients will then reject it. Renew it now with `quorate certificate renew`."
 
       - alert: QuorateDiskFull
         expr: quorate_disk_free_bytes < 1e9
@@ -77,24 +77,24 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "A disk is nearly full"
-          description: "{{ $labels.instance }} has {{ $value | humanize1024 }}B left where its data is. A node whose disk is full stops."
+          description: "{{ $labels.instance }} has {{ $value | humanize1024 }}B left on its data disk. Free some space: a node stops when its disk is full."
 
       - alert: QuorateDescriptors
         expr: process_open_fds{job="quorate"} > 0.8 * process_max_fds{job="quorate"}
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "File descriptors run out"
-          description: "{{ $labels.instance }} has {{ $value }} open: callers are refused when there are no more. Raise the limit (LimitNOFILE), or look who holds connections."
+          summary: "File descriptors are running out"
+          description: "{{ $labels.instance }} has {{ $value }} open, and will refuse connections at the limit. Raise LimitNOFILE, or find out who holds the connections."
 
-      # ------------------------------------------------------------------ what makes it slow, or wrong
+      # ------------------------------------------------------------------ clocks, load and versions
       - alert: QuorateClock
         expr: abs(quorate_clock_offset_seconds) > 0.25 * quorate_clock_offset_limit_seconds
         for: 2m
         labels: {severity: warning}
         annotations:
           summary: "A clock is off"
-          description: "{{ $labels.instance }} is {{ $value | humanizeDuration }} off the members' median. Four times as far, it takes no ballots: let NTP keep it."
+          description: "{{ $labels.instance }} is {{ $value | humanizeDuration }} off the members' median. At the limit it accepts no ballots. Synchronise its clock with NTP."
 
       - alert: QuorateSlowDisk
         expr: histogram_quantile(0.99, sum by (cluster, instance, le) (rate(quorate_log_sync_seconds_bucket[10m]))) > 0.1
@@ -102,7 +102,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "A disk syncs slowly"
-          description: "One sync in a hundred takes {{ $value | humanizeDuration }} or more on {{ $labels.instance }}; every ballot waits for it on a majority of nodes."
+          description: "One sync in a hundred takes {{ $value | humanizeDuration }} or more on {{ $labels.instance }}. Every ballot waits for a sync on a majority of nodes. Check what else uses the disk."
 
       - alert: QuorateCrowd
         expr: >-
@@ -111,13 +111,13 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "More callers than a node has room for"
-          description: "{{ $labels.instance }} turns {{ $value | humanize }} a second away: an attack, or more voters than expected."
+          summary: "A node is overloaded"
+          description: "{{ $labels.instance }} rejects {{ $value | humanize }} calls or connections a second. Check for an attack, or more voters than expected."
 
       - alert: QuorateVersionsDiffer
         expr: count by (cluster) (count by (cluster, version) (quorate_node_info)) > 1
         for: 1d
         labels: {severity: warning}
         annotations:
-          summary: "An upgrade was left half-way"
-          description: "Nodes of cluster {{ $labels.cluster }} run {{ $value }} different versions since yesterday."
+          summary: "An upgrade is unfinished"
+          description: "Nodes of cluster {{ $labels.cluster }} have run {{ $value }} different versions for a day. Finish the upgrade."

@@ -1,7 +1,8 @@
-"""Making a cluster and running it: what an operator does, without the words in which she asks.
+"""The operator's tasks: creating, running, changing, diagnosing and recovering a cluster.
 
-This room returns values and events, and raises the client's errors; `cli` parses what people type,
-and shows what happened. It may import the client's library and the protos; of nodes it knows only
-how their processes are started. Begin with `provision` (a cluster's folder), then `up` (its
-processes).
+This package returns values and events, and raises the client's errors. `quorate_cli` parses the
+command line and renders the results. It imports the client library and the packages below it. It
+never imports the node, which it runs as a subprocess.
+
+Start with `provision`, which creates a cluster's folder, and `supervisor`, which runs its nodes.
 """

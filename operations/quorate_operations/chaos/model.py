@@ -1,19 +1,25 @@
-"""What can be broken in a cluster, wherever its nodes run, and what is said of it."""
+"""The interface of fault injection, its results, and finding the leader to aim at."""
 
+import asyncio
+import time
+from collections import Counter
 from collections.abc import Sequence
-from dataclasses import dataclass, field
-from itertools import combinations
+from dataclasses import dataclass, field, replace
 from typing import Literal, Protocol
 
+from quorate_client import AsyncClient, Node, NotDone, Profile, QuorateError, event_loop
+from quorate_operations.processes.spawn import running
+from quorate_operations.supervisor.events import leader_of
+
 Pair = tuple[str, str]
-"""Two nodes by name, in the order of the cluster."""
+"""Two node names, in the cluster's order."""
 ALL_OTHERS = "all the others"
 State = Literal["running", "paused", "down"]
 
 
 @dataclass(frozen=True, slots=True)
-class Broken:
-    """Something was broken: what, and what follows, in words."""
+class Fault:
+    """An injected fault. `what` describes it, and `follows` its consequence, for the operator."""
 
     action: Literal["kill", "pause", "partition"]
     nodes: tuple[str, ...]
@@ -22,70 +28,115 @@ class Broken:
 
 
 @dataclass(frozen=True, slots=True)
-class Mended:
-    """What was mended; `unknown` says what could not be looked at."""
+class Repair:
+    """The faults that were healed. `unknown` says what could not be checked."""
 
     resumed: tuple[str, ...] = ()
     started: tuple[str, ...] = ()
     joined: tuple[Pair, ...] = ()
-    """Two that were cut off from each other; the second may be ALL_OTHERS."""
+    """The pairs that were reconnected. The second name may be ALL_OTHERS."""
     unknown: str | None = None
 
 
 @dataclass(frozen=True, slots=True)
 class NodeState:
-    """A node as the system has it; `cut_off_from` is None where that can't be seen."""
+    """A node's state in the operating system. `cut_off_from` is None if it is unknown."""
 
     name: str
     state: State
     cut_off_from: tuple[str, ...] | None = field(default=())
 
 
-class Cluster(Protocol):
-    """A cluster whose nodes can be broken. Raises LocalError, or NotDone if nothing was done.
+class ChaosTarget(Protocol):
+    """A cluster into which faults can be injected.
 
-    Nodes are named as in `names`.
+    Methods raise LocalError, or NotDone if they changed nothing.
     """
 
     @property
     def names(self) -> Sequence[str]:
-        """All nodes, in their order."""
+        """The names of all nodes, in order."""
         ...
 
     def check_running(self) -> None:
-        """Raise LocalError if nothing of it runs here."""
+        """Raise LocalError if none of the nodes runs on this machine."""
         ...
 
-    def kill(self, name: str) -> Broken:
-        """End a node at once; it cannot save or say anything."""
+    def kill(self, name: str) -> Fault:
+        """Kill a node without letting it save or send anything."""
         ...
 
-    def pause(self, name: str) -> Broken:
-        """Freeze a node until the cluster is mended; it keeps its memory and its connections."""
+    def pause(self, name: str) -> Fault:
+        """Freeze a node until `heal`. It keeps its memory and its connections."""
         ...
 
-    def cut(self, one: str, other: str) -> Broken:
-        """Drop what two nodes send each other."""
+    def cut(self, one: str, other: str) -> Fault:
+        """Drop all traffic between two nodes."""
         ...
 
-    def cut_off(self, name: str) -> Broken:
-        """Drop what a node and all the others send each other."""
+    def cut_off(self, name: str) -> Fault:
+        """Drop all traffic between one node and all others."""
         ...
 
-    def heal(self) -> Mended:
-        """Mend whatever is broken."""
+    def heal(self) -> Repair:
+        """Undo all faults."""
         ...
 
     def states(self) -> Sequence[NodeState]:
-        """How every node is."""
+        """Return the state of every node."""
         ...
 
 
-def pairs_of(names: Sequence[str]) -> list[Pair]:
-    """Every two of them."""
-    return list(combinations(names, 2))
-
-
 def partners(name: str, cut: Sequence[Pair]) -> tuple[str, ...]:
-    """Those that a node is cut off from, sorted."""
+    """Return the nodes that `name` is cut off from, sorted."""
     return tuple(sorted({other for pair in cut if name in pair for other in pair} - {name}))
+
+
+_CALL_TIMEOUT_S = 5.0
+_POLL_INTERVAL_S = 0.2
+
+
+def find_leader(profile: Profile, timeout_s: float) -> str:
+    """Wait for a ready leader that a majority reports, and return its name. Raises NotDone.
+
+    Every node is asked, because a partitioned node may be wrong. Slow and frozen nodes are not
+    waited for once a majority agrees.
+    """
+    return event_loop.run(_find_leader(profile, timeout_s))
+
+
+async def _find_leader(profile: Profile, timeout_s: float) -> str:
+    deadline = time.monotonic() + timeout_s
+    while True:
+        left_s = max(deadline - time.monotonic(), _POLL_INTERVAL_S)
+        leader = await _poll_nodes(profile, min(left_s, _CALL_TIMEOUT_S))
+        if leader is not None:
+            return leader
+        if time.monotonic() >= deadline:
+            raise NotDone(
+                f"no majority has named a leader within {timeout_s:g} s; nothing was done"
+            )
+        await asyncio.sleep(_POLL_INTERVAL_S)
+
+
+async def _poll_nodes(profile: Profile, timeout_s: float) -> str | None:
+    votes: Counter[str] = Counter()
+    async with running(_ask_leader(profile, node, timeout_s) for node in profile.nodes) as tasks:
+        for answer in asyncio.as_completed(tasks):
+            leader = await answer
+            if leader is not None:
+                votes[leader] += 1
+                if votes[leader] > len(profile.nodes) // 2:
+                    return leader
+    return None
+
+
+async def _ask_leader(profile: Profile, node: Node, timeout_s: float) -> str | None:
+    """Return the leader that one node reports, or None if it has none or does not answer."""
+    try:
+        only = replace(profile, nodes=(node,))
+        async with AsyncClient(only, timeout_s=timeout_s) as client:
+            leader = leader_of(await client.cluster_status())
+    except QuorateError:
+        return None
+    return None if leader is None else leader.name

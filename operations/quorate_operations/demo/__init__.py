@@ -1,4 +1,4 @@
-"""`quorate demo`: a real cluster, a real election, and its leader killed in the middle of it."""
+"""`quorate demo`: an election on a real cluster whose leader is killed while voters cast."""
 
 import asyncio
 import shutil
@@ -7,39 +7,40 @@ from collections.abc import Callable, Coroutine
 from pathlib import Path
 from typing import Any, Protocol, TypeVar
 
-from quorate_operations.demo.report import Report
-from quorate_operations.demo.run import Options, run_demo
-from quorate_operations.demo.stage import Stage
-from quorate_operations.up.records import LOGS
-from quorate_operations.up.waits import signals
+from quorate_operations.demo.common import Display
+from quorate_operations.demo.plain import DemoOptions, DemoReport, run_demo
+from quorate_operations.processes.spawn import handle_signals
+from quorate_operations.supervisor.run import LOGS
 
-__all__ = ["Options", "Report", "Stage", "demo", "in_a_folder"]
+__all__ = ["DemoOptions", "DemoReport", "Display", "demo", "run_in_temp_folder"]
 
 
-class Judged(Protocol):
-    """A report of a demo."""
+class DemoResult(Protocol):
+    """The result of any demo."""
 
     @property
     def passed(self) -> bool:
-        """Whether all was as it should be."""
+        """Whether all checks passed."""
         ...
 
 
-R = TypeVar("R", bound=Judged)
+R = TypeVar("R", bound=DemoResult)
 
 
-async def demo(options: Options, stage: Stage, *, keep: bool) -> Report:
-    """Run the demo; see `in_a_folder`."""
-    return await in_a_folder(lambda folder: run_demo(folder, options, stage), stage, keep=keep)
+async def demo(options: DemoOptions, stage: Display, *, keep: bool) -> DemoReport:
+    """Run the plain demo; see `run_in_temp_folder`."""
+    return await run_in_temp_folder(
+        lambda folder: run_demo(folder, options, stage), stage, keep=keep
+    )
 
 
-async def in_a_folder(
-    run: Callable[[Path], Coroutine[Any, Any, R]], stage: Stage, *, keep: bool
+async def run_in_temp_folder(
+    run: Callable[[Path], Coroutine[Any, Any, R]], stage: Display, *, keep: bool
 ) -> R:
-    """Run a demo in a temporary folder, which is removed unless it failed or `keep` says so.
+    """Run a demo in a temporary folder, which is kept if the demo fails or `keep` is set.
 
-    Raises QuorateError if it could not be carried out, KeyboardInterrupt at SIGINT, SIGTERM or
-    SIGHUP. Nothing runs any more in any case.
+    Raises QuorateError if the demo cannot run, and KeyboardInterrupt on SIGINT, SIGTERM or SIGHUP.
+    No process is left running.
     """
     asked: list[str] = []
     task: asyncio.Task[R] | None = None
@@ -49,7 +50,7 @@ async def in_a_folder(
         if task is not None:
             task.cancel()
 
-    with signals(stop):  # before there is anything to clean up
+    with handle_signals(stop):  # before there is anything to clean up
         root = Path(tempfile.mkdtemp(prefix="quorate-demo-"))
         task = asyncio.create_task(run(root / "cluster"))
         removable = False
@@ -64,7 +65,7 @@ async def in_a_folder(
         finally:
             if keep or not removable:
                 folder = root / "cluster"
-                stage.say(f"the cluster's folder is {folder}, the logs are in {folder / LOGS}")
+                stage.show(f"the cluster's folder is {folder}, the logs are in {folder / LOGS}")
             else:
                 shutil.rmtree(root, ignore_errors=True)
     return report

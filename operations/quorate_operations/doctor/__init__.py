@@ -1,43 +1,55 @@
-"""`quorate doctor`: what is wrong with a cluster or a node, and what to do. It changes nothing.
+"""`quorate doctor`: read-only diagnosis of a cluster or a node, with advice.
 
-To add a check, write a function of a `Patient` that yields findings, and give it a line in CHECKS.
+To add a check, write a function that takes a `Target` and yields findings, and list it in CHECKS. A
+check that omits something must yield `skipped` or `not_applicable`: no finding means "fine".
 """
 
 import time
 from collections.abc import Callable, Iterator, Mapping
-from concurrent.futures import TimeoutError as TooLate
 from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 
-from quorate_operations.doctor.agreement import check_agreement
-from quorate_operations.doctor.certificates import check_certificates, check_pages
-from quorate_operations.doctor.cluster.members import check_cluster
-from quorate_operations.doctor.files import check_files
-from quorate_operations.doctor.findings import Finding, Level, problem, warning
-from quorate_operations.doctor.machine import check_clock, check_descriptors, check_disks
-from quorate_operations.doctor.patience import begun
-from quorate_operations.doctor.patient import Patient, admit
-from quorate_operations.doctor.ports import check_ports
-from quorate_operations.doctor.programs import check_folders
+from quorate_operations.doctor.cluster_checks import check_cluster, check_sealed, check_web_servers
+from quorate_operations.doctor.config_checks import check_certificates, check_settings
+from quorate_operations.doctor.host_checks import (
+    check_clock,
+    check_descriptors,
+    check_disks,
+    check_files,
+    check_folders,
+    check_ports,
+)
+from quorate_operations.doctor.model import (
+    NOT_APPLICABLE,
+    SKIPPED,
+    Finding,
+    Level,
+    Target,
+    load_target,
+    problem,
+    run_in_thread,
+    warning,
+)
 
-__all__ = ["CHECKS", "Finding", "Level", "Report", "examine"]
+__all__ = ["CHECKS", "DoctorReport", "Finding", "Level", "run_checks"]
 
-LONGEST_S = 8.0
-CHECKS: Mapping[str, Callable[[Patient], Iterator[Finding]]] = {
+TIMEOUT_S = 8.0
+CHECKS: Mapping[str, Callable[[Target], Iterator[Finding]]] = {
     "cluster": check_cluster,
+    "sealed": check_sealed,
     "files": check_files,
     "nodes": check_folders,
-    "settings": check_agreement,
+    "settings": check_settings,
     "certificates": check_certificates,
-    "pages": check_pages,
+    "pages": check_web_servers,
     "ports": check_ports,
     "disks": check_disks,
     "limits": check_descriptors,
     "clock": check_clock,
 }
-_FIRST = (
-    # What it comes to; then what keeps nodes apart, which much else only follows from.
+_PRIORITY = (
+    # The overall effect comes first, then root causes that explain many other findings.
     "no-answer",
     "no-majority",
     "certificate-revoked",
@@ -47,48 +59,54 @@ _FIRST = (
 
 
 @dataclass(frozen=True, slots=True)
-class Report:
-    """All findings, the worst first, and which checks found nothing but facts, by their names."""
+class DoctorReport:
+    """All findings, the worst first, and the names of the checks that found nothing wrong."""
 
     findings: tuple[Finding, ...]
     fine: tuple[str, ...]
+    unchecked: tuple[Finding, ...] = ()
+    """The skipped and inapplicable checks: `where` is the subject, `what` the reason."""
 
     @property
-    def well(self) -> bool:
-        """Whether there is no problem; there may be warnings."""
+    def ok(self) -> bool:
+        """Whether no problem was found. There may be warnings."""
         return all(finding.level != Level.PROBLEM for finding in self.findings)
 
 
-def _done(check: Callable[[Patient], Iterator[Finding]], patient: Patient) -> list[Finding]:
-    return list(check(patient))
-
-
 def _rank(finding: Finding) -> tuple[Level, int]:
-    return finding.level, _FIRST.index(finding.code) if finding.code in _FIRST else len(_FIRST)
+    priority = _PRIORITY.index(finding.code) if finding.code in _PRIORITY else len(_PRIORITY)
+    return finding.level, priority
 
 
-def examine(folder: Path) -> Report:
-    """Look at a cluster's folder, or a node's, and at what runs of it.
+def run_checks(folder: Path) -> DoctorReport:
+    """Check a cluster's or a node's folder and its running processes, within TIMEOUT_S.
 
-    It takes eight seconds at most. Raises LocalError if there is nothing to look at.
+    Raises LocalError if the folder is neither.
     """
-    end = time.monotonic() + LONGEST_S
-    patient = admit(folder)
-    # Side by side, and none is waited for longer: a disk or a name server may never answer.
-    looks = {name: begun(partial(_done, check, patient)) for name, check in CHECKS.items()}
+    end = time.monotonic() + TIMEOUT_S
+    target = load_target(folder)
+    # Run the checks concurrently under one deadline: a disk or DNS may never answer.
+    futures = {
+        name: run_in_thread(partial(list[Finding], check(target))) for name, check in CHECKS.items()
+    }
     findings: dict[tuple[str, str], Finding] = {}
     fine: list[str] = []
-    for name, look in looks.items():
+    unchecked: list[Finding] = []
+    for name, future in futures.items():
         try:
-            found = look.result(max(0.0, end - time.monotonic()))
-        except TooLate:
-            what = f"the check of the {name} was not done after {LONGEST_S:.0f} s"
-            found = [warning("unfinished", name, what, "see whether a disk or the network hangs")]
-        except OSError as flaw:
-            what = f"{flaw.filename or 'something'} can't be read: {flaw.strerror}"
-            found = [problem("unreadable", name, what, "look as its owner does, or as root")]
+            found = future.result(max(0.0, end - time.monotonic()))
+        except TimeoutError:
+            what = f"the check of the {name} did not finish within {TIMEOUT_S:.0f} s"
+            found = [warning("unfinished", name, what, "check whether a disk or the network hangs")]
+        except OSError as error:
+            what = f"{error.filename or 'something'} can't be read: {error.strerror}"
+            found = [problem("unreadable", name, what, "run the doctor as its owner, or as root")]
+        left_out = [each for each in found if each.code in (SKIPPED, NOT_APPLICABLE)]
+        unchecked += left_out
         for each in found:
-            findings.setdefault((each.code, each.where), each)
-        if all(each.level == Level.FACT for each in found):
+            if each not in left_out:
+                findings.setdefault((each.code, each.where), each)
+        is_complete = all(each.where != name for each in left_out)
+        if is_complete and all(each.level == Level.FACT for each in found):
             fine.append(name)
-    return Report(tuple(sorted(findings.values(), key=_rank)), tuple(fine))
+    return DoctorReport(tuple(sorted(findings.values(), key=_rank)), tuple(fine), tuple(unchecked))

@@ -1,10 +1,5 @@
-"""Who the members of a cluster are, changed with the folder that it was made from.
+"""Membership changes, applied to a running cluster and to its folder.
 
-The cluster decides first (`quorate.v1.MemberService`), then the folder follows. So what broke off
-in between is completed by the same request again.
+`change` asks the cluster (`quorate.v1.MemberService`) and then updates the folder, so repeating an
+interrupted request completes it. `new_node` creates the folder of a node that will join.
 """
-
-from quorate_operations.members.changing import Changed, Members
-from quorate_operations.members.tolerance import Tolerance, in_words, tolerance_of
-
-__all__ = ["Changed", "Members", "Tolerance", "in_words", "tolerance_of"]

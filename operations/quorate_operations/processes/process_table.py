@@ -1,54 +1,236 @@
-"""Processes that somebody started before us, as the kernel tells of them.
+"""The command lines of nodes and web servers, and finding those that run in /proc.
 
-Rule 1. Nothing that was written down is believed: a file may be stale, and process ids are used
-        again, the same low ones at each boot of a small board. A node is known by its command line,
-        which everybody may read, whoever owns the process.
-Rule 2. A signal goes to the process that was looked at, and never to one that has its number since.
+Rule 1: no pid file is trusted. It may be stale, and pids are reused, especially the low ones after
+each boot of a small board. A node is recognized by its command line, which every user can read.
+Rule 2: signals are sent through a pidfd, so they never reach a process that has reused the pid.
+
+`-P` keeps Python from importing modules from the current folder, where anybody could have put a
+`tomllib.py`. A node's settings are named by the real path of their folder, with links resolved.
 """
 
 import contextlib
 import os
 import select
+import shlex
 import signal
-from collections.abc import Callable, Generator, Iterator, Mapping
+import sys
+from collections.abc import Callable, Generator, Iterator, Mapping, Sequence
+from dataclasses import dataclass
 from pathlib import Path
 from typing import Self
 
-from quorate_operations.processes.command_lines import config_of
-from quorate_operations.processes.entrances import WEB_SETTINGS, listen_of
+from quorate_client import LocalError
+from quorate_common.address import format_address, parse_address
+from quorate_operations.cluster_folder import DESK_LINK, WEB_SETTINGS, read_web_settings
+
+_MODULE = "quorate_node"
+_WEB_MODULE = "quorate_web"
+_DESK_MODULE = "quorate_web.desk"
+_PROGRAM = "quorate-node"
+_CONFIG = "--config"
+_NODE = [sys.executable, "-P", "-m", _MODULE]
+
+
+def node_command(config: Path) -> list[str]:
+    """Return the command that runs a node with the settings file `config`."""
+    return [*_NODE, _CONFIG, str(config.parent.resolve() / config.name)]
+
+
+def replace_command(config: Path) -> list[str]:
+    """Return the command that marks an empty data folder as the replacement of a lost disk."""
+    return [*_NODE, "replace", _CONFIG, str(config)]
+
+
+def receipt_key_command(config: Path, action: str, file: Path) -> list[str]:
+    """Return the command that exports or imports a node's receipt key."""
+    return [*_NODE, "receipt-key", action, _CONFIG, str(config), "--", str(file)]
+
+
+def check_command(directory: Path, *, as_json: bool) -> list[str]:
+    """Return the command that verifies a node's data folder."""
+    flags = ["--json"] if as_json else []
+    return [*_NODE, "check", *flags, "--", str(directory)]
+
+
+def examine_command(folders: Sequence[Path]) -> list[str]:
+    """Return the command that checks whether nodes could start from their folders."""
+    return [*_NODE, "examine", "--", *map(str, folders)]
+
+
+def contents_command(data: Path | None = None, target: Path | None = None) -> list[str]:
+    """Return the command that summarizes the state in `data`, or on standard input.
+
+    With `target`, it also writes the state to that file.
+    """
+    of = [] if data is None else ["--of", str(data.absolute())]
+    to = [] if target is None else ["--to", str(target.absolute())]
+    return [*_NODE, "contents", *of, *to]
+
+
+def desk_command(cluster: Path, port: int, *, browser: bool, as_json: bool) -> list[str]:
+    """Return the command that runs the officer's desk. Port 0 picks a free port."""
+    flags = [*([] if browser else ["--no-browser"]), *(["--json"] if as_json else [])]
+    where = ["--cluster", str(cluster), "--port", str(port)]
+    return [sys.executable, "-P", "-m", _DESK_MODULE, *where, *flags]
+
+
+def parse_node_config(arguments: Sequence[str]) -> str | None:
+    """Return the settings file in a node's command line, or None for any other command.
+
+    `quorate-node check`, `health` and `replace` are not nodes, and neither is an editor.
+    """
+    programs = (
+        index
+        for index, argument in enumerate(arguments)
+        if argument == _MODULE or Path(argument).name == _PROGRAM
+    )
+    flags = arguments[next(programs, len(arguments)) + 1 :]
+    if not flags or not flags[0].startswith("-") or "--check" in flags:
+        return None
+    for flag, value in zip(flags, [*flags[1:], ""], strict=True):
+        name, separator, joined = flag.partition("=")
+        if name == _CONFIG:
+            return (joined if separator else value) or None
+    return None
+
+
+def quorate_command(verb: str, directory: Path, *flags: str, user: str | None = None) -> str:
+    """Return `quorate VERB DIRECTORY ...`, quoted for a shell.
+
+    With `user`, it runs through `sudo`, which needs the program's full path.
+    """
+    folder = str(directory)
+    folder = f"./{folder}" if folder.startswith("-") else folder
+    program = "quorate" if user is None else f'sudo -u {shlex.quote(user)} "$(command -v quorate)"'
+    return f"{program} {shlex.join([verb, folder, *flags])}"
+
+
+@dataclass(frozen=True, slots=True)
+class WebServer:
+    """A local `quorate-web` process, identified by its `listen` address.
+
+    It shows the organisation's settings in `desk_folder`, if one is given.
+    """
+
+    directory: Path
+    listen: str
+    desk_folder: Path | None = None
+
+    @property
+    def name(self) -> str:
+        """Its name in messages."""
+        return f"pages at {self.listen}"
+
+    @property
+    def log(self) -> str:
+        """The stem of its log file's name."""
+        return f"web-{parse_address(self.listen)[1]}"
+
+    @property
+    def command(self) -> list[str]:
+        """Its command line, which `parse_web_address` recognizes."""
+        config = self.directory.resolve() / WEB_SETTINGS
+        flags = [_CONFIG, str(config), "--listen", self.listen]
+        if self.desk_folder is not None:
+            flags += ["--desk-folder", str(self.desk_folder)]
+        return [sys.executable, "-P", "-m", _WEB_MODULE, *flags]
+
+
+DESK = "desk"
+"""Stands for the supervised desk among the listen addresses of web servers."""
+
+
+@dataclass(frozen=True, slots=True)
+class Desk:
+    """The supervised desk for the officer's `folder`, beside the voting site at `site`."""
+
+    directory: Path
+    folder: Path
+    site: str
+    name = log = DESK
+
+    @property
+    def command(self) -> list[str]:
+        """Its command line, which `parse_web_address` recognizes."""
+        directory = self.directory.resolve()
+        flags = ["--folder", str(self.folder), "--site", self.site]
+        flags += ["--link-file", str(directory / DESK_LINK)]
+        return [*desk_command(directory, 0, browser=False, as_json=False), *flags]
+
+
+Service = WebServer | Desk
+"""A process that the supervisor runs beside the nodes."""
+
+
+def web_servers(directory: Path, count: int) -> list[WebServer]:
+    """Return `count` web servers that share the cluster's `web.toml`. Raises LocalError.
+
+    They listen on consecutive ports, so that voters can use another if one dies.
+    """
+    listen = read_web_settings(directory).get("listen")
+    try:
+        host, port = parse_address(str(listen or "127.0.0.1:7800"))
+    except ValueError as error:
+        raise LocalError(f"{directory / WEB_SETTINGS}: {error}") from error
+    return [WebServer(directory, format_address(host, port + number)) for number in range(count)]
+
+
+def parse_web_address(arguments: Sequence[str], directory: Path) -> str | None:
+    """Return the listen address in the command line of this cluster's web server, or None.
+
+    The cluster's supervised desk counts as a web server at `DESK`.
+    """
+    config = str(directory.resolve() / WEB_SETTINGS)
+    match arguments:
+        case [*_, module, "--config", given, "--listen", listen] | [
+            *_,
+            module,
+            "--config",
+            given,
+            "--listen",
+            listen,
+            "--desk-folder",
+            _,
+        ]:
+            return listen if (module, given) == (_WEB_MODULE, config) else None
+        case [*before, "--link-file", given] if _DESK_MODULE in before:
+            return DESK if given == str(directory.resolve() / DESK_LINK) else None
+        case _:
+            return None
+
 
 PROC = Path("/proc")
 
 
 def running_nodes(directory: Path) -> dict[str, int]:
-    """Return the nodes of the cluster in `directory` that run on this machine, name to pid."""
-    homes = _homes(directory)
-    found = {name: pid for pid in _pids() if (name := _node_of(pid, homes))}
+    """Return the pids of this cluster's nodes on this machine, by name."""
+    folders = _node_folders(directory)
+    found = {name: pid for pid in _pids() if (name := _node_of(pid, folders))}
     return dict(sorted(found.items()))
 
 
-def running_pages(directory: Path) -> dict[str, int]:
-    """Return what serves this cluster's pages on this machine: where it listens, and its pid."""
-    found = {listen: pid for pid in _pids() if (listen := _pages_of(pid, directory))}
+def running_web_servers(directory: Path) -> dict[str, int]:
+    """Return the pids of this cluster's web servers on this machine, by listen address."""
+    found = {listen: pid for pid in _pids() if (listen := _web_address_of(pid, directory))}
     return dict(sorted(found.items()))
 
 
-def pid_of(home: Path) -> int | None:
-    """Return the process of the node whose folder is `home`; None if it does not run here."""
-    homes = {home.resolve(): home.name}
-    return next((pid for pid in _pids() if _node_of(pid, homes)), None)
+def pid_of(folder: Path) -> int | None:
+    """Return the pid of the node that runs from `folder`, or None."""
+    folders = {folder.resolve(): folder.name}
+    return next((pid for pid in _pids() if _node_of(pid, folders)), None)
 
 
 def owner_of(pid: int) -> int | None:
-    """Return the id of a process's user; None if it has ended."""
+    """Return a process's user id, or None if it has exited."""
     try:
         return (PROC / str(pid)).stat().st_uid
     except OSError:
         return None
 
 
-def holder_of(lock: Path) -> int | None:
-    """Return the process that has a `flock` on a file; None if there is none that we may see."""
+def lock_holder(lock: Path) -> int | None:
+    """Return the pid that holds a `flock` on a file, or None if no visible process does."""
     try:
         wanted = lock.stat()
     except OSError:
@@ -63,8 +245,8 @@ def holder_of(lock: Path) -> int | None:
     return None
 
 
-class Held:
-    """A process that can't be taken for another, for `with`. Raises ProcessLookupError."""
+class ProcessHandle:
+    """A pidfd, as a context manager. Raises ProcessLookupError if the process is gone."""
 
     def __init__(self, pid: int) -> None:
         self._descriptor = os.pidfd_open(pid)
@@ -76,42 +258,42 @@ class Held:
         os.close(self._descriptor)
 
     def signal(self, number: signal.Signals) -> None:
-        """Send it a signal; nothing if it has ended. Raises PermissionError."""
+        """Send a signal, unless the process has exited. Raises PermissionError."""
         with contextlib.suppress(ProcessLookupError):
             signal.pidfd_send_signal(self._descriptor, number)
 
-    def ended(self, within_s: float) -> bool:
-        """Wait for its end; tell whether it came."""
+    def wait(self, timeout_s: float) -> bool:
+        """Wait for the process to exit, and return whether it did in time."""
         poll = select.poll()
         poll.register(self._descriptor, select.POLLIN)
-        return bool(poll.poll(within_s * 1000))
+        return bool(poll.poll(timeout_s * 1000))
+
+
+Handles = dict[str, tuple[int, ProcessHandle]]
+
+
+def node_handles(directory: Path) -> contextlib.AbstractContextManager[Handles]:
+    """Open a handle of each running node, by name."""
+    folders = _node_folders(directory)
+    return _open_handles(running_nodes(directory), lambda pid: _node_of(pid, folders))
+
+
+def web_server_handles(directory: Path) -> contextlib.AbstractContextManager[Handles]:
+    """Open a handle of each running web server, by listen address."""
+    running = running_web_servers(directory)
+    return _open_handles(running, lambda pid: _web_address_of(pid, directory))
 
 
 @contextlib.contextmanager
-def held_nodes(directory: Path) -> Generator[dict[str, tuple[int, Held]]]:
-    """Yield what `running_nodes` tells, with a hold on each."""
-    homes = _homes(directory)
-    with _held(running_nodes(directory), lambda pid: _node_of(pid, homes)) as found:
-        yield found
-
-
-@contextlib.contextmanager
-def held_pages(directory: Path) -> Generator[dict[str, tuple[int, Held]]]:
-    """Yield what `running_pages` tells, with a hold on each."""
-    with _held(running_pages(directory), lambda pid: _pages_of(pid, directory)) as found:
-        yield found
-
-
-@contextlib.contextmanager
-def _held(
+def _open_handles(
     running: Mapping[str, int], name_of: Callable[[int], str | None]
-) -> Generator[dict[str, tuple[int, Held]]]:
+) -> Generator[Handles]:
     with contextlib.ExitStack() as stack:
-        found: dict[str, tuple[int, Held]] = {}
+        found: Handles = {}
         for name, pid in running.items():
             with contextlib.suppress(ProcessLookupError):
-                process = stack.enter_context(Held(pid))
-                if name_of(pid) == name:  # looked at again, now that it is held
+                process = stack.enter_context(ProcessHandle(pid))
+                if name_of(pid) == name:  # check again, now that the handle pins the process
                     found[name] = (pid, process)
         yield found
 
@@ -120,51 +302,51 @@ def _pids() -> Iterator[int]:
     return (int(name) for name in os.listdir(PROC) if name.isdecimal())  # noqa: PTH208  names
 
 
-def _homes(directory: Path) -> dict[Path, str]:
-    """Return the nodes of the cluster in `directory` by their folders, wherever links lead."""
+def _node_folders(directory: Path) -> dict[Path, str]:
+    """Return the cluster's node names by the real paths of their folders."""
     try:
-        return {home.resolve(): home.name for home in (directory / "nodes").iterdir()}
+        return {folder.resolve(): folder.name for folder in (directory / "nodes").iterdir()}
     except OSError:
         return {}
 
 
-def _node_of(pid: int, homes: Mapping[Path, str]) -> str | None:
-    """Return which of the nodes a process is; None: none of them."""
+def _node_of(pid: int, folders: Mapping[Path, str]) -> str | None:
+    """Return the name of the node that a process runs, or None."""
     process = PROC / str(pid)
     try:
         arguments = os.fsdecode((process / "cmdline").read_bytes()).split("\0")
-        given = config_of(arguments)
+        given = parse_node_config(arguments)
         if given is None:
             return None
         config = Path(given)
         if not config.is_absolute():
             config = (process / "cwd").readlink() / config
-        name = homes.get(config.parent.resolve())
-    except (OSError, RuntimeError, ValueError):  # it has ended; a circle of links; a NUL
+        name = folders.get(config.parent.resolve())
+    except (OSError, RuntimeError, ValueError):  # it exited, a link loop, or a NUL
         return None
-    return name if name and _sees_the_same(process, config) else None
+    return name if name and _sees_same_file(process, config) else None
 
 
-def _pages_of(pid: int, directory: Path) -> str | None:
-    """Return where a process serves this cluster's pages; None: it does not."""
+def _web_address_of(pid: int, directory: Path) -> str | None:
+    """Return a process's listen address if it is this cluster's web server, else None."""
     process = PROC / str(pid)
     try:
         arguments = os.fsdecode((process / "cmdline").read_bytes()).rstrip("\0").split("\0")
     except OSError:  # it has ended
         return None
-    listen = listen_of(arguments, directory)
+    listen = parse_web_address(arguments, directory)
     return (
-        listen if listen and _sees_the_same(process, directory.resolve() / WEB_SETTINGS) else None
+        listen if listen and _sees_same_file(process, directory.resolve() / WEB_SETTINGS) else None
     )
 
 
-def _sees_the_same(process: Path, config: Path) -> bool:
-    """Tell whether `config` is one file for us and for a process, which may be in a container."""
+def _sees_same_file(process: Path, config: Path) -> bool:
+    """Return whether `config` is the same file for a process, which may be in a container."""
     try:
         return (process / "root" / config.relative_to("/")).samefile(config)
     except FileNotFoundError:
         return False
-    except OSError:  # another user's: nothing speaks against it
+    except OSError:  # another user's process: assume that it is
         return True
 
 
@@ -174,3 +356,12 @@ def _holds(pid: int, descriptor: str, wanted: os.stat_result) -> bool:
         if os.path.samestat((process / "fd" / descriptor).stat(), wanted):
             return "FLOCK" in (process / "fdinfo" / descriptor).read_text()
     return False
+
+
+def is_stopped(pid: int) -> bool:
+    """Return whether a process is stopped, as by SIGSTOP."""
+    try:
+        stat = Path(f"/proc/{pid}/stat").read_text()
+    except OSError:
+        return False
+    return stat.rpartition(")")[2].split()[:1] == ["T"]  # proc(5): the name may contain ")"

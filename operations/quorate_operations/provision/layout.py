@@ -1,45 +1,82 @@
-"""What goes into a cluster's folder: every file of a plan, as bytes, before any is written.
+"""Generating the files of a cluster's folder in memory: keys, secret, settings and archives.
 
-The formats are those of docs/DESIGN.md. Keys and the secret are made here; nothing is read from
-or written to the disk. The nodes have certificates in lab mode too: only the clients' port is
-plaintext there.
+Nothing is written to disk here. Nodes have certificates in lab mode too, where only the client port
+is plaintext.
+
+An archive carries one node's folder and a systemd unit to its own machine:
+
+Rule 1: it holds all that this node needs and no key of the CA, an officer or another node. It holds
+the node's own key, so it is private.
+Rule 2: the folder works wherever it is unpacked. Only the unit assumes /var/lib/quorate.
 """
 
 import datetime as dt
+import gzip
+import io
 import json
 import secrets
-from collections.abc import Iterator, Mapping, Sequence
+import tarfile
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
-
-import tomli_w
+from pathlib import Path, PurePosixPath
 
 from quorate_client.profile import FORMER_CAS
-from quorate_operations.processes.entrances import WEB_SETTINGS
-from quorate_operations.provision.certificates import Authority, Identity
-from quorate_operations.provision.plan import NodePlan, Plan
-from quorate_operations.provision.web_file import web_file
+from quorate_common.data_format import LATEST_FORMAT
+from quorate_operations.cluster_folder import (
+    ARCHIVES,
+    BOOTSTRAP_MARKER,
+    PROFILE,
+    RECORDS,
+    SECRET,
+    SECRET_BYTES,
+    UNIT,
+    WEB_SETTINGS,
+    to_toml,
+)
+from quorate_operations.pki.ca import CertificateAuthority, Identity
+from quorate_operations.provision.plan import MAX_PORT, NodePlan, Plan
 
-PROFILE = "cluster.toml"
+WEB_PORT_OFFSET = 400  # from a node's client port to the port of its web server
+
+
+def local_web_settings(plan: Plan) -> bytes | None:
+    """Return a `web.toml` for local web servers, or None if the ports do not fit."""
+    first = plan.site_port or plan.nodes[0].client_port + WEB_PORT_OFFSET
+    servers = 1 if plan.site_port else len(plan.nodes)
+    if first + servers - 1 > MAX_PORT:
+        return None
+    site_urls = "".join(f'    "http://127.0.0.1:{first + n}",\n' for n in range(servers))
+    return f"""\
+# Settings of the voting site. `quorate start` and `quorate up --web` serve it on this machine.
+# docs/operations/going-public.md shows how to make the site reachable for others.
+cluster = "cluster.toml"
+listen = "127.0.0.1:{first}"
+site_urls = [
+{site_urls}]
+organisation = "Quorate"
+contact = ""
+""".encode()
+
+
+def container_web_settings() -> bytes:
+    """Return the `web.toml` for containers, whose ports are published on loopback only."""
+    return b"""\
+# Settings of the voting site. See docs/reference/configuration.md.
+cluster = "cluster.toml"
+listen = "0.0.0.0:7800"
+behind_proxy = true
+trusted_proxies = ["10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16"]
+organisation = "Quorate"
+contact = ""
+"""
+
+
 OFFICERS = ("registrar", "operator")
-SECRET = "cluster.secret"  # noqa: S105 - the name of a file
-SECRET_BYTES = 32
-NEWBORN = "newborn.json"
-"""In a data folder: it is empty because it is new, not because its disk was lost, and these found
-the cluster. The node's first start takes it away; without it an empty folder must be explained
-(`quorate-node --replace`)."""
-FORMER = "former"
-"""Where a cluster keeps the folders of nodes that are gone."""
-RECORDS = "records"
-"""In a data folder: the files beside the log."""
-RECEIPTS = "receipts"
-"""In a data folder: what the node has signed for, and the key that it signs with."""
-FORMAT = 4
-"""What the nodes of this version read, and may write from the beginning."""
 
 
 @dataclass(frozen=True, slots=True)
 class NewFile:
-    """A file to write: its path from the cluster's folder; a `secret` one is its owner's only."""
+    """A file to write, at a path relative to the cluster's folder. `secret` makes it private."""
 
     path: str
     content: bytes
@@ -58,120 +95,123 @@ class NewCluster:
 
 
 @dataclass(frozen=True, slots=True)
-class Beginning:
-    """What a new cluster knows from the start: the state that another one had at a log entry."""
+class InitialState:
+    """The state that a new cluster starts with: another cluster's state at a log index."""
 
     index: int
     term: int
     sha256: bytes
     state: bytes
     files: tuple[tuple[str, bytes], ...] = ()
-    """What lies beside it, by name: what sealed elections leave behind."""
+    """The files of sealed elections, by name."""
     authorities: bytes = b""
-    """Those whose officers have signed what is in it (PEM)."""
+    """The CAs (PEM) of the officers who signed actions in this state."""
 
     def __repr__(self) -> str:
-        return f"Beginning({self.name!r})"
+        return f"InitialState({self.name!r})"
 
     @property
     def name(self) -> str:
-        """Return what its file is called in each data folder."""
-        return beginning_name(self.index, self.term, self.sha256)
+        """The name of the state's file in each data folder."""
+        return initial_state_name(self.index, self.term, self.sha256)
 
 
-def beginning_name(index: int, term: int, sha256: bytes) -> str:
-    """Write the name that nodes know (`replication/.../raft/running/beginning.py`)."""
+def initial_state_name(index: int, term: int, sha256: bytes) -> str:
+    """Return the file name under which a node looks for its initial state."""
     return f"beginning-{index}-{term}-{sha256.hex()}"
 
 
 @dataclass(frozen=True, slots=True)
-class Common:
-    """What all nodes of a cluster have alike; `secret` and `ca` are the contents of their files."""
+class SharedSettings:
+    """The settings that all nodes share. `secret` and `ca` are file contents."""
 
     cluster_id: str
     lab: bool
     secret: bytes
     ca: bytes
-    beginning: Beginning | None = None
+    initial_state: InitialState | None = None
     voters_create: bool = True
-    """Whether voters may create elections at first; what began with a state has said it there."""
-    more: Mapping[str, object] = field(default_factory=dict[str, object])
+    """Whether voters may create elections at first. An initial state overrides this."""
+    extra: Mapping[str, object] = field(default_factory=dict[str, object])
     """Further settings."""
 
     def __repr__(self) -> str:
-        return f"Common({self.cluster_id!r})"
+        return f"SharedSettings({self.cluster_id!r})"
 
 
-def lay_out(plan: Plan, now: dt.datetime, beginning: Beginning | None = None) -> NewCluster:
-    """Make the keys, certificates and configuration of `plan`; certificates count from `now`."""
+def generate_cluster(
+    plan: Plan, now: dt.datetime, initial_state: InitialState | None = None
+) -> NewCluster:
+    """Generate the keys, certificates and settings of `plan`, valid from `now`."""
     cluster_id = secrets.token_hex(16)
-    authority = Authority(cluster_id, now)
+    authority = CertificateAuthority(cluster_id, now)
     files = [NewFile(PROFILE, to_toml(_profile(plan, cluster_id)))]
-    files += _pair("ca", authority.identity)
-    if beginning is not None and beginning.authorities:
-        files.append(NewFile(FORMER_CAS, beginning.authorities))
+    files += _identity_files("ca", authority.identity)
+    if initial_state is not None and initial_state.authorities:
+        files.append(NewFile(FORMER_CAS, initial_state.authorities))
     for role in () if plan.lab else OFFICERS:
-        files += _pair(f"officers/{role}", authority.officer(role))
+        files += _identity_files(f"officers/{role}", authority.issue_officer(role))
     secret = secrets.token_hex(SECRET_BYTES).encode()
-    free = plan.lab or plan.voters_create or beginning is not None
-    common = Common(cluster_id, plan.lab, secret, authority.identity.certificate, beginning, free)
-    members = [member(node) for node in plan.nodes]
+    voters_create = plan.lab or plan.voters_create or initial_state is not None
+    shared = SharedSettings(
+        cluster_id, plan.lab, secret, authority.identity.certificate, initial_state, voters_create
+    )
+    members = [member_entry(node) for node in plan.nodes]
     together = not any(node.own_machine for node in plan.nodes)
-    if together and (pages := web_file(plan.nodes[0].client_port, len(plan.nodes))):
+    if together and (pages := local_web_settings(plan)):
         files.append(NewFile(WEB_SETTINGS, pages))
     for node in plan.nodes:
-        files += node_files(common, node, authority.node(node.name, *node.hosts), members)
+        files += node_files(shared, node, authority.issue_node(node.name, *node.hosts), members)
     return NewCluster(cluster_id=cluster_id, files=tuple(files))
 
 
 def node_files(
-    common: Common,
+    shared: SharedSettings,
     node: NodePlan,
     identity: Identity,
     members: Sequence[Mapping[str, object]],
     *,
     joining: bool = False,
 ) -> Iterator[NewFile]:
-    """Yield all that a node needs, below `nodes/NAME`.
+    """Yield the files of one node, under `nodes/NAME`.
 
-    `members`: how it finds the cluster at its first start. `joining`: that is there already.
+    The node finds the cluster through `members` at its first start. `joining` means that the
+    cluster already exists.
     """
     folder = f"nodes/{node.name}"
-    newborn: dict[str, object] = {"cluster_id": common.cluster_id, "name": node.name}
+    marker: dict[str, object] = {"cluster_id": shared.cluster_id, "name": node.name}
     if joining:
-        newborn |= {"joining": True}
+        marker |= {"joining": True}
     else:
-        newborn |= {"members": sorted(str(each["name"]) for each in members), "format": FORMAT}
-    if common.beginning is not None:
-        newborn["begins_with"] = common.beginning.name
-        state = common.beginning.state
-        yield NewFile(f"{folder}/data/{common.beginning.name}", state, secret=True)
-        for name, content in common.beginning.files:
+        marker |= {
+            "members": sorted(str(each["name"]) for each in members),
+            "format": LATEST_FORMAT,
+        }
+    if shared.initial_state is not None:
+        marker["begins_with"] = shared.initial_state.name
+        state = shared.initial_state.state
+        yield NewFile(f"{folder}/data/{shared.initial_state.name}", state, secret=True)
+        for name, content in shared.initial_state.files:
             yield NewFile(f"{folder}/data/{RECORDS}/{name}", content, secret=True)
-    yield NewFile(f"{folder}/node.toml", to_toml(_settings(common, node, members)))
-    yield NewFile(f"{folder}/{SECRET}", common.secret, secret=True)
-    yield NewFile(f"{folder}/ca.pem", common.ca)
-    yield from _pair(f"{folder}/node", identity)
-    yield NewFile(f"{folder}/data/{NEWBORN}", json.dumps(newborn).encode())
+    yield NewFile(f"{folder}/node.toml", to_toml(_settings(shared, node, members)))
+    yield NewFile(f"{folder}/{SECRET}", shared.secret, secret=True)
+    yield NewFile(f"{folder}/ca.pem", shared.ca)
+    yield from _identity_files(f"{folder}/node", identity)
+    yield NewFile(f"{folder}/data/{BOOTSTRAP_MARKER}", json.dumps(marker).encode())
 
 
 def endpoints(node: NodePlan) -> dict[str, object]:
-    """Return where clients and officers find a node, as the profile and the settings have it."""
+    """Return a node's client and officer endpoints, as the profile lists them."""
     officer = {} if node.officer is None else {"officer": node.officer}
     return {"name": node.name, "client": node.client, **officer}
 
 
-def member(node: NodePlan) -> dict[str, object]:
-    """Return a node as the settings of all nodes have it."""
+def member_entry(node: NodePlan) -> dict[str, object]:
+    """Return a node's `[[members]]` entry for `node.toml`."""
     return {**endpoints(node), "peer": node.peer}
 
 
-def to_toml(document: Mapping[str, object]) -> bytes:
-    """Write a TOML file's content."""
-    return tomli_w.dumps(document).encode()
-
-
-def _pair(stem: str, identity: Identity) -> Iterator[NewFile]:
+def _identity_files(stem: str, identity: Identity) -> Iterator[NewFile]:
     yield NewFile(f"{stem}.pem", identity.certificate)
     yield NewFile(f"{stem}.key", identity.key, secret=True)
 
@@ -190,18 +230,69 @@ def _profile(plan: Plan, cluster_id: str) -> dict[str, object]:
 
 
 def _settings(
-    common: Common, node: NodePlan, members: Sequence[Mapping[str, object]]
+    shared: SharedSettings, node: NodePlan, members: Sequence[Mapping[str, object]]
 ) -> dict[str, object]:
-    creating = {} if common.voters_create else {"voters_create": False}
+    creating = {} if shared.voters_create else {"voters_create": False}
     return {
-        "cluster_id": common.cluster_id,
+        "cluster_id": shared.cluster_id,
         "name": node.name,
-        "lab": common.lab,
+        "lab": shared.lab,
         **creating,
         "data_dir": "data",
         "secret_file": SECRET,
         "listen": node.listening,
         "tls": {"ca": "ca.pem", "certificate": "node.pem", "key": "node.key"},
         "members": members,
-        **common.more,
+        **shared.extra,
     }
+
+
+def archive_path(name: str) -> str:
+    """Return the path of a node's archive, relative to the cluster's folder."""
+    return f"{ARCHIVES}/{name}.tar.gz"
+
+
+def systemd_unit() -> bytes:
+    """Return the systemd unit for a node. `deploy/` links to the same file."""
+    return Path(__file__).with_name(UNIT).read_bytes()
+
+
+def with_archives(files: Iterable[NewFile], now: dt.datetime) -> Iterator[NewFile]:
+    """Yield a cluster's files, and add a systemd unit and an archive for each node."""
+    nodes: dict[str, list[NewFile]] = {}
+    for file in files:
+        yield file
+        top, *below = PurePosixPath(file.path).parts
+        if top == "nodes":
+            nodes.setdefault(below[0], []).append(file)
+    for name, folder in nodes.items():
+        own_unit = NewFile(f"nodes/{name}/{UNIT}", systemd_unit())
+        yield own_unit
+        packed = _pack([*folder, own_unit], int(now.timestamp()))
+        yield NewFile(archive_path(name), packed, secret=True)
+
+
+def _pack(folder: Iterable[NewFile], now_s: int) -> bytes:
+    """Return a .tar.gz of files under `nodes/`, with private folders."""
+    packed = io.BytesIO()
+    with (
+        gzip.GzipFile(fileobj=packed, mode="wb", mtime=now_s) as stream,
+        tarfile.open(fileobj=stream, mode="w", format=tarfile.PAX_FORMAT) as archive,
+    ):
+        made: set[PurePosixPath] = set()
+        for file in folder:
+            path = PurePosixPath(file.path).relative_to("nodes")
+            for parent in reversed(path.parents[:-1]):
+                if parent not in made:
+                    made.add(parent)
+                    archive.addfile(_entry(parent, 0o700, now_s, tarfile.DIRTYPE))
+            entry = _entry(path, 0o600 if file.secret else 0o644, now_s, tarfile.REGTYPE)
+            entry.size = len(file.content)
+            archive.addfile(entry, io.BytesIO(file.content))
+    return packed.getvalue()
+
+
+def _entry(path: PurePosixPath, mode: int, now_s: int, kind: bytes) -> tarfile.TarInfo:
+    entry = tarfile.TarInfo(str(path))
+    entry.mode, entry.mtime, entry.type = mode, now_s, kind
+    return entry

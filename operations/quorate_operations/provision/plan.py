@@ -1,33 +1,44 @@
-"""What a new cluster will look like, checked before anything is made.
+"""Planning a cluster's node names and addresses, on one host, in containers or on machines.
 
-Rule 1: pure. No file, socket, clock or random number is touched here.
-Rule 2: a plan that exists is a plan that can be carried out: names are unique, addresses are
-valid and no two listeners share a port, however their hosts are spelled.
+Rule 1: this module is pure. It uses no file, socket, clock or randomness.
+Rule 2: every `Plan` can be carried out: names are unique, addresses are valid, and no two listeners
+share a port, however their hosts are spelled.
+Rule 3: a node is reached by a DNS name or an IP address. Peers resolve the name at every
+connection, so the host may move.
+Rule 4: on separate machines, each kind of port is the same everywhere. If a node is given another
+client port, its other ports move with it.
+Rule 5: voters, officers and peers may each reach a node at a different address. The node listens on
+the matching interface; see `NodePlan.listening`.
 """
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from quorate_client.errors import LocalError
-from quorate_operations.provision.spellings import LOOPBACK, address_of, is_loopback, meant_by
+from quorate_client import LocalError
+from quorate_common.address import format_address
+from quorate_operations.hostnames import (
+    LOOPBACK,
+    canonical_hosts,
+    is_loopback,
+    parse_ip,
+    validate_host,
+    validate_node_name,
+)
 
 MAX_NODES = 9
-LAST_PORT = 65535
+MAX_PORT = 65535
 METRICS = "metrics"
-FREE = 1024  # the first port that needs no rights
-_LABEL = re.compile(r"(?!-)[A-Za-z0-9-]{1,63}(?<!-)", re.ASCII)
-_NUMBER = re.compile(r"[0-9]+|0[xX][0-9A-Fa-f]*", re.ASCII)  # resolvers read 0x7f000001, too
-_MAX_HOST = 253  # characters of a DNS name, RFC 1035 section 2.3.4
-_EVERY_ADDRESS = {4: "0.0.0.0", 6: "::"}  # noqa: S104 - meant; nodes take either for both kinds
-PEER_HOSTS = "127.0.1.{}"  # of the nodes on LOOPBACK; Linux answers on all of 127.0.0.0/8
+FIRST_UNPRIVILEGED_PORT = 1024
+_EVERY_ADDRESS = {4: "0.0.0.0", 6: "::"}  # noqa: S104 - either covers IPv4 and IPv6 on a node
+PEER_HOSTS = "127.0.1.{}"  # for nodes on LOOPBACK; Linux answers on all of 127.0.0.0/8
 
 
 @dataclass(frozen=True, slots=True)
 class NodePlan:
-    """One node: its name, and where it is found (`officer_port` is None in lab mode).
+    """One node's name and addresses.
 
-    `officer_host` and `peer_host` are where officers and the other nodes find it, if not at `host`.
+    `officer_host` and `peer_host` default to `host`. `officer_port` is None in lab mode.
     """
 
     name: str
@@ -37,79 +48,84 @@ class NodePlan:
     peer_port: int
     peer_host: str | None = None
     officer_host: str | None = None
-    own_machine: bool = False  # whose addresses may move, and be others from outside
-    also_at: tuple[str, ...] = ()  # other addresses that its certificate is good for
-    metrics_port: int | None = None  # None: nobody monitors it
-    metrics_host: str = LOOPBACK  # for this machine only, unless somebody decides otherwise
+    own_machine: bool = False  # its addresses may change, or be behind NAT
+    extra_hosts: tuple[str, ...] = ()  # further hosts for its certificate
+    metrics_port: int | None = None  # None disables metrics
+    metrics_host: str = LOOPBACK
 
     @property
     def client(self) -> str:
-        """Where voters reach it, `host:port`."""
-        return endpoint(self.host, self.client_port)
+        """The `host:port` for voters."""
+        return format_address(self.host, self.client_port)
 
     @property
     def officer(self) -> str | None:
-        """Where officers reach it, `host:port`; None in lab mode."""
+        """The `host:port` for officers, or None in lab mode."""
         if self.officer_port is None:
             return None
-        return endpoint(self.officer_host or self.host, self.officer_port)
+        return format_address(self.officer_host or self.host, self.officer_port)
 
     @property
     def peer(self) -> str:
-        """Where the other nodes reach it, `host:port`."""
-        return endpoint(self.peer_host or self.host, self.peer_port)
+        """The `host:port` for the other nodes."""
+        return format_address(self.peer_host or self.host, self.peer_port)
 
     @property
     def metrics(self) -> str | None:
-        """Where monitoring asks, `host:port`, if it does."""
+        """The `host:port` for monitoring, or None."""
         port = self.metrics_port
-        return None if port is None else endpoint(self.metrics_host, port)
+        return None if port is None else format_address(self.metrics_host, port)
 
     @property
     def hosts(self) -> tuple[str, ...]:
-        """Every name and address that it is found at, once each."""
-        found = (self.host, self.officer_host, self.peer_host, *self.also_at)
+        """All of the node's names and addresses, without duplicates."""
+        found = (self.host, self.officer_host, self.peer_host, *self.extra_hosts)
         return tuple(dict.fromkeys(host for host in found if host is not None))
 
     @property
     def listening(self) -> dict[str, str]:
-        """Where it listens, `host:port` by `client`, `officer` and `peer`."""
-        doors = {kind: (host, port) for kind, host, port in _listeners(self)}
+        """The `host:port` that each listener binds, by kind."""
+        listeners = {kind: (host, port) for kind, host, port in _listeners(self)}
         if self.own_machine:
-            doors = {kind: (_listened(host), port) for kind, (host, port) in doors.items()}
-        return {kind: endpoint(host, port) for kind, (host, port) in doors.items()}
+            listeners = {
+                kind: (_listen_host(host), port) for kind, (host, port) in listeners.items()
+            }
+        return {kind: format_address(host, port) for kind, (host, port) in listeners.items()}
 
 
 @dataclass(frozen=True, slots=True)
 class Plan:
-    """A cluster to be made; see `plan_cluster` and `hosts.plan_machines`.
+    """A validated plan of a cluster; see `plan_cluster`, `plan_containers` and `plan_machines`.
 
-    `apart`: its nodes are to be brought to machines of their own. `voters_create`: voters may
-    create elections from the start, as in a lab; else officers do, until they say otherwise.
+    `distributed` means that each node will be copied to its own machine. `voters_create` lets
+    voters create elections from the start, as in lab mode. Otherwise only officers may, until they
+    allow it. With `site_port` the voting site is one web server there, and not one for each node.
     """
 
     nodes: tuple[NodePlan, ...]
     lab: bool
-    apart: bool = False
+    distributed: bool = False
     voters_create: bool = False
+    site_port: int | None = None
 
     def __post_init__(self) -> None:
-        """Raise LocalError for what could not be carried out."""
+        """Raise LocalError if a port is out of range or used twice."""
         taken: dict[tuple[str, int], str] = {}
         for node in self.nodes:
             for kind, host, port in _listeners(node):
-                if not 1 <= port <= LAST_PORT:
-                    raise LocalError(f"{kind} port {port} of {node.name} is not in 1..{LAST_PORT}")
+                if not 1 <= port <= MAX_PORT:
+                    raise LocalError(f"{kind} port {port} of {node.name} is not in 1..{MAX_PORT}")
                 mine = f"the {kind} port of {node.name}"
-                found = node.host if kind == METRICS else host  # that one is its machine's alone
-                for where in dict.fromkeys((*meant_by(node.host), *meant_by(found))):
+                # Metrics listen on loopback, so they can collide only on the node's own host.
+                found = node.host if kind == METRICS else host
+                for where in dict.fromkeys((*canonical_hosts(node.host), *canonical_hosts(found))):
                     other = taken.setdefault((where, port), mine)
                     if other != mine:
                         raise LocalError(f"port {port} would be {other} and also {mine} at {where}")
 
     @property
     def warnings(self) -> tuple[str, ...]:
-        """What is allowed but not wise, a sentence each."""
+        """One sentence for each choice that is allowed but unwise."""
         count = len(self.nodes)
         found: list[str] = []
         if count % 2 == 0:
@@ -117,16 +133,21 @@ class Plan:
                 f"{count} nodes survive no more failures than {count - 1}: an odd number is better"
             )
         if count == 1:
-            found.append("one node survives no failure: it is for trying things out")
+            found.append("one node survives no failure: use it only for trying things out")
         if self.lab:
             found.append(
                 "lab mode: clients in plaintext, and anyone who reaches a node is an officer"
             )
-        roots = [n.name for n in self.nodes if any(port < FREE for _, _, port in _listeners(n))]
-        if self.apart and roots:
+        privileged = [
+            n.name
+            for n in self.nodes
+            if any(port < FIRST_UNPRIVILEGED_PORT for _, _, port in _listeners(n))
+        ]
+        if self.distributed and privileged:
             found.append(
-                f"{roots[0]} has a port below {FREE}, which only root may open: its unit needs"
-                " AmbientCapabilities=CAP_NET_BIND_SERVICE and CapabilityBoundingSet= the same"
+                f"{privileged[0]} has a port below {FIRST_UNPRIVILEGED_PORT}, which only root may"
+                " open: set AmbientCapabilities=CAP_NET_BIND_SERVICE in its unit, and"
+                " CapabilityBoundingSet= to the same"
             )
         return tuple(found)
 
@@ -141,19 +162,16 @@ def plan_cluster(  # noqa: PLR0913  one argument per option of `quorate init`
     host: str = "127.0.0.1",
     lab: bool = False,
 ) -> Plan:
-    """Lay out `nodes` nodes n1, n2, ... on one host, each kind of port counting up from its first.
+    """Plan the nodes n1, n2, ... on one host, with each kind of port counting up.
 
-    Officer ports start at the client port + 100, peer ports at + 200 and those for metrics at + 300
-    if not given; metrics are for this machine alone, whatever `host` is. On 127.0.0.1 each node has
-    an address of its own for the others (n1 127.0.1.1, n2 127.0.1.2, ...), so that it can be cut
-    off from one of them: see `quorate chaos partition`. Raises LocalError, with a one-line message,
-    for a layout that cannot work.
+    By default, officer ports start at the client port + 100, peer ports at + 200 and metrics ports
+    at + 300. Metrics always listen on loopback. On 127.0.0.1 each node gets its own peer address
+    (127.0.1.1, 127.0.1.2, ...), so that `quorate chaos partition` can cut single links.
+
+    Raises LocalError if the plan cannot work.
     """
-    if not 1 <= nodes <= MAX_NODES:
-        raise LocalError(f"a cluster has 1 to {MAX_NODES} nodes, not {nodes}")
-    if lab and officer_port is not None:
-        raise LocalError("lab mode has no officer ports: anyone is an officer there")
-    checked = checked_host(host)
+    _check_options(nodes, officer_port, lab=lab)
+    checked = validate_host(host)
     officers = client_port + 100 if officer_port is None else officer_port
     peers = client_port + 200 if peer_port is None else peer_port
     metrics = client_port + 300 if metrics_port is None else metrics_port
@@ -174,23 +192,11 @@ def plan_cluster(  # noqa: PLR0913  one argument per option of `quorate init`
     )
 
 
-def checked_host(host: str) -> str:
-    """Return `host`, an address or a DNS name that others can dial, or raise LocalError."""
-    address = address_of(host)
-    if address is not None:
-        if address.is_unspecified or address.is_multicast:
-            raise LocalError(f"{host} is not an address that clients can dial")
-        return str(address)
-    labels = host.removesuffix(".").split(".")
-    named = len(host) <= _MAX_HOST and all(_LABEL.fullmatch(label) for label in labels)
-    if not named or _NUMBER.fullmatch(labels[-1]):  # "127.0.0.256" is no name (RFC 1123, 2.1)
-        raise LocalError(f"{host!r} is neither an IP address nor a DNS name")
-    return host.removesuffix(".")
-
-
-def endpoint(host: str, port: int) -> str:
-    """Write `host:port`, with the brackets that an IPv6 address needs."""
-    return f"[{host}]:{port}" if ":" in host else f"{host}:{port}"
+def _check_options(nodes: int, officer_port: int | None = None, *, lab: bool = False) -> None:
+    if not 1 <= nodes <= MAX_NODES:
+        raise LocalError(f"a cluster has 1 to {MAX_NODES} nodes, not {nodes}")
+    if lab and officer_port is not None:
+        raise LocalError("lab mode has no officer ports: anyone is an officer there")
 
 
 def _listeners(node: NodePlan) -> Iterator[tuple[str, str, int]]:
@@ -202,13 +208,139 @@ def _listeners(node: NodePlan) -> Iterator[tuple[str, str, int]]:
         yield METRICS, node.metrics_host, node.metrics_port
 
 
-def _listened(host: str) -> str:
-    """Return where a node that is found at `host` listens on a machine of its own.
+def _listen_host(host: str) -> str:
+    """Return the address to bind for a node that is reached at `host` on its own machine.
 
-    An address of an inner network is the machine's own, and who names it wants that network alone.
-    A public one may be a cloud's, which the machine does not know; what a name stands for may move.
+    A private address is bound as given, which keeps the listener on that network. A public address
+    may be behind a cloud's NAT and a name may move, so both bind all interfaces.
     """
-    address = address_of(host)
+    address = parse_ip(host)
     if address is None:
         return host if is_loopback(host) else _EVERY_ADDRESS[4]
     return _EVERY_ADDRESS[address.version] if address.is_global else host
+
+
+CLIENT_PORT, OFFICER_PORT, PEER_PORT, METRICS_PORT = 7400, 7500, 7600, 7700  # of each container
+EVERY_ADDRESS = "0.0.0.0"  # noqa: S104 - inside the container; the port is not published
+SYNTAX = "NAME=HOST[:PORT][,officer=HOST[:PORT]][,peer=HOST[:PORT]]"
+_EXAMPLE = "n1=vote1.example.org or n1=203.0.113.1,peer=10.0.0.1"
+_ADDRESS = re.compile(
+    r"(\[(?P<v6>[^]]*:[^]]*)\]|(?P<host>[^]:[]*))(:(?P<port>[0-9]{1,5}))?", re.ASCII
+)
+_KINDS = ("officer", "peer")
+
+
+@dataclass(frozen=True, slots=True)
+class Ports:
+    """The ports of every machine. The defaults are the client port + 100, + 200 and + 300."""
+
+    client: int = 7401
+    officer: int | None = None
+    peer: int | None = None
+    metrics: int | None = None
+
+
+def plan_containers(nodes: int) -> Plan:
+    """Plan the nodes n1, n2, ... in containers of the same names, with the same ports.
+
+    The certificates are also valid for 127.0.0.1, where the host publishes the client ports. Raises
+    LocalError if the number of nodes is out of range.
+    """
+    _check_options(nodes)
+    names = [f"n{number}" for number in range(1, nodes + 1)]
+    return Plan(
+        nodes=tuple(
+            NodePlan(
+                name=name,
+                host=name,
+                client_port=CLIENT_PORT,
+                officer_port=OFFICER_PORT,
+                peer_port=PEER_PORT,
+                own_machine=True,
+                extra_hosts=(LOOPBACK,),
+                metrics_port=METRICS_PORT,
+                metrics_host=EVERY_ADDRESS,
+            )
+            for name in names
+        ),
+        lab=False,
+    )
+
+
+def plan_machines(given: Sequence[str], ports: Ports, *, lab: bool = False) -> Plan:
+    """Plan one node for each item of `given`, in the form of SYNTAX. Raises LocalError."""
+    _check_options(len(given), ports.officer, lab=lab)
+    nodes = tuple(plan_machine(each, ports, lab=lab) for each in given)
+    check_compatible(nodes)
+    return Plan(nodes, lab=lab, distributed=True)
+
+
+def plan_machine(given: str, ports: Ports, *, lab: bool) -> NodePlan:
+    """Parse one node in the form of SYNTAX. Raises LocalError."""
+    first, *others = given.split(",")
+    name, equals, where = first.partition("=")
+    if not equals:
+        raise LocalError(f"{given!r} is not NAME=HOST, such as {_EXAMPLE}")
+    validate_node_name(name)
+    host, port = _parse_address(where, name)
+    client_port = ports.client if port is None else port
+    overrides: dict[str, tuple[str, int | None]] = {}
+    for other in others:
+        kind, _, where = other.partition("=")
+        if kind not in _KINDS or kind in overrides:
+            why = f"{kind} is given twice" if kind in overrides else f"{other!r} is not understood"
+            raise LocalError(f"{name}: {why}; write {SYNTAX}")
+        overrides[kind] = _parse_address(where, name)
+    if lab and "officer" in overrides:
+        raise LocalError(f"{name}: lab mode has no officer ports: anyone is an officer there")
+    officer_host, officer_port = overrides.get("officer", (None, None))
+    peer_host, peer_port = overrides.get("peer", (None, None))
+    return NodePlan(
+        name=name,
+        host=host,
+        client_port=client_port,
+        officer_port=None if lab else officer_port or ports.officer or client_port + 100,
+        peer_port=peer_port or ports.peer or client_port + 200,
+        officer_host=officer_host,
+        peer_host=peer_host,
+        own_machine=True,
+        metrics_port=ports.metrics or client_port + 300,
+        metrics_host=host if is_loopback(host) else LOOPBACK,
+    )
+
+
+def check_compatible(nodes: Sequence[NodePlan]) -> None:
+    """Raise LocalError if nodes share a name, or if only some have loopback addresses."""
+    names: dict[str, str] = {}
+    for node in nodes:
+        if node.name.lower() in names:
+            raise LocalError(f"two nodes are named {names[node.name.lower()]}")
+        names[node.name.lower()] = node.name
+    for callers, hosts in (
+        ("voters", {node.name: node.host for node in nodes}),
+        ("the other nodes", {node.name: node.peer_host or node.host for node in nodes}),
+    ):
+        loopback = [name for name, host in hosts.items() if is_loopback(host)]
+        if loopback and len(loopback) < len(nodes):
+            raise LocalError(
+                f"{loopback[0]} is at {hosts[loopback[0]]} for {callers}, which only its own"
+                " machine can reach: give it an address that other machines can connect to"
+            )
+
+
+def _parse_address(given: str, name: str) -> tuple[str, int | None]:
+    """Parse HOST or HOST:PORT. Raises LocalError, which names the node."""
+    if "/" in given:
+        raise LocalError(f"{name}: {given!r} is not HOST or HOST:PORT: leave out http:// and paths")
+    if ":" in given and parse_ip(given) is not None:
+        raise LocalError(f"{name}: an IPv6 address needs brackets: write [{given}] or [...]:PORT")
+    found = _ADDRESS.fullmatch(given)
+    port = None if found is None or found["port"] is None else int(found["port"])
+    if found is None or (port is not None and not 1 <= port <= MAX_PORT):
+        raise LocalError(
+            f"{name}: {given!r} is not HOST or HOST:PORT, with a port from 1 to {MAX_PORT}"
+        )
+    try:
+        return validate_host(found["v6"] or found["host"]).lower(), port
+    except LocalError as error:
+        raise LocalError(f"{name}: {error}") from None

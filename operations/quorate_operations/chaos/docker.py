@@ -1,0 +1,346 @@
+"""Fault injection for a cluster under Docker Compose, through the `docker` command.
+
+Containers and networks are found by the labels that Compose (v2 and 1.29) sets, never by name. Two
+containers are partitioned by firewall rules on their bridge:
+
+Rule 1: a rule names the two nodes and the network's bridge, which identifies the cluster.
+Rule 2: a container that gets another address is no longer partitioned.
+"""
+
+import io
+import os
+import re
+import shlex
+import shutil
+import subprocess
+import tarfile
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from itertools import combinations
+from pathlib import Path
+
+from quorate_client import LocalError, Node, NotDone, Profile
+from quorate_operations.chaos.iptables import Chain, has_iptables
+from quorate_operations.chaos.model import (
+    ALL_OTHERS,
+    Fault,
+    NodeState,
+    Pair,
+    Repair,
+    State,
+    partners,
+)
+from quorate_operations.provision.plan import CLIENT_PORT
+
+COMPOSE_FILE = Path("docker-compose.yml")
+_LABEL = "com.docker.compose."
+_NODE = re.compile(r"n[1-9]")  # as `quorate compose init` names them
+_NETWORK = "cluster"  # the nodes' network in docker-compose.yml
+_PUBLISHED = "{{.HostIp}}:{{.HostPort}}"
+_INSPECT_FORMAT = "\t".join(
+    (
+        "{{.Id}}",
+        f'{{{{index .Config.Labels "{_LABEL}project"}}}}',
+        f'{{{{index .Config.Labels "{_LABEL}service"}}}}',
+        "{{.State.Status}}",
+        "{{.State.ExitCode}}",
+        "{{range $name, $net := .NetworkSettings.Networks}}{{$name}}={{$net.IPAddress}} {{end}}",
+        f'{{{{range index .NetworkSettings.Ports "{CLIENT_PORT}/tcp"}}}}{_PUBLISHED} {{{{end}}}}',
+    )
+)
+
+
+@dataclass(frozen=True, slots=True)
+class Project:
+    """A Compose project, selected by name, by file, or else by the current folder."""
+
+    name: str | None = None
+    file: Path | None = None
+
+    @property
+    def flags(self) -> list[str]:
+        """The flags that select this project in `docker compose`."""
+        given = {"--file": self.file, "--project-name": self.name}
+        return [part for flag, value in given.items() if value for part in (flag, str(value))]
+
+    @property
+    def label(self) -> str:
+        """The label of this project's containers."""
+        name = self.name or ("" if self.file else os.environ.get("COMPOSE_PROJECT_NAME"))
+        if name:
+            return f"{_LABEL}project={name}"
+        first = os.environ.get("COMPOSE_FILE", "").split(os.pathsep)[0]
+        folder = (self.file or Path(first or COMPOSE_FILE)).resolve().parent
+        return f"{_LABEL}project.working_dir={folder}"
+
+
+@dataclass(frozen=True, slots=True)
+class Container:
+    """A node's container, as `docker inspect` reports it."""
+
+    id: str
+    project: str
+    service: str
+    """The node's name."""
+    status: str
+    """running, paused, exited, ..."""
+    exit_code: int
+    addresses: dict[str, str] = field(default_factory=dict[str, str])
+    """The IP address in each network. It is empty while the container does not run."""
+    published: str | None = None
+    """The `host:port` at which the client port is published on this machine."""
+
+
+@dataclass(frozen=True, slots=True)
+class Network:
+    """The network that the nodes share."""
+
+    name: str
+    bridge: str
+    """The bridge device on the Docker host."""
+
+
+def docker(*arguments: str) -> str:
+    """Run `docker` and return its output as text. Raises LocalError with its error message."""
+    return docker_bytes(*arguments).decode(errors="replace")
+
+
+def docker_bytes(*arguments: str) -> bytes:
+    """Run `docker` and return its output. Raises LocalError with its error message."""
+    tool = shutil.which("docker")
+    if tool is None:
+        raise LocalError("--compose needs the `docker` command, which is not found")
+    result = subprocess.run(  # noqa: S603  no shell
+        [tool, *arguments], capture_output=True, check=False, stdin=subprocess.DEVNULL
+    )
+    if result.returncode != 0:
+        words = " ".join(result.stderr.decode(errors="replace").split())
+        raise LocalError(
+            f"`docker {shlex.join(arguments[:2])}` failed: {words or result.returncode}"
+        )
+    return result.stdout
+
+
+def find_nodes(project: Project) -> dict[str, Container]:
+    """Return the nodes' containers, sorted by name. Raises LocalError if there are none."""
+    found = docker(
+        *("ps", "--all", "--quiet", "--no-trunc"),
+        *("--filter", f"label={project.label}", "--filter", f"label={_LABEL}oneoff=False"),
+    ).split()
+    lines = docker("inspect", "--format", _INSPECT_FORMAT, *found).splitlines() if found else []
+    nodes = [node for node in map(_container, lines) if _NODE.fullmatch(node.service)]
+    projects = sorted({node.project for node in nodes})
+    if not nodes:
+        where = project.label.removeprefix(_LABEL)
+        raise LocalError(
+            f"no nodes of a compose project here ({where}); start them with `docker compose up`, "
+            "or name another with --project or --file"
+        )
+    if len(projects) > 1:
+        raise LocalError(f"which project? name one of {', '.join(projects)} with --project")
+    return {node.service: node for node in sorted(nodes, key=lambda node: node.service)}
+
+
+def find_network(project: str) -> Network:
+    """Return the nodes' network in the named project. Raises LocalError."""
+    listed = docker(
+        *("network", "ls", "--no-trunc", "--filter", f"label={_LABEL}project={project}"),
+        *("--format", f'{{{{.ID}}}}\t{{{{.Name}}}}\t{{{{.Label "{_LABEL}network"}}}}'),
+    )
+    networks = [line.split("\t") for line in listed.splitlines()]
+    matching = [each for each in networks if each[2] == _NETWORK] or networks
+    if len(matching) != 1:
+        raise LocalError(f"the project {project} has no network that is called {_NETWORK}")
+    identity, name, _ = matching[0]
+    option = '{{index .Options "com.docker.network.bridge.name"}}'
+    bridge = docker("network", "inspect", "--format", option, identity).strip()
+    return Network(name, bridge or f"br-{identity[:12]}")
+
+
+def _container(line: str) -> Container:
+    identity, project, service, status, exit_code, networks, published = line.split("\t")
+    addresses = {each.partition("=")[0]: each.partition("=")[2] for each in networks.split()}
+    port = next(iter(published.split()), None)
+    return Container(identity, project, service, status, int(exit_code), addresses, port)
+
+
+CHAIN = "QUORATE-CHAOS-COMPOSE"
+_DEVICES = Path("/sys/class/net")
+_FILTERED = Path("/proc/sys/net/bridge/bridge-nf-call-iptables")
+_RULE = re.compile(r"-i (?P<device>\S+) .*--comment (?P<one>\w+)-(?P<other>\w+)")
+_ISOLATE_HINT = "cut one node off from all the others instead: `partition NODE`"
+
+
+class Bridge:
+    """The bridge `device` of the nodes' network. Methods raise LocalError."""
+
+    def __init__(self, device: str) -> None:
+        self._device = device
+        self._chain = Chain(CHAIN, "DOCKER-USER")
+
+    def cut(self, ends: Mapping[str, str]) -> None:
+        """Drop the traffic between two nodes. `ends` maps their names to their addresses."""
+        if not (_DEVICES / self._device).exists():
+            raise LocalError(
+                "the containers' network is not on this machine, or is not visible from here;"
+                f" {_ISOLATE_HINT}"
+            )
+        if not (_FILTERED.exists() and _FILTERED.read_text().strip() == "1"):
+            raise LocalError(
+                "iptables does not see bridged traffic on this machine (enable that with"
+                f" `modprobe br_netfilter`); {_ISOLATE_HINT}"
+            )
+        one, other = sorted(ends)
+        there, back = (ends[one], ends[other]), (ends[other], ends[one])
+        self._chain.add(self._rule((one, other), *each) for each in (there, back))
+
+    def join(self) -> None:
+        """Remove the rules of this bridge and of bridges that no longer exist."""
+        if not has_iptables():
+            return
+        rules = self._chain.rules()
+        gone = [rule for rule in rules if not (_DEVICES / _device_of(rule)).exists()]
+        own = [rule for rule in rules if _device_of(rule) == self._device]
+        self._chain.remove([*gone, *own])
+
+    def cut_pairs(self) -> list[Pair]:
+        """Return which of the nodes are cut off from each other."""
+        if not has_iptables():
+            return []
+        matches = [_RULE.search(rule) for rule in self._chain.rules()]
+        return sorted(
+            {(m["one"], m["other"]) for m in matches if m and m["device"] == self._device}
+        )
+
+    def _rule(self, nodes: Pair, source: str, destination: str) -> str:
+        where = f"-i {self._device} -o {self._device}"
+        comment = "-m comment --comment " + "-".join(nodes)
+        return f"-s {source}/32 -d {destination}/32 {where} {comment}"
+
+
+def _device_of(rule: str) -> str:
+    match = _RULE.search(rule)
+    return match["device"] if match else ""
+
+
+_CA = "/var/lib/quorate/node/ca.pem"  # in a node's container
+_KILLED = 137  # the exit code of a container that SIGKILL ended
+_STATES: dict[str, State] = {"running": "running", "paused": "paused"}
+
+
+class ComposeTarget:
+    """A `ChaosTarget` of containers. `heal_command` is quoted in messages."""
+
+    def __init__(self, project: Project, heal_command: str) -> None:
+        self._project = project
+        self._heal_command = heal_command
+        self.names = list(find_nodes(project))
+
+    def profile(self) -> Profile:
+        """Return a profile that reaches the nodes from this machine. Raises LocalError."""
+        nodes = self._nodes()
+        reached = {name: node.published for name, node in nodes.items()}
+        published = tuple(Node(name, where) for name, where in reached.items() if where)
+        if not published:
+            raise LocalError("no node's port for voters is published on this machine")
+        packed = docker_bytes("cp", f"{next(iter(nodes.values())).id}:{_CA}", "-")
+        with tarfile.open(fileobj=io.BytesIO(packed)) as archive:
+            member = archive.extractfile(archive.next() or "")
+            ca = b"" if member is None else member.read()
+        return Profile(published, ca=ca)
+
+    def check_running(self) -> None:
+        if all(node.status not in _STATES for node in self._nodes().values()):
+            raise LocalError(f"no node runs; start them with `{self._command('up', '--detach')}`")
+
+    def kill(self, name: str) -> Fault:
+        docker("kill", self._live_container(name).id)
+        start = self._command("start", name)
+        follows = f"no restart policy brings it back: `{start}` does, or: {self._heal_command}"
+        return Fault("kill", (name,), f"killed {name}", follows)
+
+    def pause(self, name: str) -> Fault:
+        container = self._live_container(name)
+        if container.status != "paused":
+            docker("pause", container.id)
+        follows = f"it answers nothing and keeps its connections until: {self._heal_command}"
+        return Fault("pause", (name,), f"paused {name}", follows)
+
+    def cut(self, one: str, other: str) -> Fault:
+        network = self._network()
+        ends = {
+            name: self._live_container(name).addresses.get(network.name) or ""
+            for name in (one, other)
+        }
+        for name, address in ends.items():
+            if not address:
+                raise NotDone(f"{name} is cut off from all the others already; nothing was done")
+        Bridge(network.bridge).cut(ends)
+        follows = f"clients reach all nodes as before; the cut stays until: {self._heal_command}"
+        return Fault("partition", (one, other), f"cut {one} off from {other}", follows)
+
+    def cut_off(self, name: str) -> Fault:
+        """Disconnect a container from the nodes' network."""
+        network, container = self._network(), self._nodes()[name]
+        if network.name in container.addresses:
+            docker("network", "disconnect", network.name, container.id)
+        follows = f"it is cut off from clients, too, until: {self._heal_command}"
+        return Fault("partition", (name,), f"cut {name} off from all the others", follows)
+
+    def heal(self) -> Repair:
+        """Unpause and reconnect containers, and start killed ones, which Docker does not."""
+        network, nodes = self._network(), self._nodes()
+        paused = [name for name, node in nodes.items() if node.status == "paused"]
+        for name in paused:
+            docker("unpause", nodes[name].id)
+        isolated = [name for name, node in nodes.items() if network.name not in node.addresses]
+        for name in isolated:
+            docker("network", "connect", "--alias", name, network.name, nodes[name].id)
+        killed = [name for name, node in nodes.items() if _was_killed(node)]
+        for name in killed:
+            docker("start", nodes[name].id)
+        bridge, unknown = Bridge(network.bridge), None
+        joined = [(name, ALL_OTHERS) for name in isolated]
+        try:
+            joined += bridge.cut_pairs()
+            bridge.join()
+        except LocalError as error:
+            unknown = f"partitions between two nodes were not checked: {error}"
+        return Repair(tuple(paused), tuple(killed), tuple(joined), unknown)
+
+    def states(self) -> Sequence[NodeState]:
+        network, nodes = self._network(), self._nodes()
+        isolated = {name for name, node in nodes.items() if network.name not in node.addresses}
+        cut = [pair for pair in combinations(self.names, 2) if not isolated.isdisjoint(pair)]
+        seen = True
+        try:
+            cut += Bridge(network.bridge).cut_pairs()
+        except LocalError:
+            seen = False
+        return [
+            NodeState(
+                name,
+                _STATES.get(node.status, "down"),
+                partners(name, cut) if seen or name in isolated else None,
+            )
+            for name, node in nodes.items()
+        ]
+
+    def _nodes(self) -> dict[str, Container]:
+        return find_nodes(self._project)
+
+    def _network(self) -> Network:
+        return find_network(next(iter(self._nodes().values())).project)
+
+    def _live_container(self, name: str) -> Container:
+        container = self._nodes()[name]
+        if container.status not in _STATES:
+            raise NotDone(f"{name} is down already ({container.status}); nothing was done")
+        return container
+
+    def _command(self, *words: str) -> str:
+        return shlex.join(["docker", "compose", *self._project.flags, *words])
+
+
+def _was_killed(node: Container) -> bool:
+    return node.status == "exited" and node.exit_code == _KILLED

@@ -1,0 +1,166 @@
+"""Parts that the demos share: free ports, the display, the ledger, and killing the leader."""
+
+import asyncio
+import random
+import socket
+from collections import Counter
+from collections.abc import Callable
+from contextlib import AbstractContextManager, ExitStack
+from pathlib import Path
+from typing import Protocol
+
+from quorate_client import AsyncClient, LocalError, Profile, QuorateError
+from quorate_operations.processes.spawn import wait_first
+from quorate_operations.provision import NodePlan, Plan, provision
+from quorate_operations.supervisor.events import POLL_S, Died, Event, Started, leader_of
+from quorate_operations.supervisor.run import Supervisor
+
+HOST = "127.0.0.1"
+# Below the ephemeral range, so that no outgoing connection takes a port before it is used.
+FIRST_PORT, LAST_PORT = 20_000, 32_000
+_TRIES = 1000
+
+
+def plan_on_free_ports(nodes: int) -> Plan:
+    """Plan a local cluster with TLS. Raises LocalError if there are too few free ports."""
+    ports = iter(free_ports(3 * nodes))
+    return Plan(
+        nodes=tuple(
+            NodePlan(f"n{number + 1}", HOST, next(ports), next(ports), next(ports))
+            for number in range(nodes)
+        ),
+        lab=False,
+        voters_create=True,
+    )
+
+
+def free_ports(count: int) -> list[int]:
+    """Find `count` different ports that can be bound now. Raises LocalError if it cannot."""
+    found: list[int] = []
+    with ExitStack() as held:
+        for _ in range(_TRIES):
+            if len(found) == count:
+                return found
+            port = random.randrange(FIRST_PORT, LAST_PORT)  # noqa: S311  no secret
+            listener = held.enter_context(socket.socket())
+            try:
+                listener.bind((HOST, port))
+            except OSError:
+                continue
+            found.append(port)
+    raise LocalError(f"no {count} free ports in {FIRST_PORT}..{LAST_PORT}")
+
+
+class Display(Protocol):
+    """Shows a demo's progress."""
+
+    def show(self, line: str, *, style: str = "") -> None:
+        """Print a line. `style` is a colour, or empty."""
+        ...
+
+    def part(self, title: str, total: int) -> AbstractContextManager[Callable[[int], None]]:
+        """Show a progress bar of `total` steps. It yields a function that sets the steps done."""
+        ...
+
+    async def follow(self, done: Callable[[], int], show: Callable[[int], None]) -> None:
+        """Call `show(done())` periodically, until cancelled."""
+        ...
+
+
+class Ledger:
+    """The outcomes that the voters received, counted independently of the cluster.
+
+    `acknowledged` counts by choice, `rejected` by reason, and `not_cast` by definite error.
+    `unknown` counts the ballots whose outcome was never resolved.
+    """
+
+    def __init__(self) -> None:
+        self.acknowledged: Counter[str] = Counter()
+        self.rejected: Counter[str] = Counter()
+        self.not_cast: Counter[str] = Counter()
+        self.unknown = 0
+        self.longest_wait_s = 0.0
+        self._changed = asyncio.Event()
+
+    @property
+    def settled(self) -> int:
+        """The number of voters who have an outcome or have given up."""
+        answered = self.acknowledged.total() + self.rejected.total()
+        return answered + self.not_cast.total() + self.unknown
+
+    def no_answer(self, error: str, *, indefinite: bool) -> None:
+        """Record that a voter gave up. `indefinite` means that the ballot may be counted."""
+        if indefinite:
+            self.unknown += 1
+        else:
+            self.not_cast[error] += 1
+
+    def settle(self, waited_s: float) -> None:
+        """Record that a voter is done after `waited_s` seconds, and wake the waiters."""
+        self.longest_wait_s = max(self.longest_wait_s, waited_s)
+        self._changed.set()
+        self._changed = asyncio.Event()
+
+    async def reached(self, count: int) -> None:
+        """Wait until `count` voters are done."""
+        while self.settled < count:
+            await self._changed.wait()
+
+
+async def kill_leader(
+    profile: Profile, supervisor: Supervisor, ledger: Ledger, voters: int, stage: Display
+) -> str:
+    """Kill the leader after a third of the ballots, restart it at two thirds, and return it."""
+    await ledger.reached(max(1, voters // 3))
+    leader = await _leader(profile)
+    supervisor.kill(leader)
+    stage.show(f"killed the leader, {leader}, with SIGKILL", style="yellow")
+    try:
+        await ledger.reached(max(1, 2 * voters // 3))
+    finally:
+        supervisor.release(leader)
+    return leader
+
+
+async def _leader(profile: Profile) -> str:
+    """Return the leader's name, waiting for one if necessary."""
+    async with AsyncClient(profile) as client:
+        while True:
+            try:
+                leader = leader_of(await client.cluster_status())
+            except QuorateError:
+                leader = None
+            if leader is not None:
+                return leader.name
+            await asyncio.sleep(POLL_S)
+
+
+NODES = 3
+ELECTION = "demo"
+READY_WITHIN_S = 60.0
+
+
+class Demo:
+    """A demo on a new cluster in `directory`. Subclasses `hold` the election."""
+
+    def __init__(self, directory: Path, stage: Display) -> None:
+        provision(directory, plan_on_free_ports(NODES))
+        self.profile = Profile.load(directory)
+        self._folder, self._stage = directory, stage
+        self._quiet = True  # about nodes that start, until all have started once
+
+    async def run(self) -> None:
+        """Start the nodes, hold the election, and stop them."""
+        async with Supervisor(
+            self._folder, self.profile, self.note, restart=True, needed=NODES
+        ) as supervisor:
+            await wait_first(self.hold(supervisor), supervisor.failed())
+
+    def note(self, event: Event) -> None:
+        """Show node deaths and restarts."""
+        if isinstance(event, Died) or (isinstance(event, Started) and not self._quiet):
+            self._stage.show(event.line, style=event.style)
+
+    async def hold(self, supervisor: Supervisor) -> None:
+        """Hold the election on the running nodes."""
+        raise NotImplementedError

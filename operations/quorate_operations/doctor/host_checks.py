@@ -1,0 +1,347 @@
+"""Checks of this machine: permissions, disks, file descriptors, clock, ports and node data."""
+
+import ctypes
+import errno
+import json
+import os
+import resource
+import shlex
+import socket
+import stat
+import subprocess
+import tempfile
+import time
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
+from math import ceil
+from pathlib import Path
+from typing import Any
+
+from quorate_common.address import parse_address
+from quorate_common.files.writing import LOST_AND_FOUND
+from quorate_operations.cluster_folder import NODES, SECRET
+from quorate_operations.doctor.model import (
+    Finding,
+    NodeFolder,
+    Target,
+    command,
+    fact,
+    not_applicable,
+    problem,
+    skipped,
+    skipped_elsewhere,
+    warning,
+)
+from quorate_operations.processes.process_table import examine_command
+from quorate_operations.supervisor.preflight import user_name
+
+_PRIVATE = ("*.key", "**/*.key", f"**/{SECRET}", "archives/*.tar.gz")
+_OPEN, _WRITABLE = 0o077, 0o022
+_READ_BY_ALL = (".pem", ".toml", ".service")
+
+
+def check_files(target: Target) -> Iterator[Finding]:
+    """Check permissions and owners."""
+    yield from skipped_elsewhere("files on other machines", target.elsewhere)
+    folder = target.folder
+    private = sorted({path for pattern in _PRIVATE for path in folder.glob(pattern)})
+    if exposed := [path for path in private if _mode(path) & _OPEN]:
+        yield problem(
+            "secrets-exposed",
+            exposed[0],
+            f"others on this machine can read it{_and_more(exposed)}: it is secret",
+            shlex.join(["chmod", "600", *map(str, exposed)]),
+        )
+    folders = [folder, *(node.path for node in target.nodes), *(n.data for n in target.here)]
+    if writable := [each for each in dict.fromkeys(folders) if _mode(each) & _WRITABLE]:
+        yield problem(
+            "folder-writable",
+            writable[0],
+            f"others on this machine can change what is in it{_and_more(writable)}",
+            shlex.join(["chmod", "go-w", *map(str, writable)]),
+        )
+    for each in (folder / NODES, *(node.path for node in target.nodes)):
+        if each.exists() and not os.access(each, os.R_OK | os.X_OK):
+            what = "this user can't read it, so its contents were not checked"
+            yield problem("unreadable", each, what, "run the doctor as its owner, or as root")
+    for node in target.here:
+        yield from _foreign_files(node)
+
+
+def _foreign_files(node: NodeFolder) -> Iterator[Finding]:
+    """Find files in a node's folder that another user, usually root, has left."""
+    owner = node.path.stat().st_uid
+    foreign = [
+        path
+        for path in (*node.path.glob("*"), *node.data.glob("*"))
+        if path.name != LOST_AND_FOUND
+        and path.suffix not in _READ_BY_ALL
+        and _owner(path) not in (owner, None)
+    ]
+    if foreign and owner != 0:
+        whose, user = user_name(foreign[0].lstat().st_uid), user_name(owner)
+        yield problem(
+            "files-of-another-user",
+            node.name,
+            f"{foreign[0]} belongs to {whose}{_and_more(foreign)}; its node runs as {user}",
+            shlex.join(["sudo", "chown", "-R", user, str(node.path.absolute())]),
+        )
+
+
+def _and_more(paths: Sequence[Path]) -> str:
+    return f" (and {len(paths) - 1} more)" if len(paths) > 1 else ""
+
+
+def _mode(path: Path) -> int:
+    try:
+        return stat.S_IMODE(path.stat().st_mode)
+    except OSError:  # removed, or a broken link
+        return 0
+
+
+def _owner(path: Path) -> int | None:
+    try:
+        return os.lstat(path).st_uid
+    except OSError:
+        return None
+
+
+# The same thresholds as the alerts in deploy/prometheus.
+LOW_DISK_BYTES, SLOW_SYNC_S = 1_000_000_000, 0.1
+FULL_DISK_BYTES = 100_000_000
+MAX_DESCRIPTOR_USE = 0.8
+_MIN_DESCRIPTOR_LIMIT = 4096  # a node gives a quarter of them to voters, and allows 1000
+_UNLIMITED = 2**62
+_RAISE_LIMIT = (
+    "raise the limit: LimitNOFILE= of its service, or `ulimit -Hn` where `quorate up` starts"
+)
+_SYNCS, _SYNCING_S, _RECORD = 100, 2.0, bytes(4096)
+_UNSYNCHRONISED = 5  # TIME_ERROR of adjtimex(2)
+_TIMEX_BYTES = 512  # more than the structure has on any machine
+
+
+def check_disks(target: Target) -> Iterator[Finding]:
+    """Check the free space and sync latency of each disk that holds node data."""
+    yield from skipped_elsewhere("disks", target.elsewhere)
+    seen: set[int] = set()
+    for node in target.here:
+        folder = next(path for path in (node.data, *node.data.parents) if path.is_dir())
+        device = folder.stat().st_dev
+        if device not in seen:
+            seen.add(device)
+            yield from _free_space(node, folder)
+            yield from _sync_latency(node, folder)
+
+
+def _free_space(node: NodeFolder, folder: Path) -> Iterator[Finding]:
+    disk = os.statvfs(folder)
+    free = disk.f_bavail * disk.f_frsize
+    if free < LOW_DISK_BYTES:
+        what = (
+            f"only {free // 1_000_000:,} MB are free on the disk of {folder}; the node stops when"
+            " it is full"
+        )
+        found = problem if free < FULL_DISK_BYTES else warning
+        yield found(
+            "disk-full", node.name, what, "free some space, or move the data to a larger disk"
+        )
+    else:
+        yield fact("disk-room", folder, f"{free / 1e9:,.0f} GB are free")
+
+
+def _sync_latency(node: NodeFolder, folder: Path) -> Iterator[Finding]:
+    """Measure sync latency by writing like a node to an anonymous temporary file."""
+    took: list[float] = []
+    end = time.monotonic() + _SYNCING_S
+    with suppress(OSError), tempfile.TemporaryFile(dir=folder, buffering=0) as file:
+        while len(took) < _SYNCS and (begin := time.monotonic()) < end:
+            file.write(_RECORD)
+            os.fdatasync(file.fileno())
+            took.append(time.monotonic() - begin)
+    if not took:
+        yield skipped("disks", f"the speed was not measured: nothing can be written in {folder}")
+        return
+    slow = sorted(took)[ceil(0.99 * len(took)) - 1]
+    yield fact("disk-speed", folder, f"99 of 100 syncs take {slow * 1000:.1f} ms or less")
+    if slow > SLOW_SYNC_S:
+        yield warning(
+            "disk-slow",
+            node.name,
+            f"one sync in a hundred takes {slow:.2f} s on the disk of {folder}; ballots wait for"
+            " it",
+            "check what else uses the disk (iostat -x 1); use an SSD, not a network share",
+        )
+
+
+def check_descriptors(target: Target) -> Iterator[Finding]:
+    """Check the file descriptor limits of running nodes, and of those this shell would start."""
+    yield from skipped_elsewhere("limits", target.elsewhere)
+    for node in target.here:
+        if node.pid is None:
+            if target.distributed:
+                yield skipped("limits", f"{node.name} is not running")
+        elif (descriptors := _descriptors(node.pid)) is None:
+            yield skipped("limits", f"this user may not inspect the process of {node.name}")
+        else:
+            limit, used = descriptors
+            if used > MAX_DESCRIPTOR_USE * limit:
+                what = f"{used} of its {limit} descriptors are in use: callers will be refused"
+                yield problem("descriptors", node.name, what, _RAISE_LIMIT)
+            else:
+                yield from _low_limit(node.name, limit)
+    if not target.distributed and any(node.pid is None for node in target.here):
+        _, limit = resource.getrlimit(resource.RLIMIT_NOFILE)
+        yield from _low_limit(
+            "this shell", _UNLIMITED if limit == resource.RLIM_INFINITY else limit
+        )
+
+
+def _low_limit(where: str, limit: int) -> Iterator[Finding]:
+    if limit < _MIN_DESCRIPTOR_LIMIT:
+        what = (
+            f"a node may open only {limit} files and connections, which limits the voters it can"
+            " serve"
+        )
+        yield warning("descriptors", where, what, _RAISE_LIMIT)
+
+
+def _descriptors(pid: int) -> tuple[int, int] | None:
+    """Return a process's descriptor limit and use, or None if they are not visible."""
+    process = Path("/proc") / str(pid)
+    with suppress(OSError, ValueError, StopIteration):
+        limits = (process / "limits").read_text().splitlines()
+        line = next(line for line in limits if line.startswith("Max open files"))
+        return int(line.split()[3]), len(list((process / "fd").iterdir()))
+    return None
+
+
+def check_clock(target: Target) -> Iterator[Finding]:
+    """Check that the clock is synchronized, unless all nodes share this machine."""
+    yield from skipped_elsewhere("clock", target.elsewhere)
+    if not target.here:
+        return
+    if not target.distributed:
+        yield not_applicable("clock", "all nodes share this machine's clock")
+    elif (state := _clock_state()) < 0:
+        yield skipped("clock", "the kernel does not say whether it is synchronised")
+    elif state == _UNSYNCHRONISED:
+        yield warning(
+            "clock-unkept",
+            "this machine",
+            "its clock is not synchronised; a node takes no ballots once it is 2 s off",
+            "timedatectl set-ntp true",
+        )
+
+
+def _clock_state() -> int:
+    """Return the result of adjtimex(2), or -1 if it is unavailable."""
+    buffer = ctypes.create_string_buffer(_TIMEX_BYTES)  # modes = 0 only queries
+    try:
+        return int(ctypes.CDLL(None).adjtimex(buffer))
+    except (OSError, AttributeError):
+        return -1
+
+
+def check_ports(target: Target) -> Iterator[Finding]:
+    """Check that each stopped local node could bind its ports."""
+    yield from skipped_elsewhere("ports", target.elsewhere)
+    if target.here and all(node.pid is not None for node in target.here):
+        yield not_applicable("ports", "the nodes here are running and hold their ports")
+    for node in target.here:
+        if node.pid is None:
+            yield from _ports(node)
+
+
+def _ports(node: NodeFolder) -> Iterator[Finding]:
+    if not node.section("listen"):
+        yield skipped("ports", f"the settings of {node.name} name none")
+    for kind, address in node.section("listen").items():
+        try:
+            host, port = parse_address(str(address))
+            error = _bind_errno(host, port)
+        except ValueError:
+            yield skipped("ports", f"the {kind} address of {node.name} is not valid")
+            continue
+        where = f"{address}, its {kind} port"
+        if error == errno.EADDRINUSE:
+            what, todo = f"another program listens at {where}", f"ss -ltnp 'sport = :{port}'"
+            yield problem("port-taken", node.name, what, todo)
+        elif error == errno.EADDRNOTAVAIL:
+            what = f"this machine does not have the address of {where}"
+            yield problem("address-missing", node.name, what, "ip address")
+        elif error == errno.EACCES:
+            what = f"only root may listen at {where}, because the port is below 1024"
+            todo = "docs/operations/install.md says how, or choose another in [listen]"
+            yield problem("port-forbidden", node.name, what, todo)
+        elif error == errno.ENOENT:
+            what = f"the host name does not resolve in {where}"
+            yield problem("address-unknown", node.name, what, f"getent hosts {host}")
+        elif error:
+            yield skipped("ports", f"{where}, of {node.name}: {os.strerror(error)}")
+
+
+def _bind_errno(host: str, port: int) -> int:
+    """Return the errno of binding an address, or 0 on success."""
+    try:
+        found = socket.getaddrinfo(host, port, type=socket.SOCK_STREAM)
+    except socket.gaierror:
+        return errno.ENOENT
+    for family, kind, protocol, _, where in found:
+        with socket.socket(family, kind, protocol) as probe:
+            # Like a server, ignore connections in TIME_WAIT.
+            probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+            if family == socket.AF_INET6:  # [::] needs the port on IPv4 as well
+                probe.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_V6ONLY, host != "::")
+            try:
+                probe.bind(where)
+            except OSError as error:
+                return error.errno or errno.EADDRNOTAVAIL
+    return 0
+
+
+EXAMINE_TIMEOUT_S = 6.5
+
+
+def check_folders(target: Target) -> Iterator[Finding]:
+    """Have `quorate-node examine` check each node's settings, certificates and data."""
+    yield from skipped_elsewhere("nodes", target.elsewhere)
+    nodes = {str(node.path): node for node in target.nodes}
+    if not nodes:
+        return
+    line = examine_command([node.path for node in target.nodes])
+    stderr = ""
+    try:
+        result = subprocess.run(line, capture_output=True, check=False, timeout=EXAMINE_TIMEOUT_S)  # noqa: S603  no shell
+        stdout, stderr = result.stdout, result.stderr.decode(errors="replace")
+    except subprocess.TimeoutExpired as late:
+        stdout = late.stdout or b""
+    answers: list[Mapping[str, Any]] = [json.loads(each) for each in stdout.splitlines()]
+    for answer in answers:
+        yield from _findings(target, nodes[answer["folder"]], answer)
+    if stderr:
+        what = f"quorate-node fails: {stderr.strip().splitlines()[-1]}"
+        yield problem("program", "this machine", what, "reinstall Quorate")
+        return
+    read = {answer["folder"] for answer in answers if answer["subject"] == "data"}
+    for node in target.here:
+        if str(node.path) not in read:
+            todo = command("node", "check", node.path)
+            yield warning("data-unread", node.name, "its data could not be read in time", todo)
+
+
+def _is_empty(folder: Path) -> bool:
+    return all(path.name == LOST_AND_FOUND for path in folder.glob("*"))
+
+
+def _findings(target: Target, node: NodeFolder, answer: Mapping[str, Any]) -> Iterator[Finding]:
+    if answer["subject"] == "settings":
+        yield from (problem("settings", node.name, error) for error in answer["problems"])
+    elif node.here and answer["problems"] and _is_empty(node.data):
+        what = f"{node.data} is empty: is its disk mounted? If it was lost, let it catch up"
+        todo = f"quorate-node replace --config {shlex.quote(str(node.config))}"
+        if target.is_cluster_folder:
+            todo = command("up", target.folder, "--replace", node.name)
+        yield problem("data-lost", node.name, what, todo)
+    elif node.here:
+        todo = command("node", "check", node.path)
+        yield from (problem("data", node.name, error, todo) for error in answer["problems"])

@@ -1,0 +1,410 @@
+"""Adding, removing, moving and replacing members from the cluster's folder.
+
+Rule 1: every check that can refuse a change runs before anything is changed.
+Rule 2: the cluster decides first. Then the node's folder and the client profile are updated.
+
+A sealed election names the nodes that sign for it, and needs a majority of them until it is final.
+Neither a later member nor a new disk without the old receipt key can stand in for them.
+"""
+
+import datetime as dt
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
+from pathlib import Path
+from typing import cast
+
+from quorate_client import (
+    Client,
+    LocalError,
+    Profile,
+    Purpose,
+    PutMember,
+    PutMemberOutcome,
+    RemoveMemberOutcome,
+)
+from quorate_client.api.audit_log import load_authorities
+from quorate_client.files.io import read_toml
+from quorate_client.status_check import cross_check
+from quorate_common.files.staging import NewContent
+from quorate_office.sealed.signers import SigningNodes
+from quorate_operations.cluster_folder import (
+    FORMER,
+    PROFILE,
+    SETTINGS,
+    check_writable,
+    replace_files,
+    to_toml,
+)
+from quorate_operations.members.new_node import (
+    add_node,
+    all_on_host,
+    generate_files,
+    known_nodes,
+    local_settings,
+    plan_new_node,
+)
+from quorate_operations.pki import inventory
+from quorate_operations.pki.inventory import unfinished_sealed_elections
+from quorate_operations.pki.issue import issue_node, load_signing_keys
+from quorate_operations.pki.store import NODE_CERTIFICATE, CertificateStore
+from quorate_operations.processes.process_table import lock_holder
+from quorate_operations.provision.plan import METRICS, NodePlan
+from quorate_operations.supervisor.preflight import LOCK_FILE
+from quorate_proto.v1.cluster_pb2 import NodeStatus
+from quorate_proto.v1.members_pb2 import Member
+from quorate_record.formats.definition import Definition
+
+
+def member_settings(member: Member) -> Mapping[str, str]:
+    """Return a member's `[[members]]` entry for `node.toml`."""
+    officer = {"officer": member.officer_endpoint} if member.officer_endpoint else {}
+    return {
+        "name": member.name,
+        "client": member.client_endpoint,
+        **officer,
+        "peer": member.peer_endpoint,
+    }
+
+
+def update_profile(directory: Path, members: Sequence[Member], *, moved: str = "") -> None:
+    """Make the client profile list exactly these members. Raises LocalError.
+
+    Addresses in the profile are kept, because clients may reach the cluster by other routes. The
+    exception is the member named `moved`.
+    """
+    file = directory / PROFILE
+    profile = read_toml(file)
+    known = {node["name"]: node for node in profile["nodes"] if node["name"] != moved}
+    listed = [member_settings(member) for member in members]
+    nodes = [
+        known.get(each["name"], {kind: at for kind, at in each.items() if kind != "peer"})
+        for each in listed
+    ]
+    if nodes != profile["nodes"]:
+        replace_files([NewContent(file, to_toml({**profile, "nodes": nodes}))])
+
+
+def update_moved_node(
+    directory: Path, node: NodePlan, settings: Mapping[str, object], members: Sequence[Member]
+) -> tuple[Path, ...]:
+    """Update a moved node's listeners, and add its new hosts to its certificate.
+
+    Its other `settings` are kept. Returns the files to copy to its machine. Raises LocalError.
+    """
+    issue_node(directory, node.name, node.hosts, dt.datetime.now(dt.UTC))
+    listen = dict(cast(Mapping[str, str], settings["listen"]))
+    listen |= {kind: at for kind, at in node.listening.items() if kind != METRICS}
+    new = {**settings, "listen": listen, "members": list(map(member_settings, members))}
+    folder = directory / "nodes" / node.name
+    replace_files([NewContent(folder / SETTINGS, to_toml(new))])
+    return tuple(folder / file for file in ("node.key", NODE_CERTIFICATE, SETTINGS))
+
+
+def signing_nodes(
+    client: Client, members: Sequence[NodeStatus], ca: bytes | None = None
+) -> list[SigningNodes]:
+    """Return the nodes that can sign for each unfinished sealed election.
+
+    `ca` is the profile's, with which an election from before a restore is recognised.
+    Raises QuorateError if the cluster does not answer, LocalError without an officer's certificate.
+    """
+    elections = unfinished_sealed_elections(client)
+    if elections and not any(member.receipt_key for member in members):
+        raise LocalError("nodes report their receipt keys only to officers")
+    authorities = load_authorities(ca)
+    return [SigningNodes.of(definition, members, authorities) for definition in elections]
+
+
+def check_removable(
+    name: str, elections: Sequence[Definition], profile: Profile, client: Client
+) -> None:
+    """Raise LocalError if removing a member leaves an election with too few signing nodes."""
+    affected = [each for each in elections if any(node.name == name for node in each.nodes)]
+    if not affected:
+        return
+    status = cross_check(
+        profile, client.cluster_status(), Client.cluster_status, lambda it: it.nodes
+    )
+    keys = {node.name: node.receipt_key for node in status.nodes}
+    for each in affected:
+        signing = {node.name for node in each.nodes if keys.get(node.name) == node.key}
+        may_sign = name in signing or not keys.get(name)  # a node that is down may return
+        if may_sign and len(signing - {name}) < each.majority:
+            raise LocalError(
+                f"without {name}, {each.title!r} could not be finished: it is sealed, and needs"
+                f" {each.majority} of {_names(each)} with their receipt keys. Wait until it is"
+                " final or annulled; to remove the member anyway: --force sealed-election"
+            )
+
+
+def needs(elections: Sequence[Definition], members: Sequence[str]) -> Iterator[str]:
+    """Yield a warning for each election whose signing nodes differ from the members."""
+    for each in elections:
+        named = [node.name for node in each.nodes]
+        if set(named) != set(members):
+            left = ", ".join(name for name in named if name in members) or "none"
+            yield (
+                f"but {each.title!r} is sealed: until it is final it needs {each.majority} of the"
+                f" nodes that it names, of which these are members: {left}"
+            )
+
+
+def receipt_key_warnings(name: str, elections: Sequence[Definition]) -> Iterator[str]:
+    """Yield a warning for each election that needs the receipt key of a replaced member."""
+    for each in elections:
+        if any(node.name == name for node in each.nodes):
+            yield (
+                f"but {each.title!r} is sealed, and needs {each.majority} of {_names(each)} with"
+                " their receipt keys: run `quorate node import-receipt-key` before the node"
+                " starts"
+            )
+
+
+def _names(election: Definition) -> str:
+    return ", ".join(node.name for node in election.nodes)
+
+
+_WORDS = ("none", "one", "two", "three", "four", "five", "six", "seven")
+_NEXT = {2: "third", 4: "fifth", 6: "seventh", 8: "ninth"}  # else 11th, 13th, 15th
+
+
+@dataclass(frozen=True, slots=True)
+class FaultTolerance:
+    """How many members may fail at once: `now`, and once all members are up and voting."""
+
+    members: int
+    once_complete: int
+    now: int
+    """Negative if there is no majority, so that no ballot is accepted."""
+    summary: str
+
+
+def fault_tolerance(members: Sequence[Member]) -> FaultTolerance:
+    """Return the fault tolerance of a cluster with these members, which may include learners."""
+    count = len(members)
+    most = (count - 1) // 2
+    voters = [member for member in members if not member.learner]
+    now = sum(member.counts for member in voters) - (len(voters) // 2 + 1)
+    words = f"{count} member{'s' if count > 1 else ''}: {in_words(most)} may fail{_advice(count)}"
+    return FaultTolerance(count, most, now, words)
+
+
+def in_words(count: int) -> str:
+    """Spell out a number of tolerated failures."""
+    return _WORDS[count]
+
+
+def _advice(count: int) -> str:
+    """Return advice on a better number of members, or ""."""
+    if count == 1:
+        return "; add two"
+    if count % 2:
+        return ""
+    more = f"; add a {_NEXT.get(count, f'{count + 1}th')}"
+    return more if not (count - 1) // 2 else f"{more} or remove one"
+
+
+@dataclass(frozen=True, slots=True)
+class MembershipChange:
+    """The result of a membership change.
+
+    Attributes:
+        outcome: the outcome that the cluster gave.
+        members: the members afterwards.
+        reason: why the change was refused. Nothing was changed then.
+        files: the files to copy to the node's machine.
+        settings: the settings with which to start the node on this machine.
+        up_runs: whether a running `quorate up` will start it.
+        needs: warnings about what unfinished sealed elections need beyond a majority.
+    """
+
+    outcome: PutMemberOutcome | RemoveMemberOutcome
+    members: Sequence[Member] = ()
+    reason: str = ""
+    files: tuple[Path, ...] = ()
+    settings: Path | None = None
+    up_runs: bool = False
+    needs: tuple[str, ...] = ()
+
+
+class Membership:
+    """Changes the members of the cluster in `directory`, which `client` is connected to."""
+
+    def __init__(self, directory: Path, profile: Profile, client: Client) -> None:
+        self._directory = directory.absolute()
+        self._profile = profile
+        self._client = client
+
+    def put(
+        self, purpose: Purpose, name: str, address: str | None, *, even_unreachable: bool = False
+    ) -> MembershipChange:
+        """Add, move or replace a member, and write its node's files. Raises QuorateError.
+
+        `address` has the form of `quorate init --node`. None keeps the current address, or takes
+        the next free ports if all nodes share one host.
+        """
+        if inventory.can_sign(self._directory):
+            secret = () if purpose == "move" else (inventory.stale_secret,)
+            inventory.check_not_stale(self._directory, inventory.stale_trust, *secret)
+        before = self._client.list_members()
+        known = _find(before, name)
+        if known is None and purpose != "add":
+            return _unknown(PutMemberOutcome.MEMBER_NOT_FOUND, before, name)
+        unlisted = all(node.name != name for node in self._profile.nodes)
+        if purpose == "add" and known is not None and unlisted and not _never_joined(known):
+            return self._adopt_member(before, known, address)
+        # An interrupted `add` may have left the folder of a removed member of that name.
+        recreate = known is None or purpose == "replace" or (purpose == "add" and unlisted)
+        node = self._plan_node(before, name, address, recreate=recreate)
+        settings = local_settings(self._directory, name) if purpose == "move" else None
+        self._check_writable(name, recreate=recreate)
+        if recreate and not self._is_reachable(before, name):  # else the cluster refuses it
+            _check_unused(self._directory / "nodes" / name)
+        sealed = self._unfinished_elections(before) if recreate else []
+        answer = self._client.put_member(
+            name,
+            purpose,
+            client=node.client,
+            officer=node.officer or "",
+            peer=node.peer,
+            even_unreachable=even_unreachable,
+        )
+        if answer.outcome not in (PutMemberOutcome.PUT, PutMemberOutcome.UNCHANGED):
+            return MembershipChange(answer.outcome, reason=answer.reason)
+        if purpose != "move":
+            done = self._create_node(answer, name, recreate=recreate)
+            if purpose == "replace":
+                return replace(done, needs=tuple(receipt_key_warnings(name, sealed)))
+            return _with_sealed_warnings(done, sealed)
+        files: tuple[Path, ...] = ()
+        if settings is not None:
+            files = update_moved_node(self._directory, node, settings, answer.members)
+        update_profile(self._directory, answer.members, moved=name)
+        return MembershipChange(answer.outcome, answer.members, files=files)
+
+    def remove(
+        self, name: str, *, even_without_majority: bool = False, even_if_needed: bool = False
+    ) -> MembershipChange:
+        """Remove a member and keep its folder. Raises QuorateError.
+
+        `even_if_needed` removes it even if a sealed election cannot be finished without it.
+        """
+        before = self._client.list_members()
+        if _find(before, name) is None:
+            listed = {node.name for node in self._profile.nodes}
+            if name not in listed and not (self._directory / "nodes" / name).is_dir():
+                return _unknown(RemoveMemberOutcome.MEMBER_NOT_FOUND, before, name)
+            update_profile(self._directory, before)
+            return MembershipChange(RemoveMemberOutcome.REMOVED, before)
+        check_writable(self._directory)
+        sealed = self._unfinished_elections(before)
+        if not even_if_needed:
+            check_removable(name, sealed, self._profile, self._client)
+        answer = self._client.remove_member(name, even_without_majority=even_without_majority)
+        members, outcome = answer.members, answer.outcome
+        if outcome == RemoveMemberOutcome.MEMBER_NOT_FOUND:  # removed by an earlier attempt
+            members, outcome = self._client.list_members(), RemoveMemberOutcome.REMOVED
+        if outcome != RemoveMemberOutcome.REMOVED:
+            return MembershipChange(outcome, reason=answer.reason)
+        update_profile(self._directory, members)
+        return _with_sealed_warnings(MembershipChange(outcome, members), sealed)
+
+    def _adopt_member(
+        self, members: Sequence[Member], known: Member, address: str | None
+    ) -> MembershipChange:
+        """Add a running member to the profile only. A second folder would be a second node."""
+        if address is not None:
+            asked = self._plan_node(members, known.name, address, recreate=False)
+            if asked.client != known.client_endpoint:
+                raise LocalError(f"{known.name} is a member at {known.client_endpoint}: move it")
+        update_profile(self._directory, members)
+        return MembershipChange(PutMemberOutcome.UNCHANGED, members)
+
+    def _unfinished_elections(self, members: Sequence[Member]) -> list[Definition]:
+        """Return the unfinished sealed elections, or none if there is no majority to ask."""
+        best = cross_check(self._profile, members, Client.list_members, tuple)
+        return unfinished_sealed_elections(self._client) if fault_tolerance(best).now >= 0 else []
+
+    def _is_reachable(self, members: Sequence[Member], name: str) -> bool:
+        """Return whether a member is reachable. A partitioned node's own claim is cross-checked."""
+        if name not in _reachable(members):
+            return False
+        return name in _reachable(cross_check(self._profile, members, Client.list_members, tuple))
+
+    def _check_writable(self, name: str, *, recreate: bool) -> None:
+        """Raise LocalError if a folder that the change will write to is not writable."""
+        for below in ("", f"nodes/{name}", *(("nodes", "archives", FORMER) if recreate else ())):
+            if (self._directory / below).exists():
+                check_writable(self._directory / below)
+
+    def _plan_node(
+        self, members: Sequence[Member], name: str, address: str | None, *, recreate: bool
+    ) -> NodePlan:
+        """Plan a member at the given address, else its current one, else the next free ports.
+
+        Raises LocalError if its files cannot be generated here.
+        """
+        load_signing_keys(CertificateStore.of(self._directory), dt.datetime.now(dt.UTC))
+        nodes = known_nodes(self._directory, self._profile, list(map(member_settings, members)))
+        others = [node for node in nodes if node.name != name]
+        former = next((node for node in nodes if node.name == name), None)
+        known = _find(members, name)
+        if address is None and known is not None:
+            address = _format_address(known)
+        elif former is None and address is not None and all_on_host(others, address):
+            address = None  # on the shared host, take the next free ports
+        node = plan_new_node(others, name, address, lab=self._profile.lab, former=former)
+        if recreate:
+            generate_files(self._directory, self._profile, node, others)  # fails before any change
+        return node
+
+    def _create_node(self, answer: PutMember, name: str, *, recreate: bool) -> MembershipChange:
+        member = next(member for member in answer.members if member.name == name)
+        members = list(map(member_settings, answer.members))
+        joiner = add_node(
+            self._directory, name, _format_address(member), members, recreate=recreate
+        )
+        update_profile(self._directory, answer.members, moved=name)
+        if joiner.archive is not None:
+            return MembershipChange(answer.outcome, answer.members, files=(joiner.archive,))
+        settings = joiner.folder / "node.toml"
+        up_runs = lock_holder(self._directory / LOCK_FILE) is not None
+        return MembershipChange(answer.outcome, answer.members, settings=settings, up_runs=up_runs)
+
+
+def _never_joined(member: Member) -> bool:
+    return member.learner and not member.reachable
+
+
+def _with_sealed_warnings(done: MembershipChange, sealed: Sequence[Definition]) -> MembershipChange:
+    return replace(done, needs=tuple(needs(sealed, [member.name for member in done.members])))
+
+
+def _check_unused(folder: Path) -> None:
+    """Raise LocalError if a process, such as a frozen node, still uses the folder."""
+    for lock in folder.glob("*/lock"):  # whatever its data folder is called
+        if pid := lock_holder(lock):
+            raise LocalError(
+                f"{folder} is in use by a node that does not answer: stop process {pid}"
+            )
+
+
+def _reachable(members: Sequence[Member]) -> set[str]:
+    return {member.name for member in members if member.reachable}
+
+
+def _find(members: Sequence[Member], name: str) -> Member | None:
+    return next((member for member in members if member.name == name), None)
+
+
+def _format_address(member: Member) -> str:
+    """Format a member's addresses as `--address` takes them."""
+    officer = f",officer={member.officer_endpoint}" if member.officer_endpoint else ""
+    return f"{member.client_endpoint}{officer},peer={member.peer_endpoint}"
+
+
+def _unknown(
+    outcome: PutMemberOutcome | RemoveMemberOutcome, members: Sequence[Member], name: str
+) -> MembershipChange:
+    names = ", ".join(member.name for member in members)
+    return MembershipChange(outcome, reason=f"there is no member {name}; the members are {names}")

@@ -1,0 +1,433 @@
+"""Creating the folder of a node that will join an existing cluster.
+
+Rule 1: the folder does not make the node a member; the cluster must admit it. Its settings list
+members only so that it finds the cluster at its first start. Its bootstrap marker says `joining`.
+Rule 2: the folder is written atomically, before the profile names the node. Repeating a request
+completes an interrupted one and changes nothing after a finished one.
+Rule 3: the CA's key must be here and match, so that the cluster will trust the certificate.
+Rule 4: a new node inherits the settings on which all local members agree. A replacement inherits
+those of the node that it replaces.
+Rule 5: `course_login` is off if any member has it off, because one open node is enough for harm.
+"""
+
+import datetime as dt
+import os
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, replace
+from itertools import count
+from pathlib import Path
+from typing import Any
+
+from quorate_client import LocalError, Profile
+from quorate_client.files.io import read_file, read_toml
+from quorate_common.address import parse_address
+from quorate_common.files.reading import REVOCATION_LIST_LIMIT
+from quorate_common.files.staging import NewContent, staging_folder
+from quorate_common.files.writing import sync_folder
+from quorate_operations.cluster_folder import (
+    FORMER,
+    NODES,
+    PROFILE,
+    SECRET,
+    SETTINGS,
+    file_errors,
+    invalid_settings,
+    read_node_settings,
+    replace_files,
+    to_toml,
+)
+from quorate_operations.hostnames import LOOPBACK, is_loopback, is_same_host, validate_node_name
+from quorate_operations.pki.ca import Identity
+from quorate_operations.pki.issue import load_signing_keys
+from quorate_operations.pki.revoke import merged_crls
+from quorate_operations.pki.store import REVOKED, CertificateStore
+from quorate_operations.provision import write_files
+from quorate_operations.provision.layout import (
+    NewFile,
+    SharedSettings,
+    archive_path,
+    member_entry,
+    node_files,
+    with_archives,
+)
+from quorate_operations.provision.plan import (
+    PEER_HOSTS,
+    NodePlan,
+    Plan,
+    Ports,
+    check_compatible,
+    plan_machine,
+)
+
+# A node's identity and paths. `voters_create` applies only to the initial members.
+_NOT_INHERITED = {
+    "cluster_id",
+    "name",
+    "lab",
+    "data_dir",
+    "secret_file",
+    "listen",
+    "tls",
+    "members",
+    "voters_create",
+}
+
+
+def local_settings(directory: Path, name: str) -> dict[str, Any] | None:
+    """Return a node's settings, or None if its folder is not here. Raises LocalError."""
+    folder = directory / NODES / name
+    return read_node_settings(folder) if folder.is_dir() else None
+
+
+def inherited_settings(directory: Path, name: str, members: Sequence[str]) -> dict[str, object]:
+    """Return the settings that a new or replaced node inherits (rules 4 and 5).
+
+    Raises LocalError.
+    """
+    here = [each for each in members if (directory / NODES / each / SETTINGS).exists()]
+    theirs = [local_settings(directory, each) or {} for each in here if each != name]
+    own: dict[str, Any] = {}
+    with suppress(LocalError):  # damaged settings may be the reason for the replacement
+        own = (local_settings(directory, name) if name in here else None) or {}
+    taken = {
+        key: it for key, it in (_common_values(theirs) | own).items() if key not in _NOT_INHERITED
+    }
+    if any(each.get("course_login") is False for each in theirs):
+        taken["course_login"] = False
+    return taken
+
+
+def _common_values(tables: Sequence[Any]) -> dict[str, Any]:
+    """Return the entries on which all tables agree, recursively."""
+    common: dict[str, Any] = {}
+    for key in tables[0] if tables else ():
+        values = [table.get(key) for table in tables]
+        if all(isinstance(value, dict) for value in values):
+            common[key] = _common_values(values)
+        elif values.count(values[0]) == len(values):
+            common[key] = values[0]
+    return common
+
+
+def metrics_address(directory: Path, name: str) -> tuple[str, int] | None:
+    """Return the metrics address in a node's local settings, or None."""
+    with suppress(LocalError, LookupError, TypeError, ValueError, AttributeError):
+        return parse_address((local_settings(directory, name) or {})["listen"]["metrics"])
+    return None
+
+
+METRICS_PORT_OFFSET = 300  # as in `plan_cluster`
+MAX_MEMBERS = 15
+MemberEntries = Sequence[Mapping[str, Any]]
+"""The `[[members]]` of `node.toml`: name, client, peer and, except in lab mode, officer."""
+
+
+def known_nodes(
+    directory: Path, profile: Profile, members: MemberEntries | None
+) -> tuple[NodePlan, ...]:
+    """Return the nodes' addresses from `members`, or else from the local node folders.
+
+    Raises LocalError if no folder has some node's peer address.
+    """
+    if members is not None:
+        return tuple(_node_plan(directory, each) for each in members)
+    peers: dict[str, str] = {}
+    for settings in sorted(directory.glob("nodes/*/node.toml")):
+        try:
+            listed = read_node_settings(settings.parent)["members"]
+            peers |= {str(each["name"]): str(each["peer"]) for each in listed}
+        except (KeyError, TypeError):
+            raise invalid_settings(settings.parent) from None
+    if unknown := [node.name for node in profile.nodes if node.name not in peers]:
+        raise LocalError(
+            f"{directory}/nodes does not have the peer address of {unknown[0]}: copy the folder of"
+            " a running node there, or its node.toml"
+        )
+    return tuple(
+        _node_plan(
+            directory,
+            {"name": n.name, "client": n.client, "officer": n.officer, "peer": peers[n.name]},
+        )
+        for n in profile.nodes
+    )
+
+
+def plan_new_node(
+    others: Sequence[NodePlan],
+    name: str,
+    address: str | None,
+    *,
+    lab: bool,
+    former: NodePlan | None = None,
+) -> NodePlan:
+    """Plan a new or moved node beside `others`. Raises LocalError.
+
+    Ports default to those of `former`, or of the first node. Without an address, the node gets the
+    next free ports on the host that all nodes share.
+    """
+    if len(others) >= MAX_MEMBERS:
+        raise LocalError(f"a cluster has at most {MAX_MEMBERS} members: remove one first")
+    if address is None:
+        node = _plan_on_shared_host(others, name)
+    else:
+        first = former or others[0]
+        officer = None if first.officer_port == first.client_port + 100 else first.officer_port
+        peer = None if first.peer_port == first.client_port + 200 else first.peer_port
+        node = plan_machine(f"{name}={address}", Ports(first.client_port, officer, peer), lab=lab)
+        node = replace(
+            node,
+            own_machine=not is_loopback(node.host)
+            if not others
+            else not all_on_host(others, node.host),
+            peer_host=node.peer_host or _free_peer_host(others, node.host),
+        )
+        if former is not None and former.metrics_port and is_same_host(former.host, node.host):
+            node = replace(node, metrics_host=former.metrics_host, metrics_port=former.metrics_port)
+    check_compatible([*others, node])
+    node = _avoid_metrics_ports(
+        node, [each for each in others if is_same_host(each.host, node.host)]
+    )
+    Plan((*(replace(each, metrics_port=None) for each in others), node), lab=lab)  # checks ports
+    return node
+
+
+def _avoid_metrics_ports(node: NodePlan, neighbours: Sequence[NodePlan]) -> NodePlan:
+    """Move a node's metrics port off those of its neighbours.
+
+    Raises LocalError if another of its ports collides with one of those. Collisions among the
+    neighbours themselves are not checked.
+    """
+    for each in neighbours:
+        if (port := each.metrics_port) in (
+            node.client_port,
+            node.officer_port,
+            node.peer_port,
+        ) and port:
+            raise LocalError(
+                f"port {port} is the metrics port of {each.name}: give {node.name} another"
+            )
+    taken = {
+        each.metrics_port
+        for each in neighbours
+        if is_same_host(each.metrics_host, node.metrics_host)
+        or not (is_loopback(each.metrics_host) and is_loopback(node.metrics_host))
+    }
+    if node.metrics_port is None:
+        return node
+    return replace(node, metrics_port=next(p for p in count(node.metrics_port) if p not in taken))
+
+
+def all_on_host(nodes: Sequence[NodePlan], host: str) -> bool:
+    """Return whether there are nodes and all of them are on `host`."""
+    return bool(nodes) and all(is_same_host(node.host, host) for node in nodes)
+
+
+def _plan_on_shared_host(others: Sequence[NodePlan], name: str) -> NodePlan:
+    host = others[0].host
+    if not all_on_host(others, host):
+        raise LocalError(f"{name} needs an address: the nodes are on machines of their own")
+    clients = [node.client_port for node in others]
+    officers = [node.officer_port for node in others if node.officer_port is not None]
+    peers = [node.peer_port for node in others]
+    taken = {*clients, *officers, *peers, *(node.metrics_port for node in others)}
+
+    def next_port(ports: Sequence[int]) -> int:
+        port = next(port for port in count(max(ports) + 1) if port not in taken)
+        taken.add(port)
+        return port
+
+    client_port = next_port(clients)
+    return NodePlan(
+        name=name,
+        host=host,
+        client_port=client_port,
+        officer_port=next_port(officers) if officers else None,
+        peer_port=next_port(peers),
+        peer_host=_free_peer_host(others, host),
+        metrics_port=next_port([client_port + METRICS_PORT_OFFSET - 1]),
+    )
+
+
+def _free_peer_host(others: Sequence[NodePlan], host: str) -> str | None:
+    """Return an unused loopback peer address, if the nodes have such; see `plan_cluster`."""
+    taken = {node.peer_host for node in others}
+    inner = [PEER_HOSTS.format(number) for number in range(1, MAX_MEMBERS + 1)]
+    if not is_same_host(host, LOOPBACK) or taken.isdisjoint(inner):
+        return None
+    return next(each for each in inner if each not in taken)
+
+
+def _node_plan(directory: Path, member: Mapping[str, Any]) -> NodePlan:
+    """Convert a member entry. The metrics address comes from the node's own settings."""
+    metrics_host, metrics_port = metrics_address(directory, member["name"]) or (LOOPBACK, None)
+    host, client_port = parse_address(member["client"])
+    officer = member.get("officer")
+    officer_host, officer_port = (None, None) if not officer else parse_address(officer)
+    peer_host, peer_port = parse_address(member["peer"])
+    return NodePlan(
+        name=member["name"],
+        host=host,
+        client_port=client_port,
+        officer_port=officer_port,
+        peer_port=peer_port,
+        officer_host=officer_host,
+        peer_host=peer_host,
+        metrics_host=metrics_host,
+        metrics_port=metrics_port,
+    )
+
+
+@dataclass(frozen=True, slots=True)
+class NewNode:
+    """A node whose folder was created. `addresses` is its `[[members]]` entry.
+
+    `archive` is None if all nodes share one host. `made` is False if everything already existed.
+    """
+
+    addresses: dict[str, object]
+    folder: Path
+    archive: Path | None
+    made: bool
+
+
+def add_node(
+    directory: Path,
+    name: str,
+    address: str | None = None,
+    members: MemberEntries | None = None,
+    *,
+    recreate: bool = False,
+) -> NewNode:
+    """Create the folder of one more node, and add it to the profile. This is idempotent.
+
+    `address` is HOST[:PORT][,officer=HOST[:PORT]][,peer=HOST[:PORT]], or None for the next free
+    ports on the host that all nodes share. `members` are those that the cluster reports, or None to
+    read the local node folders. `recreate` moves an existing folder of that name to `former/`.
+
+    Raises LocalError, and changes nothing, if the name has other addresses or a file is invalid.
+    """
+    directory = directory.absolute()
+    profile = Profile.load(directory)
+    folder = directory / NODES / validate_node_name(name)
+    listed = name in {node.name for node in profile.nodes}
+    if listed and not recreate and not folder.is_dir():
+        raise LocalError(
+            f"{directory} has a node {name}, whose folder is elsewhere: bring that back, or choose"
+            " another name"
+        )
+    known = known_nodes(directory, profile, members)
+    others = [node for node in known if node.name != name]
+    if folder.is_dir() and not recreate:
+        addresses = _addresses(folder, name)
+        if address is not None:
+            asked = member_entry(plan_new_node(others, name, address, lab=profile.lab))
+            if asked != addresses:
+                raise LocalError(
+                    f"{directory} has a node {name} at {addresses['client']}: nothing was changed"
+                )
+    else:
+        former = next((node for node in known if listed and node.name == name), None)
+        node = plan_new_node(others, name, address, lab=profile.lab, former=former)
+        addresses = member_entry(node)
+        _write(directory, name, generate_files(directory, profile, node, others))
+    if not listed:
+        _add_to_profile(directory, addresses)
+    archive = directory / archive_path(name)
+    return NewNode(addresses, folder, archive if archive.exists() else None, not listed)
+
+
+def _addresses(folder: Path, name: str) -> dict[str, object]:
+    """Return an existing node's own `[[members]]` entry."""
+    settings = read_node_settings(folder)
+    for each in settings["members"]:
+        if each["name"] == name:
+            return dict(each)
+    raise LocalError(f"{folder}/node.toml does not list {name}: check that it is this node's file")
+
+
+def generate_files(
+    directory: Path, profile: Profile, node: NodePlan, others: Sequence[NodePlan]
+) -> list[NewFile]:
+    """Generate a node's key, certificate and settings, and read shared files. Writes nothing."""
+    now = dt.datetime.now(dt.UTC)
+    store = CertificateStore.of(directory)
+    ca_keys = load_signing_keys(store, now)
+    secret, revoked = _newest(directory, profile, SECRET), merged_crls(directory)
+    if secret is None:
+        raise LocalError(
+            f"{directory}/nodes has no {SECRET}: copy the folder of a running node there, or that"
+            " file from it"
+        )
+    shared = SharedSettings(
+        cluster_id=profile.cluster_id,
+        lab=profile.lab,
+        secret=secret,
+        ca=read_file(directory / "ca.pem"),
+        extra=inherited_settings(directory, node.name, [each.name for each in profile.nodes]),
+    )
+    former = store.node(node.name)  # keep hosts that were added to its certificate
+    hosts = dict.fromkeys([*node.hosts, *(() if former is None else former.hosts)])
+    signed = ca_keys.current.authority.issue_node(node.name, *hosts)
+    identity = Identity(signed.certificate + ca_keys.cross_certificate, signed.key)
+    members = [member_entry(each) for each in (*others, node)]
+    files = list(node_files(shared, node, identity, members, joining=True))
+    if revoked:
+        files.append(NewFile(f"nodes/{node.name}/{REVOKED}", revoked))
+    return list(with_archives(files, now)) if node.own_machine else files
+
+
+def _newest(directory: Path, profile: Profile, name: str) -> bytes | None:
+    """Return the newest copy of a file in the members' folders, or None.
+
+    Folders of removed nodes are ignored: they get no updates, whatever their timestamps say.
+    """
+    theirs = (directory / NODES / node.name / name for node in profile.nodes)
+    files = sorted(filter(Path.exists, theirs), key=lambda path: path.stat().st_mtime)
+    return read_file(files[-1], limit=REVOCATION_LIST_LIMIT) if files else None
+
+
+def _write(directory: Path, name: str, files: list[NewFile]) -> None:
+    """Move a node's archive and then its folder into place. Raises LocalError."""
+    archive, folder = directory / archive_path(name), directory / NODES / name
+    with file_errors(f"{folder}: cannot be written"), staging_folder(directory, name) as staging:
+        try:
+            write_files(staging, files)
+            if os.geteuid() == 0:
+                _chown_like(staging, directory)
+            if (packed := staging / archive_path(name)).exists():
+                archive.parent.mkdir(0o700, exist_ok=True)
+                packed.replace(archive)
+                sync_folder(archive.parent)
+            folder.parent.mkdir(0o700, exist_ok=True)
+            _move_to_former(directory, folder)
+            (staging / NODES / name).rename(folder)
+            sync_folder(folder.parent)
+        except BaseException:
+            archive.unlink(missing_ok=True)
+            raise
+
+
+def _move_to_former(directory: Path, folder: Path) -> None:
+    """Move the folder of a former node out of `nodes/`."""
+    if folder.exists():
+        former = directory / FORMER
+        former.mkdir(0o700, exist_ok=True)
+        number = len(list(former.glob(f"{folder.name}.*"))) + 1
+        folder.rename(former / f"{folder.name}.{number}")
+        sync_folder(former)
+
+
+def _chown_like(staging: Path, directory: Path) -> None:
+    """Give the files that root created to the owner of the cluster's folder."""
+    owner = directory.stat()
+    for path in (staging, *staging.rglob("*")):
+        os.chown(path, owner.st_uid, owner.st_gid)
+
+
+def _add_to_profile(directory: Path, addresses: dict[str, object]) -> None:
+    """Add a node to the client profile."""
+    file = directory / PROFILE
+    profile = read_toml(file)
+    profile["nodes"].append({kind: where for kind, where in addresses.items() if kind != "peer"})
+    replace_files([NewContent(file, to_toml(profile))])

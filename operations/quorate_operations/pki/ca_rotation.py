@@ -1,0 +1,148 @@
+"""Rotating the CA without an outage, in three steps.
+
+1. Every node, officer and voter gets both CAs, in any order.
+2. Once every running node trusts the new CA, it reissues all certificates. The nodes' chains
+   include a cross-certificate from the old CA, so clients that have only the old CA keep working.
+3. Once every running node presents such a certificate, the old CA is removed.
+
+Rule 1: a revoked certificate is not reissued.
+Rule 2: the next attempt repeats an interrupted step in full.
+Rule 3: officers' signatures stay verifiable. Their folders keep the old CA's certificate, and the
+new CA issues nothing while an unfinished sealed election does not name it.
+"""
+
+import datetime as dt
+from collections.abc import Sequence
+from dataclasses import dataclass
+from pathlib import Path
+
+from cryptography import x509
+
+from quorate_client.api.audit_log import load_authorities
+from quorate_client.profile import FORMER_CAS
+from quorate_common.files.staging import NewContent
+from quorate_operations.cluster_folder import file_errors, replace_files
+from quorate_operations.pki.ca import CertificateAuthority
+from quorate_operations.pki.inventory import check_elections, open_for_signing, wait_for_nodes
+from quorate_operations.pki.issue import reissue
+from quorate_operations.pki.revoke import active_credentials, record_replaced, sign_crls
+from quorate_operations.pki.store import (
+    CA_CERTIFICATE,
+    CA_KEY,
+    FORMER_KEY,
+    NEXT_KEY,
+    NODE_ROLE,
+    REVOKED,
+    CaKeys,
+    CertificateStore,
+    FileChanges,
+    load_ca_keys,
+    read_certificates,
+    to_pem,
+)
+from quorate_proto.signing.x509 import ca_fingerprint
+
+STEPS = 3
+
+
+@dataclass(frozen=True, slots=True)
+class RotationStep:
+    """A completed step: its number out of STEPS, and the files that it changed."""
+
+    number: int
+    change: FileChanges
+
+
+def rotate_ca(
+    directory: Path, now: dt.datetime, *, stopped: bool = False, also: Sequence[Path] = ()
+) -> RotationStep:
+    """Do the next step. `stopped` means that no node runs, and all will start from these folders.
+
+    Raises NotDone if a running node has not picked up the previous step, and LocalError.
+    """
+    with open_for_signing(directory, also) as store:
+        ca_keys = load_ca_keys(store, now)
+        if ca_keys.former is not None and _has_taken_over(ca_keys):
+            new = ca_fingerprint(ca_keys.current.certificate)
+            what = "show a certificate of the new CA"
+            wait_for_nodes(store, lambda node: node.issuer == new, what, stopped=stopped)
+            return RotationStep(3, _retire_former(store, ca_keys))
+        if ca_keys.next is None or not _all_trust(store, ca_keys.next.certificate):
+            return RotationStep(1, _distribute_next(store, ca_keys, now))
+        new = ca_fingerprint(ca_keys.next.certificate)
+        what = "trust the new CA"
+        wait_for_nodes(store, lambda node: new in node.authorities, what, stopped=stopped)
+        if not stopped:
+            check_elections(store, ca_keys.next.certificate)
+        return RotationStep(2, _switch_to_next(store, ca_keys, now))
+
+
+def _distribute_next(store: CertificateStore, ca_keys: CaKeys, now: dt.datetime) -> FileChanges:
+    """Step 1: trust both CAs."""
+    files: list[NewContent] = []
+    trusted = ca_keys.trusted
+    if ca_keys.next is None:
+        new = CertificateAuthority(store.profile.cluster_id, now).identity
+        trusted = (*trusted, x509.load_pem_x509_certificate(new.certificate))
+        files.append(NewContent(store.directory / NEXT_KEY, new.key, secret=True))
+    files += _trust_files(store, trusted)
+    replace_files(files)
+    return FileChanges.of(store, files)
+
+
+def _switch_to_next(store: CertificateStore, ca_keys: CaKeys, now: dt.datetime) -> FileChanges:
+    """Step 2: reissue all certificates from the new CA, cross-signed by the old one."""
+    if ca_keys.next is None:
+        raise AssertionError
+    after = CaKeys(ca_keys.trusted, ca_keys.next, None, ca_keys.current)
+    credentials = active_credentials(store)
+    former = [read_certificates(file)[0] for each in credentials for file in each.files]
+    past = dict.fromkeys((*load_authorities(store.profile.former_cas), ca_keys.current.certificate))
+    files = [NewContent(folder / FORMER_CAS, to_pem(past)) for folder in store.clients]
+    files += reissue(after, credentials)
+    if (store.directory / REVOKED).exists():
+        files += sign_crls(store, after)
+    keys = [
+        NewContent(store.directory / FORMER_KEY, ca_keys.current.key, secret=True),
+        NewContent(store.directory / CA_KEY, ca_keys.next.key, secret=True),
+    ]
+    replace_files([record_replaced(store.directory, former, now), *files, *keys])
+    _remove(store.directory / NEXT_KEY)
+    return FileChanges.of(store, files)
+
+
+def _retire_former(store: CertificateStore, ca_keys: CaKeys) -> FileChanges:
+    """Step 3: trust only the new CA."""
+    alone = CaKeys((ca_keys.current.certificate,), ca_keys.current, None, None)
+    files = _trust_files(store, alone.trusted)
+    for credential in store.credentials:
+        if credential.role == NODE_ROLE:
+            files += [
+                NewContent(file, to_pem(read_certificates(file)[:1])) for file in credential.files
+            ]
+    if (store.directory / REVOKED).exists():
+        files += sign_crls(store, alone)
+    replace_files(files)
+    _remove(store.directory / FORMER_KEY)
+    _remove(store.directory / NEXT_KEY)
+    return FileChanges.of(store, files)
+
+
+def _trust_files(store: CertificateStore, trusted: Sequence[x509.Certificate]) -> list[NewContent]:
+    """Return every folder's CA file. The cluster's own comes last, so it implies the rest."""
+    folders = (*store.nodes, *reversed(store.clients))
+    return [NewContent(folder / CA_CERTIFICATE, to_pem(trusted)) for folder in folders]
+
+
+def _has_taken_over(ca_keys: CaKeys) -> bool:
+    return ca_keys.next is None or ca_keys.next.key == ca_keys.current.key
+
+
+def _all_trust(store: CertificateStore, authority: x509.Certificate) -> bool:
+    folders = (*store.nodes, *store.clients)
+    return all(authority in read_certificates(folder / CA_CERTIFICATE) for folder in folders)
+
+
+def _remove(path: Path) -> None:
+    with file_errors(path, "; fix this and run the command again"):
+        path.unlink(missing_ok=True)

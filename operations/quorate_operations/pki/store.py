@@ -1,0 +1,361 @@
+"""Certificates, CA keys and revocation lists (CRLs) in a cluster's folders.
+
+Rule 1: a certificate's owner is read from the certificate, not from its file name.
+Rule 2: an owner with several copies (a container's volume and the vault) gets the same in each.
+Rule 3: a node that has settings but is not in the profile was removed. Its folder stays and its
+certificate can be revoked, but it gets no new one.
+
+`ca.key` signs. During a CA rotation there is a second key: `ca-next.key` until every node trusts
+the new CA, and `ca-former.key` afterwards. Each key is matched to a certificate in `ca.pem`.
+"""
+
+import datetime as dt
+import re
+from collections.abc import Iterable, Iterator, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Self
+from urllib.parse import unquote
+
+from cryptography import x509
+from cryptography.hazmat.primitives.serialization import Encoding, load_pem_private_key
+
+from quorate_client import LocalError, Profile, UsageError
+from quorate_client.files.io import read_file
+from quorate_client.profile import FILE_NAME
+from quorate_common.address import parse_address
+from quorate_common.files.parsing import parse_toml
+from quorate_common.files.reading import REVOCATION_LIST_LIMIT, read_bytes
+from quorate_common.files.staging import NewContent
+from quorate_operations.cluster_folder import SETTINGS
+from quorate_operations.hostnames import is_loopback
+from quorate_operations.pki.ca import OFFICER_NAME, CertificateAuthority, Identity
+
+NODE_CERTIFICATE = "node.pem"
+NODE_ROLE = "node"
+_ROLE, _NODE = "urn:quorate:officer:", "urn:quorate:node:"
+_FOR_OFFICER = "--officer ROLE --name NAME"
+
+
+@dataclass(frozen=True, slots=True)
+class Credential:
+    """The newest certificate of one owner in one role, and the files that hold a copy.
+
+    `role` is `node` or an officer's role. An officer without a personal name is named by the role.
+    """
+
+    name: str
+    role: str
+    certificate: x509.Certificate
+    files: tuple[Path, ...]
+
+    @property
+    def hosts(self) -> tuple[str, ...]:
+        """The names and addresses for which a node's certificate is valid."""
+        names = _alt_names(self.certificate)
+        addresses = map(str, names.get_values_for_type(x509.IPAddress))
+        return (*names.get_values_for_type(x509.DNSName), *addresses)
+
+
+@dataclass(frozen=True, slots=True)
+class CertificateStore:
+    """The folders of one cluster on this machine, and the credentials in them."""
+
+    directory: Path
+    profile: Profile
+    nodes: tuple[Path, ...]
+    clients: tuple[Path, ...]
+    """The folders with a client profile: the cluster's own first, then the officers'."""
+    elsewhere: tuple[str, ...]
+    """Nodes whose folders are not here."""
+    credentials: tuple[Credential, ...]
+
+    @classmethod
+    def of(cls, directory: Path, also: Sequence[Path] = ()) -> Self:
+        """Scan `directory`, and the node or client folders in `also` that are mounted elsewhere.
+
+        Raises LocalError if a folder is not this cluster's, or a certificate is unreadable.
+        """
+        profile = Profile.load(directory)
+        for folder in also:
+            _check_same_cluster(folder, profile.cluster_id)
+        nodes = [path.parent for path in sorted((directory / "nodes").glob(f"*/{SETTINGS}"))]
+        nodes += [
+            path.parent for path in sorted((directory / "nodes").glob(f"*/{NODE_CERTIFICATE}"))
+        ]
+        nodes += [folder for folder in also if (folder / SETTINGS).is_file()]
+        clients = [directory, *(folder for folder in also if (folder / FILE_NAME).is_file())]
+        for folder in tuple(clients):
+            clients += [path.parent for path in sorted(folder.glob(f"officers/*/{FILE_NAME}"))]
+        files = [folder / NODE_CERTIFICATE for folder in dict.fromkeys(nodes)]
+        for folder in clients:
+            files += sorted(folder.glob("officers/*.pem"))
+            files += [
+                path for path in sorted(folder.glob("*.pem")) if _is_officer_certificate(path)
+            ]
+        credentials = tuple(_group_by_owner(file for file in files if file.exists()))
+        here = {credential.name for credential in credentials if credential.role == NODE_ROLE}
+        elsewhere = tuple(node.name for node in profile.nodes if node.name not in here)
+        return cls(
+            directory, profile, tuple(dict.fromkeys(nodes)), tuple(clients), elsewhere, credentials
+        )
+
+    def node(self, name: str) -> Credential | None:
+        """Return a node's credential, or None if it is not here."""
+        return next((e for e in self.credentials if (e.name, e.role) == (name, NODE_ROLE)), None)
+
+    def is_removed(self, credential: Credential) -> bool:
+        """Return whether a credential belongs to a node that is no longer a member.
+
+        A certificate without settings beside it belongs to a future node.
+        """
+        return (
+            credential.role == NODE_ROLE
+            and all(node.name != credential.name for node in self.profile.nodes)
+            and any(file.with_name(SETTINGS).exists() for file in credential.files)
+        )
+
+    def select(self, names: Sequence[str]) -> tuple[Credential, ...]:
+        """Return the named owners' credentials. Raises UsageError if one is unknown or removed."""
+        known = {credential.name for credential in self.credentials}
+        if unknown := [name for name in names if name not in known]:
+            if unknown[0] in self.elsewhere:
+                raise UsageError(
+                    f"the certificate of {unknown[0]} is not here: bring its folder, or make a"
+                    f" new one: quorate certificate issue DIR {_for_node(unknown[0])}"
+                )
+            some = ", ".join(dict.fromkeys(credential.name for credential in self.credentials))
+            raise UsageError(f"there is no certificate of {unknown[0]!r} here; there are {some}")
+        select = tuple(each for each in self.credentials if each.name in names)
+        if removed := [each.name for each in select if self.is_removed(each)]:
+            raise UsageError(
+                f"{removed[0]} is not a member according to {FILE_NAME}; to add it again: quorate"
+                f" member add {removed[0]}"
+            )
+        return select
+
+
+def read_certificates(path: Path) -> list[x509.Certificate]:
+    """Read one or more certificates from a PEM file. Raises LocalError."""
+    try:
+        return x509.load_pem_x509_certificates(read_file(path))
+    except ValueError as error:
+        raise LocalError(f"{path}: not a certificate in PEM; nothing was changed") from error
+
+
+def key_matches(file: Path, key: Path) -> bool:
+    """Return whether a key belongs to a certificate. An interrupted renewal leaves a mismatch."""
+    with suppress(LocalError, ValueError, TypeError):
+        own = load_pem_private_key(read_file(key), None)
+        return own.public_key() == read_certificates(file)[0].public_key()
+    return False
+
+
+def certificate_owner(certificate: x509.Certificate) -> tuple[str, str]:
+    """Return the name and role in a certificate. Both are empty if it is not Quorate's."""
+    uris = _alt_names(certificate).get_values_for_type(x509.UniformResourceIdentifier)
+    for uri in uris:
+        if uri.startswith(_NODE):
+            return uri.removeprefix(_NODE), NODE_ROLE
+    roles = [uri.removeprefix(_ROLE) for uri in uris if uri.startswith(_ROLE)]
+    names = [unquote(uri.removeprefix(OFFICER_NAME)) for uri in uris if OFFICER_NAME in uri]
+    role = " and ".join(roles)
+    return (names[0] if names else role), role
+
+
+def _group_by_owner(files: Iterator[Path]) -> Iterator[Credential]:
+    found: dict[tuple[str, str], list[tuple[x509.Certificate, Path]]] = {}
+    for file in files:
+        certificate = _read_leaf(file)
+        who = certificate_owner(certificate)
+        if not who[1]:
+            raise LocalError(f"{file}: neither a node's certificate nor an officer's")
+        found.setdefault(who, []).append((certificate, file))
+    for (name, role), held in found.items():
+        newest = max((each for each, _ in held), key=lambda each: each.not_valid_after_utc)
+        yield Credential(name, role, newest, tuple(file for _, file in held))
+
+
+def _read_leaf(file: Path) -> x509.Certificate:
+    content = read_file(file)
+    try:
+        return x509.load_pem_x509_certificates(content)[0]
+    except ValueError as error:
+        flags = _for_node(file.parent.name) if file.name == NODE_CERTIFICATE else _FOR_OFFICER
+        raise LocalError(
+            f"{file}: not a certificate in PEM; put a copy back, or remove it and make a new one:"
+            f" quorate certificate issue DIR {flags}; nothing was changed"
+        ) from error
+
+
+def _for_node(name: str) -> str:
+    return f"--node {name} --address HOST"
+
+
+def _alt_names(certificate: x509.Certificate) -> x509.SubjectAlternativeName | x509.GeneralNames:
+    try:
+        return certificate.extensions.get_extension_for_class(x509.SubjectAlternativeName).value
+    except x509.ExtensionNotFound:
+        return x509.GeneralNames([])
+
+
+def _is_officer_certificate(path: Path) -> bool:
+    """Return whether a file in an officer's own folder is the officer's certificate."""
+    return path.name != "ca.pem" and path.with_suffix(".key").exists()
+
+
+def _check_same_cluster(folder: Path, cluster_id: str) -> None:
+    files = [folder / name for name in (SETTINGS, FILE_NAME) if (folder / name).is_file()]
+    if not files:
+        raise LocalError(f"{folder}: not the folder of a node or an officer")
+    try:
+        found = parse_toml(read_bytes(files[0])).get("cluster_id")
+    except (OSError, ValueError) as error:
+        raise LocalError(f"{files[0]}: cannot be read") from error
+    if found != cluster_id:
+        raise LocalError(f"{folder}: belongs to another cluster; nothing was changed")
+
+
+CA_CERTIFICATE, CA_KEY, NEXT_KEY, FORMER_KEY = "ca.pem", "ca.key", "ca-next.key", "ca-former.key"
+
+
+@dataclass(frozen=True, slots=True)
+class CaKey:
+    """A CA whose private key is in the folder."""
+
+    authority: CertificateAuthority = field(repr=False)
+    certificate: x509.Certificate
+    key: bytes = field(repr=False)
+
+
+@dataclass(frozen=True, slots=True)
+class CaKeys:
+    """The CAs whose keys are in the folder, and all trusted CA certificates."""
+
+    trusted: tuple[x509.Certificate, ...]
+    current: CaKey
+    next: CaKey | None
+    former: CaKey | None
+
+    @property
+    def all(self) -> tuple[CaKey, ...]:
+        """The CAs whose keys are in the folder."""
+        return tuple(each for each in (self.current, self.next, self.former) if each is not None)
+
+    @property
+    def cross_certificate(self) -> bytes:
+        """The PEM to append to a node's certificate for clients that trust only the former CA."""
+        return (
+            b"" if self.former is None else self.former.authority.cross_sign(self.current.authority)
+        )
+
+
+def load_ca_keys(store: CertificateStore, now: dt.datetime) -> CaKeys:
+    """Load the CA keys. Raises LocalError if `ca.key` is missing or matches no trusted CA."""
+    trusted = tuple(read_certificates(store.directory / CA_CERTIFICATE))
+    found = {
+        name: _load_ca_key(store, name, trusted, now)
+        for name in (CA_KEY, NEXT_KEY, FORMER_KEY)
+        if name == CA_KEY or (store.directory / name).exists()
+    }
+    current = found[CA_KEY]
+    if current is None:
+        raise LocalError(
+            f"{store.directory / CA_KEY}: not the key of any certificate in {CA_CERTIFICATE};"
+            " nothing was changed"
+        )
+    return CaKeys(trusted, current, found.get(NEXT_KEY), found.get(FORMER_KEY))
+
+
+def to_pem(some: Iterable[x509.Certificate]) -> bytes:
+    """Concatenate certificates as PEM."""
+    return b"".join(each.public_bytes(Encoding.PEM) for each in some)
+
+
+def _load_ca_key(
+    store: CertificateStore, name: str, trusted: tuple[x509.Certificate, ...], now: dt.datetime
+) -> CaKey | None:
+    path = store.directory / name
+    content = read_file(path, missing="no such file; run this command where the CA's key is kept")
+    try:
+        key = load_pem_private_key(content, None)
+        for each in trusted:
+            if each.public_key() == key.public_key():
+                identity = Identity(to_pem([each]), content)
+                return CaKey(
+                    CertificateAuthority(store.profile.cluster_id, now, identity), each, content
+                )
+    except (ValueError, TypeError) as error:
+        raise LocalError(f"{path}: not a CA's private key in PEM without a password") from error
+    return None
+
+
+@dataclass(frozen=True, slots=True)
+class FileChanges:
+    """The files that were written, and which of them must be copied to other machines."""
+
+    files: tuple[Path, ...]
+    to_copy: dict[str, tuple[Path, ...]]
+    """The files of each node that runs on another machine."""
+    elsewhere: tuple[str, ...]
+    """The nodes whose folders are not here, and were therefore not changed."""
+
+    @classmethod
+    def of(cls, store: CertificateStore, written: Sequence[NewContent]) -> Self:
+        """Work out which of the written files must be copied."""
+        files = tuple(file.path for file in written)
+        below = {
+            node.name: store.directory / "nodes" / node.name
+            for node in store.profile.nodes
+            if not is_loopback(parse_address(node.client)[0])
+        }
+        for credential in store.credentials:  # a mounted folder is the one that the node uses
+            if any(file.parent != below.get(credential.name) for file in credential.files):
+                below.pop(credential.name, None)
+        copied = {
+            name: tuple(file for file in files if file.parent == folder)
+            for name, folder in below.items()
+        }
+        to_copy = {name: theirs for name, theirs in copied.items() if theirs}
+        return cls(files, to_copy, store.elsewhere)
+
+
+REVOKED = "revoked.pem"
+_CRL_PEM = re.compile(rb"-----BEGIN X509 CRL-----.*?-----END X509 CRL-----", re.DOTALL)
+
+
+def revoked_serials(store: CertificateStore) -> set[int]:
+    """Return the serial numbers that are revoked in any of the folders."""
+    files = [folder / REVOKED for folder in (store.directory, *store.nodes)]
+    return read_revoked_serials(files, read_certificates(store.directory / "ca.pem"))
+
+
+def read_revoked_serials(files: Sequence[Path], trusted: Sequence[x509.Certificate]) -> set[int]:
+    """Return the serial numbers in the CRLs that a trusted CA signed. Skips missing files."""
+    return {entry.serial_number for each in _read_crls(files, trusted) for entry in each}
+
+
+def _read_crls(
+    files: Sequence[Path], trusted: Sequence[x509.Certificate]
+) -> list[x509.CertificateRevocationList]:
+    found: list[x509.CertificateRevocationList] = []
+    for path in files:
+        if not path.exists():
+            continue
+        try:
+            content = read_bytes(path, REVOCATION_LIST_LIMIT)
+            lists = [x509.load_pem_x509_crl(each) for each in _CRL_PEM.findall(content)]
+        except (OSError, ValueError) as error:
+            raise LocalError(
+                f"{path}: cannot be read; remove it, and run the command again"
+            ) from error
+        found += [each for each in lists if any(_is_signed_by(ca, each) for ca in trusted)]
+    return found
+
+
+def _is_signed_by(authority: x509.Certificate, revoked: x509.CertificateRevocationList) -> bool:
+    try:
+        return revoked.is_signature_valid(authority.public_key())  # type: ignore[arg-type]
+    except TypeError:
+        return False

@@ -1,0 +1,311 @@
+"""Child processes: starting and stopping them, their exit statuses and their log files.
+
+Each child gets its own session. Ctrl-C in the terminal therefore reaches only the parent, which
+stops its children in order.
+
+A problem with a log file never stops a node:
+
+Rule 1: a node appends directly to its log file (O_APPEND). A pipe through the supervisor would kill
+or block the node together with the supervisor.
+Rule 2: a large log is therefore rotated by copying and truncating. A line written between the two
+steps is lost.
+Rule 3: only the owner can read a log, whatever the umask is.
+
+`run.json` in a cluster's folder tells scripts what is running. Quorate itself never reads it,
+because it may be stale or missing. It uses `process_table` instead.
+
+The helpers for asyncio leave no task or signal handler behind.
+"""
+
+import asyncio
+import contextlib
+import errno
+import json
+import os
+import re
+import shutil
+import signal
+from collections.abc import AsyncGenerator, Callable, Coroutine, Generator, Iterable, Sequence
+from contextlib import contextmanager
+from dataclasses import asdict, dataclass
+from pathlib import Path
+from typing import TypeVar
+
+from quorate_client import LocalError
+from quorate_common.files.writing import atomic_write
+from quorate_operations.cluster_folder import file_errors
+
+T = TypeVar("T")
+MAX_LOG_BYTES = 10 * 2**20  # for the log and for its rotated copy
+_TAIL_BYTES = 8192  # searched for the last line
+_MAX_LINE_LENGTH = 1000  # enough for a node's error and its hint
+_DISK_ERRORS = {errno.ENOSPC, errno.EDQUOT, errno.EROFS, errno.EIO}
+
+
+def open_log(log: Path) -> int:
+    """Open `log` for appending, and return the descriptor. Raises OSError.
+
+    If the disk is full or failing, it opens /dev/null so that the node can still run.
+    """
+    try:
+        log.parent.mkdir(mode=0o700, exist_ok=True)
+        return os.open(log, os.O_WRONLY | os.O_APPEND | os.O_CREAT, 0o600)
+    except OSError as error:
+        if error.errno not in _DISK_ERRORS:
+            raise
+        return os.open(os.devnull, os.O_WRONLY)
+
+
+def rotated_path(log: Path) -> Path:
+    """Return the path to which `log` is rotated."""
+    return log.with_name(f"{log.name}.1")
+
+
+def rotate_log(log: Path, max_bytes: int = MAX_LOG_BYTES) -> None:
+    """Rotate `log` if it exceeds `max_bytes`. Its writer may keep writing.
+
+    Nothing changes if there is no space for the copy. The log cannot grow then either.
+    """
+    rotated = rotated_path(log)
+    try:
+        if log.stat().st_size <= max_bytes:
+            return
+        rotated.unlink(missing_ok=True)
+        private = os.open(rotated, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
+        with log.open("r+b") as stream, open(private, "wb") as copy:  # noqa: PTH123  a descriptor
+            shutil.copyfileobj(stream, copy)
+            copy.flush()
+            stream.truncate(0)
+    except OSError:
+        return
+
+
+def last_line(log: Path, start: int = 0) -> str:
+    """Return the last non-empty line of `log` after byte `start`, or "".
+
+    A JSON log record is converted to the text format.
+    """
+    try:
+        with log.open("rb") as stream:
+            size = stream.seek(0, os.SEEK_END)
+            begin = start if start <= size else 0  # it was rotated meanwhile
+            stream.seek(max(begin, size - _TAIL_BYTES))
+            text = stream.read(_TAIL_BYTES).decode(errors="replace")
+    except OSError:
+        return ""
+    lines = [line.strip() for line in text.splitlines() if line.strip()]
+    shown = _as_text(lines[-1])[:_MAX_LINE_LENGTH] if lines else ""
+    return "".join(c if c.isprintable() else " " for c in shown)
+
+
+def _as_text(line: str) -> str:
+    try:
+        record = json.loads(line)
+        when, level = record["time"].replace("T", " "), record["level"].upper()
+        return f"{when} {level} {record['logger']}: {record['message']}"
+    except (ValueError, TypeError, KeyError, AttributeError):
+        return line
+
+
+EXIT_CONFIG = 6  # a restart would fail the same way; see `quorate-node --help`
+EXIT_REMOVED = 72  # the node was removed from the cluster
+EXIT_TEMPORARY = 75  # the node could not start, but a later attempt may succeed
+_MEANINGS = {
+    70: "it stopped itself rather than go on with a state that may be wrong",
+    74: "its disk refused to write: full, or failing",
+    EXIT_TEMPORARY: "it can't start yet",
+}
+CLEAN_EXIT = "exit status 0"  # `ProcessExit.how` of a node that was stopped on request
+_BEFORE_REASON = re.compile(  # in a node's last line
+    r"(error: |\S+ \S+ CRITICAL \S+: )(this node stops: )?"
+)
+
+
+@dataclass(frozen=True, slots=True)
+class ProcessExit:
+    """A process's exit status (negative for a signal) and the last line of its log."""
+
+    returncode: int
+    last_line: str
+
+    @property
+    def reason(self) -> str:
+        """The last line without its log prefix, or `how` if the log is empty."""
+        before = _BEFORE_REASON.match(self.last_line)
+        return self.last_line[before.end() if before else 0 :] or self.how
+
+    @property
+    def error_line(self) -> str:
+        """The last line if the process exited with an error, else ""."""
+        return self.last_line if self.returncode > 0 else ""
+
+    @property
+    def how(self) -> str:
+        """The exit status in words, such as `exit status 2` or `SIGKILL`."""
+        if self.returncode >= 0:
+            meaning = _MEANINGS.get(self.returncode)
+            return f"exit status {self.returncode}" + (f" ({meaning})" if meaning else "")
+        try:
+            return signal.Signals(-self.returncode).name
+        except ValueError:
+            return f"signal {-self.returncode}"
+
+
+GRACE_S = 10.0  # between SIGTERM and SIGKILL
+_UMASK = 0o077  # all of a node's files are private
+
+
+class ChildProcess:
+    """A process that `start_process` started."""
+
+    def __init__(self, process: asyncio.subprocess.Process, log: Path, log_start: int) -> None:
+        self._process = process
+        self._log = log
+        self._log_start = log_start
+
+    @property
+    def pid(self) -> int:
+        """Its process id, and the id of its process group."""
+        return self._process.pid
+
+    @property
+    def running(self) -> bool:
+        """Whether its exit has not been observed yet."""
+        return self._process.returncode is None
+
+    async def wait(self) -> ProcessExit:
+        """Wait for the process to exit."""
+        returncode = await self._process.wait()
+        return ProcessExit(returncode, last_line(self._log, self._log_start))
+
+    def kill(self) -> None:
+        """Send SIGKILL to its process group, unless it has exited."""
+        if self.running:
+            with contextlib.suppress(ProcessLookupError):
+                os.killpg(self.pid, signal.SIGKILL)
+
+    async def stop(self, *, grace_s: float = GRACE_S) -> None:
+        """Send SIGTERM, and SIGKILL after `grace_s` seconds or on cancellation."""
+        if not self.running:
+            return
+        with contextlib.suppress(ProcessLookupError):
+            # `send_signal` polls, and could take the exit status from asyncio's watcher.
+            os.kill(self.pid, signal.SIGTERM)
+            os.kill(self.pid, signal.SIGCONT)  # a paused process would not handle SIGTERM
+        try:
+            async with asyncio.timeout(grace_s):
+                await self._process.wait()
+        except TimeoutError:
+            self.kill()
+            await self._process.wait()
+        except asyncio.CancelledError:
+            self.kill()
+            raise
+
+
+async def start_process(command: Sequence[str], log: Path) -> ChildProcess:
+    """Start `command`, its output appended to `log`. Raises LocalError if it cannot be started."""
+    try:
+        descriptor = open_log(log)
+        try:
+            log_start = os.fstat(descriptor).st_size
+            process = await asyncio.create_subprocess_exec(
+                *command,
+                stdin=asyncio.subprocess.DEVNULL,
+                stdout=descriptor,
+                stderr=descriptor,
+                start_new_session=True,
+                umask=_UMASK,
+            )
+        finally:
+            os.close(descriptor)
+    except OSError as error:
+        raise LocalError(f"{error.filename or command[0]}: {error.strerror}") from error
+    return ChildProcess(process, log, log_start)
+
+
+RUN_FILE = "run.json"
+
+
+@dataclass(frozen=True, slots=True)
+class RunEntry:
+    """One node in `run.json`; `pid` is None while it is down, `log` is relative to the folder."""
+
+    name: str
+    endpoint: str
+    officer_endpoint: str | None
+    pid: int | None
+    log: str
+
+
+class RunFile:
+    """`run.json` in `directory`."""
+
+    def __init__(self, directory: Path) -> None:
+        self.path = directory / RUN_FILE
+
+    def write(self, cluster_id: str, entries: Sequence[RunEntry]) -> None:
+        """Replace the file atomically. Raises LocalError."""
+        nodes = [asdict(entry) for entry in entries]
+        document = json.dumps({"cluster_id": cluster_id, "nodes": nodes}, indent=2) + "\n"
+        with file_errors(f"{self.path} cannot be written"):
+            atomic_write(self.path, document.encode())
+
+    def remove(self) -> None:
+        """Remove the file if it exists."""
+        with contextlib.suppress(OSError):
+            self.path.unlink(missing_ok=True)
+
+
+@contextlib.asynccontextmanager
+async def running(
+    jobs: Iterable[Coroutine[None, None, T]],
+) -> AsyncGenerator[list[asyncio.Task[T]]]:
+    """Run the coroutines as tasks, and cancel those that are left at the end of the block."""
+    tasks = [asyncio.create_task(each) for each in jobs]
+    try:
+        yield tasks
+    finally:
+        for task in tasks:
+            task.cancel()
+        await asyncio.gather(*tasks, return_exceptions=True)
+
+
+async def wait_first(*waits: Coroutine[None, None, object]) -> None:
+    """Run the coroutines until one ends, raise its exception if any, and cancel the rest."""
+    async with running(waits) as tasks:
+        done, _ = await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
+        for task in done:
+            task.result()
+
+
+async def wait_all(jobs: Iterable[Coroutine[None, None, object]]) -> None:
+    """Run the coroutines concurrently. The first exception is raised and cancels the rest."""
+    async with running(jobs) as tasks:
+        await asyncio.gather(*tasks)
+
+
+@contextmanager
+def handle_signals(on_signal: Callable[[str], None]) -> Generator[None]:
+    """Call `on_signal` with the signal's name on SIGINT, SIGTERM and SIGHUP.
+
+    SIGINT and SIGHUP stay ignored if they already are, as under `nohup` or in a script's background
+    job. Blocked signals are unblocked, because the nodes would inherit the mask. SIGCHLD is
+    restored so that their exits are noticed.
+    """
+    loop = asyncio.get_running_loop()
+    caught = [
+        number
+        for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
+        if number == signal.SIGTERM or signal.getsignal(number) is not signal.SIG_IGN
+    ]
+    if signal.getsignal(signal.SIGCHLD) is signal.SIG_IGN:
+        signal.signal(signal.SIGCHLD, signal.SIG_DFL)
+    signal.pthread_sigmask(signal.SIG_UNBLOCK, [*caught, signal.SIGCHLD])
+    for number in caught:
+        loop.add_signal_handler(number, on_signal, number.name)
+    try:
+        yield
+    finally:
+        for number in caught:
+            loop.remove_signal_handler(number)

@@ -1,0 +1,684 @@
+"""Inspecting backups and surviving disks, and choosing the disk to recover from.
+
+`quorate-node contents` summarizes the state in a backup or a data folder.
+
+Rule 1: a surviving majority needs no recovery; it continues by itself and loses nothing. A node
+that answers has not lost its disk, wherever it is. The disks say who the members are and where,
+because the cluster's folder may be an older copy.
+Rule 2: the best disk is the one that would win a Raft election: the highest last term, then the
+longest log. It has every acknowledged entry that any surviving disk has.
+Rule 3: an acknowledged entry is on a majority of the disks, so none is lost unless a majority of
+the disks is. The old disk of a replaced member does not count.
+Rule 4: the folder may be older or newer than the best disk. The new cluster consists of the members
+that both name, and those whose disks are here. A doubtful member may have been removed and would
+never join, whereas a cluster that is too small works and can grow.
+Rule 5: no data is ignored silently. Data that is misplaced, belongs to no member or is unreadable
+must be shown to be no newer than the best disk. Otherwise recovery is refused.
+Rule 6: the nodes' folders may differ in age, so recovery is refused unless all trust one another. A
+certificate that is revoked in any folder is revoked in all. The certificates of nodes that are left
+out are kept, so that they can still be revoked.
+
+The fencing check comes before recovery, because a surviving old node would cause a split brain.
+
+Rule 7: a node is gone only if none of its addresses accepts a connection. A firewall may block one
+address and not another.
+Rule 8: a server that presents this cluster's certificate is alive, even if a certificate has
+expired.
+Rule 9: nothing proves that a server is not ours. A frozen node is silent, an overloaded one closes
+the connection, and one with a newer CA looks foreign. Only the operator can override this.
+"""
+
+import datetime as dt
+import json
+import os
+import re
+import shlex
+import socket
+import ssl
+import subprocess
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
+from dataclasses import asdict, dataclass, field, replace
+from datetime import datetime
+from enum import Enum
+from functools import partial
+from pathlib import Path
+from typing import Any, NamedTuple
+
+from cryptography import x509
+
+from quorate_client import Backup, Client, LocalError, Node, Profile, QuorateError
+from quorate_common.address import parse_address
+from quorate_common.files.staging import NewContent
+from quorate_operations.cluster_folder import (
+    DATA,
+    FORMER,
+    NODES,
+    PROFILE,
+    SETTINGS,
+    has_initial_state,
+    read_node_settings,
+)
+from quorate_operations.pki.revoke import record_replaced
+from quorate_operations.pki.store import CA_CERTIFICATE, NODE_CERTIFICATE, read_certificates
+from quorate_operations.processes.process_table import contents_command, quorate_command
+from quorate_proto.signing.x509 import has_issued
+
+PROBE_TIMEOUT_S = 2.0
+_NO_CHECK_TIME = 0x200000  # OpenSSL's X509_V_FLAG_NO_CHECK_TIME, for which Python has no name
+_ANSWERS = (
+    "{name} answers at {address}: it is not lost. If too few other nodes are left, stop it and"
+    " copy its folder here"
+)
+_IN_DOUBT = (
+    "{name} may not be lost: something at {address} {does}. Stop it, or there may be two"
+    " clusters. If it is not a node of this cluster: --force not-ours"
+)
+
+
+class MemberAddress(NamedTuple):
+    """One of a member's addresses, as host:port."""
+
+    name: str
+    address: str
+
+
+class _ProbeResult(Enum):
+    """The behaviour of a server that accepted the connection."""
+
+    OURS = "is of this cluster"
+    SILENT = "takes connections and says nothing, as a frozen node does"
+    UNKNOWN = "has a CA that this folder does not know, as a node has if the folder is an old copy"
+    HANGS_UP = "takes connections and hangs up, as an overloaded node does"
+
+
+def member_addresses(members: Iterable[Mapping[str, str | None]]) -> list[MemberAddress]:
+    """Return the distinct addresses in member entries of a profile, settings or a log."""
+    addresses = (
+        MemberAddress(str(member["name"]), address)
+        for member in members
+        for target in ("client", "officer", "peer")
+        if (address := member.get(target))
+    )
+    return list(dict.fromkeys(addresses))
+
+
+def check_fenced(
+    profile: Profile, addresses: Iterable[MemberAddress], *, even_in_doubt: bool
+) -> None:
+    """Raise LocalError if a node is or may be alive at any of the addresses."""
+    addresses = list(addresses)
+    with ThreadPoolExecutor(max(1, len(addresses))) as pool:
+        results = zip(addresses, pool.map(partial(_probe, profile), addresses), strict=True)
+        open_addresses = {target: result for target, result in results if result is not None}
+    for target, result in open_addresses.items():
+        if result is _ProbeResult.OURS:
+            raise LocalError(_ANSWERS.format(**target._asdict()))
+    if open_addresses and not even_in_doubt:
+        target, result = next(iter(open_addresses.items()))
+        raise LocalError(_IN_DOUBT.format(**target._asdict(), does=result.value))
+
+
+def _probe(profile: Profile, target: MemberAddress) -> _ProbeResult | None:
+    try:
+        connection = socket.create_connection(parse_address(target.address), PROBE_TIMEOUT_S)
+    except OSError:
+        return None
+    try:
+        with connection, _tls_context(profile.ca).wrap_socket(connection):
+            return _ProbeResult.OURS
+    except TimeoutError:
+        return _ProbeResult.SILENT
+    except ssl.SSLCertVerificationError:
+        return _ProbeResult.UNKNOWN
+    except OSError:  # a node in lab mode has no TLS
+        return (
+            _ProbeResult.OURS
+            if profile.lab and _answers_status(profile, target)
+            else _ProbeResult.HANGS_UP
+        )
+
+
+def _tls_context(ca: bytes | None) -> ssl.SSLContext:
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    context.check_hostname = False  # any node of the cluster is one too many
+    context.verify_flags |= _NO_CHECK_TIME
+    context.set_alpn_protocols(["h2"])
+    if ca is not None:
+        context.load_verify_locations(cadata=ca.decode("ascii", "ignore"))
+    return context
+
+
+def _answers_status(profile: Profile, target: MemberAddress) -> bool:
+    try:
+        with Client(replace(profile, nodes=(Node(*target),)), timeout_s=PROBE_TIMEOUT_S) as client:
+            client.cluster_status()
+    except QuorateError:
+        return False
+    return True
+
+
+OPEN = "open"
+
+
+class DamagedDataError(LocalError):
+    """A data folder is damaged beyond use."""
+
+
+@dataclass(frozen=True, slots=True)
+class ElectionSummary:
+    """One election. `state` is `open`, `closed` or `annulled`, by the state's own clock."""
+
+    name: str
+    state: str
+    end_time: datetime
+    ballots: int
+
+
+@dataclass(frozen=True, slots=True)
+class StateSummary:
+    """A summary of a state. `newest_time` is that of the last write, or None if there was none."""
+
+    members: tuple[str, ...]
+    newest_time: datetime | None
+    voters: int
+    elections: tuple[ElectionSummary, ...]
+    names: int
+    """The number of names that were ever on the roll."""
+    rights: str
+    """A hash of who may vote, and who may create elections."""
+
+    @property
+    def ballots(self) -> int:
+        """The number of ballots in all elections."""
+        return sum(election.ballots for election in self.elections)
+
+    @property
+    def open_elections(self) -> tuple[ElectionSummary, ...]:
+        """The elections that were still open."""
+        return tuple(election for election in self.elections if election.state == OPEN)
+
+
+def parse_summary(table: Mapping[str, Any]) -> StateSummary:
+    """Parse the output of `quorate-node contents`."""
+    newest = table["newest_time"]
+    return StateSummary(
+        members=tuple(table["members"]),
+        newest_time=None if newest is None else datetime.fromisoformat(newest),
+        voters=table["voters"],
+        names=table["names"],
+        rights=table["rights"],
+        elections=tuple(
+            ElectionSummary(
+                each["name"],
+                each["state"],
+                datetime.fromisoformat(each["end_time"]),
+                each["ballots"],
+            )
+            for each in table["elections"]
+        ),
+    )
+
+
+def summarize_backup(backup: Backup) -> StateSummary:
+    """Summarize a backup's state. Raises LocalError if this version's node cannot read it."""
+    try:
+        return parse_summary(run_node_command(contents_command(), backup.state()))
+    except LocalError as error:
+        raise LocalError(f"{backup.path}: {error}") from error
+
+
+def run_node_command(command: list[str], given: Iterable[bytes] = ()) -> Mapping[str, Any]:
+    """Run a command with `given` as its input, and return its JSON output.
+
+    Raises LocalError with the command's error message.
+    """
+    with subprocess.Popen(  # noqa: S603  no shell
+        command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE
+    ) as process:
+        if process.stdin is not None:
+            with suppress(BrokenPipeError):  # it exited, and its error is read below
+                for piece in given:
+                    process.stdin.write(piece)
+        stdout, stderr = process.communicate()
+    if process.returncode:
+        lines = stderr.decode(errors="replace").strip().splitlines()
+        kind = DamagedDataError if stdout.startswith(b'{"damaged": true') else LocalError
+        raise kind(lines[-1].removeprefix("error: ") if lines else "quorate-node failed")
+    document: Mapping[str, Any] = json.loads(stdout)
+    return document
+
+
+class StateDifference(NamedTuple):
+    """The numbers added since a backup. `rights` is true if who may vote or create has changed."""
+
+    ballots: int
+    elections: int
+    voters: int
+    rights: bool
+
+
+def compare(older: StateSummary, newer: StateSummary) -> StateDifference:
+    """Return what `newer` has beyond `older`."""
+    had = {election.name: election.ballots for election in older.elections}
+    ballots = sum(max(0, each.ballots - had.get(each.name, 0)) for each in newer.elections)
+    elections = sum(each.name not in had for each in newer.elections)
+    voters = max(0, newer.voters - older.voters, newer.names - older.names)
+    return StateDifference(ballots, elections, voters, newer.rights != older.rights)
+
+
+BACKUP_SUFFIX = ".before-"
+"""Marks the `nodes` folder that a recovery has moved aside."""
+NO_DATA = "no data"
+MEMBER = "member.json"
+"""A file that exists in every data folder on which a node has run."""
+_DATA_FILE = re.compile(r"member\.json|snapshot|journal-\d+")
+
+
+@dataclass(frozen=True, slots=True)
+class Disk:
+    """One node's data. If `lost` says why it is unusable, the later fields are unknown."""
+
+    name: str
+    data: Path
+    addresses: Mapping[str, str]
+    """The node's own `[[members]]` entry."""
+    lost: str = ""
+    index: int = 0
+    """The index of the last log entry. `term` is that entry's term."""
+    term: int = 0
+    damage: str = ""
+    """Why the rest of the log is unreadable, or ""."""
+    contents: StateSummary | None = None
+    logged_addresses: tuple[MemberAddress, ...] = ()
+    """The members' addresses according to its log."""
+    configured_addresses: tuple[MemberAddress, ...] = ()
+    """The members' addresses according to its settings."""
+    since: int = 0
+    """The number of the cluster configuration that admitted this disk."""
+    member_since: Mapping[str, int] = field(default_factory=dict[str, int])
+    """The same for every member, according to its log."""
+    incarnation: str | None = None
+    """The id by which peers know this disk. None while it announces itself as new."""
+    peer_incarnations: Mapping[str, str] = field(default_factory=dict[str, str])
+    """The ids by which it knows its peers' disks."""
+
+    @property
+    def for_clients(self) -> dict[str, str]:
+        """Its entry in a client profile."""
+        return {entry: at for entry, at in self.addresses.items() if entry != "peer"}
+
+    @property
+    def is_intact(self) -> bool:
+        """Whether a node could run on it."""
+        return not self.lost and not self.damage
+
+
+def node_names(directory: Path) -> list[str]:
+    """Return the nodes that have settings or data in a cluster's folder, listed or not."""
+    files = (
+        file
+        for mark in (SETTINGS, f"{DATA}/{MEMBER}")
+        for file in directory.glob(f"{NODES}/*/{mark}")
+    )
+    return sorted({file.relative_to(directory / NODES).parts[0] for file in files})
+
+
+def data_folders(directory: Path) -> Iterator[Path]:
+    """Yield every folder under a cluster's folder that holds node data, wherever it is.
+
+    Folders that Quorate moved aside are skipped. Raises LocalError if a folder under `nodes` cannot
+    be listed.
+    """
+
+    def refuse(error: OSError) -> None:
+        path = Path(error.filename)
+        if path.is_relative_to(directory / NODES) and path.name != "lost+found":
+            raise unverifiable_data(path, error.strerror or str(error)) from error
+
+    seen: set[Path] = set()
+    for name, folders, files in os.walk(directory, onerror=refuse, followlinks=True):
+        folder = Path(name)
+        if folder.resolve() in seen:
+            folders.clear()
+            continue
+        seen.add(folder.resolve())
+        folders.sort()
+        if folder == directory:
+            folders[:] = [
+                f for f in folders if f != FORMER and not f.startswith(NODES + BACKUP_SUFFIX)
+            ]
+        if any(map(_DATA_FILE.fullmatch, files)):
+            yield folder
+
+
+def unverifiable_data(data: Path, reason: str) -> LocalError:
+    """Return the error for data that may be the newest but cannot be checked."""
+    return LocalError(
+        f"{data} may hold the newest data, but it cannot be checked: {reason}. Correct that and"
+        " try again. To recover without this data, move it out of the cluster's folder"
+    )
+
+
+def cluster_of(folder: Path) -> str:
+    """Return the cluster id in a node's settings. Raises LocalError."""
+    return str(_settings(folder).get("cluster_id"))
+
+
+def _settings(folder: Path) -> dict[str, Any]:
+    """Return a node's settings. Raises LocalError."""
+    missing = (
+        "copy that node's folder here, even one from when the cluster was created: its"
+        " certificate is needed, even if its data is lost"
+    )
+    return read_node_settings(folder, missing=missing)
+
+
+def read_disk(folder: Path, name: str, cluster_id: str) -> Disk:
+    """Inspect the data in a node's folder.
+
+    Raises LocalError if the data is in use, belongs to another node, or cannot be checked.
+    """
+    settings = _settings(folder)
+    data = folder / str(settings.get("data_dir", DATA))
+    if data.parent != folder:
+        raise LocalError(
+            f"{folder / SETTINGS} has the data in {data}: move it to {folder / DATA}, and set"
+            f' data_dir = "{DATA}" there'
+        )
+    addresses: dict[str, str] = next(
+        (each for each in settings["members"] if each["name"] == name), {"name": name}
+    )
+    disk = Disk(
+        name, data, addresses, configured_addresses=tuple(member_addresses(settings["members"]))
+    )
+    if not os.path.exists(data / MEMBER):  # noqa: PTH110 - `data_folders` reports a denied access
+        return replace(disk, lost=NO_DATA)
+    try:
+        output = run_node_command(contents_command(data))
+    except DamagedDataError as error:
+        return replace(disk, lost=str(error))
+    except LocalError as error:
+        raise unverifiable_data(data, str(error)) from error
+    if (output["cluster_id"], output["name"]) != (cluster_id, name):
+        raise LocalError(
+            f"{data} is {output['name']} of cluster {output['cluster_id']}, not {name} of"
+            f" {cluster_id}: replace it with the right folder"
+        )
+    disk = replace(disk, logged_addresses=tuple(member_addresses(output["seats"])))
+    if not output["counts"]:
+        return replace(disk, lost="it did not vote, so it may lack any entry")
+    return replace(
+        disk,
+        index=output["index"],
+        term=output["term"],
+        damage=output["damage"],
+        contents=parse_summary(output),
+        since=output["since"],
+        incarnation=output["incarnation"],
+        peer_incarnations=output["met"],
+        member_since={member["name"]: member["since"] for member in output["seats"]},
+    )
+
+
+@dataclass(frozen=True, slots=True)
+class Survey:
+    """The disks of a cluster, and the best of them."""
+
+    cluster_id: str
+    disks: tuple[Disk, ...]
+    best: Disk
+    members: tuple[str, ...]
+    """The voting members, according to the best disk."""
+    listed: tuple[str, ...] = ()
+    """The nodes in the cluster's profile."""
+
+    @property
+    def initial_members(self) -> tuple[Disk, ...]:
+        """The members of the recovered cluster (rule 4)."""
+        return tuple(
+            disk
+            for disk in self.disks
+            if disk is self.best
+            or (disk.name in self.members and (disk.name in self.listed or not disk.lost))
+        )
+
+    @property
+    def left_out(self) -> tuple[str, ...]:
+        """The nodes that the profile or the best disk names, but the new cluster omits."""
+        named = {*self.listed, *self.members, *self.best.member_since}
+        return tuple(sorted(named - {disk.name for disk in self.initial_members}))
+
+    @property
+    def moved(self) -> tuple[Disk, ...]:
+        """The initial members whose settings and the best disk disagree on their addresses."""
+
+        def differs(disk: Disk) -> bool:  # either may lack an address that the other has
+            own = set(member_addresses([disk.addresses]))
+            output = {entry for entry in self.best.logged_addresses if entry.name == disk.name}
+            return not (own <= output or output <= own)
+
+        return tuple(filter(differs, self.initial_members))
+
+    @property
+    def lost(self) -> tuple[str, ...]:
+        """The nodes without usable data."""
+        left = {disk.name for disk in self.disks if not disk.lost}
+        return tuple(sorted({*self.listed, *self.members} - left))
+
+    @property
+    def may_lose_data(self) -> bool:
+        """Whether an acknowledged entry may be on no surviving disk (rule 3)."""
+        return len(self.members) - len(self.intact) >= self.majority
+
+    @property
+    def intact(self) -> tuple[str, ...]:
+        """The members whose disks are intact."""
+        return tuple(d.name for d in self.disks if d.is_intact and d.name in self.members)
+
+    @property
+    def majority(self) -> int:
+        """The size of a majority of the members."""
+        return len(self.members) // 2 + 1
+
+
+def check_authorities(directory: Path, names: Sequence[str]) -> None:
+    """Raise LocalError unless the cluster's folder and each named node trust all named nodes."""
+    folders = [directory / NODES / name for name in names]
+    for trusting in (directory, *folders):
+        for folder in folders:
+            if not _trusts(trusting / CA_CERTIFICATE, folder / NODE_CERTIFICATE):
+                odd = folder if trusting == directory else trusting
+                renew = shlex.join(["quorate", "certificate", "renew", str(directory), odd.name])
+                raise LocalError(
+                    f"{odd} has another CA than {directory}: one of them is from before it was"
+                    " changed. Recover in the cluster's newest folder. If this is all you have:"
+                    f" copy {directory / CA_CERTIFICATE} there, have {odd.name} in {PROFILE}, then"
+                    f" {renew}, and give"
+                    f" voters this {CA_CERTIFICATE}"
+                )
+
+
+def _trusts(authorities: Path, shown: Path) -> bool:
+    if not (authorities.exists() and shown.exists()):  # its settings name other files
+        return True
+    certificate = read_certificates(shown)[0]
+    return any(has_issued(authority, certificate) for authority in read_certificates(authorities))
+
+
+def record_left_out(directory: Path, initial_members: Collection[str]) -> list[NewContent]:
+    """Return the update of `replaced.pem` that keeps all other nodes' certificates, if any."""
+    theirs: list[x509.Certificate] = []
+    for file in sorted(directory.glob(f"{NODES}/*/{NODE_CERTIFICATE}")):
+        if file.parent.name not in initial_members:
+            with suppress(LocalError):  # a damaged certificate does not block recovery
+                theirs += read_certificates(file)[:1]
+    return [record_replaced(directory, theirs, dt.datetime.now(dt.UTC))] if theirs else []
+
+
+def survey(directory: Path, *, even_in_doubt: bool = False) -> Survey:
+    """Inspect the data of every node in a cluster's folder, without changing anything.
+
+    With `even_in_doubt`, a server at a node's address is ignored unless it proves to be this
+    cluster's.
+
+    Raises LocalError if a node runs, a majority survives, no data survives, or data cannot be
+    checked.
+    """
+    profile = Profile.load(directory)
+    listed = tuple(node.name for node in profile.nodes)
+    addresses = member_addresses(asdict(node) for node in profile.nodes)
+    check_fenced(profile, addresses, even_in_doubt=even_in_doubt)
+    cluster_id, disks = _read_disks(directory, listed)
+    best = _best_disk(disks)
+    _check_others(directory, profile, cluster_id, disks, best)
+    if best is None:
+        raise LocalError(f"{directory}: {_nothing_left(directory, disks)}")
+    members = _members(best) or listed
+    disks = [
+        _mark_if_replaced(disk, best)
+        for disk in disks
+        if disk.name in (best.name, *listed, *members)
+    ]
+    check_fenced(profile, _unlisted_addresses(addresses, disks), even_in_doubt=even_in_doubt)
+    found = Survey(cluster_id, tuple(disks), best, members, listed)
+    if len(found.intact) >= found.majority:
+        raise LocalError(
+            f"{directory}: a majority of the disks is there, so nothing is lost, and nothing to"
+            f" recover: {_how_to_start(directory, found)}"
+        )
+    _check_distinct_addresses(directory, found.initial_members)
+    check_authorities(directory, [disk.name for disk in found.initial_members])
+    return found
+
+
+def _read_disks(directory: Path, listed: Sequence[str]) -> tuple[str, list[Disk]]:
+    """Return the cluster id, and the disks of the nodes that the profile or the best disk names."""
+    if not (directory / NODES).exists() and (
+        aside := sorted(directory.glob(f"{NODES}{BACKUP_SUFFIX}*"))
+    ):
+        raise LocalError(
+            f"{directory}: a recovery was interrupted; to undo it: mv {aside[-1]}"
+            f" {directory / NODES}"
+        )
+    ours, here = cluster_of(directory / NODES / listed[0]), node_names(directory)
+    disks: dict[str, Disk] = {}
+    names = listed
+    while names:
+        for name in names:
+            if (its := cluster_of(directory / NODES / name)) != ours:
+                raise LocalError(
+                    f"{directory / NODES}: {name} is of cluster {its}, {listed[0]} of {ours}: use"
+                    " folders of one cluster only"
+                )
+        disks |= {name: read_disk(directory / NODES / name, name, ours) for name in names}
+        best = _best_disk(disks.values())
+        names = [name for name in _members(best) if name in here and name not in disks]
+    return ours, list(disks.values())
+
+
+def _best_disk(disks: Iterable[Disk]) -> Disk | None:
+    return max((disk for disk in disks if not disk.lost), key=_log_position, default=None)
+
+
+def _log_position(disk: Disk) -> tuple[int, int]:
+    return disk.term, disk.index
+
+
+def _members(disk: Disk | None) -> tuple[str, ...]:
+    return () if disk is None or disk.contents is None else disk.contents.members
+
+
+def _check_others(
+    directory: Path, profile: Profile, cluster_id: str, disks: Sequence[Disk], best: Disk | None
+) -> None:
+    """Raise LocalError unless all other data here is known to be no newer than `best` (rule 5)."""
+    judged = {disk.data.resolve() for disk in disks if disk.lost != NO_DATA}
+    for data in data_folders(directory):
+        if data.resolve() in judged:
+            continue
+        try:
+            output = run_node_command(contents_command(data))
+        except LocalError as error:
+            raise unverifiable_data(data, str(error)) from error
+        if output["cluster_id"] != cluster_id:
+            if output["cluster_id"] in profile.former_ids:
+                continue
+            raise unverifiable_data(
+                data, f"it is of cluster {output['cluster_id']}, not of {cluster_id}"
+            )
+        if best is None or (output["term"], output["index"]) > _log_position(best):
+            raise _newer_data(directory, data, output["name"], cluster_id)
+        if output["damage"]:
+            raise unverifiable_data(data, output["damage"])
+
+
+def _newer_data(directory: Path, data: Path, name: str, cluster_id: str) -> LocalError:
+    """Return the error that explains how to include node `name`'s data in the recovery."""
+    home = directory / NODES / name
+    if data.parent != home or not (home / SETTINGS).exists():
+        return LocalError(
+            f"{data} has the newest data, of node {name}, but can't be used like this. Bring that"
+            f" node's whole folder to {home}, with its {SETTINGS} and its certificate, and with"
+            f" this data in {home / DATA}"
+        )
+    other = read_disk(home, name, cluster_id)
+    if other.data != data:
+        return LocalError(f"{data} has the newest data, of node {name}: move it to {other.data}")
+    entry = ", ".join(f'{key} = "{it}"' for key, it in other.for_clients.items())
+    return LocalError(
+        f"{home} has the newest data, but {PROFILE} does not name it. If the node was removed, its"
+        " data predates the removal: move the folder away, and consider restoring a backup. If it"
+        f" was added later, add this to the nodes there: {{ {entry} }}"
+    )
+
+
+def _check_distinct_addresses(directory: Path, initial_members: Sequence[Disk]) -> None:
+    """Raise LocalError if two nodes share an address, as settings of different ages can cause."""
+    taken: dict[str, str] = {}
+    for name, address in member_addresses(disk.addresses for disk in initial_members):
+        if (other := taken.setdefault(address, name)) != name:
+            raise LocalError(
+                f"{directory}: {other} and {name} would both be at {address}: take the one that"
+                f" was there before out of the nodes in {PROFILE}, and add it again afterwards"
+            )
+
+
+def _how_to_start(directory: Path, found: Survey) -> str:
+    if not set(found.intact) <= set(found.listed):  # `up` would not know of them
+        return f"start the nodes of {', '.join(found.intact)} where they ran"
+    missing = [name for name in found.members if name in found.listed and name not in found.intact]
+    flags = [word for name in missing[:1] for word in ("--replace", name)]
+    return f"start it: {quorate_command('up', directory, *flags)}"
+
+
+def _nothing_left(directory: Path, disks: Sequence[Disk]) -> str:
+    if all(disk.lost == NO_DATA and has_initial_state(directory, disk.name) for disk in disks):
+        return (
+            "it was recovered or restored, and these folders are unchanged since. If its nodes"
+            " have run elsewhere, copy their data here, or restore a backup. Only if they never"
+            f" have, start it: {quorate_command('up', directory)}"
+        )
+    why = "; ".join(f"{disk.name}: {disk.lost}" for disk in disks)
+    return f"no node's data is left ({why}); restore a backup"
+
+
+def _mark_if_replaced(disk: Disk, best: Disk) -> Disk:
+    """Mark a disk as damaged if another has replaced it: it lacks that one's entries."""
+    known = disk.incarnation in (None, best.peer_incarnations.get(disk.name, disk.incarnation))
+    if disk is best or disk.lost or (known and disk.since >= best.member_since.get(disk.name, 0)):
+        return disk
+    return replace(disk, damage="another disk has replaced it")
+
+
+def _unlisted_addresses(
+    listed: Sequence[MemberAddress], disks: Sequence[Disk]
+) -> list[MemberAddress]:
+    """Return the addresses that the nodes' settings and logs have and the profile lacks."""
+    known = (
+        entry
+        for disk in disks
+        for entry in (*disk.logged_addresses, *member_addresses([disk.addresses]))
+    )
+    return [entry for entry in dict.fromkeys(known) if entry not in listed]

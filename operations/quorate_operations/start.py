@@ -1,0 +1,142 @@
+"""`quorate start`: `quorate up` for an officer, with the voting site and the desk.
+
+Rule 1: one `start` runs for a cluster. A second one reports the first one's desk and returns.
+Rule 2: processes that a killed `start` left behind are stopped, never adopted.
+Rule 3: the desk's link holds its secret. It passes through a private file, and never through a
+command line or a log.
+"""
+
+import asyncio
+import time
+from collections.abc import Callable, Collection
+from contextlib import ExitStack, suppress
+from dataclasses import replace
+from pathlib import Path
+
+from quorate_client import LocalError, NotDone, event_loop
+from quorate_common.address import is_local_url, parse_address
+from quorate_operations.cluster_folder import DESK_LINK
+from quorate_operations.processes.process_table import Desk, Service
+from quorate_operations.processes.spawn import wait_first
+from quorate_operations.supervisor import run_up, stop_leftovers
+from quorate_operations.supervisor.events import Event, Opened, Ready, Unfit
+from quorate_operations.supervisor.preflight import LockHeld, check_owner, file_lock
+from quorate_operations.workspace import Workspace
+
+POLL_S = 0.2
+FIRST_START_TIMEOUT_S = 120.0
+"""How long a second `start` waits for the first one's desk."""
+BROWSER_PAGE = "open-desk.html"
+"""The private page in the officer's folder through which a browser gets the desk's link."""
+
+
+Report = Callable[[Event | Opened], None]
+
+
+def start(
+    workspace: Workspace, report: Report, *, port: int | None = None, public_url: str | None = None
+) -> None:
+    """Make or reopen a workspace, and run it until SIGINT, SIGTERM or SIGHUP.
+
+    For `port` and `public_url` see `Workspace.ensure_cluster` and `Workspace.set_public_url`.
+    Raises LocalError and NotDone, as `run_up` does.
+    """
+    workspace.make_folder()
+    check_owner(workspace.cluster)
+    link_file = workspace.cluster / DESK_LINK
+    deadline = time.monotonic() + FIRST_START_TIMEOUT_S
+    with ExitStack() as stack:
+        while not _take_lock(stack, workspace):
+            if link := _read_link(link_file):
+                workspace.ensure_cluster(port)
+                if public_url not in {None, workspace.site_url()}:
+                    raise LocalError("Quorate is already running; stop it to change its address")
+                report(_opened(workspace, link, already_running=True))
+                return
+            if time.monotonic() > deadline:
+                raise NotDone(f"another `quorate start` runs in {workspace.folder} and has no desk")
+            time.sleep(POLL_S)
+        _forget_link(workspace)
+        stack.callback(_forget_link, workspace)
+        workspace.ensure_cluster(port)
+        stop_leftovers(workspace.cluster)
+        workspace.check_ports()
+        if public_url is not None:
+            workspace.set_public_url(public_url)
+        event_loop.run(_run(workspace, report))
+
+
+def _take_lock(stack: ExitStack, workspace: Workspace) -> bool:
+    try:
+        stack.enter_context(file_lock(workspace.folder / f".{workspace.cluster.name}.start.lock"))
+    except LockHeld:
+        return False
+    return True
+
+
+def _forget_link(workspace: Workspace) -> None:
+    for file in (workspace.cluster / DESK_LINK, workspace.folder / BROWSER_PAGE):
+        with suppress(OSError):
+            file.unlink()
+
+
+def _read_link(file: Path) -> str:
+    try:
+        return file.read_text()
+    except OSError:
+        return ""
+
+
+def _opened(workspace: Workspace, link: str, *, already_running: bool) -> Opened:
+    site = workspace.site_url()
+    return Opened(link, site, is_local_url(site), str(workspace.folder), already_running)
+
+
+async def _run(workspace: Workspace, report: Report) -> None:
+    servers = workspace.web_servers()
+    services: list[Service] = [
+        *servers,
+        Desk(workspace.cluster, workspace.folder, workspace.site_url()),
+    ]
+    watcher = _Watcher(report, {service.name for service in services})
+    await wait_first(
+        run_up(workspace.cluster, watcher, restart=True, services=services),
+        watcher.report_desk(workspace, servers[0].listen),
+    )
+
+
+class _Watcher:
+    """Passes the supervisor's events on, and adds `Opened`."""
+
+    def __init__(self, report: Report, services: Collection[str]) -> None:
+        self._report = report
+        self._services = services
+        self._is_ready = False
+        self._unfit: Unfit | None = None
+
+    def __call__(self, event: Event) -> None:
+        self._is_ready |= isinstance(event, Ready)
+        if isinstance(event, Unfit) and event.name in self._services:
+            self._unfit = event
+        self._report(event)
+
+    async def report_desk(self, workspace: Workspace, listen: str) -> None:
+        """Report each new link, until cancelled. Raises LocalError if there never will be one."""
+        reported, opened = "", _opened(workspace, "", already_running=False)
+        while True:
+            await asyncio.sleep(POLL_S)
+            if self._unfit is not None and not reported:
+                raise LocalError(self._unfit.why)
+            link = _read_link(workspace.cluster / DESK_LINK)
+            if self._is_ready and link not in {"", reported} and await _accepts(listen):
+                self._report(replace(opened, link=link))
+                reported = link
+
+
+async def _accepts(address: str) -> bool:
+    try:
+        _, writer = await asyncio.open_connection(*parse_address(address))
+    except OSError:
+        return False
+    writer.close()
+    return True

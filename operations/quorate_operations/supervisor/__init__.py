@@ -1,0 +1,195 @@
+"""`quorate up` and `quorate down`: supervising the nodes of one folder on this machine.
+
+`quorate down` stops all nodes and web servers of the folder:
+
+Rule 1: a running `up` is stopped first, and stops its nodes. Otherwise it would restart them.
+Rule 2: remaining processes, such as those of a killed `up`, get SIGTERM and then SIGKILL.
+Rule 3: only processes that `process_table` attributes to this cluster are signalled.
+"""
+
+import asyncio
+import contextlib
+import os
+import signal
+import time
+from collections.abc import Callable, Collection, Generator, Mapping, Sequence
+from dataclasses import dataclass, field
+from pathlib import Path
+
+from quorate_client import LocalError, NotDone, Profile
+from quorate_operations.processes.process_table import (
+    ProcessHandle,
+    Service,
+    lock_holder,
+    node_handles,
+    owner_of,
+    quorate_command,
+    running_nodes,
+    running_web_servers,
+    web_server_handles,
+    web_servers,
+)
+from quorate_operations.processes.spawn import GRACE_S, RunFile, handle_signals, wait_first
+from quorate_operations.supervisor.events import Event, Stopping, watch_leader
+from quorate_operations.supervisor.preflight import (
+    LOCK_FILE,
+    check_all_local,
+    check_owner,
+    exclusive_run,
+    supervisor_lock,
+    user_name,
+)
+from quorate_operations.supervisor.run import (
+    Command,
+    Supervisor,
+    start_new_nodes,
+    supervise_web_servers,
+)
+
+
+async def run_up(  # noqa: PLR0913  one argument per option
+    directory: Path,
+    report: Callable[[Event], None],
+    *,
+    restart: bool,
+    replace: Collection[str] = (),
+    web: bool = False,
+    services: Sequence[Service] = (),
+    command: Command | None = None,
+) -> None:
+    """Run the cluster in `directory` until SIGINT, SIGTERM or SIGHUP, then stop its nodes.
+
+    `restart` restarts processes that die. `replace` names the nodes whose disks were lost. `web`
+    also runs one web server for each node, and `services` are run too. `command` overrides a node's
+    command line, for tests.
+
+    Raises LocalError if a node or the folder is misconfigured, or nodes belong on other machines.
+    Raises NotDone if every node is down, or too many cannot start yet. No node is left running.
+    """
+    check_owner(directory)
+    profile = Profile.load(directory)
+    check_all_local(directory, profile)
+    servers = [*services, *(web_servers(directory, len(profile.nodes)) if web else ())]
+    stop = asyncio.Event()
+    reasons: list[str] = []
+    with exclusive_run(directory):
+        supervisor = Supervisor(
+            directory, profile, report, restart=restart, replace=replace, command=command
+        )
+
+        def on_signal(name: str) -> None:
+            if reasons:
+                supervisor.hurry()  # a second signal skips the grace period
+            reasons.append(name)
+            stop.set()
+
+        with handle_signals(on_signal):
+            async with supervisor:
+                watching = watch_leader(profile, report, supervisor.running)
+                joining = start_new_nodes(directory, supervisor, report)
+                pages = supervise_web_servers(servers, report, restart=restart)
+                await wait_first(stop.wait(), watching, joining, pages, _all_down(supervisor))
+                report(Stopping(reasons[0]))
+
+
+async def _all_down(supervisor: Supervisor) -> None:
+    await supervisor.failed()
+    raise NotDone("every node is down; the logs say why")
+
+
+_UP_GRACE_S = (GRACE_S + 5.0, 5.0)  # after a second signal, `up` kills its nodes
+_KILL_TIMEOUT_S = 5.0  # how long a SIGKILL may take
+
+
+@dataclass(frozen=True, slots=True)
+class Shutdown:
+    """The pids that were stopped: of `up`, of nodes by name, and of web servers by address."""
+
+    up: int | None
+    nodes: dict[str, int]
+    pages: dict[str, int] = field(default_factory=dict[str, int])
+
+
+def shut_down(directory: Path, *, grace_s: float = GRACE_S) -> Shutdown:
+    """Stop every process of the cluster in `directory`, and wait until all have exited.
+
+    Raises LocalError, and stops nothing, if one belongs to another user. Raises NotDone if a
+    process survives.
+    """
+    nodes, pages = running_nodes(directory), running_web_servers(directory)
+    _check_may_signal(directory, nodes | pages)
+    up = _stop_supervisor(directory / LOCK_FILE)
+    left = stop_leftovers(directory, grace_s=grace_s)
+    nodes, pages = nodes | left.nodes, pages | left.pages
+    return Shutdown(up, dict(sorted(nodes.items())), dict(sorted(pages.items())))
+
+
+def stop_leftovers(directory: Path, *, grace_s: float = GRACE_S) -> Shutdown:
+    """Stop the processes that no supervisor runs. Raises LocalError if an `up` is running."""
+    with (
+        _block_supervisor(directory),
+        node_handles(directory) as left,
+        web_server_handles(directory) as left_pages,
+    ):
+        nodes = {name: pid for name, (pid, _) in left.items()}
+        pages = {listen: pid for listen, (pid, _) in left_pages.items()}
+        _check_may_signal(directory, nodes | pages)
+        _stop_all(left | left_pages, grace_s)
+        RunFile(directory).remove()
+    return Shutdown(None, nodes, pages)
+
+
+def _check_may_signal(directory: Path, nodes: Mapping[str, int]) -> None:
+    me = os.geteuid()
+    for name, pid in nodes.items():
+        owner = owner_of(pid)
+        if me not in (0, owner) and owner is not None:
+            user = user_name(owner)
+            raise LocalError(
+                f"{name} (pid {pid}) is {user}'s process; to end it: "
+                f"{quorate_command('down', directory.absolute(), user=user)}"
+            )
+
+
+def _stop_supervisor(lock: Path) -> int | None:
+    """Stop the `up` that holds the lock, and return its pid or None."""
+    pid = lock_holder(lock)
+    if pid is None:
+        return None
+    with contextlib.suppress(ProcessLookupError), ProcessHandle(pid) as up:
+        if lock_holder(lock) != pid:  # check again, now that the handle pins the process
+            return None
+        for timeout_s in _UP_GRACE_S:
+            _terminate(up)
+            if up.wait(timeout_s):
+                return pid
+        up.signal(signal.SIGKILL)
+        up.wait(_KILL_TIMEOUT_S)
+    return pid
+
+
+@contextlib.contextmanager
+def _block_supervisor(directory: Path) -> Generator[None]:
+    """Keep `up` from starting, if this user can take its lock."""
+    if os.access(directory / LOCK_FILE, os.R_OK | os.W_OK, effective_ids=True):
+        with supervisor_lock(directory):
+            yield
+    else:
+        yield
+
+
+def _stop_all(nodes: Mapping[str, tuple[int, ProcessHandle]], grace_s: float) -> None:
+    deadline = time.monotonic() + grace_s
+    for _, process in nodes.values():
+        _terminate(process)
+    for _, process in nodes.values():
+        if not process.wait(max(0.0, deadline - time.monotonic())):
+            process.signal(signal.SIGKILL)
+    for name, (pid, process) in nodes.items():
+        if not process.wait(_KILL_TIMEOUT_S):
+            raise NotDone(f"{name} (pid {pid}) survived SIGKILL; check whether its disk hangs")
+
+
+def _terminate(process: ProcessHandle) -> None:
+    process.signal(signal.SIGTERM)
+    process.signal(signal.SIGCONT)  # a paused process would not handle SIGTERM

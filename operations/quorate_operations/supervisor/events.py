@@ -1,0 +1,276 @@
+"""The events of `quorate up`. Class and field names are part of its JSON output.
+
+Each event's `line` is plain text for the operator. The caller must escape control characters.
+
+`wait_until_ready` and `watch_leader` poll the cluster for its readiness and changes of leader.
+"""
+
+import asyncio
+import time
+from collections import defaultdict
+from collections.abc import Callable
+from dataclasses import dataclass
+from typing import ClassVar
+
+from quorate_client import AsyncClient, Profile, QuorateError
+from quorate_operations.processes.spawn import CLEAN_EXIT
+from quorate_proto.v1.cluster_pb2 import GetClusterStatusResponse, NodeStatus, Role
+
+
+@dataclass(frozen=True, slots=True)
+class Started:
+    """A node's process was started."""
+
+    style: ClassVar[str] = ""
+    name: str
+    pid: int
+
+    @property
+    def line(self) -> str:
+        return f"{self.name} started (pid {self.pid})"
+
+
+@dataclass(frozen=True, slots=True)
+class Died:
+    """A process exited without being asked to by the supervisor.
+
+    It is restarted in `restart_in_s` seconds, or never if that is None.
+    """
+
+    style: ClassVar[str] = "red"
+    name: str
+    how: str
+    last_line: str
+    restart_in_s: float | None
+
+    @property
+    def line(self) -> str:
+        back = "" if self.restart_in_s is None else f"; back in {self.restart_in_s:g} s"
+        words = f"; its last line: {self.last_line}" if self.last_line else ""
+        end = f"stopped ({self.how})" if self.how == CLEAN_EXIT else f"died: {self.how}"
+        return f"{self.name} {end}{back}{words}"
+
+
+@dataclass(frozen=True, slots=True)
+class Unfit:
+    """A process exited because of its configuration or data, and is not restarted."""
+
+    style: ClassVar[str] = "red"
+    name: str
+    why: str
+    to_do: str = ""
+    """The command that fixes it, if there is one."""
+
+    @property
+    def line(self) -> str:
+        to_do = f"; {self.to_do}" if self.to_do else ""
+        return f"{self.name} stays down: {self.why.rstrip('.') if to_do else self.why}{to_do}"
+
+
+@dataclass(frozen=True, slots=True)
+class Left:
+    """A node exited because it was removed from the cluster."""
+
+    style: ClassVar[str] = ""
+    name: str
+
+    @property
+    def line(self) -> str:
+        return f"{self.name} has ended: it was removed from the cluster"
+
+
+@dataclass(frozen=True, slots=True)
+class Unrecorded:
+    """`run.json` cannot be written. The supervisor keeps trying."""
+
+    style: ClassVar[str] = "yellow"
+    why: str
+
+    @property
+    def line(self) -> str:
+        return f"{self.why}; the nodes keep running without it"
+
+
+@dataclass(frozen=True, slots=True)
+class NodeRow:
+    """A node's status when the cluster became ready."""
+
+    name: str
+    endpoint: str
+    officer_endpoint: str | None
+    role: str
+    ready: bool
+    running: bool = True
+
+
+@dataclass(frozen=True, slots=True)
+class Ready:
+    """The cluster has a leader that accepts requests."""
+
+    style: ClassVar[str] = "green"
+    leader: str
+    term: int
+    nodes: tuple[NodeRow, ...]
+
+    @property
+    def line(self) -> str:
+        return f"ready: {self.leader} leads (term {self.term})"
+
+
+@dataclass(frozen=True, slots=True)
+class Leading:
+    """The leader changed."""
+
+    style: ClassVar[str] = ""
+    leader: str
+    term: int
+
+    @property
+    def line(self) -> str:
+        return f"{self.leader} leads now (term {self.term})"
+
+
+@dataclass(frozen=True, slots=True)
+class Waiting:
+    """There is still no ready leader, `seconds` after the start."""
+
+    style: ClassVar[str] = "yellow"
+    seconds: float
+
+    @property
+    def line(self) -> str:
+        return f"no leader after {self.seconds:.0f} s; check the nodes' logs in the folder logs/"
+
+
+@dataclass(frozen=True, slots=True)
+class Stopping:
+    """The nodes are being stopped."""
+
+    style: ClassVar[str] = ""
+    reason: str
+
+    @property
+    def line(self) -> str:
+        return f"{self.reason}: stopping the nodes"
+
+
+@dataclass(frozen=True, slots=True)
+class Stopped:
+    """All nodes have stopped."""
+
+    style: ClassVar[str] = ""
+
+    @property
+    def line(self) -> str:
+        return "stopped"
+
+
+@dataclass(frozen=True, slots=True)
+class Opened:
+    """`quorate start` only: the desk and the site answer. A restarted desk has a new link."""
+
+    style: ClassVar[str] = "green"
+    link: str
+    site: str
+    local_only: bool
+    folder: str
+    already_running: bool
+
+    @property
+    def line(self) -> str:
+        return "Quorate is already running." if self.already_running else "Quorate is running."
+
+
+Event = Started | Died | Unfit | Left | Unrecorded | Ready | Leading | Waiting | Stopping | Stopped
+
+
+POLL_S = 0.25  # until the cluster is ready
+LEADER_POLL_S = 1.0
+ALL_READY_WITHIN_S = 3.0  # the wait for slower nodes once there is a leader
+WAITING_REPORT_S = 15.0  # between two `Waiting` events
+_CALL_TIMEOUT_S = 2.0
+ROLES = {
+    Role.ROLE_LEADER: "leader",
+    Role.ROLE_FOLLOWER: "follower",
+    Role.ROLE_CANDIDATE: "candidate",
+}
+
+
+def leader_of(status: GetClusterStatusResponse) -> NodeStatus | None:
+    """Return the ready leader according to one node's status, or None."""
+    leaders = [
+        node
+        for node in status.nodes
+        if node.reachable and node.ready and node.role == Role.ROLE_LEADER
+    ]
+    return max(leaders, key=lambda node: node.term, default=None)
+
+
+async def wait_until_ready(
+    profile: Profile,
+    report: Callable[[Event], None],
+    running: Callable[[str], bool] = lambda _: True,
+) -> Ready:
+    """Wait without a time limit for a ready leader, briefly for the other nodes, and report it.
+
+    Nodes for which `running` returns false are not waited for.
+    """
+    began = time.monotonic()
+    reports = 0
+    led_since: float | None = None
+    async with AsyncClient(profile, timeout_s=_CALL_TIMEOUT_S) as client:
+        while True:
+            status = await _status(client)
+            now = time.monotonic()
+            leader = None if status is None else leader_of(status)
+            if status is not None and leader is not None:
+                led_since = now if led_since is None else led_since
+                complete = all(node.ready or not running(node.name) for node in status.nodes)
+                if complete or now - led_since > ALL_READY_WITHIN_S:
+                    ready = Ready(leader.name, leader.term, _rows(profile, status, running))
+                    report(ready)
+                    return ready
+            elif now - began > (reports + 1) * WAITING_REPORT_S:
+                reports += 1
+                report(Waiting(now - began))
+            await asyncio.sleep(POLL_S)
+
+
+async def watch_leader(
+    profile: Profile, report: Callable[[Event], None], running: Callable[[str], bool]
+) -> None:
+    """Report `Ready` once, then every change of leader, until cancelled."""
+    ready = await wait_until_ready(profile, report, running)
+    known = (ready.leader, ready.term)
+    async with AsyncClient(profile, timeout_s=_CALL_TIMEOUT_S) as client:
+        while True:
+            await asyncio.sleep(LEADER_POLL_S)
+            status = await _status(client)
+            leader = None if status is None else leader_of(status)
+            if leader is not None and leader.term >= known[1] and leader.name != known[0]:
+                report(Leading(leader.name, leader.term))
+                known = (leader.name, leader.term)
+
+
+async def _status(client: AsyncClient) -> GetClusterStatusResponse | None:
+    try:
+        return await client.cluster_status()
+    except QuorateError:
+        return None
+
+
+def _rows(
+    profile: Profile, status: GetClusterStatusResponse, running: Callable[[str], bool]
+) -> tuple[NodeRow, ...]:
+    by_name = defaultdict(NodeStatus, {node.name: node for node in status.nodes})
+    return tuple(
+        NodeRow(
+            name=node.name,
+            endpoint=node.client,
+            officer_endpoint=node.officer,
+            role=ROLES.get(by_name[node.name].role, "unknown"),
+            ready=by_name[node.name].ready,
+            running=running(node.name),
+        )
+        for node in profile.nodes
+    )

@@ -1,0 +1,443 @@
+"""The process supervisor: starts, watches, restarts and stops a cluster's nodes and web servers.
+
+Rule 1: no node outlives the `async with` block, however it ends.
+Rule 2: no failure of one node, a web server or the supervisor's own files stops the other nodes.
+Rule 3: a node that exits with status 6 (bad configuration, or an unexpected disk) is never
+restarted, and its message goes to the operator. If fewer than `needed` nodes are left (by default a
+majority), the supervisor fails. Status 75 (clock not set, port in use) may be temporary: with
+`restart` it is an ordinary death, and without it is treated like status 6.
+Rule 4: a node that was killed with `kill` stays down until `release`, with or without `restart`.
+Rule 5: a node that keeps dying is restarted with exponential backoff.
+Rule 6: a node that exits with status 72 was removed from the cluster. It is neither restarted nor
+counted.
+Rule 7: `--replace` is passed only at a node's first start, because the operator judged the folder
+as it was then.
+"""
+
+import asyncio
+import time
+from collections.abc import Callable, Collection, Sequence
+from contextlib import suppress
+from pathlib import Path
+from typing import Self
+
+from quorate_client import LocalError, Node, NotDone, Profile
+from quorate_operations.cluster_folder import BOOTSTRAP_MARKER, is_joining, remote_hosts
+from quorate_operations.processes.process_table import Service, node_command, quorate_command
+from quorate_operations.processes.spawn import (
+    EXIT_CONFIG,
+    EXIT_REMOVED,
+    EXIT_TEMPORARY,
+    GRACE_S,
+    ChildProcess,
+    ProcessExit,
+    RunEntry,
+    RunFile,
+    rotate_log,
+    start_process,
+)
+from quorate_operations.supervisor.events import (
+    Died,
+    Event,
+    Left,
+    Started,
+    Stopped,
+    Unfit,
+    Unrecorded,
+)
+
+MIN_BACKOFF_S = 1.0
+MAX_BACKOFF_S = 30.0
+BACKOFF_RESET_S = 30.0
+
+
+class Backoff:
+    """Exponential backoff for restarts: 1 s, doubling up to 30 s while the process dies quickly."""
+
+    def __init__(self) -> None:
+        self._next_s = MIN_BACKOFF_S
+
+    def delay_s(self, uptime_s: float) -> float:
+        """Return the seconds to wait after a process died `uptime_s` seconds after its start."""
+        if uptime_s >= BACKOFF_RESET_S:
+            self._next_s = MIN_BACKOFF_S
+        delay_s = self._next_s
+        self._next_s = min(2 * delay_s, MAX_BACKOFF_S)
+        return delay_s
+
+
+LOGS = "logs"
+MAINTENANCE_INTERVAL_S = 5.0
+
+
+class RunFiles:
+    """Maintains `run.json` and the nodes' logs. `pid_of` returns a node's pid, or None.
+
+    Rule 1: `run.json` always lists what runs, and is removed when nothing does.
+    Rule 2: if it cannot be written, the outdated file is removed. That is reported once, and it is
+    written again as soon as possible.
+    """
+
+    def __init__(
+        self,
+        directory: Path,
+        profile: Profile,
+        pid_of: Callable[[str], int | None],
+        report: Callable[[Event], None],
+        *,
+        interval_s: float = MAINTENANCE_INTERVAL_S,
+    ) -> None:
+        self._directory = directory
+        self._cluster_id = profile.cluster_id
+        self.nodes = profile.nodes
+        """The nodes to list. The supervisor updates it when members change."""
+        self._pid_of = pid_of
+        self._report = report
+        self._interval_s = interval_s
+        self._run_file = RunFile(directory)
+        self._written = True
+        self._reported = False
+
+    def log(self, name: str) -> Path:
+        """Return the path of a node's log."""
+        return self._directory / LOGS / f"{name}.log"
+
+    def update(self) -> None:
+        """Write `run.json`."""
+        entries = [
+            RunEntry(
+                name=node.name,
+                endpoint=node.client,
+                officer_endpoint=node.officer,
+                pid=self._pid_of(node.name),
+                log=f"{LOGS}/{node.name}.log",
+            )
+            for node in self.nodes
+        ]
+        try:
+            self._run_file.write(self._cluster_id, entries)
+        except LocalError as error:
+            self._run_file.remove()
+            self._written = False
+            if not self._reported:
+                self._report(Unrecorded(str(error)))
+                self._reported = True
+        else:
+            self._written = True
+
+    async def maintain(self) -> None:
+        """Rotate the logs, and retry a failed write of `run.json`, until cancelled."""
+        while True:
+            await asyncio.sleep(self._interval_s)
+            for node in self.nodes:
+                rotate_log(self.log(node.name))
+            if not self._written:
+                self.update()
+
+    def remove(self) -> None:
+        """Remove `run.json`."""
+        self._run_file.remove()
+
+
+REPLACE = "--replace"  # a flag of both `quorate-node` and `up`; a node's error may name it
+Command = Callable[[Node], Sequence[str]]
+
+
+class Supervisor:
+    """Runs the nodes of the cluster in `directory` inside an `async with` block.
+
+    Events go to `report`. `restart` restarts nodes that die. For `needed` see rule 3, and for
+    `replace` rule 7. Tests override a node's `command`, the `backoff`, and the `grace_s` between
+    SIGTERM and SIGKILL.
+    """
+
+    def __init__(  # noqa: PLR0913  the last three are for tests
+        self,
+        directory: Path,
+        profile: Profile,
+        report: Callable[[Event], None],
+        *,
+        restart: bool,
+        replace: Collection[str] = (),
+        needed: int | None = None,
+        command: Command | None = None,
+        backoff: Callable[[], Backoff] = Backoff,
+        grace_s: float = GRACE_S,
+    ) -> None:
+        self._given_directory = directory
+        self._directory = directory.resolve()
+        self._nodes = profile.nodes
+        self._report = report
+        self._restart = restart
+        self._given_needed = needed
+        self._final = {EXIT_CONFIG, EXIT_REMOVED}
+        if not restart:
+            self._final.add(EXIT_TEMPORARY)
+        self._to_replace = set(replace)
+        self._unfit: set[str] = set()
+        self._command = command or self._node_command
+        self._backoff = backoff
+        self._grace_s = grace_s
+        self._run_files = RunFiles(self._directory, profile, self._pid_of, report)
+        self._processes: dict[str, ChildProcess] = {}
+        self._released = {node.name: asyncio.Event() for node in profile.nodes}
+        self._tasks: dict[str, asyncio.Task[None]] = {}
+        self._maintenance: asyncio.Task[None] | None = None
+        self._hurry = asyncio.Event()
+
+    async def __aenter__(self) -> Self:
+        for event in self._released.values():
+            event.set()
+        try:
+            for node in self._nodes:
+                await self._start(node)
+        except BaseException:
+            await self._stop()
+            raise
+        self._tasks = {
+            node.name: asyncio.create_task(self._supervise(node)) for node in self._nodes
+        }
+        self._maintenance = asyncio.create_task(self._run_files.maintain())
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        await self._stop()
+
+    async def failed(self) -> None:
+        """Return once every node is permanently down. Raises LocalError or NotDone by rule 3."""
+        while left := [task for task in self._tasks.values() if not task.done()]:
+            await asyncio.wait(left, return_when=asyncio.FIRST_COMPLETED)
+            for task in self._tasks.values():
+                if task.done():
+                    task.result()
+
+    def supervises(self, name: str) -> bool:
+        """Return whether the node runs or will be restarted."""
+        return name in self._tasks and not self._tasks[name].done()
+
+    async def join(self, node: Node) -> None:
+        """Start a new node, or one that was permanently down. Raises LocalError."""
+        self._nodes = (*(each for each in self._nodes if each.name != node.name), node)
+        self._unfit.discard(node.name)
+        self._run_files.nodes = self._nodes
+        self._released.setdefault(node.name, asyncio.Event()).set()
+        await self._start(node)
+        self._tasks[node.name] = asyncio.create_task(self._supervise(node))
+
+    @property
+    def _has_quorum(self) -> bool:
+        """Whether enough nodes are left (rule 3). Nodes that have yet to join do not count."""
+        voters = {node.name for node in self._nodes if not is_joining(self._directory, node.name)}
+        return len(voters - self._unfit) >= (self._given_needed or len(voters) // 2 + 1)
+
+    def running(self, name: str) -> bool:
+        """Return whether the node's process runs."""
+        process = self._processes.get(name)
+        return process is not None and process.running
+
+    def _pid_of(self, name: str) -> int | None:
+        return self._processes[name].pid if self.running(name) else None
+
+    def kill(self, name: str) -> None:
+        """Send SIGKILL to a node, and keep it down until `release`."""
+        self._released[name].clear()
+        self._processes[name].kill()
+
+    def release(self, name: str) -> None:
+        """Let a killed node restart."""
+        self._released[name].set()
+
+    def hurry(self) -> None:
+        """Skip the grace period: send SIGKILL to the nodes that are being stopped."""
+        self._hurry.set()
+
+    def _node_command(self, node: Node) -> Sequence[str]:
+        return node_command(self._directory / "nodes" / node.name / "node.toml")
+
+    async def _start(self, node: Node) -> None:
+        flags = [REPLACE] if node.name in self._to_replace else []
+        command = [*self._command(node), *flags]
+        process = await start_process(command, self._run_files.log(node.name))
+        self._to_replace.discard(node.name)
+        self._processes[node.name] = process
+        self._run_files.update()
+        self._report(Started(node.name, process.pid))
+
+    async def _supervise(self, node: Node) -> None:
+        """Watch and restart one node until it is permanently down."""
+        backoff = self._backoff()
+        while True:
+            began = time.monotonic()
+            exited = await self._processes[node.name].wait()
+            self._run_files.update()
+            if exited.returncode in self._final:
+                self._give_up(node, exited)
+                return
+            if not await self._await_restart(
+                node, exited, backoff.delay_s(time.monotonic() - began)
+            ):
+                return
+            await self._restart_node(node, backoff)
+
+    async def _restart_node(self, node: Node, backoff: Backoff) -> None:
+        """Start a node, retrying while the machine is out of disk space or processes."""
+        while True:
+            try:
+                return await self._start(node)
+            except LocalError as error:
+                delay_s = backoff.delay_s(0.0)
+                self._report(Died(node.name, str(error), "", delay_s))
+                await asyncio.sleep(delay_s)
+
+    def _give_up(self, node: Node, exited: ProcessExit) -> None:
+        """Leave a node down (rules 3 and 6). Raises LocalError or NotDone if too few are left."""
+        if exited.returncode == EXIT_REMOVED:
+            self._nodes = tuple(each for each in self._nodes if each.name != node.name)
+            self._run_files.nodes = self._nodes
+            self._run_files.update()
+            self._report(Left(node.name))
+            return
+        self._unfit.add(node.name)
+        why, to_do = exited.reason, ""
+        if exited.returncode == EXIT_TEMPORARY:
+            to_do = "with --restart it is tried again"
+        elif REPLACE in why:
+            again = quorate_command("up", self._given_directory, REPLACE, node.name)
+            to_do = f"then stop this and run: {again}"
+        if self._has_quorum:
+            self._report(Unfit(node.name, why, to_do))
+        elif exited.returncode == EXIT_TEMPORARY:
+            raise NotDone(f"{node.name} did not start: {why.rstrip('.')}; {to_do}")
+        else:
+            raise LocalError(f"{node.name} did not start: {why}")
+
+    async def _await_restart(self, node: Node, exited: ProcessExit, delay_s: float) -> bool:
+        """Report a death and wait for the restart. Returns False if there will be none."""
+        released = self._released[node.name]
+        held = not released.is_set()
+        restart_in_s = delay_s if self._restart and not held else None
+        self._report(Died(node.name, exited.how, exited.error_line, restart_in_s))
+        if held:
+            await released.wait()
+        elif restart_in_s is None:
+            return False
+        else:
+            await asyncio.sleep(restart_in_s)
+        await released.wait()
+        return True
+
+    async def _stop(self) -> None:
+        tasks = [*self._tasks.values(), *filter(None, [self._maintenance])]
+        for task in tasks:
+            task.cancel()
+        await asyncio.gather(*tasks, return_exceptions=True)
+        running = [process for process in self._processes.values() if process.running]
+        try:
+            hurry = asyncio.create_task(self._kill_when_hurried(running))
+            try:
+                await asyncio.gather(*(process.stop(grace_s=self._grace_s) for process in running))
+            finally:
+                hurry.cancel()
+        finally:
+            for process in running:
+                process.kill()
+            self._run_files.remove()
+        self._report(Stopped())
+
+    async def _kill_when_hurried(self, running: Sequence[ChildProcess]) -> None:
+        await self._hurry.wait()
+        for process in running:
+            process.kill()
+
+
+async def supervise_web_servers(
+    servers: Sequence[Service], report: Callable[[Event], None], *, restart: bool
+) -> None:
+    """Run web servers and the desk until cancelled. `restart` restarts those that die."""
+    async with asyncio.TaskGroup() as group:
+        for server in servers:
+            group.create_task(_supervise(server, report, restart=restart))
+        group.create_task(_rotate_logs([_log(server) for server in servers]))
+
+
+async def _supervise(server: Service, report: Callable[[Event], None], *, restart: bool) -> None:
+    backoff = Backoff()
+    while True:
+        began = time.monotonic()
+        try:
+            process = await start_process(server.command, _log(server))
+            report(Started(server.name, process.pid))
+            exited = await _wait(process)
+        except LocalError as error:  # out of disk space or processes
+            how, words = str(error), ""
+        else:
+            if exited.returncode == EXIT_CONFIG:
+                report(Unfit(server.name, exited.reason))
+                return
+            how, words = exited.how, exited.error_line
+        restart_in_s = backoff.delay_s(time.monotonic() - began) if restart else None
+        report(Died(server.name, how, words, restart_in_s))
+        if restart_in_s is None:
+            return
+        await asyncio.sleep(restart_in_s)
+
+
+async def _wait(process: ChildProcess) -> ProcessExit:
+    """Wait for a process to exit, and stop it on cancellation."""
+    try:
+        return await process.wait()
+    finally:
+        await process.stop()
+
+
+async def _rotate_logs(logs: Sequence[Path]) -> None:
+    while True:
+        await asyncio.sleep(MAINTENANCE_INTERVAL_S)
+        for log in logs:
+            rotate_log(log)
+
+
+def _log(server: Service) -> Path:
+    return server.directory / LOGS / f"{server.log}.log"
+
+
+NEW_NODE_POLL_S = 0.5
+
+
+async def start_new_nodes(
+    directory: Path, supervisor: Supervisor, report: Callable[[Event], None]
+) -> None:
+    """Start the nodes that `quorate member` adds or replaces, until cancelled.
+
+    Only new folders are considered. A node that is down for any other reason stays down.
+    """
+    tried = set(_new_node_markers(directory).values())
+    while True:
+        await asyncio.sleep(NEW_NODE_POLL_S)
+        found = {
+            name: mark for name, mark in _new_node_markers(directory).items() if mark not in tried
+        }
+        if not found:
+            continue
+        with suppress(LocalError):  # the profile may be missing briefly
+            profile = await asyncio.to_thread(Profile.load, directory)
+            elsewhere = await asyncio.to_thread(remote_hosts, directory, profile)
+            for node in profile.nodes:
+                if node.name not in found or supervisor.supervises(node.name):
+                    continue
+                tried.add(found[node.name])
+                if node.name not in elsewhere:
+                    try:
+                        await supervisor.join(node)
+                    except LocalError as error:
+                        report(Unfit(node.name, str(error)))
+
+
+def _new_node_markers(directory: Path) -> dict[str, tuple[int, int]]:
+    """Return the inode and modification time of each bootstrap marker, by node name."""
+    found: dict[str, tuple[int, int]] = {}
+    for marker in directory.glob(f"nodes/*/data/{BOOTSTRAP_MARKER}"):
+        with suppress(OSError):  # the node has just started
+            about = marker.stat()
+            found[marker.parent.parent.name] = (about.st_ino, about.st_mtime_ns)
+    return found
