@@ -1,7 +1,8 @@
-"""Pages for voters: a process of its own beside a node, and a client of the whole cluster.
+"""The voters' web server, a client of the whole cluster, and the officers' desk.
 
-`serving/app.py` says which page is where. `pages/` are what voters see, `forms/` what they fill in,
-`guard/` what keeps strangers out, `texts/` the languages, `booth/` the page of sealed elections,
-whose files anybody can compare with a hash. Nothing is kept here: what a page needs to know comes
-with each request, so the next entrance can answer it as well.
+`app.py` has the routes, `views/` the voters' pages, `middleware/` the CSRF check, rate limits and
+security headers, `i18n/` the localization, and `desk/` the officers' pages. `booth/` is the static
+page for sealed elections, whose files anybody can compare with a hash.
+
+The server keeps no session state, so any web server of a site can answer any request.
 """

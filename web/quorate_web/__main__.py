@@ -1,27 +1,25 @@
-"""`quorate-web`: serve the pages of one entrance."""
+"""`quorate-web`: run one web server."""
 
 import argparse
-import asyncio
 import logging
 import os
 import sys
 from collections.abc import Callable
 from pathlib import Path
 
-from quorate_client import Profile
-from quorate_client.errors import LocalError
-from quorate_proto.running.log_lines import lines_of
-from quorate_proto.running.own_process import prepare_process
-from quorate_web.serving.certificate import tls_of
-from quorate_web.serving.server import NotYetError, serve
-from quorate_web.site.settings import Settings, load_settings
+from quorate_client import LocalError, Profile
+from quorate_common.logs import make_formatter
+from quorate_common.process import prepare_process
+from quorate_web.server import TemporaryListenError, run
+from quorate_web.settings import Settings, load_settings
+from quorate_web.tls_reload import load_certificate
 
 log = logging.getLogger(__name__)
 
 EXIT_OK, EXIT_INTERNAL = 0, 1
 
 _EPILOG = """\
-settings: docs/WEB.md describes each; a new file needs no more than this line
+settings: see docs/reference/configuration.md; a new file needs only this line
 
   cluster = "cluster.toml"
 
@@ -37,27 +35,27 @@ exit status:
 
 def main(arguments: list[str] | None = None) -> int:
     """Run `quorate-web`; return its exit status."""
-    given = _parser().parse_args(arguments)
-    complain: Callable[..., None] = _complain
+    args = _parser().parse_args(arguments)
+    report: Callable[..., None] = _print_error
     try:
-        settings = load_settings(given.config, listen=given.listen)
-        if given.check:
-            tls_of(settings)
+        settings = load_settings(args.config, listen=args.listen, desk_folder=args.desk_folder)
+        if args.check:
+            load_certificate(settings)
             Profile.load(settings.cluster)
-            print(f"{given.config}: ok")  # noqa: T201 - it is for people
+            print(f"{args.config}: ok")  # noqa: T201 - it is for people
             return EXIT_OK
         _start_logging(settings)
         prepare_process()
         if settings.log_format == "json":
-            complain = log.critical
-        asyncio.run(serve(settings))
-    except LocalError as flaw:
-        complain("%s", flaw)
-        return flaw.exit_code if isinstance(flaw, NotYetError) else LocalError.exit_code
-    except Exception as flaw:
+            report = log.critical
+        run(settings)
+    except LocalError as error:
+        report("%s", error)
+        return error.exit_code if isinstance(error, TemporaryListenError) else LocalError.exit_code
+    except Exception as error:
         if os.environ.get("QUORATE_DEBUG"):
             raise
-        complain("internal: %s: %s", type(flaw).__name__, flaw)
+        report("internal: %s: %s", type(error).__name__, error)
         return EXIT_INTERNAL
     return EXIT_OK
 
@@ -70,7 +68,15 @@ def _parser() -> argparse.ArgumentParser:
         formatter_class=argparse.RawDescriptionHelpFormatter,
     )
     parser.add_argument("--config", required=True, type=Path, metavar="FILE", help="web.toml")
-    parser.add_argument("--listen", metavar="HOST:PORT", help="instead of what the file says")
+    parser.add_argument(
+        "--listen", metavar="HOST:PORT", help="listen here instead of at the address in the file"
+    )
+    parser.add_argument(
+        "--desk-folder",
+        type=Path,
+        metavar="DIR",
+        help="show the organisation that this desk has set",
+    )
     check_help = "check the settings, the cluster's file and the certificate, and exit"
     parser.add_argument("--check", action="store_true", help=check_help)
     return parser
@@ -78,14 +84,14 @@ def _parser() -> argparse.ArgumentParser:
 
 def _start_logging(settings: Settings) -> None:
     handler = logging.StreamHandler(sys.stderr)
-    handler.setFormatter(lines_of(settings.log_format, {"entrance": settings.listen}))
+    handler.setFormatter(make_formatter(settings.log_format, {"entrance": settings.listen}))
     logging.basicConfig(level=logging.INFO, handlers=[handler])
-    for noisy in ("asyncio", "grpc", "uvicorn"):  # they tell of every stranger who breaks a rule
+    for noisy in ("asyncio", "grpc", "uvicorn"):  # they log every malformed request
         logging.getLogger(noisy).setLevel(logging.ERROR)
 
 
-def _complain(words: str, *pieces: object) -> None:
-    print(f"error: {words % pieces}", file=sys.stderr)  # noqa: T201 - it is for people
+def _print_error(template: str, *values: object) -> None:
+    print(f"error: {template % values}", file=sys.stderr)  # noqa: T201 - it is for people
 
 
 if __name__ == "__main__":

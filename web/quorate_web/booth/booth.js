@@ -1,94 +1,108 @@
 // @ts-check
 /**
- * The page of sealed elections: who you are, which election it is, your ballot; saved, then sent; and
- * later what became of it.
+ * The booth for sealed elections: ballot, review, done, and then verification.
  *
- * Rule 1. The code, the vote and the seed never leave this page. What does is signed or sealed.
- * Rule 2. Nothing is sent before the voter has what she needs to find her ballot again.
- * Rule 3. What a server says is shown only if it is signed by those who must have signed it.
+ * Rule 1. The code, the vote and the seed never leave this browser. Only signed or sealed data does.
+ * Rule 2. A ballot is stored on the device before it is sent, unless the device is shared.
+ * Rule 3. A server's statement is shown only if it has the required signatures.
  */
 
-import { ask, knowEntrances } from "./parts/asking.js";
-import { make } from "./parts/making.js";
-import { problem, text, title } from "./parts/showing.js";
-import { go, sayAgain } from "./parts/steps.js";
-import { LANGUAGES, liveIn, say, sayFlaw, speak, spoken, told } from "./parts/words.js";
-import { checkBrowser } from "./trust/sealing.js";
-import { enter } from "./views/entering.js";
+import { addServers, getJson, watchFailures } from "./api/http.js";
+import { checkBrowser } from "./crypto/onion.js";
+import { errorBox, paragraph, title } from "./ui/components.js";
+import { make, verbatim } from "./ui/dom.js";
+import { LANGUAGES, currentLanguage, errorMessage, loadCatalogues, localized, setLanguage, translate } from "./ui/i18n.js";
+import { retranslateSteps, showStep } from "./ui/navigation.js";
+import { startSession } from "./ui/session.js";
+import { openMyElections, showLogin } from "./views/login.js";
+import { showVerification } from "./views/verify.js";
+import { recallCode } from "./voter/remembered_code.js";
 
 const element = (/** @type {string} */ id) => /** @type {HTMLElement} */ (document.getElementById(id));
-const letter = new URLSearchParams(location.hash.slice(1));
-const named = new URLSearchParams(location.search).get("name") ?? "";
+const query = new URLSearchParams(location.search);
 
-const site = await ask("/sealed/site").catch(() => ({
-  organisation: "",
-  entrances: [],
-  language: navigator.language.slice(0, 2),
-}));
-await speak(site.language);
-knowEntrances(site.entrances);
-if (site.time_zone) liveIn(site.time_zone);
+// All that the page needs from its own server is fetched now: later, that server may be gone.
+const [site] = await Promise.all([getJson("/sealed/site"), loadCatalogues()]);
+setLanguage(site.language);
+addServers(site.entrances);
+let hasFailed = false;
+watchFailures(() => {
+  hasFailed = true;
+  document.getElementById("servers")?.removeAttribute("hidden");
+});
 if (/^#[0-9a-f]{6}$/i.test(site.colour))
   document.documentElement.style.setProperty("--ours", site.colour);
-surround();
-// A code must not stay in the address, nor in what the browser remembers of it.
-if (location.hash) history.replaceState(null, "", location.pathname + location.search);
+renderFrame();
+const letter = startSession(site.voter ?? "");
 
 try {
   await checkBrowser();
-  enter({ ...Object.fromEntries(letter), name: letter.get("name") ?? site.voter ?? "" }, named);
+  const verified = query.get("verify");
+  if (verified) showVerification(verified);
+  else await begin();
 } catch (error) {
-  go(
+  showStep(
     title("browser.title"),
-    problem(() => sayFlaw(error)),
-    text("browser.else"),
+    errorBox(() => errorMessage(error)),
+    paragraph("browser.else"),
   );
 }
 
-/** Draw what stands around the steps, in the language that is spoken now. */
-function surround() {
+/** Begin with the code of a link, or of the voter who is logged in to the plain pages. */
+async function begin() {
+  // A link takes precedence, even if it has lost its code: it may be another voter's.
+  const isLink = letter.code || letter.name !== (site.voter ?? "") || query.has("link");
+  const code = isLink ? "" : await recallCode(site.storage_key ?? "", site.voter);
+  showLogin(code ? { ...letter, code } : letter, query.get("name") ?? "", Boolean(code));
+}
+
+/** Render the header and footer in the current language. */
+function renderFrame() {
   const { organisation, contact, entrances, logo } = site;
   const picture = logo && make("img", { src: "/looks/logo", alt: "", height: 40 });
   element("organisation").replaceChildren(
     ...(picture ? [picture] : []),
-    make("bdi", {}, organisation || "Quorate"),
+    verbatim("bdi", organisation || "Quorate"),
   );
-  /** @type {HTMLElement} */ (document.querySelector(".skip")).textContent = say("skip");
-  const pages = element("pages");
-  pages.setAttribute("aria-label", say("pages"));
-  pages.replaceChildren(
-    make("a", { href: "/elections" }, told("pages.elections")),
-    make("a", { href: "/about" }, told("pages.about")),
+  /** @type {HTMLElement} */ (document.querySelector(".skip")).textContent = translate("skip");
+  const pages = make(
+    "nav",
+    { "aria-label": translate("pages") },
+    make("a", { href: "/elections", onclick: openMyElections }, localized("pages.elections")),
+    make("a", { href: "/about" }, localized("pages.about")),
   );
   const help =
     contact &&
-    make("p", {}, make("strong", {}, told("help")), " ", make("span", { dir: "auto" }, contact));
+    make("p", {}, make("strong", {}, localized("help")), " ", verbatim("span", contact));
   const links = entrances.flatMap((/** @type {string} */ each, /** @type {number} */ at) => [
     at ? ", " : " ",
-    make("a", { href: `${each}/booth/` }, each.replace("https://", "")),
+    make("a", { href: `${each}/booth/`, translate: "no" }, each.replace("https://", "")),
   ]);
+  const servers = make("p", { id: "servers", hidden: !hasFailed }, localized("entrances"), links);
   const languages = Object.entries(LANGUAGES).map(([tag, name]) =>
     make(
       "button",
       {
         type: "button",
         lang: tag,
-        onclick: () => change(tag),
-        ...(tag === spoken() && { "aria-current": "true" }),
+        translate: "no",
+        onclick: () => changeLanguage(tag),
+        ...(tag === currentLanguage() && { "aria-current": "true" }),
       },
       name,
     ),
   );
   element("help").replaceChildren(
     ...(help ? [help] : []),
-    ...(entrances.length > 1 ? [make("p", {}, told("entrances"), links)] : []),
+    ...(entrances.length > 1 ? [servers] : []),
+    pages,
     make("p", { class: "languages" }, languages),
   );
 }
 
 /** @param {string} language */
-async function change(language) {
-  await speak(language);
-  sayAgain();
-  surround();
+function changeLanguage(language) {
+  setLanguage(language);
+  retranslateSteps();
+  renderFrame();
 }

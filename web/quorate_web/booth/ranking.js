@@ -1,8 +1,8 @@
 // Ranking with buttons: better, worse, in, out. The list stays where it is, numbers appear, and each
-// change is said aloud. The selects below carry the ranks, as they do without this script.
+// change is announced. The selects below carry the ranks, as they do without this script.
 
 /**
- * Give a list of choices its buttons. Its data have the words; call what is returned when they change.
+ * Add the buttons to a list of choices. Its dataset has their labels; call the returned function when those change.
  *
  * @param {HTMLElement} list
  */
@@ -19,8 +19,8 @@ export function rankByButtons(list) {
 
 function rowOf(list, item, rows, status) {
   const select = item.querySelector("select");
-  const name = item.querySelector("label").textContent;
-  const row = { select, name, said: list.dataset, most: Number(list.dataset.most) };
+  const label = item.querySelector("label");
+  const row = { select, label, labels: list.dataset, most: Number(list.dataset.most) };
   select.hidden = true;
   row.rank = document.createElement("span");
   row.rank.className = "rank";
@@ -34,17 +34,19 @@ function rowOf(list, item, rows, status) {
       show(rows);
       const usable = (each) => !each.hidden && !each.disabled;
       [made, row.add, row.up, row.down, row.out].find(usable)?.focus();
-      const words = select.value ? row.said.is : row.said.none;
-      status.textContent = words.replace("{}", name).replace("#", select.value);
+      const words = select.value ? row.labels.is : row.labels.none;
+      const [before, after] = words.replace("#", select.value).split("{}");
+      const named = Object.assign(document.createElement("bdi"), { textContent: label.textContent, translate: false });
+      status.replaceChildren(before, named, after);
     });
-    item.append(made);
+    select.before(made);
     return made;
   };
   row.add = button("+", "add", () => rows.filter((each) => each.select.value).length + 1);
   row.up = button("↑", "up", () => Number(select.value) - 1);
   row.down = button("↓", "down", () => Number(select.value) + 1);
   row.out = button("×", "out", () => 0);
-  item.querySelector("label").removeAttribute("for");
+  label.removeAttribute("for");
   return row;
 }
 
@@ -68,7 +70,7 @@ function show(rows) {
     row.up.disabled = rank === 1;
     row.down.disabled = rank === count;
     for (const each of [row.add, row.up, row.down, row.out]) {
-      each.setAttribute("aria-label", row.said[each.dataset.what].replace("{}", row.name));
+      each.setAttribute("aria-label", row.labels[each.dataset.what].replace("{}", () => row.label.textContent));
     }
   }
 }

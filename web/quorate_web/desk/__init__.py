@@ -1,12 +1,10 @@
-"""The officers' pages, on the officer's own machine.
+"""The desk: the officers' pages, served on the officer's own machine.
 
-Rule 1. It listens on this machine alone, with the certificate that she has there already. Officers
-        have no login on the net, and there is nothing here that the command line can't do.
-Rule 2. Whoever has not the secret from her terminal stays outside (`door.py`).
-Rule 3. Codes are written into her folder. No page has one.
-Rule 4. A form has an id from the moment it is shown. What is sent twice is done once.
-Rule 5. What a form is answered has an address of its own (`Sitting.draw`): to load it again, or to
-        change its language, sends nothing again.
-
-`app.py` says which page is where; `office.py` is what all of them share.
+Rule 1. It listens on loopback only, and uses the officer's existing certificate. Officers have no
+        network login, and the desk can do nothing that the command line cannot.
+Rule 2. Access needs the secret from the officer's terminal (`auth.py`).
+Rule 3. Codes are written into the officer's folder. No page shows one.
+Rule 4. Each form has an id from the moment it is shown, so submitting it is idempotent.
+Rule 5. The response to a form has its own address (`DeskContext.render_desk`), so reloading it or
+        changing its language submits nothing.
 """

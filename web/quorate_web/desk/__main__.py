@@ -6,25 +6,25 @@ import logging
 import os
 import socket
 import sys
-import webbrowser
 from collections.abc import Generator
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
 import uvicorn
 
-from quorate_client import Client, Profile
-from quorate_client.errors import LocalError
-from quorate_client.files.writing import write_whole
+from quorate_client import Client, LocalError, Profile
+from quorate_client.files.io import write_file
+from quorate_common.browser import open_privately
+from quorate_web.cluster import TIMEOUT_S, ClusterClient
 from quorate_web.desk.app import make_desk
-from quorate_web.desk.door import Key
-from quorate_web.desk.office import Office, zone_here
-from quorate_web.pages.drawing import Drawing
-from quorate_web.site.client import TIMEOUT_S, PageClient
-from quorate_web.site.settings import Settings
+from quorate_web.desk.auth import DeskSecret
+from quorate_web.desk.mail_state import sender_of
+from quorate_web.desk.relay_state import relaying
+from quorate_web.desk.request import DeskSite, local_zone
+from quorate_web.rendering import Renderer
+from quorate_web.settings import Settings
 
-HERE = "127.0.0.1"
-OPENING = "<!doctype html><meta http-equiv=refresh content='0;url={}'>"
+LOOPBACK = "127.0.0.1"
 
 
 def main(arguments: list[str] | None = None) -> int:
@@ -34,29 +34,41 @@ def main(arguments: list[str] | None = None) -> int:
     parser.add_argument("--port", type=int, default=0)
     parser.add_argument("--no-browser", action="store_true")
     parser.add_argument("--json", action="store_true")
-    given = parser.parse_args(arguments)
+    parser.add_argument("--site", default="", help="the voting site that runs beside the desk")
+    parser.add_argument("--folder", type=Path, default=Path.cwd(), help="for the officer's files")
+    parser.add_argument("--link-file", type=Path, help="write the link there instead of showing it")
+    args = parser.parse_args(arguments)
     logging.basicConfig(level=logging.WARNING, format="%(levelname)s %(message)s")
     try:
-        profile = _profile(given.cluster)
-        listener = _listen(given.port)
+        profile = _profile(args.cluster)
+        listener = _listen(args.port)
     except LocalError as error:
         print(f"error: {error}", file=sys.stderr)  # noqa: T201 - it is for people
         return error.exit_code
-    key = Key()
-    link = f"http://{HERE}:{listener.getsockname()[1]}/#{key.secret}"
-    _tell(link, as_json=given.json)
-    settings = Settings(cluster=given.cluster, organisation="Quorate", time_zone=zone_here())
-    office = Office(
+    key = DeskSecret()
+    link = f"http://{LOOPBACK}:{listener.getsockname()[1]}/#{key.secret}"
+    if args.link_file is None:
+        _print_link(link, as_json=args.json)
+    else:  # the output goes to a log, which holds no secret
+        write_file(args.link_file, link.encode())
+    settings = Settings(cluster=args.cluster, organisation="Quorate", time_zone=local_zone())
+    desk = DeskSite(
         settings=settings,
-        client=PageClient(profile, timeout_s=TIMEOUT_S),
-        drawing=Drawing(settings),
-        folder=Path.cwd(),
+        client=ClusterClient(profile, timeout_s=TIMEOUT_S),
+        renderer=Renderer(settings),
+        folder=args.folder,
+        served_site=args.site,
         connect=lambda: Client(profile),
     )
     config = uvicorn.Config(
-        make_desk(office, key), ws="none", lifespan="off", log_config=None, access_log=False
+        make_desk(desk, key), ws="none", lifespan="on", log_config=None, access_log=False
     )
-    with _browser(link, wanted=not given.no_browser), suppress(KeyboardInterrupt):
+    with (
+        _browser(link, wanted=not args.no_browser),
+        sender_of(desk).running(),
+        relaying(desk),
+        suppress(KeyboardInterrupt),
+    ):
         uvicorn.Server(config).run(sockets=[listener])
     return 0
 
@@ -64,18 +76,18 @@ def main(arguments: list[str] | None = None) -> int:
 def _profile(folder: Path) -> Profile:
     profile = Profile.load(folder)
     if not profile.lab and "registrar" not in profile.officers:
-        raise LocalError(f"{folder}: has no registrar's certificate; see docs/OFFICERS.md")
+        raise LocalError(f"{folder}: has no registrar's certificate; see docs/guides/officers.md")
     return profile
 
 
 def _listen(port: int) -> socket.socket:
     try:
-        return socket.create_server((HERE, port))
+        return socket.create_server((LOOPBACK, port))
     except (OSError, OverflowError) as error:
         raise LocalError(f"port {port}: {error}; choose another one") from error
 
 
-def _tell(link: str, *, as_json: bool) -> None:
+def _print_link(link: str, *, as_json: bool) -> None:
     if as_json:
         print(json.dumps({"link": link}), flush=True)  # noqa: T201
         return
@@ -85,25 +97,14 @@ def _tell(link: str, *, as_json: bool) -> None:
 
 @contextmanager
 def _browser(link: str, *, wanted: bool) -> Generator[None]:
-    """Open the link in a browser, by a file of her own.
-
-    Others on this machine can read what a program is started with, and the link has the secret.
-    """
-    if not wanted or not _has_screen():
-        yield
-        return
-    file = Path.cwd() / f"open-desk-{os.getpid()}.html"  # some browsers may read no hidden ones
+    """Open the link in a browser, through a private file that lasts as long as the desk."""
+    file = Path.cwd() / f"open-desk-{os.getpid()}.html"
     try:
-        write_whole(file, OPENING.format(link).encode())
-        webbrowser.open(file.as_uri())
+        if wanted:
+            open_privately(link, file)
         yield
     finally:
         file.unlink(missing_ok=True)
-
-
-def _has_screen() -> bool:
-    """Tell whether a browser has a window: one without would take the terminal."""
-    return sys.platform == "darwin" or any(map(os.environ.get, ("DISPLAY", "WAYLAND_DISPLAY")))
 
 
 if __name__ == "__main__":

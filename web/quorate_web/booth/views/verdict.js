@@ -1,80 +1,116 @@
 // @ts-check
-/** What was found in the record, in words; and if something is wrong: who did it, and what to do. */
+/** Rendering the verification's result: any problem, who is at fault, and what to do. */
 
-import { make, save } from "../parts/making.js";
-import { button, text } from "../parts/showing.js";
-import { told } from "../parts/words.js";
-import { answers } from "./reviewing.js";
-import { fileName } from "./saving.js";
+import { voteSummary } from "../form/summary.js";
+import { toBase64 } from "../formats/bytes.js";
+import { button, fold, paragraph } from "../ui/components.js";
+import { make, saveFile } from "../ui/dom.js";
+import { fileName } from "../ui/downloads.js";
+import { localized } from "../ui/i18n.js";
 
-/** @typedef {import("../trust/checking.js").Verdict} Verdict */
+/** @typedef {import("../audit/record.js").Verdict} Verdict */
 
-/** Said above, as what was looked for. */
+/** Findings that the list of checks already shows. */
 const LOOKED_FOR = new Set(["ballot-not-on-board", "ballot-dropped"]);
 const SIGNS = Object.freeze({ found: "✓", "not-yet": "…", missing: "✗" });
 
 /**
- * Return what a voter reads of it. Its heading says the whole in a few words.
+ * Return the result of a voter's checks. Its heading sums it up.
  *
- * @param {import("./watching.js").Watched} watched
+ * @param {import("./status.js").Subject} subject
  * @param {Verdict} verdict
  */
-export function verdictOf({ definition }, verdict) {
-  const { looks, flaws, vote, tracker } = verdict;
-  const isMissing = looks.some(({ state }) => state === "missing");
-  const isAtEnd = looks.every(({ state }) => state === "found");
-  const heading = isMissing
-    ? "found.missing"
-    : flaws.length
-      ? "found.doubt"
-      : isAtEnd
-        ? "found.all"
-        : verdict.reached === "annulled"
-          ? "found.annulled"
-          : "found.so-far";
-  const lines = looks.map(({ what, who = "", state }) =>
+export function renderVerdict(subject, verdict) {
+  const { ballot, definition } = subject;
+  if (!ballot) return renderWithoutSeed(subject, verdict);
+  const { checks, findings, vote, tracker, unaccepted } = verdict;
+  // Other flaws in the record, or a key that is not the voter's, are still an alarm.
+  const isRestSound = findings.every(({ code }) => LOOKED_FOR.has(code)) && checks[0].state === "found";
+  if (unaccepted && isRestSound) return neverAccepted(unaccepted);
+  const isMissing = checks.some(({ state }) => state === "missing");
+  const isAtEnd = checks.every(({ state }) => state === "found");
+  let heading = verdict.reached === "annulled" ? "found.annulled" : "found.so-far";
+  if (isAtEnd && verdict.reached !== "annulled") heading = vote ? "found.all" : "found.withheld";
+  if (findings.length) heading = "found.doubt";
+  if (isMissing) heading = "found.missing";
+  const lines = checks.map(({ what, who = "", state }) =>
     make(
       "li",
       { class: state === "missing" ? "flaw" : state === "found" ? "done" : "" },
       make("span", { "aria-hidden": "true" }, `${SIGNS[state]} `),
-      told(`look.${what.startsWith("layer-") ? "layer" : what}.${state}`, { who }),
+      localized(`look.${what.startsWith("layer-") ? "layer" : what}.${state}`, { who }),
     ),
   );
   return make(
     "div",
     { class: isMissing ? "problem" : "receipt" },
-    make("h3", {}, told(heading)),
+    make("h3", {}, localized(heading)),
     make("ul", { class: "looks" }, lines),
-    vote && [
-      make("p", {}, told("found.vote")),
-      make("p", { class: "code" }, tracker),
-      answers(definition.questions, vote),
-    ],
-    wrong(definition.title, verdict, isMissing),
+    vote &&
+      fold(
+        "found.show",
+        paragraph("found.vote"),
+        make("p", { class: "code", translate: "no" }, tracker),
+        voteSummary(definition.questions, vote),
+      ),
+    renderFindings(definition.title, verdict, isMissing),
   );
 }
+
+/**
+ * Say whether the public list has a ballot that the voter's key has signed.
+ *
+ * @param {import("./status.js").Subject} subject
+ * @param {Verdict} verdict
+ */
+function renderWithoutSeed({ definition, hasVoted, key }, verdict) {
+  const [{ state }] = verdict.checks;
+  const isOwn = key && verdict.listedKey === toBase64(key);
+  let outcome = "listed.not-yet";
+  if (state === "found") outcome = hasVoted ? "listed.lost" : "listed.none";
+  if (state === "missing") outcome = isOwn ? "listed.own" : "listed.other";
+  const isAlarm = outcome === "listed.lost" || outcome === "listed.other";
+  return make(
+    "div",
+    { class: isAlarm ? "problem" : "receipt" },
+    make("h3", {}, localized(verdict.findings.length ? "found.doubt" : outcome)),
+    isOwn && paragraph("listed.limit"),
+    renderFindings(definition.title, verdict, isAlarm),
+  );
+}
+
+/** @param {string} unaccepted */
+const neverAccepted = (unaccepted) =>
+  make(
+    "div",
+    { class: "receipt" },
+    make("h3", {}, localized("unaccepted.title")),
+    paragraph("unaccepted.why"),
+    paragraph(unaccepted === "other-cast" ? "unaccepted.other-cast" : "unaccepted.none-cast"),
+    paragraph("unaccepted.receipt"),
+  );
 
 /**
  * @param {string} name
  * @param {Verdict} verdict
  * @param {boolean} isMissing
  */
-function wrong(name, { flaws, evidence }, isMissing) {
-  if (!flaws.length && !isMissing) return [];
-  const said = flaws.map(({ code, who, details }) => {
-    const isSaid = LOOKED_FOR.has(code);
-    const names = who.length > 0 && make("strong", {}, told("wrong.who", { who: who.join(", ") }));
-    return (!isSaid || names) && make("li", {}, !isSaid && told(`flaw.${code}`, details), " ", names);
+function renderFindings(name, { findings, evidence }, isMissing) {
+  if (!findings.length && !isMissing) return [];
+  const items = findings.map(({ code, who, details }) => {
+    const isShown = LOOKED_FOR.has(code);
+    const names = who.length > 0 && make("strong", {}, localized("wrong.who", { who: who.join(", ") }));
+    return (!isShown || names) && make("li", {}, !isShown && localized(`error.${code}`, details), " ", names);
   });
-  const readers = flaws.find(({ code }) => code === "ballot-dropped")?.details.readers;
+  const readers = findings.find(({ code }) => code === "ballot-dropped")?.details.readers;
   const secret =
     readers === undefined ? "wrong.no-vote" : readers ? "wrong.readers" : "wrong.shows-vote";
   return [
-    make("ul", {}, said),
-    text("wrong.do"),
+    make("ul", {}, items),
+    paragraph("wrong.do"),
     evidence && [
-      text(secret, { readers: readers ?? "" }),
-      button("wrong.save", () => save(`${fileName(name)}.evidence.json`, evidence)),
+      paragraph(secret, { readers: readers ?? "" }),
+      button("wrong.save", () => saveFile(`${fileName(name)}.evidence.json`, evidence)),
     ],
   ].flat();
 }

@@ -1,0 +1,57 @@
+"""A web server's cache of candidates' photos and long statements. The client verifies each hash."""
+
+import asyncio
+from collections import OrderedDict
+from collections.abc import Iterable
+from weakref import WeakValueDictionary
+
+from quorate_client import AsyncClient, QuorateError
+from quorate_common.attachments import statement_text
+from quorate_common.logs import once_a_minute
+from quorate_counting.questions import Question
+
+MAX_CACHED_BYTES = 32 << 20
+MAX_PARALLEL_FETCHES = 8
+STATEMENTS_TIMEOUT_S = 5.0
+"""After this, a ballot is shown without the statements that have not arrived."""
+
+
+class AttachmentCache:
+    """The most recently used files. A file is fetched once, however many voters wait for it."""
+
+    def __init__(self) -> None:
+        self._files = OrderedDict[str, bytes]()
+        self._size = 0
+        self._fetching = WeakValueDictionary[str, asyncio.Lock]()
+        self._slots = asyncio.Semaphore(MAX_PARALLEL_FETCHES)
+        self._log = once_a_minute(__name__)
+
+    async def get(self, client: AsyncClient, digest: str) -> bytes:
+        """Return a file by its hash. Raises what `get_attachment` raises."""
+        async with self._fetching.setdefault(digest, asyncio.Lock()):
+            if digest not in self._files:
+                async with self._slots:
+                    self._files[digest] = await client.get_attachment(digest)
+                self._size += len(self._files[digest])
+            self._files.move_to_end(digest)
+            content = self._files[digest]
+        while self._size > MAX_CACHED_BYTES:
+            self._size -= len(self._files.popitem(last=False)[1])
+        return content
+
+    async def statements(
+        self, client: AsyncClient, questions: Iterable[Question]
+    ) -> dict[str, str]:
+        """Return the long statements by hash. A missing one must keep nobody from voting."""
+        found: dict[str, str] = {}
+
+        async def fetch(digest: str) -> None:
+            try:
+                async with asyncio.timeout(STATEMENTS_TIMEOUT_S):
+                    found[digest] = statement_text(await self.get(client, digest))
+            except (QuorateError, TimeoutError):
+                self._log.warning("a ballot is shown without a statement that cannot be fetched")
+
+        digests = {each.statement_file for question in questions for each in question.details}
+        await asyncio.gather(*map(fetch, digests - {""}))
+        return found

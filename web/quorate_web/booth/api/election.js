@@ -1,0 +1,82 @@
+// @ts-check
+/** Loading the election on the voter's letter. It is shown only with all required signatures. */
+
+import { missingSignatures } from "../formats/announcement.js";
+import { equal, fromBase64, toBase64 } from "../formats/bytes.js";
+import { readDefinition } from "../formats/definition.js";
+import { VoterError } from "../voter/voter_error.js";
+import { getJson } from "./http.js";
+
+/** @typedef {import("../formats/definition.js").Definition} Definition */
+/** @typedef {import("./login.js").Voter} Voter */
+
+/**
+ * The election's status. Times are milliseconds since 1970. `record` changes when the record grows.
+ * `time` is the cluster's clock at the response.
+ *
+ * @typedef {{annulled_because: string, complaints_until: number, ends: number, may_open: number,
+ *   opens: number, record: string, stage: string, time?: number, waits_for: string,
+ *   withdrawn?: Record<string, number[]>}} Status
+ */
+
+/** The names of the elections that were fetched, by their hash. @type {Map<string, string>} */
+const names = new Map();
+
+/**
+ * Return the voter's elections, or the one on their letter. Throws VoterError if there is none.
+ *
+ * @param {Voter} voter
+ * @param {string} name of one that the voter has chosen before; "" for none
+ */
+export function electionsOf({ elections, letter: { printed } }, name) {
+  if (!printed) {
+    const named = elections.filter((each) => each.name === name);
+    if (!elections.length) throw new VoterError("elections-none");
+    return named.length ? named : elections;
+  }
+  const found = elections.filter((each) =>
+    equal(fromBase64(each.e).subarray(0, printed.length), printed),
+  );
+  if (!found.length) throw new VoterError("election-other");
+  return found;
+}
+
+/**
+ * Return an election, checked. Throws CodedError and VoterError.
+ *
+ * @param {string} e its hash, base64url
+ * @param {Voter} voter
+ * @returns {Promise<Definition>}
+ */
+export async function fetchElection(e, voter) {
+  const response = await getJson("/sealed/election", { e });
+  const definition = await readDefinition(fromBase64(response.definition));
+  if (toBase64(definition.e) !== e) throw new VoterError("election-other");
+  const missing = await missingSignatures(definition, fromBase64(response.announcement));
+  if (missing.length) throw new VoterError("election-unsigned", { missing: missing.join(", ") });
+  const isOwn =
+    definition.groups.includes(voter.group) &&
+    definition.classes.some((of) => of.weight === voter.weight);
+  if (!isOwn) throw new VoterError("election-not-yours");
+  names.set(e, voter.elections.find((each) => each.e === e)?.name ?? "");
+  return definition;
+}
+
+/**
+ * Return an election's status.
+ *
+ * @param {Definition} definition
+ * @returns {Promise<Status>}
+ */
+export const fetchStatus = ({ e }) => getJson("/sealed/now", { e: toBase64(e) });
+
+/**
+ * Return the address of an election's result. A ballot file lacks the election's name, so it leads
+ * to the page that recounts the result.
+ *
+ * @param {Definition} definition
+ */
+export function resultAddress({ e }) {
+  const name = names.get(toBase64(e));
+  return name ? `/result?${new URLSearchParams({ name })}` : `/booth/?verify=${toBase64(e)}`;
+}

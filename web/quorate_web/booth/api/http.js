@@ -1,0 +1,135 @@
+// @ts-check
+/**
+ * Requests to the web servers, with failover. All of them lead to the same nodes, and no request
+ * depends on a cookie, so any server can take over at any step.
+ *
+ * No response is trusted here. The callers verify its signatures.
+ */
+
+const TIMEOUT_MS = 30_000; // a web server gives up on the nodes after 20 seconds
+const DOWNLOAD_TIMEOUT_MS = 600_000;
+
+/** No web server has answered, or each has refused. `status`: of the last answer; 0 for none. */
+export class Unavailable extends Error {
+  /** @param {number} status */
+  constructor(status) {
+    super(`no answer (${status})`);
+    this.status = status;
+  }
+}
+
+/** The origins of all web servers, the one that answered last first. */
+let servers = [location.origin];
+
+/** @param {string[]} origins */
+export function addServers(origins) {
+  servers = [...new Set([...servers, ...origins])];
+}
+
+let onFailure = () => {};
+
+/** Call `report` whenever a web server is dead or cannot reach the nodes. @param {() => void} report */
+export const watchFailures = (report) => void (onFailure = report);
+
+/** Return all web servers, in the order in which to try them. */
+export const serverOrigins = () => servers;
+
+/**
+ * Return the result of the first web server at which a task succeeds. Throws Unavailable.
+ *
+ * @template T
+ * @param {(server: string) => Promise<T>} task throws Unavailable to move on to the next server
+ */
+export async function withFailover(task) {
+  let failure = new Unavailable(0);
+  for (const server of servers) {
+    try {
+      return await task(server);
+    } catch (error) {
+      if (!(error instanceof Unavailable)) throw error;
+      if (error.status) failure = error; // "too many tries" tells more than a dead server does
+    }
+  }
+  throw failure;
+}
+
+/**
+ * Return the JSON at a path. Throws Unavailable.
+ *
+ * @param {string} path
+ * @param {Record<string, string>} query
+ */
+export const getJson = (path, query = {}) =>
+  withFailover((server) => request(server, `${path}?${new URLSearchParams(query)}`, {}, readJson));
+
+/**
+ * Return a file. Throws Unavailable.
+ *
+ * @param {string} path
+ * @param {Record<string, string>} query
+ * @param {(bytes: Uint8Array) => Promise<boolean>} [isRight] if not, the next server is asked
+ */
+export const download = (path, query, isRight = async () => true) =>
+  withFailover(async (server) => {
+    const address = `${path}?${new URLSearchParams(query)}`;
+    const bytes = await request(server, address, {}, readBytes, DOWNLOAD_TIMEOUT_MS);
+    if (await isRight(bytes)) return bytes;
+    throw new Unavailable(0);
+  });
+
+/**
+ * Post a form to one web server, and return the JSON of its answer. Throws Unavailable, also for a refusal.
+ *
+ * @param {string} server
+ * @param {string} path
+ * @param {Record<string, string>} fields
+ */
+export const postForm = (server, path, fields) =>
+  request(server, path, { method: "POST", body: new URLSearchParams(fields) }, readJson);
+
+/** Log in to this server's plain pages. Throws Unavailable. @param {Record<string, string>} fields */
+export const startPlainLogin = (fields) =>
+  request(location.origin, "/login", { method: "POST", body: new URLSearchParams(fields) }, async () => {});
+
+/** End the login to the plain pages, and return the web server that did it. Throws Unavailable. */
+export const endPlainLogin = () =>
+  withFailover((server) =>
+    request(server, "/sealed/logout", { method: "POST", credentials: "include" }, async () => server),
+  );
+
+/** @param {Response} response */
+const readJson = (response) => response.json();
+
+/** @param {Response} response */
+const readBytes = async (response) => new Uint8Array(await response.arrayBuffer());
+
+/**
+ * Make one request and read its body. A server that dies in the middle of the body is silent, too.
+ *
+ * @template T
+ * @param {string} server
+ * @param {string} path
+ * @param {RequestInit} options
+ * @param {(response: Response) => Promise<T>} read
+ * @returns {Promise<T>}
+ */
+async function request(server, path, options, read, timeoutMs = TIMEOUT_MS) {
+  const abort = new AbortController(); // Safari 15 has no AbortSignal.timeout
+  const timer = setTimeout(() => abort.abort(), timeoutMs);
+  const attempt = () =>
+    fetch(server + path, { ...options, signal: abort.signal, cache: "no-store", redirect: "manual" });
+  try {
+    // Every request is idempotent, and phones change their network all the time.
+    const response = await attempt().catch(attempt);
+    if (!response.ok && response.type !== "opaqueredirect") throw new Unavailable(response.status);
+    const result = await read(response);
+    servers = [server, ...servers.filter((other) => other !== server)];
+    return result;
+  } catch (error) {
+    const failure = error instanceof Unavailable ? error : new Unavailable(0);
+    if (!failure.status || failure.status >= 502) onFailure();
+    throw failure;
+  } finally {
+    clearTimeout(timer);
+  }
+}

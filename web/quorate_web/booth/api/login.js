@@ -1,0 +1,120 @@
+// @ts-check
+/**
+ * The voter's letter, keys and entry on the roll.
+ *
+ * The two keys are derived from the code here. Only signatures leave this page.
+ */
+
+import { digest, tag } from "../crypto/encoding.js";
+import { concat, equal, fromBase64, toBase64, toHex, utf8 } from "../formats/bytes.js";
+import { readFingerprint } from "../formats/definition.js";
+import { codeSpellings, deriveLookup, deriveVoterKeys, readCode } from "../voter/codes.js";
+import { loginMessage } from "../voter/login_message.js";
+import { newStorageKey, rememberCode } from "../voter/remembered_code.js";
+import { VoterError } from "../voter/voter_error.js";
+import { postForm, startPlainLogin, withFailover } from "./http.js";
+
+/**
+ * `printed`: the first 20 bytes of E, or null. `number`: the voter's number on the roll, or 0. Both
+ * are checked if given, and otherwise shown for comparison.
+ *
+ * @typedef {{name: string, code: string, number: number, printed: Uint8Array | null}} Letter
+ */
+
+/**
+ * `elections`: the sealed ones in which the voter has a vote. `orderSeed` shuffles their ballots. It
+ * comes from the code, so it is the same on every device and no server knows it.
+ *
+ * @typedef {{keys: Awaited<ReturnType<typeof deriveVoterKeys>>, letter: Omit<Letter, "code">, number: number,
+ *   code: string, weight: number, group: string, orderSeed: string, displayName: string,
+ *   elections: {e: string, name: string, title: string, voted: boolean}[]}} Voter
+ */
+
+/**
+ * Parse the login form. Throws CodedError or VoterError.
+ *
+ * @param {{name: string, code: string, number: string, e: string}} typed
+ * @returns {Promise<Letter>}
+ */
+export async function readLetter({ name, code, number, e }) {
+  return {
+    name,
+    code: await readCode(code),
+    number: readNumber(number),
+    printed: e.trim() ? readFingerprint(e) : null,
+  };
+}
+
+/**
+ * Return a number as it stands on letters; 0 for none.
+ *
+ * @param {string} typed
+ */
+export function readNumber(typed) {
+  const digits = typed.replace(/[\s.,'’-]/g, "");
+  if (!digits) return 0;
+  const number = Number(digits);
+  if (!/^[0-9]+$/.test(digits) || !Number.isSafeInteger(number) || !number)
+    throw new VoterError("number-wrong");
+  return number;
+}
+
+/**
+ * Log the voter in and fetch their entry on the roll. Throws VoterError and Unavailable.
+ *
+ * @param {Letter} letter
+ * @returns {Promise<Voter>}
+ */
+export async function logIn({ code, ...letter }) {
+  const { keys, name, displayName, entry } = await withFailover((server) => authenticate(server, letter.name, code));
+  const { elections, group, key, number, weight } = entry;
+  if (!key || !equal(fromBase64(key), keys.ballot.publicKey)) throw new VoterError("key-other");
+  if (letter.number && letter.number !== number) throw new VoterError("number-other", { number });
+  const orderSeed = toHex(await digest(concat(tag("ballot-order"), utf8(code))));
+  return { code, keys, letter: { ...letter, name }, displayName, elections, group, number, orderSeed, weight };
+}
+
+/**
+ * Return their keys, their login id and display name, and their entry.
+ *
+ * @param {string} server
+ * @param {string} typed
+ * @param {string} code
+ */
+async function authenticate(server, typed, code) {
+  const lookup = toBase64(await deriveLookup(code));
+  for (const spelling of codeSpellings(typed)) {
+    const given = await postForm(server, "/sealed/challenge", { name: spelling, lookup });
+    const name = given.name ?? spelling;
+    if (!name) throw new VoterError("name-missing");
+    const keys = await deriveVoterKeys(code, fromBase64(given.cluster), name);
+    const { entry } = await postForm(server, "/sealed/login", await signChallenge(given, name, keys));
+    if (entry) return { keys, name, displayName: given.display_name ?? name, entry };
+    if (given.name) break;
+  }
+  throw new VoterError("login-refused");
+}
+
+/**
+ * Log the voter in to this server's plain pages too. Throws Unavailable.
+ *
+ * @param {Voter} voter
+ */
+export async function logInToPlainPages({ code, displayName, keys, letter: { name } }) {
+  const given = await postForm(location.origin, "/sealed/challenge", { name });
+  const storageKey = newStorageKey();
+  await startPlainLogin({ ...(await signChallenge(given, name, keys)), display_name: displayName, storage_key: storageKey });
+  await rememberCode(storageKey, name, code);
+}
+
+/**
+ * Return the fields of a login.
+ *
+ * @param {{authority: string, challenge: string}} given
+ * @param {string} name
+ * @param {Voter["keys"]} keys
+ */
+async function signChallenge({ authority, challenge }, name, keys) {
+  const message = loginMessage(authority ? fromBase64(authority) : null, name, fromBase64(challenge));
+  return { name, authority, challenge, signature: toBase64(await keys.login.sign(message)) };
+}

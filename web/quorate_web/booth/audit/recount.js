@@ -1,0 +1,123 @@
+// @ts-check
+/** Counting the last trustee's lists again, as `quorate_record.formats.tally` does. */
+
+import { canCount, count, toJsonValues } from "../counting/count.js";
+import { sum } from "../counting/seats.js";
+import { CodedError } from "../errors.js";
+import { equal, toBase64 } from "../formats/bytes.js";
+import { fromJson, toJson } from "../formats/canonical_json.js";
+import { isAnswer } from "../formats/questions.js";
+
+const SPACE = 0x20;
+
+/**
+ * Compare the published outcome with a recount, and report each difference.
+ *
+ * @param {import("./reader.js").RecordReader} reader whose outcome a majority has signed
+ * @param {import("./board.js").Board} board
+ * @param {import("./layers.js").Layer} lists the last trustee's
+ * @param {import("./roll.js").Electorate} electorate
+ * @returns {Promise<(Record<string, any> | null)[]>} each question's result; null if it is not recounted
+ */
+export async function recount(reader, board, lists, electorate) {
+  const { e, questions, version } = reader.definition;
+  const published = reader.json("outcome.json", (value) => /** @type {any} */ (value));
+  const { votes, invalid, duplicates } = readVotes(questions, lists);
+  const [entitled, voted] = [headcount([...electorate.values()]), headcount(board.rows)];
+  const withheld = [...new Set(board.rows.map(({ weight }) => weight))].filter((weight) => !board.weights.includes(weight));
+  const facts = { duplicates, invalid, withheld: withheld.sort((a, b) => a - b), ...(version >= 3 && { electorate: entitled, voted }) };
+  const isSame = (/** @type {unknown} */ own, /** @type {unknown} */ other) => equal(toJson(own), toJson(other ?? ""));
+  for (const [part, own] of Object.entries(toJsonValues(facts))) {
+    if (!isSame(own, published[part])) reader.report("outcome-wrong", { part });
+  }
+  if (published.questions.length !== questions.length) reader.report("outcome-wrong", { part: "questions" });
+
+  const withdrawals = readWithdrawals(reader, published.actions.count);
+  const results = [];
+  for (const [at, question] of questions.entries()) {
+    const isWeighted = question.weighted !== false;
+    const profile = profileOf(votes, at, isWeighted);
+    const missing = (isWeighted ? voted.weight : voted.voters) - sum(profile.map(({ weight }) => weight));
+    const withdrawn = withdrawals.filter((each) => each.question === question.id).map((each) => question.choices.indexOf(each.withdrawn));
+    const context = { entitled, voted, withdrawn, invalid: missing > 0n ? missing : 0n };
+    const result = canCount(question) ? await count(question, profile, e, context) : null;
+    if (result && !isSame(result, published.questions[at])) reader.report("count-wrong", { question: question.text });
+    results.push(result);
+  }
+  return results;
+}
+
+/** @param {{weight: number}[]} voters */
+const headcount = (voters) => ({ voters: BigInt(voters.length), weight: sum(voters.map(({ weight }) => BigInt(weight))) });
+
+/**
+ * Return the valid votes, the invalid ballots, and the trackers that occur more than once.
+ *
+ * @param {import("../formats/questions.js").Question[]} questions
+ * @param {import("./layers.js").Layer} lists
+ */
+function readVotes(questions, lists) {
+  const [votes, invalid] = [[], []];
+  const [trackers, duplicates] = [new Set(), new Set()];
+  for (const [weight, { entries }] of lists) {
+    for (const entry of entries) {
+      const ballot = readPlaintext(questions, entry);
+      if (!ballot) {
+        invalid.push(toBase64(entry));
+        continue;
+      }
+      (trackers.has(ballot.tracker) ? duplicates : trackers).add(ballot.tracker);
+      votes.push({ answers: ballot.vote, weight: BigInt(weight) });
+    }
+  }
+  return { votes, invalid, duplicates: [...duplicates].sort() };
+}
+
+/**
+ * Return a decrypted ballot, or null if it is invalid.
+ *
+ * @param {import("../formats/questions.js").Question[]} questions
+ * @param {Uint8Array} padded
+ * @returns {{tracker: string, vote: any[][]} | null}
+ */
+function readPlaintext(questions, padded) {
+  let ballot;
+  try {
+    ballot = /** @type {any} */ (fromJson(padded.subarray(0, padded.findLastIndex((byte) => byte !== SPACE) + 1)));
+  } catch (error) {
+    if (error instanceof CodedError) return null;
+    throw error;
+  }
+  const { tracker, vote } = ballot;
+  const isBallot = Object.keys(ballot).length === 2 && typeof tracker === "string" && /^[A-Z2-7]{32}$/.test(tracker);
+  const hasAnswers = Array.isArray(vote) && vote.length === questions.length;
+  return isBallot && hasAnswers && questions.every((question, at) => isAnswer(question, vote[at])) ? ballot : null;
+}
+
+/**
+ * @param {{answers: any[][], weight: bigint}[]} votes
+ * @param {number} question its index
+ * @param {boolean} isWeighted
+ * @returns {import("../counting/count.js").Profile}
+ */
+function profileOf(votes, question, isWeighted) {
+  const profile = new Map();
+  for (const { answers, weight } of votes) {
+    const key = JSON.stringify(answers[question]);
+    profile.set(key, { answer: answers[question], weight: (profile.get(key)?.weight ?? 0n) + (isWeighted ? weight : 1n) });
+  }
+  return [...profile.values()];
+}
+
+/**
+ * Return the withdrawals among the rows of the audit log that the outcome covers.
+ *
+ * @param {import("./reader.js").RecordReader} reader
+ * @param {number} covered
+ * @returns {{question: string, withdrawn: string}[]}
+ */
+function readWithdrawals(reader, covered) {
+  const rows = reader.read("actions.jsonl", () => /** @type {any[]} */ (reader.rows("actions.jsonl").slice(0, covered).map(fromJson)));
+  const election = toBase64(reader.definition.e);
+  return (rows ?? []).filter((row) => row.what === "withdraw-candidate" && row.object?.election === election).map((row) => row.object);
+}

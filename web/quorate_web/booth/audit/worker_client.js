@@ -1,0 +1,37 @@
+// @ts-check
+/** Checking a record in a worker, so that the page stays responsive while 100,000 ballots are hashed. */
+
+import { CodedError } from "../errors.js";
+
+/** @type {{createScriptURL: (url: string) => string} | undefined} */
+let policy;
+
+/**
+ * Return what `checkRecord` (task "ballot") or `verifyElection` (task "election") returns.
+ *
+ * @param {{task: "ballot" | "election", record: Uint8Array, file?: Uint8Array | null, number?: number}} request
+ *   `record` is transferred to the worker; `file` is the ballot file
+ * @param {(part: number, step: string) => void} [progress]
+ * @returns {Promise<any>}
+ */
+export function runInWorker(request, progress = () => {}) {
+  const worker = new Worker(workerUrl(), { type: "module" });
+  const result = new Promise((resolve, reject) => {
+    worker.onmessage = ({ data }) => {
+      if (data.result) resolve(data.result);
+      else if (data.error) reject(new CodedError(data.error.code, data.error.details));
+      else progress(data.part, data.step);
+    };
+    worker.onerror = (event) => reject(new Error(event.message || "the worker did not start"));
+  });
+  worker.postMessage(request, [request.record.buffer]);
+  return result.finally(() => worker.terminate());
+}
+
+/** Return the worker's address. The trusted types policy `quorate` yields only this one. */
+function workerUrl() {
+  const url = new URL("./worker.bundle.js", import.meta.url).href;
+  const types = /** @type {any} */ (globalThis).trustedTypes;
+  policy ??= types?.createPolicy("quorate", { createScriptURL: () => url });
+  return policy?.createScriptURL("") ?? url;
+}

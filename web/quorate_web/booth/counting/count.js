@@ -1,0 +1,118 @@
+// @ts-check
+/**
+ * Recounting one question of a sealed election, to the canonical result of `quorate_counting`. A
+ * test compares the two on random profiles. Other methods are left to `quorate audit`.
+ */
+
+import { decide } from "./decision.js";
+import { drawLot } from "./lot.js";
+import { countSchulze } from "./schulze.js";
+import { sortByAmount, sum } from "./seats.js";
+import { Slate } from "./slate.js";
+import { addUp, countTotals, countYesNoAbstain } from "./totals.js";
+import { STV_UNIT, countInstantRunoff, countScottishStv } from "./transfers.js";
+
+/** @typedef {import("../formats/questions.js").Question} Question */
+/** Each distinct valid answer with its total weight. @typedef {{answer: any[], weight: bigint}[]} Profile */
+/** @typedef {{voters: bigint, weight: bigint}} Headcount */
+/** `invalid`: the ballots that are not in the profile. @typedef {{entitled: Headcount, voted: Headcount, invalid: bigint, withdrawn: number[]}} Context */
+/** @typedef {(question: Question, profile: Profile, lot: import("./seats.js").Lot) => Partial<Result>} Counter */
+/**
+ * The fields of `quorate_counting.result.Result`.
+ *
+ * @typedef {Record<"blank" | "valid" | "void" | "quota" | "base" | "needed", bigint> &
+ *   Record<"elected" | "runoff" | "dropped" | "withdrawn", number[]> &
+ *   Record<"counts" | "needed_by_choice", bigint[]> & Record<"pairs" | "grades", bigint[][]> &
+ *   {order: number[][], rounds: import("./transfers.js").Round[], ties: import("./seats.js").Tie[],
+ *   decision: string, quorum?: {met: boolean}}} Result
+ */
+
+/** @type {Map<string, Counter>} */
+const COUNTERS = new Map([
+  ["approval", countTotals],
+  ["irv", countInstantRunoff],
+  ["motion", addUp],
+  ["plurality", countTotals],
+  ["schulze", countSchulze],
+  ["score", countTotals],
+  ["scottish-stv", countScottishStv],
+  ["yes-no-abstain", countYesNoAbstain],
+]);
+
+/** @param {Question} question */
+export const canCount = ({ method }) => COUNTERS.has(method);
+
+/**
+ * Return a question's result as JSON values.
+ *
+ * @param {Question} question one for which `canCount` holds
+ * @param {Profile} profile
+ * @param {Uint8Array} seed of the lot
+ * @param {Context} context
+ */
+export async function count(question, profile, seed, context) {
+  const places = await drawLot(question, profile, seed);
+  const lotFor = (/** @type {number[]} */ originals) => ({
+    name: question.ties ?? "lot",
+    order: (/** @type {number[]} */ choices) => [...choices].sort((a, b) => places[originals[a]] - places[originals[b]] || a - b),
+  });
+  const total = (/** @type {Profile} */ answers) => sum(answers.map(({ weight }) => weight));
+  const slate = new Slate(question, context.withdrawn);
+  const given = profile.filter(({ answer }) => answer.length);
+  const standing = given.map(({ answer, weight }) => ({ answer: slate.translate(answer), weight })).filter(({ answer }) => answer.length);
+  const counted = slate.restore({
+    ...emptyResult(slate.originals.length),
+    blank: total(profile) - total(given),
+    valid: total(standing),
+    void: total(given) - total(standing),
+    ...(standing.length && COUNTERS.get(question.method)?.(slate.question, standing, lotFor(slate.originals))),
+  });
+  return canonicalResult(question, decide(question, counted, lotFor([...places.keys()]), context));
+}
+
+/** @param {number} choices @returns {Result} */
+function emptyResult(choices) {
+  const amounts = { blank: 0n, valid: 0n, void: 0n, quota: 0n, base: 0n, needed: 0n, counts: Array(choices).fill(0n) };
+  const choiceLists = { elected: [], runoff: [], dropped: [], withdrawn: [], order: [] };
+  return { ...amounts, ...choiceLists, needed_by_choice: [], pairs: [], grades: [], rounds: [], ties: [], decision: "" };
+}
+
+/**
+ * Return the canonical form, which omits what is empty or follows from the rest.
+ *
+ * @param {Question} question
+ * @param {Result} result
+ * @returns {Record<string, any>}
+ */
+function canonicalResult({ id, method, seats = 1 }, { blank, valid, elected, ...rest }) {
+  const { counts, decision, quota, rounds, ties } = rest;
+  const leaders = sortByAmount(counts, [...counts.keys()].filter((choice) => counts[choice])).slice(0, seats);
+  const isObvious = elected.join() === leaders.join() && !ties.length && !rounds.length && !decision;
+  const figure = (/** @type {bigint} */ amount) =>
+    method === "scottish-stv" ? `${amount / STV_UNIT}.${String(amount % STV_UNIT).padStart(5, "0")}` : amount;
+  const roundsJson = rounds.map((round) => ({
+    step: round.step,
+    votes: round.votes.map(figure),
+    ...(round.of >= 0 && { of: round.of }),
+    ...withoutEmpty({ elected: round.elected, cut: round.cut && figure(round.cut), lost: round.lost && figure(round.lost) }),
+  }));
+  return toJsonValues({
+    blank,
+    id,
+    ...(valid !== sum(counts) && { valid }),
+    ...(!isObvious && { elected }),
+    ...withoutEmpty({ ...rest, quota: quota / STV_UNIT, rounds: roundsJson }),
+  });
+}
+
+/** @param {Record<string, any>} fields */
+const withoutEmpty = (fields) => Object.fromEntries(Object.entries(fields).filter(([, value]) => value && value.length !== 0));
+
+/** Replace each BigInt by a number, or by a string if a number would round it. @param {unknown} value */
+export const toJsonValues = (value) =>
+  JSON.parse(
+    JSON.stringify(value, (_, each) => {
+      if (typeof each !== "bigint") return each;
+      return each <= Number.MAX_SAFE_INTEGER ? Number(each) : String(each);
+    }),
+  );

@@ -1,0 +1,39 @@
+// @ts-check
+/** The last tie-break, as `quorate_counting.tie_break` specifies it. */
+
+import { digest, tag, text, u32, u64 } from "../crypto/encoding.js";
+import { compare, concat } from "../formats/bytes.js";
+import { kindOf } from "../formats/questions.js";
+
+const EQUAL_RANK = 255;
+
+/**
+ * Return each choice's place in the lot; the lowest wins.
+ *
+ * @param {import("../formats/questions.js").Question} question
+ * @param {import("./count.js").Profile} profile
+ * @param {Uint8Array} seed
+ */
+export async function drawLot(question, profile, seed) {
+  const choices = [...question.choices.keys()];
+  if (question.ties === "ballot-order") return choices;
+  if (question.ties === "reverse-ballot-order") return choices.reverse();
+  const rows = profile.map(({ answer, weight }) => ({ packed: pack(question, answer), weight }));
+  rows.sort((a, b) => compare(a.packed, b.packed));
+  const parts = rows.map(({ packed, weight }) => concat(u32(packed.length), packed, u64(weight >> 64n), u64(weight)));
+  const profileHash = await digest(new Uint8Array(await new Blob(parts).arrayBuffer())); // too many for arguments
+  const prefix = concat(tag("lot"), u32(seed.length), seed, profileHash, text(question.id));
+  const tickets = await Promise.all(choices.map((choice) => digest(concat(prefix, u32(choice)))));
+  const drawn = [...choices].sort((a, b) => compare(tickets[a], tickets[b]));
+  return choices.map((choice) => drawn.indexOf(choice));
+}
+
+/**
+ * @param {import("../formats/questions.js").Question} question
+ * @param {any[]} answer
+ */
+function pack(question, answer) {
+  if (kindOf(question) === "choosing") return Uint8Array.from(answer);
+  if (kindOf(question) === "scoring") return Uint8Array.from(answer, (score) => score + 1);
+  return Uint8Array.from(answer.flatMap(([first, ...equal]) => [first, ...equal.flatMap((each) => [EQUAL_RANK, each])]));
+}

@@ -1,0 +1,65 @@
+// @ts-check
+/**
+ * Errors with stable codes, by which pages look up a translation.
+ *
+ * Without a translation the English sentence is shown. `details` fill the placeholders in braces.
+ * They hold numbers and names, never a code, a seed or a vote.
+ */
+
+/** Every code with its sentence. */
+export const ERROR_MESSAGES = Object.freeze({
+  "browser-insecure": "This page works over https only (or on this very machine).",
+  "browser-old": "This browser can't seal a ballot: it takes Chrome 137, Firefox 130 or Safari 17.",
+  "code-letters": "A code has no {letters}.",
+  "code-length": "A code has 26 letters and digits, and this has {count}.",
+  "code-wrong": "A letter or digit of the code is wrong: compare it with the letter.",
+  "bytes-written": "This data is not valid base64url.",
+  "json-written": "This is not canonical JSON (RFC 8785).",
+  "member-wrong": "{where}: {reason}.",
+  "election-printed": "An election fingerprint has 32 characters: letters A to Z and digits 2 to 7. Compare it with your letter.",
+  "vote-invalid": "The answer to question {question} is not valid.",
+  "vote-long": "The ballot has {bytes} bytes, and there is room for {room}.",
+  "ballot-changed": "The ballot file was changed: its ballot is not what seed and vote give.",
+  "ballot-unsigned": "The ballot file was changed: its signature is not good.",
+  "slip-wrong":
+    "This backup code does not fit: it has a typo, or belongs to another voter or election.",
+  "answer-unproven": "{node} says that you have voted before, and can't prove it.",
+  "answer-alone": "{node} refuses the ballot, but most of the servers do not.",
+  "record-unreadable": "This is not an election record, or it is incomplete.",
+  "record-other": "This is the record of another election.",
+  "number-unknown": "Nobody on the roll has number {number}: take yours from your letter.",
+  // What `checkRecord` finds. It names only those whose good signatures show it.
+  "file-missing": "{file} is missing, and what comes after it is there.",
+  "file-wrong": "{file} can't be read.",
+  "file-other": "{file} is not the one that was signed: fetch the record from another address of this site.",
+  "announcement-lacks": "The announcement lacks signatures: {missing}.",
+  "nodes-few": "{file}: {signed} of {nodes} servers have signed it, which is not a majority.",
+  "act-other": "{file}: its action differs from the one in the audit log.",
+  "opening-unsigned": "{file} is not signed by its trustee for what is here before it.",
+  "opening-wrong": "{file} gives a wrong account of what was opened.",
+  "row-unsigned": "{file}, row {row}: no officer of this election has signed it.",
+  "close-forbidden": "An officer ended voting early, and the election does not allow that.",
+  "file-stray": "{file} does not belong in this record.",
+  "ballot-invalid": "Ballot {row} on the public list is not signed by a different voter on the roll.",
+  "outcome-wrong": "The published outcome differs from the record in this part: {part}.",
+  "count-wrong": "The recount gives another result for this question: {question}",
+  "ballot-not-on-board": "Your ballot is not on the public list of ballots.",
+  "weight-other":
+    "Your ballot was sealed for a weight of {sealed}, and the roll has {weight}: it does not open.",
+  "ballot-dropped": "Your ballot was there before {trustee} opened it, and not afterwards.",
+});
+
+/** @typedef {keyof typeof ERROR_MESSAGES} Code */
+
+export class CodedError extends Error {
+  /**
+   * @param {Code} code
+   * @param {Record<string, string | number>} [details]
+   */
+  constructor(code, details = {}) {
+    super(ERROR_MESSAGES[code].replace(/\{(\w+)\}/g, (_, name) => String(details[name])));
+    this.name = "CodedError";
+    this.code = code;
+    this.details = details;
+  }
+}

@@ -1,0 +1,85 @@
+// @ts-check
+/** Reading and validating the ballot form. A sealed ballot cannot be corrected later. */
+
+import { isAnswer, kindOf, maxScoreOf, sharesRanks } from "../formats/questions.js";
+import { complete, namedChoices, offered } from "./offer.js";
+
+/** @typedef {import("../formats/questions.js").Question} Question */
+/** @typedef {{question: number, code: string, details: import("../ui/i18n.js").Values}} AnswerError */
+
+/**
+ * Return the answers to all questions, and their errors.
+ *
+ * @param {Question[]} questions
+ * @param {FormData} filled the fields of question N, from 0, begin with `qN`
+ * @param {number[][]} withdrawn for each question, the candidates that the form left out
+ * @returns {{vote: unknown[], errors: AnswerError[]}}
+ */
+export function readVote(questions, filled, withdrawn) {
+  /** @type {AnswerError[]} */
+  const errors = [];
+  const vote = questions.map((question, number) => {
+    const answer = READERS[kindOf(question)](question, `q${number}`, filled);
+    const error = errorOf(offered(question, withdrawn[number]), answer);
+    if (error) errors.push({ question: number, ...error });
+    return complete(question, answer, withdrawn[number]);
+  });
+  return { vote, errors };
+}
+
+const READERS = {
+  /** @param {Question} _ @param {string} field @param {FormData} filled */
+  choosing: (_, field, filled) =>
+    filled
+      .getAll(field)
+      .filter((value) => value !== "")
+      .map(Number)
+      .sort((a, b) => a - b),
+
+  /** @param {Question} question @param {string} field @param {FormData} filled */
+  ranking({ choices }, field, filled) {
+    /** @type {number[][]} */
+    const ranks = [];
+    choices.forEach((_, choice) => {
+      const rank = Number(filled.get(`${field}.${choice}`));
+      if (rank) (ranks[rank - 1] ??= []).push(choice);
+    });
+    return ranks.filter(Boolean);
+  },
+
+  /** @param {Question} question @param {string} field @param {FormData} filled */
+  scoring({ choices }, field, filled) {
+    const scores = choices.map((_, choice) => {
+      const score = filled.get(`${field}.${choice}`);
+      return score === null || score === "" ? -1 : Number(score);
+    });
+    return scores.some((score) => score >= 0) ? scores : [];
+  },
+};
+
+/**
+ * @param {Question} question
+ * @param {any[]} answer
+ * @returns {Omit<AnswerError, "question"> | null}
+ */
+function errorOf(question, answer) {
+  if (isAnswer(question, answer)) return null;
+  const kind = kindOf(question);
+  if (!answer.length) return { code: "answer-missing", details: {} };
+  if (
+    kind === "scoring" &&
+    answer.some((score) => !(Number.isInteger(score) && score >= -1 && score <= maxScoreOf(question)))
+  ) {
+    return { code: "answer-score", details: { best: maxScoreOf(question) } };
+  }
+  const shared =
+    kind === "ranking" && !sharesRanks(question) && answer.find((rank) => rank.length > 1);
+  if (shared)
+    return {
+      code: "answer-shared",
+      details: { names: shared.map((/** @type {number} */ at) => question.choices[at]).join(", ") },
+    };
+  const named = namedChoices(question, answer).length;
+  const { min, max } = question;
+  return { code: min === max ? "answer-exactly" : "answer-between", details: { min, max, named } };
+}

@@ -1,0 +1,194 @@
+// @ts-check
+/** Questions as parts of a form; `answers.js` reads them. */
+
+import { candidatesOf, hasLists, isMotion, isYesOrNo, kindOf, maxScoreOf, sharesRanks, transfersSurplus } from "../formats/questions.js";
+import { rankByButtons } from "../ranking.js";
+import { make, verbatim } from "../ui/dom.js";
+import { _, live, localized, onLanguageChange, translate, withName } from "../ui/i18n.js";
+import { prose } from "../ui/markdown.js";
+import { candidate } from "./candidate.js";
+import { offered } from "./offer.js";
+import { describeRules, gradeName } from "./rules.js";
+
+/** @typedef {import("../formats/questions.js").Question} Question */
+/** @typedef {ReturnType<typeof candidate> & {choice: number}} Row */
+
+/**
+ * Return a question.
+ *
+ * @param {Question} defined
+ * @param {number} number from 0
+ * @param {number} count of all questions
+ * @param {{order: number[], withdrawn: number[], files: import("../api/attachments.js").Files,
+ *   restore: () => void}} offer `restore` shows the question again with all candidates
+ */
+export function questionFieldset(defined, number, count, { order, withdrawn, files, restore }) {
+  const question = offered(defined, withdrawn);
+  const rows = order
+    .filter((choice) => !withdrawn.includes(choice))
+    .map((choice) => ({ choice, ...candidate(question, choice, files) }));
+  const how = live(() => [...instructions(question, withdrawn.length)].join(" "));
+  return make(
+    "fieldset",
+    { class: "question", id: `question-${number}`, tabindex: -1, "aria-describedby": `how-${number}` },
+    make(
+      "legend",
+      {},
+      make("span", { dir: "auto" }, count > 1 ? `${number + 1}. ${question.text}` : question.text),
+    ),
+    question.description && prose(question.description),
+    rules(question),
+    make("p", { class: "hint", id: `how-${number}` }, how),
+    withdrawn.length > 0 && withdrawals(question, withdrawn, restore),
+    CONTROLS[kindOf(question)](question, `q${number}`, rows),
+  );
+}
+
+/** Return the rules. If there are many, all but the first are folded. @param {Question} question */
+function rules(question) {
+  const count = describeRules(question).length;
+  const some = (/** @type {number} */ from, to = count) =>
+    live(() => describeRules(question).slice(from, to).join(" "));
+  if (count <= 2) return count > 0 && make("p", { class: "rules" }, some(0));
+  return make("details", { class: "rules" }, make("summary", {}, some(0, 1)), make("p", {}, some(1)));
+}
+
+/** @param {Question} question @param {number[]} withdrawn @param {() => void} restore */
+function withdrawals({ choices }, withdrawn, restore) {
+  const notice = (/** @type {{name: string}} */ values) =>
+    _("%(name)s has withdrawn and cannot be chosen.", values);
+  return make(
+    "div",
+    { class: "withdrawn" },
+    withdrawn.map((choice) => make("p", {}, withName(notice, () => choices[choice]))),
+    make(
+      "details",
+      {},
+      make("summary", {}, localized("withdrawn.doubt")),
+      make("p", {}, localized("withdrawn.unverified")),
+      make("button", { type: "button", class: "plain", onclick: restore }, localized("withdrawn.restore")),
+    ),
+  );
+}
+
+/** Beside a motion's Abstain, a blank answer adds nothing. @param {Question} question */
+const offersBlank = (question) =>
+  question.blank !== false && !(isMotion(question) && question.choices.length > 2);
+
+/** Yield the sentences that explain how to answer. @param {Question} question @param {number} withdrawn */
+function* instructions(question, withdrawn) {
+  const { seats = 1 } = question;
+  if (seats > 1 && hasLists(question)) {
+    yield _("The lists share %(seats)s seats in proportion to their votes.", { seats });
+  } else if (seats > 1) {
+    yield _("There are %(seats)s seats.", { seats });
+    if (candidatesOf(question).length - withdrawn < seats) {
+      yield _("There are fewer candidates, so not every seat will be filled.");
+    }
+  }
+  yield* INSTRUCTIONS[kindOf(question)](question, question.choices.length - withdrawn);
+  if (offersBlank(question)) yield translate("how.blank");
+}
+
+/** @type {Record<string, (question: Question, choices: number) => Iterable<string>>} */
+const INSTRUCTIONS = {
+  *choosing(question) {
+    const { min, max } = question;
+    if (hasLists(question)) yield _("Choose one list.");
+    else if (max === 1) yield translate("how.one");
+    else if (min === max) yield translate("how.exactly", { max });
+    else yield min === 1 ? translate("how.up-to", { max }) : translate("how.between", { min, max });
+  },
+
+  *ranking(question, choices) {
+    const { min, max } = question;
+    // With equal ranks each choice gets a number. Otherwise buttons move the choices.
+    yield* sharesRanks(question) ? [translate("how.number"), translate("how.equal")] : [translate("how.rank")];
+    if (min === max) yield translate("how.rank-exactly", { max });
+    else yield min > 1 || max < choices ? translate("how.rank-between", { min, max }) : translate("how.rank-some");
+    if (question.no_opinion) {
+      yield _("If you have no opinion on a choice, leave it unranked: that is not last place.");
+    }
+    if (transfersSurplus(question)) {
+      yield _("A later choice counts only once your earlier ones are elected or excluded.");
+    }
+  },
+
+  *scoring(question, choices) {
+    const { min, max } = question;
+    if (isYesOrNo(question)) yield _("Vote on each candidate. Skipping one counts as an abstention.");
+    else yield question.grades ? translate("how.grade") : translate("how.score", { best: maxScoreOf(question) });
+    if (min === max && max < choices) yield _("Answer for exactly %(max)s of them.", { max });
+    else if (min < max && (min > 1 || max < choices)) {
+      yield _("Answer for %(min)s to %(max)s of them.", { min, max });
+    }
+    if (question.method.startsWith("star")) {
+      yield _("Of the two with the most points, your vote goes to the one you score higher.");
+    }
+  },
+};
+
+const YES_NO_ABSTAIN = [2, 0, 1];
+
+/** @type {Record<string, (question: Question, field: string, rows: Row[]) => Node | Node[]>} */
+const CONTROLS = {
+  choosing(question, field, rows) {
+    const type = question.max === 1 ? "radio" : "checkbox";
+    const option = (/** @type {string | number} */ value, /** @type {Node[]} */ label) =>
+      make("label", {}, make("input", { type, name: field, value }), label);
+    return make(
+      "ul",
+      { class: "choices" },
+      rows.map(({ choice, label, about }) => make("li", {}, option(choice, label), about)),
+      type === "radio" && offersBlank(question) && make("li", {}, option("", [localized("no-answer")])),
+    );
+  },
+
+  ranking(question, field, rows) {
+    const { max } = question;
+    const list = make("ol", { class: "ranks", "data-most": max });
+    for (const { choice, label, about } of rows) {
+      const name = `${field}.${choice}`;
+      const ranks = Array.from({ length: max }, (_, rank) => make("option", {}, String(rank + 1)));
+      const unranked = make("option", { value: "" }, "–");
+      const select = make("select", { id: name, name, translate: "no" }, unranked, ranks);
+      list.append(make("li", {}, make("label", { for: name }, label), select, about));
+    }
+    if (sharesRanks(question)) return list;
+    let show = () => {};
+    // After the list, so that its names are translated before the buttons take them.
+    const translator = onLanguageChange(new Text(), () => {
+      for (const what of ["add", "up", "down", "out", "is", "none"]) {
+        list.dataset[what] = translate(`rank.${what}`, { name: "{}", rank: "#" });
+      }
+      show();
+    });
+    const whole = make("div", {}, list, translator); // the buttons' status goes before the list
+    show = rankByButtons(list);
+    return whole;
+  },
+
+  scoring(question, field, rows) {
+    const best = maxScoreOf(question);
+    const scores = isYesOrNo(question) ? YES_NO_ABSTAIN : [...Array(best + 1).keys()];
+    const offersNone = !isYesOrNo(question) || question.max < rows.length;
+    return rows.map(({ choice, label, about }) => {
+      const name = `${field}.${choice}`;
+      if (best > 10) {
+        const bounds = { min: 0, max: best, step: 1 };
+        const input = make("input", { id: name, name, type: "number", ...bounds, inputmode: "numeric" });
+        return make("div", { class: "score" }, make("label", { for: name }, label), " ", input, about);
+      }
+      const option = (/** @type {string | number} */ value, /** @type {Node} */ parsed) =>
+        make("label", {}, make("input", { type: "radio", name, value, checked: value === "" }), parsed);
+      return make(
+        "fieldset",
+        { class: "scores" },
+        make("legend", {}, label),
+        offersNone && option("", localized("none")),
+        scores.map((score) => option(score, verbatim("span", live(() => gradeName(question, score))))),
+        about,
+      );
+    });
+  },
+};

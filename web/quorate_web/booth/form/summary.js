@@ -1,0 +1,112 @@
+// @ts-check
+/** A vote in words, in the voter's order. */
+
+import { isYesOrNo, kindOf } from "../formats/questions.js";
+import { make, verbatim } from "../ui/dom.js";
+import { _, live, localized, withName } from "../ui/i18n.js";
+import { namedChoices, withdrawnFrom } from "./offer.js";
+import { choiceName, gradeName } from "./rules.js";
+
+/** @typedef {import("../formats/questions.js").Question} Question */
+
+/**
+ * Return a vote as people read it.
+ *
+ * @param {Question[]} questions
+ * @param {unknown[]} vote
+ * @param {Record<string, number[]>} [withdrawn] by question id
+ */
+export const voteSummary = (questions, vote, withdrawn) =>
+  make(
+    "div",
+    {},
+    questions.map((question, number) =>
+      answerSummary(question, /** @type {any[]} */ (vote[number]), number, questions.length, withdrawn),
+    ),
+  );
+
+/**
+ * @param {Question} question
+ * @param {any[]} answer
+ * @param {number} number
+ * @param {number} count
+ * @param {Record<string, number[]>} [withdrawn]
+ */
+function answerSummary(question, answer, number, count, withdrawn) {
+  const id = `answer-${number}`;
+  const heading = make(
+    "h2",
+    { id, dir: "auto" },
+    count > 1 ? `${number + 1}. ${question.text}` : question.text,
+  );
+  const named = namedChoices(question, answer);
+  const gone = withdrawnFrom(question, withdrawn);
+  const skipped = [...question.choices.keys()].filter((at) => !named.includes(at) && !gone.includes(at));
+  const abstains = isYesOrNo(question) && kindOf(question) === "scoring";
+  const shown = abstains ? answer.map((score, at) => (skipped.includes(at) ? ABSTAIN : score)) : answer;
+  const lines = answer.length
+    ? SHOWN[kindOf(question)](question, shown)
+    : make("p", { class: "blank" }, localized("review.blank"));
+  const left = answer.length && kindOf(question) !== "choosing" && !abstains ? skipped.length : 0;
+  const warning = (/** @type {{name: string}} */ values) =>
+    _("%(name)s has withdrawn. Your ballot is counted without them.", values);
+  return make(
+    "section",
+    { class: "answer chosen", "aria-labelledby": id },
+    heading,
+    lines,
+    gone
+      .filter((at) => named.includes(at))
+      .map((at) => make("p", { class: "flaw" }, withName(warning, () => question.choices[at]))),
+    left > 0 && make("p", { class: "hint" }, localized("review.left", { count: left })),
+  );
+}
+
+const ABSTAIN = 1; // the middle one of the grades No, Abstain and Yes
+
+/** @param {Question} question @param {number} choice */
+const nameOf = (question, choice) => verbatim("bdi", live(() => choiceName(question, choice)));
+
+/** @type {Record<string, (question: Question, answer: any[]) => Node>} */
+const SHOWN = {
+  choosing: (question, answer) =>
+    make(
+      "ul",
+      {},
+      answer.map((choice) => make("li", {}, nameOf(question, choice))),
+    ),
+  ranking: (question, answer) =>
+    make(
+      "ol",
+      {},
+      answer.map((rank) =>
+        make(
+          "li",
+          {},
+          rank.flatMap((/** @type {number} */ choice, /** @type {number} */ at) => [
+            at ? " = " : "",
+            nameOf(question, choice),
+          ]),
+        ),
+      ),
+    ),
+  scoring: (question, answer) => {
+    const scored = answer
+      .map((score, choice) => ({ choice, score }))
+      .filter(({ score }) => score >= 0);
+    scored.sort((left, right) => right.score - left.score);
+    return make(
+      "ul",
+      {},
+      scored.map(({ choice, score }) =>
+        make(
+          "li",
+          {},
+          nameOf(question, choice),
+          ": ",
+          make("strong", {}, verbatim("bdi", live(() => gradeName(question, score)))),
+        ),
+      ),
+    );
+  },
+};

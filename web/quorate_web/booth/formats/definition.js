@@ -1,0 +1,145 @@
+// @ts-check
+/**
+ * The immutable definition of a sealed election, which all parties sign before it opens.
+ *
+ * Its hash E is printed on every letter, and fixes the keys of trustees and nodes. A page that has
+ * E from the letter or its link therefore needs to trust nobody for the definition.
+ */
+
+import { hasSmallOrder } from "../crypto/ed25519.js";
+import { isPublicKey } from "../crypto/hpke.js";
+import { CodedError } from "../errors.js";
+import { regroupBits, toHex } from "./bytes.js";
+import { fromJson } from "./canonical_json.js";
+import { needsVersion3, question } from "./questions.js";
+import { data, fieldError, flag, integer, list, object, oneOf, text } from "./schema.js";
+import { electionHash } from "./signed_messages.js";
+
+const BASE32 = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
+const PRINTED_BYTES = 20;
+const LAYER_OVERHEAD_BYTES = 48; // the ephemeral key and the authentication tag
+
+/** @type {import("./schema.js").Schema<Uint8Array>} */
+const signingKey = (value, where) => {
+  const key = data(32)(value, where);
+  if (hasSmallOrder(key)) throw fieldError(where, "is a key that anybody can sign for");
+  return key;
+};
+
+/** @type {import("./schema.js").Schema<Uint8Array>} */
+const sealingKey = (value, where) => {
+  const key = data(32)(value, where);
+  if (!isPublicKey(key)) throw fieldError(where, "is no key that something can be sealed to");
+  return key;
+};
+
+const name = text(256, 1);
+const fields = object(
+  {
+    auditors: list(object({ key: signingKey, name }), 0, 100),
+    ca: data(32),
+    classes: list(object({ holders: integer(1), weight: integer(1) }), 1, 1000),
+    cluster: data(16),
+    complaints: integer(),
+    election: data(16),
+    ends: integer(1),
+    groups: list(name, 1, 200),
+    late_roll: flag,
+    min_cast: integer(1),
+    min_class: integer(1),
+    nodes: list(object({ name, receipt_key: signingKey }), 1, 25),
+    opening_days: integer(),
+    opens: integer(),
+    padded: integer(64, 4096),
+    questions: list(question, 1, 100),
+    reissues: integer(),
+    roll: object({ count: integer(), root: data(32) }),
+    salt: data(16),
+    small: oneOf("accept", "withhold"),
+    suite: list(integer(), 3, 3),
+    title: text(1000, 1),
+    trustees: list(
+      object({ deposit_key: sealingKey, name, opening_key: sealingKey, signing_key: signingKey }),
+      1,
+      7,
+    ),
+    version: oneOf(1, 2, 3),
+    wait_board: integer(),
+    wait_last: integer(),
+  },
+  {
+    close_by_hand: oneOf(true),
+    description: text(4000, 1),
+    key_holder: oneOf("officer"),
+    other_cas: list(data(), 1, 20),
+    page: data(32),
+  },
+);
+
+/**
+ * The fields are those of docs/security/sealed-format.md, with their bytes decoded:
+ * `election` is its id, 16
+ * bytes; times are microseconds since 1970, waits seconds. And besides: `e`, its hash; `printed`, E
+ * as it stands on letters; `written`, its own bytes; `majority`, how many nodes that is.
+ *
+ * @typedef {ReturnType<typeof members> & {e: Uint8Array, printed: string, written: Uint8Array,
+ *   majority: number}} Definition
+ */
+
+/**
+ * Read a definition. Throws CodedError if it is invalid.
+ *
+ * @param {Uint8Array} written
+ * @returns {Promise<Definition>}
+ */
+export async function readDefinition(written) {
+  const read = fields(fromJson(written), "definition");
+  const hasNewField = read.close_by_hand || read.description || read.key_holder;
+  const version = hasNewField || read.questions.some(needsVersion3) ? 3 : read.other_cas ? 2 : 1;
+  if (read.version !== version) throw fieldError("definition.version", `must be ${version} for this content`);
+  if (read.key_holder && read.trustees.length > 1) throw fieldError("definition.key_holder", "must be the only trustee");
+  if (read.suite.join() !== "32,1,1") throw fieldError("definition.suite", "is not known here");
+  const keys = [
+    ...read.auditors.map((each) => each.key),
+    ...read.nodes.map((each) => each.receipt_key),
+    ...read.trustees.flatMap((each) => [each.deposit_key, each.opening_key, each.signing_key]),
+  ];
+  if (new Set(keys.map(toHex)).size < keys.length) throw fieldError("definition", "has a key twice");
+  const e = await electionHash(written);
+  const majority = Math.floor(read.nodes.length / 2) + 1;
+  return Object.freeze({ ...read, e, printed: printed(e), written, majority });
+}
+
+/**
+ * Return the first 20 bytes of E, as somebody typed or copied them from a letter. Throws CodedError.
+ *
+ * @param {string} text
+ */
+export function readFingerprint(text) {
+  const letters = text.replace(/[\s\p{Pd}]/gu, "").replace(/[a-z]/g, (each) => each.toUpperCase());
+  if (!/^[A-Z2-7]{32}$/.test(letters)) throw new CodedError("election-printed");
+  const values = Array.from(letters, (letter) => BASE32.indexOf(letter));
+  return Uint8Array.from(regroupBits(values, 5, 8));
+}
+
+/**
+ * Return a ballot's length after a number of layers are opened.
+ *
+ * @param {Definition} definition
+ * @param {number} layer
+ */
+export const entryBytes = ({ padded, trustees }, layer) =>
+  padded + LAYER_OVERHEAD_BYTES * (trustees.length - layer);
+
+/**
+ * Return 20 bytes as 32 letters and digits (RFC 4648, section 6).
+ *
+ * @param {Uint8Array} bytes
+ */
+export const toBase32 = (bytes) =>
+  regroupBits(bytes, 8, 5)
+    .map((value) => BASE32[value])
+    .join("");
+
+/** @param {Uint8Array} e */
+const printed = (e) => toBase32(e.subarray(0, PRINTED_BYTES)).replace(/(.{4})(?=.)/g, "$1-");

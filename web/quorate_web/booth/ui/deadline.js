@@ -1,0 +1,99 @@
+// @ts-check
+/**
+ * The time that is left to vote, by the cluster's clock: the voter's own may be wrong.
+ *
+ * Officers can extend or annul an election, so the page keeps asking while it shows a deadline.
+ */
+
+import { fetchStatus } from "../api/election.js";
+import { make } from "./dom.js";
+import { localized } from "./i18n.js";
+
+const MINUTE_MS = 60_000;
+const WARNING_MINUTES = 15;
+const TICK_MS = 500;
+const REFRESH_MS = 30_000;
+
+/** The end of one election, for all steps of one ballot. */
+export class Deadline {
+  #definition;
+  #now;
+  #receivedAt = Date.now();
+  #askedAt = Date.now();
+  /** @type {{notice: HTMLElement, update: () => void}[]} */
+  #shown = [];
+
+  /**
+   * @param {import("../api/election.js").Definition} definition
+   * @param {import("../api/election.js").Status} now as it has just been received
+   */
+  constructor(definition, now) {
+    this.#definition = definition;
+    this.#now = now;
+  }
+
+  get isOver() {
+    return this.#now.stage !== "OPEN" || this.#leftMs <= 0;
+  }
+
+  /** By question id, the candidates who have withdrawn, as the server last said. */
+  get withdrawn() {
+    return this.#now.withdrawn;
+  }
+
+  get #leftMs() {
+    const { ends, time = this.#receivedAt } = this.#now; // an older web server sends no time
+    return ends - time - (Date.now() - this.#receivedAt);
+  }
+
+  /**
+   * Return a notice of the time left that keeps itself true.
+   *
+   * @param {HTMLElement[]} controls these lead on to casting, and are hidden after the end
+   */
+  notice(...controls) {
+    const notice = make("p", { role: "status" });
+    let parsed = "";
+    const minutesLeft = () => this.#leftMs / MINUTE_MS;
+    const update = () => {
+      for (const control of controls) control.hidden = this.isOver;
+      const sentences = this.#sentences();
+      if (JSON.stringify(sentences) === parsed) return; // else it is read aloud again
+      parsed = JSON.stringify(sentences);
+      notice.className = this.isOver ? "problem" : minutesLeft() < WARNING_MINUTES ? "" : "hint";
+      notice.replaceChildren(...sentences.flatMap(([key, values]) => [localized(key, values), " "]));
+    };
+    update();
+    if (!this.#shown.length) setInterval(() => this.#tick(), TICK_MS);
+    this.#shown.push({ notice, update });
+    return notice;
+  }
+
+  /** @returns {[string, import("./i18n.js").Values][]} */
+  #sentences() {
+    const { annulled_because: reason, ends, stage } = this.#now;
+    if (stage === "ANNULLED") return [["stage.ANNULLED", { reason }]];
+    if (this.isOver) return [["deadline.over", {}]];
+    const minutes = Math.floor(this.#leftMs / MINUTE_MS);
+    /** @type {[string, import("./i18n.js").Values]} */
+    const until = ["fill.until", { when: new Date(ends) }];
+    if (minutes >= WARNING_MINUTES) return [until];
+    return [until, minutes ? ["deadline.minutes", { count: minutes }] : ["deadline.last-minute", {}]];
+  }
+
+  #tick() {
+    for (const { update } of this.#shown) update();
+    const isVisible = this.#shown.some(({ notice }) => notice.isConnected);
+    // Around the end an extension must show soon. `abs`: the voter's clock may be set back.
+    const pauseMs = Math.abs(this.#leftMs) < MINUTE_MS ? REFRESH_MS / 6 : REFRESH_MS;
+    if (!isVisible || Math.abs(Date.now() - this.#askedAt) < pauseMs) return;
+    this.#askedAt = Date.now();
+    fetchStatus(this.#definition).then(
+      (now) => {
+        this.#now = now;
+        this.#receivedAt = Date.now();
+      },
+      () => {}, // the countdown goes on with what is known
+    );
+  }
+}

@@ -1,0 +1,140 @@
+// @ts-check
+/**
+ * Translations. When the language changes, every text is rendered again in place, so nothing that
+ * was typed is lost.
+ */
+
+import { CodedError, ERROR_MESSAGES } from "../errors.js";
+import { formatTime } from "../times.js";
+import { VoterError } from "../voter/voter_error.js";
+import { make, verbatim } from "./dom.js";
+
+export const LANGUAGES = Object.freeze({"en": "English", "de": "Deutsch"});
+
+/** @typedef {Record<string, string | number | Date>} Values */
+
+/** The texts of each language. @type {Record<string, Record<string, string>>} */
+const catalogues = {};
+let language = "en";
+
+/** Fetch the texts of all languages. Throws an error if one can't be had. */
+export const loadCatalogues = () =>
+  Promise.all(
+    Object.keys(LANGUAGES).map(async (tag) => {
+      catalogues[tag] = await (await fetch(new URL(`../locales/${tag}.json`, import.meta.url))).json();
+    }),
+  );
+
+/**
+ * Switch the language.
+ *
+ * @param {string} wanted
+ */
+export function setLanguage(wanted) {
+  language = wanted in LANGUAGES ? wanted : "en";
+  document.documentElement.lang = language;
+}
+
+export const currentLanguage = () => language;
+
+/**
+ * Return a text. `count` among the values chooses between `KEY` and `KEY.one`.
+ *
+ * @param {string} key
+ * @param {Values} [values]
+ */
+export const translate = (key, values = {}) =>
+  template(key, values).replace(/\{(\w+)\}/g, (_, name) => written(values[name]));
+
+/**
+ * Return a text whose translation the booth shares with the other pages. Its placeholders are
+ * `{}`, `{name}` or `%(name)s`.
+ *
+ * @param {string} english
+ * @param {string | number | Record<string, string | number>} [values] by name, or the one for `{}`
+ */
+export const _ = (english, values = {}) =>
+  (catalogues[language][`=${english}`] ?? english).replace(/\{(\w*)\}|%\((\w+)\)s/g, (_all, a, b) =>
+    String(typeof values === "object" ? values[a ?? b] : values),
+  );
+
+/** Return a text that follows the language. @param {() => string} words */
+export const live = (words) => onLanguageChange(new Text(), (text) => (text.data = words()));
+
+/**
+ * Return a sentence about a name, which keeps its own direction and is not translated.
+ *
+ * @param {(values: {name: string}) => string} words
+ * @param {() => string} name
+ */
+export const withName = (words, name) =>
+  onLanguageChange(make("span"), (span) => {
+    const [before, after] = words({ name: "\0" }).split("\0");
+    span.replaceChildren(before, verbatim("bdi", name()), after);
+  });
+
+/** @param {string} key @param {Values} values */
+function template(key, values) {
+  const words = catalogues[language];
+  return (values.count === 1 ? words[`${key}.one`] : undefined) ?? words[key] ?? sentence(key);
+}
+
+/**
+ * Return an error's translated message.
+ *
+ * @param {unknown} error
+ */
+export function errorMessage(error) {
+  if (error instanceof CodedError) return translate(`error.${error.code}`, error.details);
+  return error instanceof VoterError ? translate(error.code, error.details) : translate("broken");
+}
+
+/** Return the English sentence of a finding that has no other words. @param {string} key */
+const sentence = (key) =>
+  /** @type {Record<string, string>} */ (ERROR_MESSAGES)[key.replace(/^error\./, "")] ?? key;
+
+/**
+ * Return a text that follows the language. Names in it are not translated.
+ *
+ * @param {string} key
+ * @param {Values} [values]
+ */
+export const localized = (key, values = {}) =>
+  onLanguageChange(make("span"), (span) => {
+    const pieces = template(key, values).split(/\{(\w+)\}/); // text, placeholder, text, ...
+    span.replaceChildren(...pieces.map((piece, at) => (at % 2 ? inserted(values[piece]) : piece)));
+  });
+
+/** @param {string | number | Date} value */
+const inserted = (value) => (typeof value === "string" ? verbatim("bdi", value) : written(value));
+
+/**
+ * Do something to a node now, and whenever another language is chosen.
+ *
+ * @template {Node} N
+ * @param {N} node
+ * @param {(node: N) => void} render
+ * @returns {N}
+ */
+export function onLanguageChange(node, render) {
+  render(node);
+  /** @type {any} */ (node).retranslate = () => render(node);
+  return node;
+}
+
+/**
+ * Render all texts below a node again.
+ *
+ * @param {Node} root
+ */
+export function retranslate(root) {
+  const walker = document.createTreeWalker(root, NodeFilter.SHOW_ELEMENT | NodeFilter.SHOW_TEXT);
+  for (let node = /** @type {any} */ (root); node; node = walker.nextNode()) node.retranslate?.();
+}
+
+/** @param {string | number | Date} value */
+function written(value) {
+  if (typeof value === "number") return new Intl.NumberFormat(language).format(value);
+  if (!(value instanceof Date)) return String(value ?? "");
+  return formatTime(value, language, _("EEEE, d MMMM yyyy"));
+}

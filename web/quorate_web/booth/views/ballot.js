@@ -1,0 +1,103 @@
+// @ts-check
+/** The first step: the ballot form. */
+
+import { fetchAttachments } from "../api/attachments.js";
+import { readVote } from "../form/answers.js";
+import { withdrawnFrom } from "../form/offer.js";
+import { questionFieldset } from "../form/question.js";
+import { hint, paragraph, stepIndicator } from "../ui/components.js";
+import { make, verbatim } from "../ui/dom.js";
+import { localized } from "../ui/i18n.js";
+import { prose } from "../ui/markdown.js";
+import { showStep, warnOnLeave } from "../ui/navigation.js";
+import { comparisonNotice, fingerprintOf, secrecyNotice, weightNotice } from "../ui/notices.js";
+import { backupOptions } from "./restore.js";
+import { showReview } from "./review.js";
+
+/**
+ * Show the ballot form.
+ *
+ * @param {import("./login.js").Visit} visit
+ * @param {number[][]} orders for each question, its choices as this voter sees them
+ */
+export function showBallot(visit, orders) {
+  const { deadline, definition, voter } = visit;
+  const { questions } = definition;
+  const files = fetchAttachments(questions);
+  const withdrawn = questions.map((question) => withdrawnFrom(question, deadline.withdrawn));
+  /** @returns {HTMLElement} */
+  const fieldset = (/** @type {number} */ number) => {
+    // A withdrawal is only the server's word, so the voter can overrule it.
+    const restore = () => {
+      withdrawn[number] = [];
+      const whole = fieldset(number);
+      shown.replaceWith(whole);
+      whole.focus();
+    };
+    const offer = { order: orders[number], withdrawn: withdrawn[number], files, restore };
+    const shown = questionFieldset(questions[number], number, questions.length, offer);
+    return shown;
+  };
+  const form = make(
+    "form",
+    {
+      autocomplete: "off", // else the browser keeps the choices with its history
+      novalidate: true,
+      oninput: () => warnOnLeave(true),
+      onsubmit: (/** @type {SubmitEvent} */ event) => {
+        event.preventDefault();
+        for (const old of form.querySelectorAll(".flaw, .problem")) old.remove();
+        const { vote, errors } = readVote(questions, new FormData(form), withdrawn);
+        if (errors.length) showErrors(form, questions.length, errors);
+        else showReview(visit, vote);
+      },
+    },
+    questions.map((_, number) => fieldset(number)),
+    hint("fill.not-cast"),
+    make("button", { type: "submit" }, localized("fill.go")),
+  );
+  showStep(
+    stepIndicator(0),
+    verbatim("h1", definition.title),
+    deadline.notice(form),
+    definition.close_by_hand && hint("about.early"),
+    comparisonNotice(definition, voter),
+    weightNotice(definition, voter.weight),
+    secrecyNotice(definition),
+    definition.description && prose(definition.description),
+    form,
+    voter.letter.printed && make("div", { class: "aside" }, fingerprintOf(definition), paragraph("fingerprint.compare")),
+    backupOptions("fill.begun", visit),
+  );
+}
+
+/**
+ * Show the errors in a summary, and at each question.
+ *
+ * @param {HTMLFormElement} form
+ * @param {number} count of all questions
+ * @param {import("../form/answers.js").AnswerError[]} errors
+ */
+function showErrors(form, count, errors) {
+  const items = errors.map(({ question, code, details }) => {
+    const place = /** @type {HTMLElement} */ (form.querySelector(`#question-${question}`));
+    place.querySelector("legend")?.after(make("p", { class: "flaw" }, localized(code, details)));
+    const where = count > 1 ? [localized("question", { number: question + 1 }), " "] : [];
+    const words = [...where, localized(code, details)];
+    const jump = (/** @type {Event} */ event) => {
+      event.preventDefault();
+      place.scrollIntoView();
+      place.focus();
+    };
+    return make("li", {}, make("a", { href: `#question-${question}`, onclick: jump }, words));
+  });
+  const heading = make("h2", {}, localized("wrong"));
+  const box = make(
+    "div",
+    { class: "problem", role: "alert", tabindex: -1 },
+    heading,
+    make("ul", {}, items),
+  );
+  form.prepend(box);
+  box.focus();
+}

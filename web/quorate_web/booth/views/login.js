@@ -1,0 +1,177 @@
+// @ts-check
+/** Logging in, and finding the step at which the voter continues. */
+
+import { electionsOf, fetchElection, fetchStatus } from "../api/election.js";
+import { logIn, logInToPlainPages, readLetter } from "../api/login.js";
+import { ordersOf } from "../form/offer.js";
+import { button, field, fold, hint, paragraph, runBusy, title } from "../ui/components.js";
+import { Deadline } from "../ui/deadline.js";
+import { make, verbatim } from "../ui/dom.js";
+import { _, live, localized } from "../ui/i18n.js";
+import { loadMarkdown } from "../ui/markdown.js";
+import { showStep } from "../ui/navigation.js";
+import { fingerprintOf } from "../ui/notices.js";
+import { identify } from "../ui/session.js";
+import { openBallotStore } from "../voter/ballot_store.js";
+import { showBallot } from "./ballot.js";
+import { castBallot } from "./cast.js";
+import { askForFile, backupOptions } from "./restore.js";
+import { showStatus } from "./status.js";
+
+/** @typedef {import("../formats/definition.js").Definition} Definition */
+/** @typedef {import("../api/login.js").Voter} Voter */
+/**
+ * One voter in one election.
+ *
+ * @typedef {{definition: Definition, voter: Voter, deadline: Deadline,
+ *   store: import("../voter/ballot_store.js").BallotStore}} Visit
+ */
+
+const CODE_FIELD = Object.freeze({ autocapitalize: "characters", autocomplete: "off", spellcheck: "false", class: "code", maxlength: 100 });
+
+/** @type {Voter | null} */
+let loggedIn = null;
+
+/**
+ * Show the login form. After a personal link or an earlier login, it appears only if that fails.
+ *
+ * @param {{name?: string, code?: string, number?: string, e?: string}} letter the known values
+ * @param {string} chosen the name of the election that the voter chose on another page, or ""
+ * @param {boolean} isRemembered the code comes from a login to the plain pages, and is never shown
+ */
+export function showLogin({ name = "", code = "", number = "", e = "" }, chosen, isRemembered) {
+  const query = new URLSearchParams(location.search);
+  const isPersonal = query.has("link");
+  query.delete("link");
+  if (isPersonal && code) history.replaceState(null, "", location.pathname + `?${query}`.replace(/\?$/, ""));
+
+  const submit = make("button", { type: "submit" }, localized("enter.go"));
+  const typed = () => {
+    const fields = /** @type {any} */ (Object.fromEntries(new FormData(form)));
+    return { ...fields, code: fields.code || code };
+  };
+  const attempt = () => runBusy(submit, () => begin(typed(), chosen));
+  const form = make(
+    "form",
+    {
+      autocomplete: "off", // the browser must not offer this name and code to the next voter
+      onsubmit: (/** @type {SubmitEvent} */ event) => {
+        event.preventDefault();
+        attempt();
+      },
+    },
+    field("code", { ...CODE_FIELD, value: isRemembered ? "" : code, required: !isRemembered }),
+    field("name", { value: name, dir: "auto", maxlength: 256, autocomplete: "off" }),
+    fold(
+      "enter.more",
+      field("number", { value: number, maxlength: 40, inputmode: "numeric", autocomplete: "off" }),
+      field("e", { ...CODE_FIELD, value: e }),
+    ),
+    hint("enter.code-stays"),
+    submit,
+  );
+  const content = [
+    title("enter.title"),
+    isPersonal && !code && paragraph("enter.link-incomplete"),
+    form,
+    make("p", {}, button("file.open", () => askForFile({ number }), "plain")),
+  ];
+  if (!code || !(isPersonal || isRemembered)) {
+    showStep(...content);
+    return;
+  }
+  // A login uses nothing up, so a mail scanner that follows the link does no harm.
+  showStep(make("h1", {}, live(() => _("One moment …"))));
+  attempt().then(() => loggedIn || showStep(...content));
+}
+
+/**
+ * Follow a link to the plain pages without a second login.
+ *
+ * @param {MouseEvent} event
+ */
+export async function openMyElections(event) {
+  if (!loggedIn || event.ctrlKey || event.metaKey || event.shiftKey) return;
+  event.preventDefault();
+  await logInToPlainPages(loggedIn).catch(() => {}); // then that page asks for the code
+  location.assign("/elections");
+}
+
+/**
+ * @param {Parameters<typeof readLetter>[0]} typed
+ * @param {string} chosen
+ */
+async function begin(typed, chosen) {
+  const voter = await logIn(await readLetter(typed));
+  const elections = electionsOf(voter, chosen);
+  const show = elections.length === 1 ? await prepare(elections[0], voter) : () => showElections(elections, voter);
+  loggedIn = voter;
+  identify({ name: voter.letter.name, displayName: voter.displayName, number: voter.number });
+  await show();
+}
+
+/**
+ * @param {Voter["elections"]} elections
+ * @param {Voter} voter
+ */
+function showElections(elections, voter) {
+  const cards = elections.map((election) => {
+    const open = button(election.voted ? "fill.go" : "choose.this", async () => (await prepare(election, voter))());
+    return make("li", {}, make("section", {}, verbatim("h2", election.title), open));
+  });
+  showStep(title("choose.title"), make("ul", { class: "cards" }, cards));
+}
+
+/**
+ * Fetch an election, and return the function that shows the voter's next step in it.
+ *
+ * @param {Voter["elections"][number]} election
+ * @param {Voter} voter
+ * @returns {Promise<() => unknown>}
+ */
+async function prepare({ e, voted }, voter) {
+  const definition = await fetchElection(e, voter);
+  const status = await fetchStatus(definition);
+  if (status.stage === "ANNOUNCED" || status.stage === "READY") return () => showNotOpen(definition, status);
+
+  const deadline = new Deadline(definition, status);
+  const store = await openBallotStore(voter.code, definition);
+  const visit = { definition, voter, deadline, store };
+  const { number } = voter;
+  const ballot = await store.load();
+  if (ballot && (deadline.isOver || ballot.signers.length >= definition.majority)) {
+    return () => showStatus({ definition, ballot, number, store });
+  }
+  if (ballot) {
+    return () => {
+      showStep(make("h1", {}, live(() => _("One moment …"))));
+      return castBallot(ballot, store); // the voter cast it before, and the page got no receipt
+    };
+  }
+
+  const orders = await ordersOf(definition, voter.orderSeed);
+  await loadMarkdown(definition);
+  if (!voted && !deadline.isOver) return () => showBallot(visit, orders);
+  // "Voted" is the server's unsigned claim, so it must not keep the voter from sending a ballot.
+  const dispute = fold(
+    "voted.not-me",
+    paragraph("voted.tell"),
+    !deadline.isOver && [paragraph("voted.anyway-why"), button("voted.anyway", () => showBallot(visit, orders), "plain")],
+  );
+  const subject = { definition, ballot: null, number, hasVoted: voted, key: voter.keys.ballot.publicKey };
+  return () => showStatus(subject, { extras: [backupOptions("voted.backup", visit), voted && dispute] });
+}
+
+/**
+ * @param {Definition} definition
+ * @param {import("../api/election.js").Status} status
+ */
+function showNotOpen(definition, { opens }) {
+  showStep(
+    title("wait.title"),
+    verbatim("p", definition.title, { class: "lead" }),
+    opens ? paragraph("wait.opens", { when: new Date(opens) }) : paragraph("wait.signatures"),
+    paragraph("wait.known"),
+    fingerprintOf(definition),
+  );
+}

@@ -1,0 +1,167 @@
+// @ts-check
+/**
+ * The last step, and the page of a returning voter. It verifies each stage as it is published.
+ *
+ * The page downloads the whole record, as everybody does, and searches locally. So no server learns
+ * which ballot is the voter's.
+ */
+
+import { fetchStatus, resultAddress } from "../api/election.js";
+import { download } from "../api/http.js";
+import { checkRecord } from "../audit/record.js";
+import { runInWorker } from "../audit/worker_client.js";
+import { CodedError } from "../errors.js";
+import { toBase64 } from "../formats/bytes.js";
+import { button, buttonRow, fold, hint, paragraph, stepIndicator, successBox, title } from "../ui/components.js";
+import { make, verbatim } from "../ui/dom.js";
+import { saveBallot } from "../ui/downloads.js";
+import { localized, translate } from "../ui/i18n.js";
+import { showFinalStep } from "../ui/navigation.js";
+import { writeBallotFile } from "../voter/ballot_file.js";
+import { renderVerdict } from "./verdict.js";
+
+const POLL_MS = 20_000; // and up to as much again, so that not all pages ask at once
+const HAS_RECORD = new Set(["OPENING", "COUNTED", "PROVISIONAL", "FINAL", "ANNULLED"]);
+const HAS_RESULT = new Set(["PROVISIONAL", "FINAL"]);
+
+/** @typedef {import("../voter/ballot_file.js").Ballot} Ballot */
+/** @typedef {import("../voter/ballot_store.js").BallotStore} BallotStore */
+/**
+ * The ballot to look for. `store`: where this device keeps it. Without a ballot, `key` is the
+ * voter's public ballot key and `hasVoted` is the server's claim.
+ *
+ * @typedef {{definition: import("../formats/definition.js").Definition, number: number,
+ *   ballot: Ballot | null, store?: BallotStore, key?: Uint8Array, hasVoted?: boolean}} Subject
+ */
+
+/**
+ * Show a ballot's status, and keep it current.
+ *
+ * @param {Subject} subject
+ * @param {{isFresh?: boolean, notice?: import("../ui/dom.js").Child, extras?: import("../ui/dom.js").Child[]}} [options]
+ *   `isFresh`: the ballot was cast just now
+ */
+export function showStatus(subject, { isFresh = false, notice, extras = [] } = {}) {
+  const { ballot, definition, hasVoted, store } = subject;
+  const isCast = ballot && ballot.signers.length >= definition.majority;
+  /** @type {HTMLElement} */
+  let heading = title(ballot ? "watch.title" : "cast.closed");
+  if (isFresh) heading = successBox(title("done.title"), paragraph("done.all"));
+  else if (isCast || hasVoted) heading = title("voted.title");
+  const monitor = new Monitor(subject, () => heading.replaceWith(title("watch.title")));
+  showFinalStep(
+    isFresh && stepIndicator(2),
+    heading,
+    verbatim("p", definition.title, { class: "lead" }),
+    notice,
+    isCast && hint("done.signed", { signed: ballot.signers.length, nodes: definition.nodes.length }),
+    hasVoted && hint("voted.once"),
+    ballot && isFresh && !store && [paragraph("done.not-kept"), buttonRow(button("done.save", () => saveBallot(ballot)))],
+    monitor.element,
+    ballot && store && storageOptions(ballot, store),
+    ...extras,
+  );
+  monitor.run();
+}
+
+/** @param {Ballot} ballot @param {BallotStore} store */
+function storageOptions(ballot, store) {
+  const state = make("p", { role: "status" }, localized("done.kept"));
+  const remove = () => {
+    store.remove();
+    state.replaceChildren(localized("done.removed"));
+  };
+  const buttons = buttonRow(button("done.save", () => saveBallot(ballot), "plain"), button("done.remove", remove, "plain"));
+  return fold("done.storage", state, buttons);
+}
+
+/** Polls the election, and checks the record whenever it has grown. */
+class Monitor {
+  #subject;
+  #onAlarm;
+  #stage = make("p", { role: "status" });
+  #progress = make("progress", { max: 1, value: 0, hidden: true, "aria-labelledby": "status" });
+  #verdict = make("div", { "aria-live": "polite" });
+  #resultLink = make("a", { class: "button", hidden: true }, localized("watch.result"));
+  #checkedRecord = "";
+  #isFinished = false;
+  /** @type {Promise<void>} */
+  #queue = Promise.resolve();
+
+  /** @param {Subject} subject @param {() => void} onAlarm called if a check fails */
+  constructor(subject, onAlarm) {
+    this.#onAlarm = onAlarm;
+    this.#subject = subject;
+    this.#resultLink.href = resultAddress(subject.definition);
+    this.element = make(
+      "section",
+      { "aria-labelledby": "status" },
+      make("h2", { id: "status" }, localized(subject.ballot || subject.hasVoted ? "watch.fate" : "watch.nobody")),
+      this.#stage,
+      this.#progress,
+      this.#verdict,
+      buttonRow(this.#resultLink, button("watch.now", () => this.#refresh(), "plain")),
+    );
+  }
+
+  /** Poll until the election is final, or the page shows something else. */
+  async run() {
+    do {
+      await this.#refresh().catch((error) => this.#showStage(error instanceof CodedError ? `error.${error.code}` : "silent", error.details));
+      await new Promise((resolve) => setTimeout(resolve, POLL_MS * (1 + Math.random())));
+    } while (!this.#isFinished && this.element.isConnected);
+  }
+
+  /** Update after any update in progress. Throws Unavailable, and CodedError for an unreadable record. */
+  #refresh() {
+    const updated = this.#queue.then(() => this.#update());
+    this.#queue = updated.catch(() => {});
+    return updated;
+  }
+
+  async #update() {
+    const status = await fetchStatus(this.#subject.definition);
+    this.#showStage(`stage.${status.stage}`, {
+      ends: new Date(status.ends),
+      who: status.waits_for,
+      until: new Date(status.complaints_until),
+      reason: status.annulled_because,
+    });
+    this.#resultLink.hidden = !HAS_RESULT.has(status.stage);
+    if (!HAS_RECORD.has(status.stage) || status.record === this.#checkedRecord) return;
+    const verdict = await this.#check();
+    this.#checkedRecord = status.record;
+    this.#isFinished = verdict.reached === "final" || verdict.reached === "annulled";
+    this.#verdict.replaceChildren(renderVerdict(this.#subject, verdict));
+    if (this.#verdict.querySelector(".problem")) this.#onAlarm();
+    if (this.element.isConnected) document.title = this.#verdict.querySelector("h3")?.textContent ?? "";
+  }
+
+  async #check() {
+    const { ballot, definition, number } = this.#subject;
+    this.#progress.hidden = false;
+    try {
+      const fetchRecord = () => download("/sealed/record", { e: toBase64(definition.e) });
+      const progress = (/** @type {number} */ part) => void (this.#progress.value = part);
+      const file = ballot && (await writeBallotFile(ballot));
+      const verdict = await runInWorker({ task: "ballot", record: await fetchRecord(), file, number }, progress).catch(async (error) => {
+        if (error instanceof CodedError) throw error;
+        // A worker's script comes only from this page's own server, which may be gone by now.
+        return checkRecord(await fetchRecord(), ballot, number, progress);
+      });
+      if (toBase64(verdict.e) !== toBase64(definition.e)) throw new CodedError("record-other");
+      return verdict;
+    } finally {
+      this.#progress.hidden = true;
+    }
+  }
+
+  /**
+   * @param {string} key
+   * @param {import("../ui/i18n.js").Values} [values]
+   */
+  #showStage(key, values) {
+    if (this.#stage.textContent === translate(key, values)) return; // else it is read aloud again
+    this.#stage.replaceChildren(localized(key, values));
+  }
+}

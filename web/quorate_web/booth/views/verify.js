@@ -1,0 +1,139 @@
+// @ts-check
+/** "Verify this election": the page on which anybody checks a published result. */
+
+import { download } from "../api/http.js";
+import { runInWorker } from "../audit/worker_client.js";
+import { CodedError } from "../errors.js";
+import { choiceName } from "../form/rules.js";
+import { toBase64 } from "../formats/bytes.js";
+import { button, buttonRow, hint, paragraph, successBox, title } from "../ui/components.js";
+import { make, verbatim } from "../ui/dom.js";
+import { live, localized, translate } from "../ui/i18n.js";
+import { showFinalStep, showStep } from "../ui/navigation.js";
+import { fingerprintOf } from "../ui/notices.js";
+
+/** @typedef {import("../audit/election.js").Report} Report */
+
+/**
+ * Download an election's record, verify it, and show the report.
+ *
+ * @param {string} e the election's hash, base64url
+ */
+export function showVerification(e) {
+  const step = make("p", { id: "step", role: "status" });
+  const bar = make("progress", { max: 1, "aria-labelledby": "step" });
+  const progress = (/** @type {number} */ part, /** @type {string} */ name) => {
+    bar.value = part;
+    if (step.textContent !== translate(`verify.step.${name}`)) step.replaceChildren(localized(`verify.step.${name}`));
+  };
+  const start = button("verify.again", async () => {
+    start.hidden = true;
+    try {
+      progress(0, "download");
+      /** @type {Report} */
+      const report = await runInWorker({ task: "election", record: await download("/sealed/record", { e }) }, progress);
+      if (toBase64(report.definition.e) !== e) throw new CodedError("record-other");
+      showReport(report);
+    } finally {
+      start.hidden = false;
+    }
+  });
+  showStep(title("verify.title"), hint("verify.how"), make("section", {}, step, bar, start));
+  start.click();
+}
+
+/** @param {Report} report */
+function showReport(report) {
+  const { ballots, closedEarly, definition, findings, reached, results } = report;
+  const isSound = !findings.length;
+  const item = (/** @type {string} */ key, values = {}) => make("li", {}, localized(key, values));
+  const passed = (/** @type {string} */ key, values = {}) =>
+    make("li", {}, make("span", { class: "done", "aria-hidden": "true" }, "✓ "), localized(key, values));
+  const uncounted = definition.questions.filter((_, at) => results && !results[at]);
+  const recordAddress = `/sealed/record?e=${toBase64(definition.e)}`;
+  showFinalStep(
+    headingOf(report),
+    verbatim("p", definition.title, { class: "lead" }),
+    fingerprintOf(definition),
+    hint("verify.compare"),
+    isSound && closedEarly && paragraph("verify.closed-early", { when: closedEarly }),
+    !isSound && findingsBox(findings),
+    isSound && results && reached !== "annulled" && [
+      make("h2", {}, localized("verify.checked")),
+      make(
+        "ul",
+        { class: "looks" },
+        passed("verify.signatures"),
+        passed("verify.officers"),
+        passed("verify.ballots", { count: ballots }),
+        passed("verify.lists"),
+        results.some(Boolean) && passed(uncounted.length ? "verify.count-some" : "verify.count"),
+      ),
+      ...results.map((result, at) => result && resultSection(definition.questions[at], result)),
+    ],
+    make("h2", {}, localized("verify.left")),
+    make(
+      "ul",
+      {},
+      uncounted.map(({ method, text }) => item("verify.left-count", { method, question: text })),
+      item("verify.left-officers"),
+      item("verify.left-voters"),
+    ),
+    paragraph("verify.audit"),
+    make("p", { class: "code", translate: "no" }, `quorate audit election.qrecord --fingerprint ${definition.printed}`),
+    buttonRow(make("a", { class: "button plain", href: recordAddress, download: "election.qrecord" }, localized("verify.record"))),
+  );
+}
+
+/** @param {Report} report */
+function headingOf({ findings, reached, results }) {
+  if (findings.length) return title("verify.failed");
+  if (reached === "annulled") return title("cast.annulled");
+  if (!results) return title("verify.no-result");
+  return successBox(
+    title(results.every(Boolean) ? "verify.passed" : "verify.passed-partly"),
+    paragraph(reached === "final" ? "stage.FINAL" : "verify.provisional"),
+  );
+}
+
+/** @param {Report["findings"]} findings */
+function findingsBox(findings) {
+  const items = findings.map(({ code, details, who }) =>
+    make("li", {}, localized(`error.${code}`, details), " ", who.length > 0 && localized("wrong.who", { who: who.join(", ") })),
+  );
+  return make("div", { class: "problem" }, make("ul", {}, items), paragraph("wrong.do"));
+}
+
+/**
+ * Return a question's recounted result, to compare with the result page.
+ *
+ * @param {import("../formats/questions.js").Question} question
+ * @param {Record<string, any>} result
+ */
+function resultSection(question, { counts = [], decision, elected }) {
+  // The canonical result omits the winners if they are simply those with the most votes.
+  const byVotes = [...counts.keys()].filter((choice) => counts[choice]).sort((a, b) => counts[b] - counts[a]);
+  const winners = elected ?? byVotes.slice(0, question.seats ?? 1);
+  const rows = question.choices.map((_, choice) =>
+    make(
+      "tr",
+      {},
+      make(
+        "th",
+        { scope: "row" },
+        verbatim("bdi", live(() => choiceName(question, choice))),
+        " ",
+        winners.includes(choice) && make("span", { class: "mark" }, localized("verify.wins")),
+      ),
+      counts.length > 0 && make("td", { class: "figure" }, String(counts[choice])),
+    ),
+  );
+  return make(
+    "section",
+    { class: "answer" },
+    verbatim("h2", question.text),
+    decision && decision !== "elected" && paragraph(`verify.decision.${decision}`),
+    counts.length > 0 && ["irv", "scottish-stv"].includes(question.method) && hint("verify.first"),
+    make("table", {}, rows),
+  );
+}

@@ -1,0 +1,63 @@
+// @ts-check
+/**
+ * The voter's ballot on their own device: the signed ciphertext, the seed, the vote and the receipt.
+ *
+ * Rule 1. The entry's name and key derive from the voter's code and the election. Without the code,
+ * an entry shows only that this browser has held a ballot.
+ * Rule 2. The entry's length does not depend on the vote.
+ */
+
+import { derive, tag } from "../crypto/encoding.js";
+import { concat, fromUtf8, toHex, utf8 } from "../formats/bytes.js";
+import { fromJson, toJson } from "../formats/canonical_json.js";
+import { readBallotFile, writeBallotFile } from "./ballot_file.js";
+import { readEntry, removeEntry, writeEntry } from "./storage.js";
+
+/** @typedef {import("../formats/definition.js").Definition} Definition */
+
+/**
+ * Return the place of one voter's ballot in one election.
+ *
+ * @param {string} code as `readCode` returns it
+ * @param {Definition} definition
+ */
+export async function openBallotStore(code, definition) {
+  const secret = (/** @type {string} */ purpose) => derive(utf8(code.slice(0, -1)), definition.e, tag(purpose));
+  return new BallotStore(definition, `quorate-ballot-${toHex(await secret("storage-name"))}`, await secret("storage-key"));
+}
+
+export class BallotStore {
+  #definition;
+  #name;
+  #key;
+
+  /** @param {Definition} definition @param {string} name @param {Uint8Array} key */
+  constructor(definition, name, key) {
+    this.#definition = definition;
+    this.#name = name;
+    this.#key = key;
+  }
+
+  /**
+   * Keep a ballot, and return whether the browser allowed that.
+   *
+   * @param {import("./ballot_file.js").Ballot} ballot
+   */
+  async save(ballot) {
+    const file = /** @type {Record<string, unknown>} */ (fromJson(await writeBallotFile(ballot)));
+    delete file.definition; // it is large, and the store has it
+    const padding = " ".repeat(this.#definition.padded - toJson(ballot.vote).length);
+    return writeEntry(this.#name, this.#key, concat(toJson(file), utf8(padding)));
+  }
+
+  /** Return the ballot, or null if none is kept. */
+  async load() {
+    const entry = await readEntry(this.#name, this.#key);
+    if (!entry) return null;
+    return readBallotFile(toJson({ ...JSON.parse(fromUtf8(entry)), definition: fromJson(this.#definition.written) }));
+  }
+
+  remove() {
+    removeEntry(this.#name);
+  }
+}

@@ -1,0 +1,56 @@
+// @ts-check
+/**
+ * Encrypted entries in the browser's local storage (AES-256-GCM).
+ *
+ * Storage may be blocked or full. That is never an error: the caller learns that nothing was kept.
+ */
+
+import { concat, fromBase64, toBase64 } from "../formats/bytes.js";
+
+const NONCE_BYTES = 12;
+
+/**
+ * Store an entry, and return whether that worked.
+ *
+ * @param {string} name
+ * @param {Uint8Array} key 32 secret bytes
+ * @param {Uint8Array} plaintext
+ */
+export async function writeEntry(name, key, plaintext) {
+  const iv = crypto.getRandomValues(new Uint8Array(NONCE_BYTES));
+  const ciphertext = await crypto.subtle.encrypt({ name: "AES-GCM", iv }, await importKey(key), plaintext);
+  try {
+    localStorage.setItem(name, toBase64(concat(iv, new Uint8Array(ciphertext))));
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/**
+ * Return an entry, or null if it is missing, damaged or encrypted under another key.
+ *
+ * @param {string} name
+ * @param {Uint8Array} key
+ */
+export async function readEntry(name, key) {
+  try {
+    const stored = fromBase64(localStorage.getItem(name) ?? "");
+    const algorithm = { name: "AES-GCM", iv: stored.subarray(0, NONCE_BYTES) };
+    return new Uint8Array(await crypto.subtle.decrypt(algorithm, await importKey(key), stored.subarray(NONCE_BYTES)));
+  } catch {
+    return null;
+  }
+}
+
+/** @param {string} name */
+export function removeEntry(name) {
+  try {
+    localStorage.removeItem(name);
+  } catch {
+    // Blocked storage has no entries.
+  }
+}
+
+/** @param {Uint8Array} key */
+const importKey = (key) => crypto.subtle.importKey("raw", key, "AES-GCM", false, ["encrypt", "decrypt"]);

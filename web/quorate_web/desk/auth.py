@@ -1,0 +1,111 @@
+"""Desk authentication, by the secret in the link that the officer's terminal shows.
+
+Other users of the machine can reach the port too. The secret is in the link's fragment, which
+browsers never send: a script submits it, or the officer pastes it. The browser then gets a cookie
+with a random name, so two desks on one machine do not overwrite each other's.
+
+Browsers send a cookie to every port of a host, so another user's server may learn it. On Linux the
+desk therefore also checks which user owns the connection.
+"""
+
+import os
+from hmac import compare_digest
+from pathlib import Path
+from secrets import token_urlsafe
+
+from starlette.datastructures import Headers
+from starlette.requests import cookie_parser
+from starlette.responses import Response
+from starlette.types import ASGIApp, Receive, Scope, Send
+
+from quorate_web.desk.request import LOGIN_PATH, DeskContext, desk_page
+from quorate_web.forms import form_value
+from quorate_web.i18n import lazy
+from quorate_web.middleware.rate_limit import Rate
+from quorate_web.request import rate_limited, redirect
+
+_CONNECTIONS = Path("/proc/net/tcp")
+_UID_COLUMN = 7  # column
+
+
+def is_from_other_user(scope: Scope) -> bool:
+    """Return whether another user's process sent the request. False if that is unknown."""
+    client, server = scope.get("client"), scope.get("server")
+    if not client or not server:
+        return False
+    owner = socket_owner(client[1], server[1])
+    return owner not in {None, 0, os.getuid()}
+
+
+def socket_owner(port: int, to: int | None) -> int | None:
+    """Return the user (uid) whose connection leads from `port` to `to` on this machine."""
+    ends = f":{port:04X}", f":{to or 0:04X}"
+    try:
+        lines = _CONNECTIONS.read_text().splitlines()[1:]
+    except OSError:
+        return None
+    for columns in map(str.split, lines):
+        if columns[1].endswith(ends[0]) and columns[2].endswith(ends[1]):
+            return int(columns[_UID_COLUMN])
+    return None
+
+
+SECRET_BYTES = 24
+_LOGIN_RATE = Rate(20, 20)
+_PUBLIC_PATHS = ("/booth/", "/looks/", LOGIN_PATH)
+
+
+class DeskSecret:
+    """The link's secret, and the cookie that it is exchanged for."""
+
+    def __init__(self) -> None:
+        self.secret = token_urlsafe(SECRET_BYTES)
+        self.cookie = f"desk-{token_urlsafe(6)}"
+        self.value = token_urlsafe(SECRET_BYTES)
+
+    def matches_secret(self, typed: str) -> bool:
+        """Return whether the text is the secret, or the link that ends with it."""
+        given = typed.strip().rpartition("#")[2]
+        return compare_digest(given.encode(errors="replace"), self.secret.encode())
+
+    def matches_cookie(self, cookie: str) -> bool:
+        """Return whether this is the desk's cookie value."""
+        return compare_digest(cookie.encode(errors="replace"), self.value.encode())
+
+
+class AuthMiddleware:
+    """Routes every request without the cookie to the login form."""
+
+    def __init__(self, app: ASGIApp, key: DeskSecret) -> None:
+        self._app = app
+        self._key = key
+
+    async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
+        """Pass the request on, or replace it by one for the login form."""
+        if scope["type"] == "http" and not scope["path"].startswith(_PUBLIC_PATHS):
+            cookies = cookie_parser(Headers(scope=scope).get("cookie", ""))
+            is_known = self._key.matches_cookie(cookies.get(self._key.cookie, ""))
+            if not is_known or is_from_other_user(scope):
+                scope = dict(scope, path=LOGIN_PATH, raw_path=LOGIN_PATH.encode(), method="GET")
+        await self._app(scope, receive, send)
+
+
+@desk_page
+async def login_form(ctx: DeskContext) -> Response:
+    """Ask for the secret."""
+    return ctx.render_desk("login.html", 403, error=None)
+
+
+@desk_page
+async def log_in(ctx: DeskContext) -> Response:
+    """Give a browser the cookie if it has the secret."""
+    key: DeskSecret = ctx.request.app.state.key
+    if not ctx.allows(_LOGIN_RATE):
+        return rate_limited(ctx)
+    if not key.matches_secret(form_value(ctx.filled, "secret")):
+        return ctx.render_desk(
+            "login.html", 403, error=lazy("That is not the link in your terminal.")
+        )
+    response = redirect("/")
+    response.set_cookie(key.cookie, key.value, httponly=True, samesite="strict")
+    return response

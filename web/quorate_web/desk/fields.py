@@ -1,0 +1,100 @@
+"""The fields of the election form: their labels, their errors, and readers for their values."""
+
+import re
+from collections.abc import Mapping
+from typing import NamedTuple
+
+from quorate_web.i18n import Text, lazy
+
+LABELS: Mapping[str, Text] = {
+    "title": lazy("Title"),
+    "name": lazy("Short name"),
+    "description": lazy("Description"),
+    "groups": lazy("Groups that may vote"),
+    "opens": lazy("Opens"),
+    "ends": lazy("Ends"),
+    "zone": lazy("Time zone"),
+    "quorum": lazy("Quorum"),
+    "trustees": lazy("Trustees"),
+    "wait_board": lazy("Wait before the first trustee opens"),
+    "wait_last": lazy("Wait before the last trustee opens"),
+    "opening_days": lazy("Days for all trustees together"),
+    "complaints": lazy("Time for complaints about the result"),
+    "min_class": lazy("Fewest voters who share a weight"),
+    "held_min_class": lazy("Fewest voters who share a weight"),
+    "text": lazy("Wording"),
+    "choices": lazy("Candidates or options"),
+    "seats": lazy("Seats"),
+    "min": lazy("A voter chooses at least"),
+    "max": lazy("A voter chooses at most"),
+    "top": lazy("Most points"),
+    "grades": lazy("Grades"),
+    "ties": lazy("If nothing else decides a tie"),
+    "majority": lazy("Majority needed"),
+    "casting_vote": lazy("The chair has a casting vote in a tie"),
+    "runoff": lazy("Candidates in a run-off, for each seat"),
+    "weighted": lazy("How ballots count"),
+    "none_of_the_above": lazy("Offer “None of the above”"),
+    "none_name": lazy("Another name for that choice"),
+    "default_option": lazy("Default option"),
+    "ratios": lazy("Supermajorities"),
+    "option_quorum": lazy("Votes that must prefer an option to the default"),
+    "no_opinion": lazy("An unranked choice means “no opinion”"),
+    "threshold": lazy("Share of the votes that a list needs"),
+    "list_sizes": lazy("Candidates on each list"),
+    "shuffle": lazy("Show each voter the choices in another order"),
+    "choice": lazy("Choice"),
+    "statement": lazy("Statement"),
+    "link": lazy("Link"),
+    "upload": lazy("Photo"),
+}
+"""Each field's label, by its name without the prefixes `qN.` and `cM_`."""
+_PREFIXES = re.compile(r"(?:q([0-9]{1,3})\.)?(?:c[0-9]{1,3}_)?(.*)", re.DOTALL)
+_MAX_DIGITS = 16
+
+
+def label_of(field: str) -> Text | None:
+    """Return a field's label, with its question's number. None if the field has no label."""
+    [(question, name), *_] = _PREFIXES.findall(field)
+    label = LABELS.get(name)
+    if label is None or not question:
+        return label
+    number = lazy("Question %(number)s", number=int(question) + 1)
+    return Text("%(question)s, %(label)s", {"question": number, "label": label})
+
+
+class FieldError(NamedTuple):
+    """An error, and the field that it belongs to."""
+
+    field: str
+    message: Text
+
+    @property
+    def label(self) -> Text | None:
+        """The field's label."""
+        return label_of(self.field)
+
+
+class FormError(Exception):
+    """The form has errors."""
+
+    def __init__(self, *errors: FieldError) -> None:
+        super().__init__("the form has errors")
+        self.errors = errors
+
+
+def read_lines(text: str) -> list[str]:
+    """Return the entries of a list that has one on each line."""
+    return [line.strip() for line in text.splitlines() if line.strip()]
+
+
+def read_paragraphs(text: str) -> str:
+    """Return the text of a text area, with the line ends that a file would have."""
+    return text.replace("\r\n", "\n").strip()
+
+
+def read_number(field: str, text: str) -> int:
+    """Return a whole number. Raises FormError."""
+    if not (text.isascii() and text.isdecimal() and len(text) <= _MAX_DIGITS):
+        raise FormError(FieldError(field, lazy("Enter a whole number.")))
+    return int(text)

@@ -1,0 +1,93 @@
+"""The desk's first page: the first-run checklist, and every election with its next step."""
+
+import asyncio
+from collections.abc import Sequence
+from typing import NamedTuple
+
+from starlette.responses import Response
+
+from quorate_client import ElectionState, LocalError, NotFound
+from quorate_office import practice
+from quorate_office.organisation import Organisation
+from quorate_proto.v1.election_pb2 import Election
+from quorate_web.desk.request import PAGE_SIZE, DeskContext, describe_error, desk_page
+from quorate_web.desk.sealed import unannounced_elections
+from quorate_web.desk.status import ElectionStatus, read_status
+from quorate_web.desk.turnout_chart import observe_turnout
+
+MAX_DETAILED = 12
+"""Elections that are shown with their next step. Each costs a few calls; the rest are listed."""
+_RUNNING = {ElectionState.OPEN, ElectionState.ANNOUNCED}
+
+
+class Checklist(NamedTuple):
+    """Which steps of a first election are done, in their order."""
+
+    organisation: bool
+    members: bool
+    election: bool
+    invitations: bool
+
+
+@desk_page
+async def home(ctx: DeskContext) -> Response:
+    """List drafts and elections, the most urgent first."""
+    elections = await list_elections(ctx)
+    drafts = [each async for each in ctx.client.list_drafts(page_size=PAGE_SIZE)]
+    found = await asyncio.gather(*(_status(ctx, each) for each in elections[:MAX_DETAILED]))
+    detailed = [status for status in found if status is not None]
+    for status in detailed:
+        observe_turnout(ctx.desk.folder, status.details)
+    real = [each for each in detailed if not practice.is_practice(each.details.election.groups)]
+    held = [each for each in real if each.state != "ANNULLED"]
+    checklist = Checklist(
+        organisation=bool(ctx.desk.organisation.name),
+        members=await _has_members(ctx),
+        election=bool(held),
+        invitations=any(each.next_step not in {"signatures", "invite"} for each in held),
+    )
+    settings_error = None
+    try:
+        Organisation.load(ctx.desk.folder)
+    except LocalError as error:
+        settings_error = describe_error(error)
+    return ctx.render_desk(
+        "home.html",
+        checklist=checklist,
+        detailed=detailed,
+        drafts=drafts,
+        held=held,
+        others=elections[MAX_DETAILED:],
+        setups=unannounced_elections(ctx.desk.folder, {each.name for each in elections}),
+        settings_error=settings_error,
+        state_names={state.value: state.name for state in ElectionState},
+    )
+
+
+async def list_elections(ctx: DeskContext) -> Sequence[Election]:
+    """Return the running elections by their end, and then the others, the latest first."""
+
+    def urgency(election: Election) -> tuple[bool, int]:
+        ends = election.end_time.ToMicroseconds()
+        return (False, ends) if election.state in _RUNNING else (True, -ends)
+
+    found = [
+        each
+        async for each in ctx.client.list_elections(page_size=PAGE_SIZE)
+        if not (each.state == ElectionState.ANNULLED and practice.is_practice(each.groups))
+    ]
+    return sorted(found, key=urgency)
+
+
+async def _status(ctx: DeskContext, election: Election) -> ElectionStatus | None:
+    try:
+        return await read_status(ctx, election.name)
+    except NotFound:  # annulled and deleted since it was listed
+        return None
+
+
+async def _has_members(ctx: DeskContext) -> bool:
+    async for voter in ctx.client.list_voters():
+        if voter.group != practice.GROUP:
+            return True
+    return False

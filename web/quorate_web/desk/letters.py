@@ -1,0 +1,167 @@
+"""Desk views that write printed letters into the officer's folder, and open them for printing."""
+
+import re
+from dataclasses import replace
+from datetime import UTC, datetime
+from pathlib import Path
+from typing import NamedTuple
+from zoneinfo import ZoneInfo
+
+from starlette.responses import FileResponse, Response
+
+from quorate_client import Client, LocalError, NotFound
+from quorate_common.address import is_local_url
+from quorate_office import practice
+from quorate_office.i18n import LANGUAGES
+from quorate_office.letters.mailing import (
+    PAPERS,
+    Mailing,
+    Recipients,
+    check_against_roll,
+    election_from_cluster,
+    parse_root_url,
+)
+from quorate_office.letters.render import fits_letter, write_folder, write_pages, write_table
+from quorate_office.mail import Kind, Mailer
+from quorate_office.mail_account import SettingError, check_line, checking
+from quorate_office.organisation import MAX_NAME_CHARS, Organisation
+from quorate_office.roll.credentials import CodeList
+from quorate_proto.signing.confusables import spellings
+from quorate_web.desk.fields import FieldError
+from quorate_web.desk.mail_state import site_for
+from quorate_web.desk.request import DeskContext, DeskError, DeskSite, describe_error, desk_page
+from quorate_web.desk.roll import PAGE_SIZE, current_elections
+from quorate_web.forms import FormFields, form_value
+from quorate_web.i18n import lazy
+from quorate_web.i18n.errors import error_text
+
+REQUIRED = {
+    "organisation": lazy("Enter your organisation's name."),
+    "entrances": lazy("Enter the address of the voting site."),
+}
+PAGES_FILE = "letters.html"
+_FOLDER = re.compile(r"letters-[0-9]{8}-[0-9]{6}")
+_LETTER_POLICY = "default-src 'none'; style-src 'unsafe-inline'; frame-ancestors 'none'"
+
+
+class WrittenLetters(NamedTuple):
+    """The letters' folder, their settings, and their recipients."""
+
+    folder: Path
+    mailing: Mailing
+    found: Recipients
+
+
+@desk_page
+async def letters(ctx: DeskContext) -> Response:
+    """Show the form for letters, filled in from the organisation's settings."""
+    organisation, name = ctx.desk.organisation, ctx.query("election")
+    groups = (await ctx.client.get_election(name)).groups if name else ()
+    fields = {
+        "election": name,
+        "only": ctx.query("only"),
+        "who": "everybody" if practice.is_practice(groups) else "not-mailed",
+        "organisation": organisation.name,
+        "contact": organisation.contact,
+        "entrances": site_for(ctx.desk, organisation, groups),
+        "language": organisation.language if organisation.name else ctx.language,
+    }
+    return await _form(ctx, {field: [value] for field, value in fields.items()})
+
+
+async def _form(ctx: DeskContext, filled: FormFields, *errors: FieldError) -> Response:
+    name, only = form_value(filled, "election"), form_value(filled, "only")
+    election = await ctx.client.get_election(name) if name else None
+    letter = CodeList(ctx.desk.letters).get(only) if only else None
+    return ctx.render_desk(
+        "mail/letters.html",
+        422 if errors else 200,
+        election=election,
+        elections=await current_elections(ctx),
+        errors=errors,
+        filled=filled,
+        is_practice=election is not None and practice.is_practice(election.groups),
+        only=letter.display_name if letter else only,
+    )
+
+
+@desk_page
+async def write(ctx: DeskContext) -> Response:
+    """Write the letters, and offer to print them."""
+    desk, filled = ctx.desk, ctx.filled
+    if missing := [name for name in REQUIRED if not form_value(filled, name).strip()]:
+        return await _form(ctx, filled, *(FieldError(name, REQUIRED[name]) for name in missing))
+    try:
+        done = await desk.run(lambda client: _write(client, desk, filled))
+    except LocalError as failure:
+        field = failure.field if isinstance(failure, SettingError) else "who"
+        return await _form(ctx, filled, FieldError(field, describe_error(failure)))
+    ballot, site = done.mailing.ballot, done.mailing.sites[0]
+    is_practice = ballot is not None and practice.is_practice(ballot.groups)
+    if not is_practice:
+        _remember(desk, done.mailing)
+    return ctx.render_desk(
+        "mail/printed.html",
+        done=done,
+        election=form_value(filled, "election"),
+        has_words=fits_letter(done.mailing.text),
+        local_address=site if is_local_url(site) and not is_practice else "",
+        others=[(error_text(reason), names) for reason, names in done.found.others.items()],
+    )
+
+
+def _write(client: Client, desk: DeskSite, filled: FormFields) -> WrittenLetters:
+    """Write the letters into a new folder."""
+    name, only = form_value(filled, "election"), form_value(filled, "only").strip()
+    sender, contact = (form_value(filled, field).strip() for field in ("organisation", "contact"))
+    check_line("organisation", sender, MAX_NAME_CHARS)
+    check_line("contact", contact)
+    with checking("entrances"):
+        sites = tuple(map(parse_root_url, form_value(filled, "entrances").split()))
+    ballot = election_from_cluster(client, name)[0] if name else None
+    mailer = Mailer(desk.folder, desk.organisation)
+    listed = [each for each in CodeList(desk.letters) if not only or each.name in spellings(only)]
+    cluster, groups = client.get_roll_head().cluster, () if ballot is None else ballot.groups
+    found = check_against_roll(listed, client.list_voters(page_size=PAGE_SIZE), cluster, groups)
+    if only:
+        found = Recipients(found.letters)
+    elif form_value(filled, "who") == "not-mailed" and found.letters:
+        found = replace(found, letters=mailer.unreachable(name or None, found.letters))
+        if not found.letters:
+            raise DeskError(lazy("Everybody can be reached by e-mail, so nobody needs a letter."))
+    if not found.letters:
+        raise DeskError(lazy("Nobody on this list gets a letter: %(file)s", file=str(desk.letters)))
+    zone, text = ZoneInfo(desk.settings.time_zone), mailer.words(name, Kind.INVITATION).text
+    mailing = Mailing(sender, contact, sites, zone, ballot, text=text)
+    language, paper = form_value(filled, "language"), form_value(filled, "paper")
+    pages = write_pages(
+        mailing,
+        found.letters,
+        language=language if language in LANGUAGES else "en",
+        paper=paper if paper in PAPERS else "a4",
+    )
+    folder = desk.folder / f"letters-{datetime.now(UTC):%Y%m%d-%H%M%S}"
+    write_folder(folder, {PAGES_FILE: pages, "merge.csv": write_table(mailing, found.letters)})
+    return WrittenLetters(folder, mailing, found)
+
+
+def _remember(desk: DeskSite, mailing: Mailing) -> None:
+    """Keep the sender, the contact and a public address, where the settings have none yet."""
+    known, site = Organisation.load(desk.folder), mailing.sites[0]
+    learned = replace(
+        known,
+        name=known.name or mailing.organisation,
+        contact=known.contact or mailing.contact,
+        site=known.site or ("" if is_local_url(site) else site.rstrip("/")),
+    )
+    if learned != known:
+        learned.save(desk.folder)
+
+
+@desk_page
+async def printable(ctx: DeskContext) -> Response:
+    """Show letters that were written, for the browser to print."""
+    file = ctx.desk.folder / ctx.query("folder") / PAGES_FILE
+    if not _FOLDER.fullmatch(ctx.query("folder")) or not file.is_file():
+        raise NotFound("the letters were deleted")
+    return FileResponse(file, headers={"Content-Security-Policy": _LETTER_POLICY})

@@ -1,0 +1,81 @@
+"""The desk's mailer and background sender, and the summary of an election's mail."""
+
+import asyncio
+from collections.abc import Sequence
+from dataclasses import replace
+from datetime import datetime
+from typing import NamedTuple
+
+from quorate_client import LocalError
+from quorate_common.commands import command_output
+from quorate_office import practice
+from quorate_office.mail import Batch, Kind, Mailer, State
+from quorate_office.mail.background import BackgroundSender
+from quorate_office.organisation import Organisation
+from quorate_proto.v1.election_pb2 import Election
+from quorate_web.desk.request import DeskContext, DeskSite
+
+SAMPLE_SITE = "https://vote.example.org"
+"""Stands in previews until the voting site has an address."""
+
+
+def site_for(desk: DeskSite, organisation: Organisation, groups: Sequence[str]) -> str:
+    """Return the voting site that links lead to, or "". A practice stays on this machine."""
+    sites = [organisation.site, desk.served_site]
+    return next(filter(None, reversed(sites) if practice.is_practice(groups) else sites), "")
+
+
+def mailer_for(desk: DeskSite, groups: Sequence[str] = (), *, fallback_site: str = "") -> Mailer:
+    """Return the mailer for an election with these groups. Raises LocalError."""
+    organisation = Organisation.load(desk.folder)
+    site = site_for(desk, organisation, groups) or fallback_site
+    return Mailer(desk.folder, replace(organisation, site=site), run_command=command_output)
+
+
+def sender_of(desk: DeskSite) -> BackgroundSender:
+    """Return the desk's one background sender."""
+    if desk.state.sender is None:
+        desk.state.sender = BackgroundSender(
+            desk.folder, desk.connect, lambda groups: mailer_for(desk, groups)
+        )
+    return desk.state.sender
+
+
+class MailState(NamedTuple):
+    """The mail of one election: its batches, its scheduled reminders, and what is being sent."""
+
+    election: str
+    batches: Sequence[Batch] = ()
+    scheduled: Sequence[datetime] = ()
+    running: bool = False
+
+    def latest(self, kind: str) -> Batch | None:
+        """Return the last batch of a kind."""
+        return next((each for each in reversed(self.batches) if each.kind == kind), None)
+
+    @property
+    def invited(self) -> bool:
+        """Whether the invitations are out, or on their way."""
+        batch = self.latest(Kind.INVITATION)
+        return batch is not None and (self.running or not batch.pending)
+
+    @property
+    def results_sent(self) -> bool:
+        """Whether any mail with the result is out."""
+        batch = self.latest(Kind.RESULTS)
+        return batch is not None and batch.counts[State.SENT] > 0
+
+
+async def mail_state(ctx: DeskContext, election: Election | str) -> MailState:
+    """Return an election's mail for `desk/mail/state.html`. An unusable queue counts as empty."""
+    name = election if isinstance(election, str) else election.name
+    running = any(not run.ended.is_set() for run in sender_of(ctx.desk).runs(name))
+
+    def read() -> MailState:
+        mailer = Mailer(ctx.desk.folder, ctx.desk.organisation)
+        return MailState(name, mailer.batches(election), mailer.reminders(name), running)
+
+    try:
+        return await asyncio.to_thread(read)
+    except LocalError:  # the mail page reports it
+        return MailState(name)

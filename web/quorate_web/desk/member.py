@@ -1,0 +1,141 @@
+"""Desk views of one member: add, edit, remove, and make a new code."""
+
+import re
+from collections.abc import Callable
+from typing import TypeVar
+
+from starlette.responses import Response
+
+from quorate_client import Client
+from quorate_office import practice
+from quorate_office.roll import members
+from quorate_office.roll.credentials import CodeList
+from quorate_office.roll.members import Member, MemberError, RollRefused
+from quorate_office.roll.plan import DEFAULT_GROUP
+from quorate_web.desk.fields import FieldError, FormError, read_number
+from quorate_web.desk.request import DeskContext, confirmed, describe_error, desk_page, roll_error
+from quorate_web.desk.roll import all_members, current_elections, frozen_until
+from quorate_web.forms import form_value
+from quorate_web.request import redirect
+
+T = TypeVar("T")
+
+_NUMBER = re.compile("[0-9]{1,9}")
+
+
+async def _change(ctx: DeskContext, work: Callable[[Client, CodeList], T]) -> T:
+    return await ctx.desk.run_with_codes(lambda client: work(client, CodeList(ctx.desk.letters)))
+
+
+async def _get(ctx: DeskContext, login: str) -> Member:
+    file = ctx.desk.letters
+    return await ctx.desk.run(lambda client: members.get_member(client, CodeList(file), login))
+
+
+async def _form(
+    ctx: DeskContext, member: Member | None, *errors: FieldError, asks_namesake: bool = False
+) -> Response:
+    """Show a member's page, or with None the form for a new one."""
+    groups = members.count_by_group(await all_members(ctx))
+    groups.pop(practice.GROUP, None)
+    return ctx.render_desk(
+        "roll/voter.html",
+        422 if ctx.filled else 200,
+        asks_namesake=asks_namesake,
+        elections=[e for e in await current_elections(ctx) if member and member.group in e.groups],
+        errors=errors,
+        filled=ctx.filled,
+        frozen_until=await frozen_until(ctx),
+        groups=list(groups),
+        member=member,
+        outcome=ctx.query("done"),
+        usual_group=max(groups, key=groups.__getitem__, default=DEFAULT_GROUP),
+    )
+
+
+@desk_page
+async def show(ctx: DeskContext) -> Response:
+    """Show one member."""
+    return await _form(ctx, await _get(ctx, ctx.query("name")))
+
+
+@desk_page
+async def new(ctx: DeskContext) -> Response:
+    """Show the form for a new member."""
+    return await _form(ctx, None)
+
+
+@desk_page
+async def save(ctx: DeskContext) -> Response:
+    """Add a member, or edit the one whose login id is `name`."""
+    login = form_value(ctx.filled, "name")
+    try:
+        member = await _change(ctx, lambda client, letters: _save(ctx, client, letters))
+    except RollRefused as refusal:
+        return ctx.show_message(*roll_error(refusal.result), status=409)
+    except FormError as failure:
+        errors, is_namesake = failure.errors, False
+    except MemberError as failure:
+        field = "display_name" if failure.field == "name" else failure.field
+        is_namesake = getattr(failure.args[0], "code", "") == "namesake"
+        errors = (FieldError("namesake" if is_namesake else field, describe_error(failure)),)
+    else:
+        return redirect("/voter", name=member.login_id, done="saved" if login else "added")
+    known = await _get(ctx, login) if login else None
+    return await _form(ctx, known, *errors, asks_namesake=is_namesake)
+
+
+def _save(ctx: DeskContext, client: Client, letters: CodeList) -> Member:
+    name, email, number, group = (
+        form_value(ctx.filled, field).strip()
+        for field in ("display_name", "email", "member_number", "group")
+    )
+    weight = read_number("weight", form_value(ctx.filled, "weight").strip() or "1")
+    if login := form_value(ctx.filled, "name"):
+        return members.edit_member(
+            client,
+            letters,
+            login,
+            display_name=name,
+            email=email,
+            member_number=number,
+            group=group,
+            weight=weight,
+        )
+    return members.add_member(
+        client,
+        letters,
+        name,
+        email=email,
+        member_number=number,
+        group=group,
+        weight=weight,
+        namesake=bool(form_value(ctx.filled, "namesake")),
+    )
+
+
+@desk_page
+async def reissue(ctx: DeskContext) -> Response:
+    """Give a member a new code. Submitting the form again makes no other."""
+    login, seen = form_value(ctx.filled, "name"), form_value(ctx.filled, "replaces")
+    replaces = int(seen) if _NUMBER.fullmatch(seen) else 0
+    try:
+        await _change(
+            ctx, lambda client, codes: members.reissue_code(client, codes, login, replaces=replaces)
+        )
+    except RollRefused as refusal:
+        return ctx.show_message(*roll_error(refusal.result), status=409)
+    return redirect("/voter", name=login, done="reissued")
+
+
+@desk_page
+async def remove(ctx: DeskContext) -> Response:
+    """Remove a member from the signed roll."""
+    member = await _get(ctx, form_value(ctx.filled, "name"))
+    if not confirmed(ctx):
+        return await _form(ctx, member)
+    try:
+        await ctx.desk.run(lambda client: members.remove_member(client, member.login_id))
+    except RollRefused as refusal:
+        return ctx.show_message(*roll_error(refusal.result), status=409)
+    return ctx.render_desk("roll/removed.html", member=member)

@@ -1,0 +1,92 @@
+"""Desk views for the organisation's settings, which `quorate_office.organisation` stores."""
+
+from collections.abc import Sequence
+from dataclasses import replace
+from functools import cache
+from zoneinfo import available_timezones
+
+from starlette.responses import Response
+
+from quorate_office.mail_account import SettingError
+from quorate_office.organisation import MAX_NAME_CHARS, Organisation, store_logo
+from quorate_web.desk.fields import FieldError
+from quorate_web.desk.request import DeskContext, describe_error, desk_page
+from quorate_web.forms import FormFields, form_value
+from quorate_web.i18n import lazy
+from quorate_web.request import redirect
+
+_FIELDS = ("name", "contact", "time_zone", "language", "site")
+_AREAS = frozenset(
+    {
+        "Africa",
+        "America",
+        "Antarctica",
+        "Asia",
+        "Atlantic",
+        "Australia",
+        "Europe",
+        "Indian",
+        "Pacific",
+    }
+)
+
+
+@cache
+def _place_zones() -> frozenset[str]:
+    return frozenset(zone for zone in available_timezones() if zone.partition("/")[0] in _AREAS)
+
+
+def zone_options(chosen: str) -> list[tuple[str, str]]:
+    """Return the time zones with their labels, by city, so that typing a city finds it."""
+
+    def label(zone: str) -> str:
+        area, _, city = zone.replace("_", " ").rpartition("/")
+        return f"{city} ({area})" if area else city
+
+    zones = _place_zones() | {"UTC", chosen or "UTC"}
+    return sorted(((zone, label(zone)) for zone in zones), key=lambda option: option[1])
+
+
+@desk_page
+async def settings(ctx: DeskContext) -> Response:
+    """Show the settings as a form."""
+    stored = Organisation.load(ctx.desk.folder)
+    filled = {field: [getattr(stored, field)] for field in _FIELDS} | {"time_zone": [ctx.zone]}
+    if not stored.name:
+        filled["language"] = [ctx.language]
+    return _form(ctx, filled)
+
+
+@desk_page
+async def save(ctx: DeskContext) -> Response:
+    """Store the settings. After the first time, go on with the checklist."""
+    folder = ctx.desk.folder
+    stored = Organisation.load(folder)
+    typed = {field: form_value(ctx.filled, field).strip() for field in _FIELDS}
+    if not typed["name"]:
+        return _form(ctx, ctx.filled, [FieldError("name", lazy("Enter your organisation's name."))])
+    if typed["site"] and "://" not in typed["site"]:
+        typed["site"] = f"https://{typed['site']}"
+    try:
+        changed = replace(stored, mail=stored.mail, **typed)
+        if (logo := ctx.files.get("logo")) and logo.name:
+            changed = replace(changed, logo=store_logo(folder, logo.name, logo.content))
+        elif form_value(ctx.filled, "remove_logo"):
+            changed = replace(changed, logo="")
+    except SettingError as error:
+        return _form(ctx, ctx.filled, [FieldError(error.field, describe_error(error))])
+    changed.save(folder)
+    return redirect("/settings", saved="yes") if stored.name else redirect("/")
+
+
+def _form(ctx: DeskContext, filled: FormFields, errors: Sequence[FieldError] = ()) -> Response:
+    return ctx.render_desk(
+        "settings.html",
+        422 if errors else 200,
+        errors=errors,
+        filled=filled,
+        is_saved=bool(ctx.query("saved")),
+        max_name=MAX_NAME_CHARS,
+        organisation=ctx.desk.organisation,
+        zones=zone_options(ctx.zone),
+    )

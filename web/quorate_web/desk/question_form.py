@@ -1,0 +1,226 @@
+"""One question of the election form, converted to and from its table in an election file.
+
+A field has the name of its key in the file. A rule has three: `majority` for the amount,
+`majority_is` for the comparison and `majority_of` for the base. The fields of a choice's details
+begin with `cM_`. They name their choice, so they survive when the choices are reordered.
+"""
+
+import re
+from collections.abc import Mapping, Sequence
+from typing import cast
+
+from quorate_counting.questions import (
+    MAX_CHOICES,
+    MOTION_CHOICES,
+    NONE_OF_THE_ABOVE,
+    Question,
+)
+from quorate_counting.registry import PLURALITY, CountingMethod, find_method
+from quorate_office.election_toml import Table, question_settings
+from quorate_web.desk.fields import FieldError, FormError, read_lines, read_number, read_paragraphs
+from quorate_web.i18n import lazy
+
+Fields = Mapping[str, str]
+"""The fields of a question, or of a choice's details, without their prefix."""
+
+NUMBERS = ("seats", "min", "max", "top", "runoff", "option_quorum")
+FLAGS = ("casting_vote", "no_opinion", "shuffle")
+NO_QUORUM = "0"
+_BASE_KEYS = {"quorum": "by", "majority": "of", "threshold": ""}
+_DETAILS = ("statement", "link", "photo")
+_DETAILS_FIELD = re.compile(r"c([0-9]{1,3})_([a-z]+)")
+
+
+def method_of(fields: Fields) -> CountingMethod:
+    """Return the chosen method. An unknown one is refused later, with the whole table."""
+    return find_method(fields.get("method", "")) or PLURALITY
+
+
+def question_table(prefix: str, fields: Fields) -> Table:
+    """Convert a question to its table. `prefix` begins its fields' names. Raises FormError."""
+    method = method_of(fields)
+    table: Table = {
+        "text": read_paragraphs(fields.get("text", "")),
+        "method": fields.get("method") or PLURALITY.name,
+        "blank": bool(fields.get("blank")),
+    }
+    if (choices := read_lines(fields.get("choices", ""))) or not method.is_motion:
+        table["choices"] = choices
+    for name in NUMBERS:
+        if (text := fields.get(name, "").strip()) and (name != "top" or method.scale == "top"):
+            table[name] = read_number(prefix + name, text)
+    grades = read_lines(fields.get("grades", ""))
+    if method.scale == "grades" and (grades or not method.yes_or_no):
+        table["grades"] = grades
+    sizes = fields.get("list_sizes", "").replace(",", " ").split()
+    none = fields.get("none_of_the_above") and (fields.get("none_name", "").strip() or True)
+    optional = {
+        **{name: bool(fields.get(name)) for name in FLAGS},
+        **{name: rule_table(name, fields) for name in _BASE_KEYS},
+        **{name: fields.get(name, "").strip() for name in ("id", "ties", "default_option")},
+        "description": read_paragraphs(fields.get("description", "")),
+        "none_of_the_above": none,
+        "list_sizes": [read_number(f"{prefix}list_sizes", size) for size in sizes],
+        "ratios": _ratios(f"{prefix}ratios", fields.get("ratios", ""), choices),
+        "details": _details(prefix, fields),
+    }
+    table |= {name: value for name, value in optional.items() if value}
+    if fields.get("quorum", "").strip() == NO_QUORUM:
+        table["quorum"] = False
+    if weighted := fields.get("weighted"):
+        table["weighted"] = weighted == "yes"
+    return table
+
+
+def rule_table(name: str, fields: Fields) -> Table:
+    """Convert the fields of a quorum, a majority or a threshold. Empty if there is no rule."""
+    amount, rule = fields.get(name, "").strip(), Table()
+    if percent := re.fullmatch(r"([0-9]+) ?%", amount):
+        amount = f"{percent[1]}/100"
+    if amount:
+        comparison = "more_than" if fields.get(f"{name}_is") else "at_least"
+        rule[comparison] = int(amount) if re.fullmatch("[0-9]{1,16}", amount) else amount
+    if base := fields.get(f"{name}_of"):
+        rule[_BASE_KEYS[name]] = base
+    return rule
+
+
+def rule_fields(name: str, rule: Mapping[str, object]) -> dict[str, str]:
+    """Return the fields of a rule, from its canonical form."""
+    return {
+        name: str(rule.get("at_least") or rule.get("more_than", "")),
+        f"{name}_is": "more_than" if "more_than" in rule else "",
+        f"{name}_of": str(rule.get(_BASE_KEYS[name], "")),
+    }
+
+
+def _ratios(field: str, text: str, choices: Sequence[str]) -> Table:
+    ratios = Table()
+    for line in read_lines(text):
+        name, _, ratio = (part.strip() for part in line.rpartition("="))
+        if name not in choices:
+            error = lazy("Write a choice, an equals sign and a ratio, such as: Option A = 3:1")
+            raise FormError(FieldError(field, error))
+        ratios[name] = ratio
+    return ratios
+
+
+def details_in(fields: Fields) -> dict[int, Fields]:
+    """Return the fields of each choice's details, by their number in the form."""
+    found: dict[int, dict[str, str]] = {}
+    for name, value in fields.items():
+        if match := _DETAILS_FIELD.fullmatch(name):
+            found.setdefault(int(match[1]), {})[match[2]] = value
+    return dict(sorted(found.items()))
+
+
+def _choices(fields: Fields) -> Sequence[str]:
+    """Return the choices as the ballot will have them, with those that options add."""
+    listed = read_lines(fields.get("choices", ""))
+    if method_of(fields).is_motion:
+        return listed or MOTION_CHOICES
+    none = fields.get("none_name", "").strip() or NONE_OF_THE_ABOVE
+    added = (fields.get("none_of_the_above") and none, fields.get("default_option", "").strip())
+    return [*listed, *(name for name in added if name and name not in listed)]
+
+
+def _details_table(row: Fields) -> Table:
+    given = {name: read_paragraphs(row.get(name, "")) for name in _DETAILS}
+    return {name: value for name, value in given.items() if value}
+
+
+def _details(prefix: str, fields: Fields) -> Table:
+    details = Table()
+    for number, row in details_in(fields).items():
+        field, name = f"{prefix}c{number}_choice", row.get("choice", "").strip()
+        if not (table := _details_table(row)):
+            continue
+        if name in details:
+            raise FormError(FieldError(field, lazy("This appears twice.")))
+        if name not in _choices(fields):
+            error = lazy("This is not one of the choices. Correct the name, or clear this entry.")
+            raise FormError(FieldError(field, error))
+        details[name] = table
+    return details
+
+
+def with_all_details(fields: Fields) -> Fields:
+    """Return the question with details for every choice. Those that are filled in stay."""
+    rows = [row for row in details_in(fields).values() if _details_table(row)]
+    named = {row.get("choice", "").strip() for row in rows}
+    order = {name: at for at, name in enumerate(_choices(fields)[: MAX_CHOICES["choosing"]])}
+    rows += [{"choice": name} for name in order if name not in named]
+    rows.sort(key=lambda row: order.get(row.get("choice", "").strip(), -1))
+    return {**without_details(fields), **_numbered(rows)}
+
+
+def without_details(fields: Fields) -> Fields:
+    """Return the question without its choices' details."""
+    return {name: value for name, value in fields.items() if not _DETAILS_FIELD.fullmatch(name)}
+
+
+def _numbered(rows: Sequence[Fields]) -> dict[str, str]:
+    return {f"c{at}_{name}": value for at, row in enumerate(rows) for name, value in row.items()}
+
+
+def field_at(fields: Fields, place: Sequence[str | int]) -> str:
+    """Return the field for a path in a question's table."""
+    match place:
+        case ["details", choice, key]:
+            rows = details_in(fields).items()
+            number = next(at for at, row in rows if row.get("choice", "").strip() == choice)
+            return f"c{number}_{'upload' if key == 'photo' else key}"
+        case [str() as key, *_]:
+            return key
+        case _:
+            return "text"
+
+
+def question_fields(question: Question, statements: Mapping[str, str]) -> dict[str, str]:
+    """Return a question's fields. `statements` has the text of each long statement, by hash."""
+    members = question_settings(question)
+    fields = {name: str(members[name]) for name in NUMBERS if name in members}
+    for name in _BASE_KEYS:
+        fields |= rule_fields(name, cast("Table", members.get(name, {})))
+    if question.details:
+        rows = [
+            {
+                "choice": choice,
+                "statement": each.statement or statements.get(each.statement_file, ""),
+                "link": each.link,
+                "photo": each.photo,
+            }
+            for choice, each in zip(question.choices, question.details, strict=True)
+        ]
+        fields |= _numbered(rows)
+    choices, none = question.choices, question.none_of_the_above
+    if "choices" not in members:
+        choices = ()
+    elif choices[-1] in (none, question.default_option):  # its option adds it again
+        choices = choices[:-1]
+    return fields | {
+        **{name: "yes" if getattr(question, name) else "" for name in ("blank", *FLAGS)},
+        "id": question.id,
+        "text": question.text,
+        "description": question.description,
+        "choices": "\n".join(choices),
+        "method": question.counting_method.short_name,
+        "grades": "\n".join(question.grades) if "grades" in members else "",
+        "ties": question.ties,
+        "weighted": {None: "", True: "yes", False: "no"}[question.weighted],
+        "none_of_the_above": "yes" if none else "",
+        "none_name": "" if none == NONE_OF_THE_ABOVE else none,
+        "default_option": question.default_option,
+        "ratios": "\n".join(f"{name} = {pro}:{con}" for name, (pro, con) in question.ratios),
+        "list_sizes": ", ".join(map(str, question.list_sizes)),
+    }
+
+
+def shown_fields(method: CountingMethod) -> list[str]:
+    """Return the optional parts of the form that a method has. The style hides the others."""
+    parts = {
+        "choices": not method.is_motion,
+        "top": method.scale == "top",
+        "grades": method.scale == "grades",
+    }
+    return sorted(method.options | {name for name, has in parts.items() if has})

@@ -1,0 +1,85 @@
+"""Desk views of the whole roll: the list of members, and its export."""
+
+from collections.abc import Sequence
+from datetime import datetime
+from typing import Generic, NamedTuple, TypeVar
+
+from starlette.responses import Response
+
+from quorate_client import ElectionState
+from quorate_office import practice
+from quorate_office.roll.credentials import CodeList
+from quorate_office.roll.csv_table import roll_as_csv
+from quorate_office.roll.members import Member, count_by_group, list_members, search_members
+from quorate_proto.v1.election_pb2 import Election
+from quorate_web.desk.request import DeskContext, desk_page
+
+T = TypeVar("T")
+
+PAGE_SIZE = 1000
+"""Rows in one call to the cluster."""
+ROWS_SHOWN = 50
+CURRENT = frozenset({ElectionState.OPEN, ElectionState.ANNOUNCED})
+
+
+class TablePage(NamedTuple, Generic[T]):
+    """One page of a table. `number` counts from 1, and `total` is the rows of all pages."""
+
+    rows: Sequence[T]
+    number: int
+    last: int
+    total: int
+
+
+def paginate(ctx: DeskContext, rows: Sequence[T]) -> TablePage[T]:
+    """Return the page that the query asks for, or the nearest one."""
+    asked, last = ctx.query("page")[:9], max(1, -(-len(rows) // ROWS_SHOWN))
+    number = min(max(1, int(asked) if asked.isdecimal() else 1), last)
+    start = (number - 1) * ROWS_SHOWN
+    return TablePage(rows[start : start + ROWS_SHOWN], number, last, len(rows))
+
+
+async def all_members(ctx: DeskContext) -> list[Member]:
+    """Return everybody on the roll, with the addresses in the officer's folder."""
+    return await ctx.desk.run(lambda client: list_members(client, CodeList(ctx.desk.letters)))
+
+
+async def current_elections(ctx: DeskContext) -> list[Election]:
+    """Return the elections that are open or will open."""
+    return [e async for e in ctx.client.list_elections(page_size=PAGE_SIZE) if e.state in CURRENT]
+
+
+async def frozen_until(ctx: DeskContext) -> datetime | None:
+    """Return the end of the last sealed election that freezes the roll, if there is one."""
+    ends = [each.end_time.ToDatetime() for each in await current_elections(ctx) if each.sealed]
+    return max(ends, default=None)
+
+
+@desk_page
+async def roll(ctx: DeskContext) -> Response:
+    """Show the members who match the query, or ask for a list if there are none yet."""
+    members = await all_members(ctx)
+    wanted, group = ctx.query("q").strip(), ctx.query("group")
+    if not (wanted or group) and all(each.group == practice.GROUP for each in members):
+        return ctx.render_desk("roll/upload.html", is_first=True, samples=members)
+    found = search_members(members, wanted, group=group)
+    if ctx.query("email") == "none":
+        found = [each for each in found if not each.email]
+    return ctx.render_desk(
+        "roll/list.html",
+        frozen_until=await frozen_until(ctx),
+        groups=count_by_group(members),
+        is_weighted=any(each.weight > 1 for each in members),
+        page=paginate(ctx, found),
+        total=len(members),
+        without_email=sum(not each.email for each in members),
+    )
+
+
+@desk_page
+async def export(ctx: DeskContext) -> Response:
+    """Download the roll as CSV, without codes."""
+    everybody = [each async for each in ctx.client.list_voters(page_size=PAGE_SIZE)]
+    written = roll_as_csv(everybody).encode("utf-8-sig")  # Excel looks for the mark
+    headers = {"Content-Disposition": 'attachment; filename="roll.csv"'}
+    return Response(written, media_type="text/csv", headers=headers)

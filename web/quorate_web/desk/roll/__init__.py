@@ -1,1 +1,0 @@
-"""The roll: a list taken in, and single voters."""

@@ -1,0 +1,330 @@
+"""Desk views that import a member list: upload it, choose its columns, preview, and apply.
+
+The desk keeps the upload until it is imported, so the officer can go back and choose otherwise.
+The import runs in the background. Codes are saved before anything is sent, so importing the same
+list after an interruption continues with the same codes.
+"""
+
+import asyncio
+import logging
+import secrets
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
+from itertools import islice
+from pathlib import Path
+
+from starlette.responses import JSONResponse, Response
+
+from quorate_client import Client, LocalError, PutRollBatchOutcome, QuorateError, RollChanged
+from quorate_common.messages import Message
+from quorate_office import practice
+from quorate_office.roll.apply import RollUpdater, open_elections, risks_second_ballot
+from quorate_office.roll.columns import HeaderError
+from quorate_office.roll.credentials import CodeList
+from quorate_office.roll.csv_import import ListOptions, read_member_list
+from quorate_office.roll.csv_table import EncodingError, parse_rows
+from quorate_office.roll.eligibility import Filter
+from quorate_office.roll.findings import Finding, summarize
+from quorate_office.roll.inspection import ListOverview, inspect_member_list
+from quorate_office.roll.plan import DEFAULT_GROUP, Plan, compare
+from quorate_web.desk.fields import FieldError
+from quorate_web.desk.request import (
+    DeskContext,
+    DeskSite,
+    RollImport,
+    UploadedList,
+    describe_error,
+    desk_page,
+    roll_error,
+)
+from quorate_web.desk.roll import PAGE_SIZE, current_elections, frozen_until
+from quorate_web.forms import FormFields, form_value
+from quorate_web.i18n import lazy
+from quorate_web.i18n.errors import error_text
+from quorate_web.request import redirect
+
+log = logging.getLogger(__name__)
+
+FIELDS = {
+    "name": "column-name",
+    "email": "column-email",
+    "group": "column-group",
+    "weight": "column-weight",
+    "member number": "column-number",
+}
+"""The form field that names the column of each field."""
+ENCODINGS = ("cp1252", "cp1250", "mac-roman", "cp1251", "cp1253", "cp1254")
+"""What spreadsheets write instead of Unicode, the commonest first."""
+MAX_SHOWN = 200
+"""The most lines of one kind that are listed. The rest are counted."""
+_CHOSEN = frozenset({"csv-unused-columns", "sheet-chosen", "filter-value-unknown", "group-default"})
+"""Notes that repeat what the officer has just chosen."""
+_ROUTINE = frozenset({"csv-remark", "csv-repeated-header", "filter-leaves-out"})
+"""Notes that need no checking."""
+_NO_FILE = FieldError("file", lazy("Choose the file with your members first."))
+
+
+@desk_page
+async def upload_form(ctx: DeskContext) -> Response:
+    """Ask for a member list."""
+    return _ask_for_file(ctx)
+
+
+def _ask_for_file(ctx: DeskContext, *errors: FieldError) -> Response:
+    return ctx.render_desk("roll/upload.html", 422 if errors else 200, errors=errors)
+
+
+@desk_page
+async def upload(ctx: DeskContext) -> Response:
+    """Keep a member list, and go on to its columns."""
+    sent = ctx.files.get("file")
+    if sent is None or not sent.name:
+        return _ask_for_file(ctx, _NO_FILE)
+    ctx.desk.state.uploaded = UploadedList(sent.name, sent.content, {})
+    return redirect("/roll/columns")
+
+
+@desk_page
+async def columns(ctx: DeskContext) -> Response:
+    """Show the list's columns. The query can choose another sheet or encoding."""
+    file = ctx.desk.state.uploaded
+    if file is None:
+        return redirect("/roll/import")
+    for name in ("encoding", "sheet"):
+        if ctx.query(name) not in {"", form_value(file.filled, name)}:
+            filled = {"encoding": file.filled.get("encoding", []), name: [ctx.query(name)]}
+            file = ctx.desk.state.uploaded = file._replace(filled=filled)
+    return await _ask_for_columns(ctx, file)
+
+
+async def _ask_for_columns(ctx: DeskContext, file: UploadedList, *errors: FieldError) -> Response:
+    try:
+        overview = await asyncio.to_thread(_inspect, file)
+    except EncodingError as error:
+        readings = await asyncio.to_thread(_readings, file, error.line)
+        if readings:
+            return ctx.render_desk("roll/encoding.html", 422, file=file.name, readings=readings)
+        unknown = lazy("The letters in this file cannot be read. Save it as .xlsx.")
+        return _ask_for_file(ctx, FieldError("file", unknown))
+    except LocalError as error:
+        return _ask_for_file(ctx, FieldError("file", describe_error(error)))
+    groups = await ctx.desk.run(_groups)
+    filled = {"group": [groups[0] if len(groups) == 1 else "" if groups else DEFAULT_GROUP]}
+    filled["column-group"] = [overview.column_with(groups)]
+    for field, titles in overview.fields.items():
+        if name := FIELDS.get(field):
+            filled |= {name: list(titles[:1]), f"{name}-2": list(titles[1:2]) or [""]}
+    return ctx.render_desk(
+        "roll/columns.html",
+        422 if errors else 200,
+        errors=errors,
+        file=file.name,
+        filled=filled | {name: values for name, values in file.filled.items() if values},
+        groups=groups,
+        overview=overview,
+    )
+
+
+def _groups(client: Client) -> list[str]:
+    groups = {voter.group for voter in client.list_voters(page_size=PAGE_SIZE)}
+    return sorted(groups - {practice.GROUP})
+
+
+def _path(file: UploadedList) -> Path:
+    return Path(Path(file.name).name or "list.csv")
+
+
+def _inspect(file: UploadedList) -> ListOverview:
+    encoding, sheet = form_value(file.filled, "encoding"), form_value(file.filled, "sheet")
+    return inspect_member_list(file.content, _path(file), encoding=encoding or None, sheet=sheet)
+
+
+def _readings(file: UploadedList, line: int) -> dict[str, str]:
+    """Return the different readings of the first doubtful cells, each with its encoding."""
+    readings = dict[str, str]()
+    for encoding in ENCODINGS:
+        with suppress(LocalError):
+            rows = parse_rows(file.content, _path(file), encoding)
+            cells = (c for row in rows if row.line >= line for c in row.cells if not c.isascii())
+            if text := ", ".join(cell[:40] for cell in islice(cells, 4)):
+                readings.setdefault(text, encoding)
+    return readings
+
+
+@desk_page
+async def preview_import(ctx: DeskContext) -> Response:
+    """Show a list's errors and what it would change, without changing anything.
+
+    The form comes from the page of columns, or brings a file and typed headings with it.
+    """
+    sent, filled, desk = ctx.files.get("file"), ctx.filled, ctx.desk
+    if sent is not None and sent.content:
+        desk.state.uploaded = UploadedList(sent.name, sent.content, filled)
+    if desk.state.uploaded is None:
+        return _ask_for_file(ctx, _NO_FILE)
+    file = desk.state.uploaded = desk.state.uploaded._replace(filled=filled)
+    is_chosen, remove = "chosen" in filled, bool(form_value(filled, "strike"))
+    if is_chosen and not form_value(filled, "column-name"):
+        missing = FieldError("column-name", lazy("Choose the column with the names."))
+        return await _ask_for_columns(ctx, file, missing)
+    try:
+        plan, concerned = await desk.run(lambda client: _compare(client, file, desk.letters))
+    except LocalError as failure:
+        return await _ask_for_columns(ctx, file, _field_error(failure))
+    work, count = None, plan.count(remove=remove)
+    if count and not plan.wrong and not _is_importing(desk):
+        work = desk.state.roll = RollImport(secrets.token_hex(16), plan, remove, count)
+        work.risks_second_ballot = await desk.run(lambda client: risks_second_ballot(client, plan))
+    findings = summarize(f for f in plan.findings if not (is_chosen and _code(f) in _CHOSEN))
+    return ctx.render_desk(
+        "roll/plan.html",
+        422 if plan.wrong else 200,
+        concerned=concerned,
+        count=count,
+        file=file.name,
+        findings=[
+            (each, error_text(each.text)) for each in findings if _code(each) not in _ROUTINE
+        ],
+        remarks=[error_text(each.text) for each in findings if _code(each) in _ROUTINE],
+        frozen_until=await frozen_until(ctx),
+        most=MAX_SHOWN,
+        plan=plan,
+        strike=remove,
+        work=work,
+    )
+
+
+def _code(finding: Finding) -> str:
+    return finding.text.code if isinstance(finding.text, Message) else ""
+
+
+def _field_error(error: LocalError) -> FieldError:
+    """Return why a list cannot be read, at the field that can fix it."""
+    if isinstance(error, HeaderError):
+        return FieldError("column-name", lazy("Choose the column with the names."))
+    code = getattr(error.args[0], "code", "")
+    field = {"removes-most-voters": "most", "filter-leaves-nobody": "filters"}.get(code)
+    return FieldError(field or "column-name", describe_error(error))
+
+
+def _compare(client: Client, file: UploadedList, letters: Path) -> tuple[Plan, Sequence[str]]:
+    filled = file.filled
+    conditions = [Filter.parse(t) for t in form_value(filled, "where").split(";") if t.strip()]
+    options = ListOptions(
+        encoding=form_value(filled, "encoding") or None,
+        sheet=form_value(filled, "sheet").strip(),
+        named=_named(filled),
+        filters=[*conditions, *_chosen_filters(file)],
+        number_namesakes=bool(form_value(filled, "namesakes")),
+    )
+    entries = read_member_list(file.content, _path(file), options)
+    roll = [v for v in client.list_voters(page_size=PAGE_SIZE) if v.group != practice.GROUP]
+    group = form_value(filled, "group").strip()
+    plan = compare(entries, roll, letters=CodeList(letters), group=group)
+    if form_value(filled, "strike") and not form_value(filled, "most"):
+        plan.check_removals(roll)
+    return plan, list(open_elections(client, plan.moved))
+
+
+def _named(filled: FormFields) -> dict[str, str]:
+    """Return the headings by field. An empty field is no column if chosen, and guessed if typed."""
+    named = dict[str, str]()
+    for field, name in FIELDS.items():
+        parts = dict.fromkeys(form_value(filled, each).strip() for each in (name, f"{name}-2"))
+        if (title := "+".join(filter(None, parts))) or "chosen" in filled:
+            named[field] = title
+    return named
+
+
+def _chosen_filters(file: UploadedList) -> Iterator[Filter]:
+    """Yield filters for the values that are not ticked. `keep` has "column.value" by position."""
+    if "chosen" not in file.filled:
+        return
+    kept = set(file.filled.get("keep", ()))
+    for at, column in enumerate(_inspect(file).columns):
+        yield from column.without(v for n, v in enumerate(column.values) if f"{at}.{n}" not in kept)
+
+
+@desk_page
+async def start_import(ctx: DeskContext) -> Response:
+    """Start the import that was previewed."""
+    desk = ctx.desk
+    work = desk.state.roll
+    if work is None or form_value(ctx.filled, "plan") != work.id:
+        return ctx.show_message(
+            lazy("Another list was uploaded in the meantime"),
+            lazy("Nothing was done. Choose your file once more."),
+            status=409,
+        )
+    if work.risks_second_ballot and not form_value(ctx.filled, "new-people"):
+        return ctx.show_message(
+            lazy("Somebody could get a second ballot"),
+            lazy("Nothing was done. Go back, and confirm that the new members are new people."),
+            status=422,
+        )
+    if work.task is None:
+        work.task = asyncio.create_task(_run_import(desk, work))
+        desk.state.uploaded = None
+    await asyncio.wait([work.task], timeout=1)  # a club's list needs no progress bar
+    return redirect("/roll/progress")
+
+
+@desk_page
+async def progress(ctx: DeskContext) -> Response:
+    """Show the import's progress, or its outcome."""
+    work = ctx.desk.state.roll
+    if work is None or work.task is None:
+        return redirect("/roll")
+    elections = await current_elections(ctx) if work.messages and work.plan.new else []
+    return ctx.render_desk(
+        "roll/progress.html",
+        is_voting=any(not practice.is_practice(each.groups) for each in elections),
+        letters=ctx.desk.letters,
+        work=work,
+    )
+
+
+@desk_page
+async def progress_now(ctx: DeskContext) -> Response:
+    """Return the import's progress as JSON."""
+    work = ctx.desk.state.roll
+    if work is None:
+        return JSONResponse({"over": True})
+    return JSONResponse(
+        {"over": bool(work.messages), "texts": {"done": work.done}, "values": {"bar": work.done}}
+    )
+
+
+def _is_importing(desk: DeskSite) -> bool:
+    work = desk.state.roll
+    return work is not None and work.task is not None and not work.messages
+
+
+async def _run_import(desk: DeskSite, work: RollImport) -> None:
+    """Run the import, and record its outcome whatever happens."""
+
+    def count(done: int) -> None:
+        work.done = done
+
+    def apply(client: Client) -> RollChanged:
+        updater = RollUpdater(client, CodeList(desk.letters), count)
+        return updater.apply(work.plan, remove=work.strike)
+
+    interrupted = lazy("The import was interrupted and may be incomplete")
+    again = lazy(
+        "Choose the same file again. The import continues where it stopped, with the same codes."
+    )
+    try:
+        result = await desk.run_with_codes(apply)
+    except QuorateError as error:
+        log.warning("the import failed: %s", error)
+        work.messages = (interrupted, describe_error(error), again)
+    except BaseException:
+        work.messages = (interrupted, again)
+        raise
+    else:
+        if result.outcome == PutRollBatchOutcome.DONE:
+            work.done = work.total
+            work.messages = (lazy("Your members are imported"),)
+        else:
+            work.messages = (*roll_error(result), again)

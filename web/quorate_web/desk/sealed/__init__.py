@@ -1,1 +1,0 @@
-"""Sealed elections: the officer's folder until one is announced, and its record afterwards."""

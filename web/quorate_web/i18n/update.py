@@ -1,0 +1,157 @@
+"""Update the translation catalogues from the source, and generate the booth's texts from them.
+
+    python -m quorate_web.i18n.update        # update every language
+    python -m quorate_web.i18n.update fr     # also start a catalogue for French
+
+New texts get an empty translation, and texts that the source no longer has are dropped.
+"""
+
+import argparse
+import json
+import re
+from collections.abc import Iterator, Mapping
+from importlib import resources
+from io import BytesIO
+from pathlib import Path
+
+from babel import localedata
+from babel.messages.catalog import Catalog
+from babel.messages.extract import extract
+from babel.messages.pofile import write_po
+from jinja2.ext import babel_extract
+
+from quorate_office.i18n import CATALOGUE_FOLDER, LANGUAGES, SOURCE_LANGUAGE, read_catalogue
+from quorate_office.letters.wording import TEXTS as LETTER_TEXTS
+from quorate_web.i18n.locales import language_name
+
+WEB = Path(__file__).parents[1]
+BOOTH = WEB / "booth"
+OTHER_SOURCES = (
+    Path(str(resources.files("quorate_record") / "action_types.py")),
+    Path(str(resources.files("quorate_counting") / "registry.py")),
+    *sorted(Path(str(resources.files("quorate_counting") / "publishing")).glob("*.py")),
+    Path(str(resources.files("quorate_office") / "publishing.py")),
+    Path(str(resources.files("quorate_office") / "practice.py")),
+)
+"""Modules of other packages whose texts the pages show."""
+KEYWORDS = {"_": None, "gettext": None, "ngettext": (1, 2), "lazy": None, "translate": None}
+_BOOTH_ERROR = re.compile(r'^  "([a-z-]+)":\s*"(.*)",$', re.MULTILINE)
+_SHARED = re.compile(r'\b_\(\s*"([^"]+)"')
+_BOOTH_LANGUAGES = re.compile(
+    r"(?<=^export const LANGUAGES = Object\.freeze\().*(?=\);$)", re.MULTILINE
+)
+_HEADER = """\
+# Translations of the pages, the desk, the letters and the booth.
+# After changing this file or an English text, run: python -m quorate_web.i18n.update
+msgid ""
+msgstr ""
+"Language: {language}\\n"
+"Plural-Forms: {plural_forms}\\n"
+"MIME-Version: 1.0\\n"
+"Content-Type: text/plain; charset=utf-8\\n"
+"Content-Transfer-Encoding: 8bit\\n"
+
+"""
+
+
+def source_texts() -> Catalog:
+    """Return every English text. Those of letters and the booth have their key as the context."""
+    found = Catalog()
+    for file in (*WEB.rglob("*.py"), *OTHER_SOURCES, *(WEB / "templates").rglob("*.html")):
+        for forms in _extract(file):
+            found.add(forms[0] if len(forms) == 1 else (forms[0], forms[1]))
+    for text in shared_booth_texts():
+        found.add(text)
+    for part, texts in (("letter", LETTER_TEXTS), ("booth", booth_texts())):
+        for key, text in texts.items():
+            found.add(text, context=f"{part}:{key}")
+    return found
+
+
+def booth_texts() -> dict[str, str]:
+    """Return the booth's English texts by key, including the errors of its verifier."""
+    texts: dict[str, str] = json.loads((BOOTH / "locales/en.json").read_text("utf-8"))
+    errors = _BOOTH_ERROR.findall((BOOTH / "errors.js").read_text("utf-8"))
+    return texts | {f"error.{code}": text for code, text in errors}
+
+
+def shared_booth_texts() -> list[str]:
+    """Return the texts that the booth marks with `_`, whose translations the pages share."""
+    scripts = [each for folder in ("form", "ui", "views") for each in BOOTH.glob(f"{folder}/*.js")]
+    return sorted({text for each in scripts for text in _SHARED.findall(each.read_text("utf-8"))})
+
+
+def updated_catalogue(language: str, source: Catalog) -> Catalog:
+    """Return a catalogue of exactly the source's texts, with the translations that exist."""
+    known = read_catalogue(language) if language in LANGUAGES else Catalog(locale=language)
+    updated = Catalog(locale=language)
+    for message in source:
+        if message.id:
+            old = known.get(message.id, message.context)
+            translation = old.string if old and old.id == message.id else None
+            updated.add(message.id, translation, context=message.context)
+    return updated
+
+
+def booth_files(catalogues: Mapping[str, Catalog]) -> dict[Path, str]:
+    """Return the booth's generated content: each language's texts, and the list of languages."""
+    files: dict[Path, str] = {}
+    for language, catalogue in catalogues.items():
+        texts = {}
+        for key, english in booth_texts().items():
+            message = catalogue.get(english, f"booth:{key}")
+            texts[key] = (message and message.string) or english
+        for english in shared_booth_texts():
+            if (message := catalogue.get(english)) and message.string:
+                texts[f"={english}"] = message.string
+        content = json.dumps(texts, ensure_ascii=False, indent=1)
+        files[BOOTH / f"locales/{language}.json"] = f"{content}\n"
+    script = BOOTH / "ui/i18n.js"
+    names = {tag: language_name(tag) for tag in (SOURCE_LANGUAGE, *sorted(catalogues))}
+    listed = json.dumps(names, ensure_ascii=False)
+    files[script] = _BOOTH_LANGUAGES.sub(lambda _: listed, script.read_text("utf-8"))
+    return files
+
+
+def _extract(file: Path) -> Iterator[list[str]]:
+    """Yield each marked text of a module or template: its singular, and its plural if any."""
+    marked: list[str | tuple[str | None, ...] | None]
+    with file.open("rb") as source:
+        if file.suffix == ".py":
+            marked = [text for _, text, _, _ in extract("python", source, KEYWORDS)]
+        else:
+            options = {"trim_blocks": "true", "lstrip_blocks": "true"}
+            marked = [text for _, _, text, _ in babel_extract(source, list(KEYWORDS), (), options)]
+    for text in marked:
+        if forms := [text] if isinstance(text, str) else [form for form in text or () if form]:
+            yield forms
+
+
+def _save(language: str, catalogue: Catalog) -> None:
+    body = BytesIO()
+    write_po(body, catalogue, width=0, omit_header=True, sort_output=True)
+    header = _HEADER.format(language=language, plural_forms=catalogue.plural_forms)
+    content = header.encode() + body.getvalue().rstrip() + b"\n"
+    (CATALOGUE_FOLDER / f"{language}.po").write_bytes(content)
+
+
+def main() -> None:
+    """Write the catalogues and the booth's files, and report what is still untranslated."""
+    parser = argparse.ArgumentParser(description="Update the translation catalogues.")
+    parser.add_argument("new", nargs="*", metavar="LANGUAGE", help="a language to add, such as fr")
+    new: list[str] = parser.parse_args().new
+    for tag in new:
+        if not (tag.isalpha() and tag.islower() and localedata.exists(tag)):
+            parser.error(f"{tag!r} is not a language code such as fr")
+    source, languages = source_texts(), sorted({*LANGUAGES, *new} - {SOURCE_LANGUAGE})
+    catalogues = {language: updated_catalogue(language, source) for language in languages}
+    for language, catalogue in catalogues.items():
+        _save(language, catalogue)
+        missing = sum(1 for message in catalogue if message.id and not any(message.string or ()))
+        print(f"{language}.po: {missing} of {len(catalogue)} texts are untranslated")  # noqa: T201
+    for path, content in booth_files(catalogues).items():
+        path.write_text(content, "utf-8")
+
+
+if __name__ == "__main__":
+    main()

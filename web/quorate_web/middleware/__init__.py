@@ -1,0 +1,1 @@
+"""ASGI middleware: rate limits, CSRF checks, security headers and logging."""

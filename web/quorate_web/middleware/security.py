@@ -1,0 +1,183 @@
+"""CSRF protection, security headers, and limits on the size and arrival time of a request body.
+
+Rule 1. Every change is a POST, and its origin must be this server or another of the site's
+        addresses. A request without origin headers is refused.
+Rule 2. Without a certificate only loopback names and the site's addresses are served. This stops
+        DNS rebinding.
+Rule 3. Pages load and send nothing outside this site, and are not cached.
+"""
+
+import asyncio
+import time
+from collections.abc import Callable, Collection, Sequence
+from urllib.parse import urlsplit
+
+from starlette.datastructures import Headers
+from starlette.exceptions import HTTPException
+from starlette.requests import Request
+from starlette.responses import PlainTextResponse
+from starlette.types import ASGIApp, Message, Receive, Scope, Send
+
+from quorate_common.address import strip_port
+
+_LOCAL = frozenset({"localhost", "127.0.0.1", "[::1]"})
+_SAFE_METHODS = frozenset({"GET", "HEAD"})
+
+
+class CsrfMiddleware:
+    """Refuses requests for a foreign host, and POSTs from a foreign origin.
+
+    `loopback_only` enables rule 2. `certificate_names` returns the names in the server's own
+    certificate, which are served too.
+    """
+
+    def __init__(
+        self,
+        app: ASGIApp,
+        site_urls: Sequence[str],
+        *,
+        loopback_only: bool,
+        certificate_names: Callable[[], Collection[str]] = tuple,
+    ) -> None:
+        self._certificate_names = certificate_names
+        self._app = app
+        self._site_urls = frozenset(site_urls)
+        self._scheme = "http" if loopback_only else "https"
+        hosts = {urlsplit(each).netloc.rpartition("@")[2].lower() for each in site_urls}
+        self._names = (
+            _LOCAL | {strip_port(host) for host in hosts} if loopback_only or site_urls else None
+        )
+
+    async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
+        """Pass the request on, or refuse it."""
+        if scope["type"] == "http" and (refusal := self._refusal(scope)):
+            await refusal(scope, receive, send)
+            return
+        await self._app(scope, receive, send)
+
+    def _refusal(self, scope: Scope) -> PlainTextResponse | None:
+        headers = Headers(scope=scope)
+        host = headers.get("host", "").lower()
+        if self._names is not None and strip_port(host) not in {
+            *self._names,
+            *self._certificate_names(),
+        }:
+            return PlainTextResponse("These pages have another address.\n", 421)
+        if scope["method"] in _SAFE_METHODS:
+            return None
+        if scope["method"] != "POST":
+            return PlainTextResponse("Only GET and POST.\n", 405, {"Allow": "GET, HEAD, POST"})
+        if headers.get("sec-fetch-site") == "same-origin":
+            return None
+        schemes = {scope["scheme"], self._scheme}  # a proxy may not forward the browser's scheme
+        allowed = self._site_urls.union(f"{scheme}://{host}" for scheme in schemes)
+        if headers.get("origin", "") in allowed:
+            return None
+        return PlainTextResponse("A form of another site was refused.\n", 403)
+
+
+def cors_headers(request: Request, site_urls: Sequence[str]) -> dict[str, str]:
+    """Return the CORS headers that let scripts from the site's other addresses read a response."""
+    origin = request.headers.get("origin", "")
+    if origin not in site_urls:
+        return {}
+    return {
+        "Access-Control-Allow-Credentials": "true",
+        "Access-Control-Allow-Origin": origin,
+        "Vary": "Origin",
+    }
+
+
+class SecurityHeadersMiddleware:
+    """Adds the headers. Forms and scripts may also send to `site_urls`.
+
+    `secure` adds HSTS, for sites that browsers reach over HTTPS.
+    """
+
+    def __init__(self, app: ASGIApp, site_urls: Sequence[str], *, secure: bool) -> None:
+        self._app = app
+        sources = " ".join(("'self'", *site_urls))
+        headers = {
+            "Content-Security-Policy": "; ".join(
+                (
+                    "default-src 'none'",
+                    "script-src 'self'",
+                    "worker-src 'self'",
+                    "style-src 'self'",
+                    "img-src 'self' blob:",
+                    f"connect-src {sources}",
+                    f"form-action {sources}",
+                    "base-uri 'none'",
+                    "frame-ancestors 'none'",
+                    "require-trusted-types-for 'script'",
+                    "trusted-types quorate",  # to start a worker: its address must be one of ours
+                )
+            ),
+            "Cross-Origin-Opener-Policy": "same-origin",
+            "Cross-Origin-Resource-Policy": "same-origin",
+            "Permissions-Policy": "camera=(), geolocation=(), microphone=(), payment=(), usb=()",
+            # Not no-referrer: browsers would send `Origin: null` with forms, and the CSRF check
+            # could not recognise a form from another of our web servers.
+            "Referrer-Policy": "strict-origin",
+            "X-Content-Type-Options": "nosniff",
+        }
+        if secure:
+            headers["Strict-Transport-Security"] = "max-age=31536000"
+        self._headers = Headers({**headers, "Cache-Control": "no-store"}).raw
+
+    async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
+        """Add the headers to the response."""
+        if scope["type"] != "http":
+            await self._app(scope, receive, send)
+            return
+
+        async def send_with_headers(message: Message) -> None:
+            if message["type"] == "http.response.start":
+                own = message.get("headers", ())
+                names = {name for name, _ in own}
+                defaults = [each for each in self._headers if each[0] not in names]
+                message["headers"] = [*own, *defaults]
+            await send(message)
+
+        await self._app(scope, receive, send_with_headers)
+
+
+MAX_BODY_BYTES = 256 << 10
+"""A ballot of 100 questions with 40 choices each has 60 KiB."""
+BODY_TIMEOUT_S = 15.0
+
+
+class BodyLimitMiddleware:
+    """Refuses a body that is larger than `max_bytes` (413) or too slow (408)."""
+
+    def __init__(
+        self, app: ASGIApp, max_bytes: int = MAX_BODY_BYTES, timeout_s: float | None = None
+    ) -> None:
+        self._app = app
+        self._timeout_s = timeout_s
+        self._max_bytes = max_bytes
+
+    async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
+        """Handle the request within the limits."""
+        if scope["type"] != "http":
+            await self._app(scope, receive, send)
+            return
+        deadline = time.monotonic() + (self._timeout_s or BODY_TIMEOUT_S)
+        received, complete = 0, False
+
+        async def limited_receive() -> Message:
+            nonlocal received, complete
+            if complete:  # the next message is that the browser has gone
+                return await receive()
+            try:
+                async with asyncio.timeout(deadline - time.monotonic()):
+                    message = await receive()
+            except TimeoutError:
+                raise HTTPException(408) from None
+            received += len(message.get("body", b""))
+            complete = not message.get("more_body", False)
+            if received > self._max_bytes:
+                raise HTTPException(413)
+            return message
+
+        await self._app(scope, limited_receive, send)

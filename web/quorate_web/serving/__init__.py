@@ -1,1 +1,0 @@
-"""The process: its routes, its sockets, its certificate."""

@@ -1,1 +1,0 @@
-"""Whose pages these are, and the way to their cluster."""

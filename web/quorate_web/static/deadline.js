@@ -1,0 +1,55 @@
+// Keeps the time left on a ballot true, and withdraws "Cast my ballot" at the end. The cluster's clock
+// counts, and officers can move the end, so the server is asked again now and then.
+import { showLocalTimes } from "/booth/times.js";
+import { canFetch, request, servers } from "/looks/servers.js";
+
+const [TICK_MS, ASK_MS, SOON_MS] = [1000, 30000, 3600000];
+const notice = document.getElementById("deadline");
+const texts = notice.dataset;
+let endsAt = Date.now() + Number(texts.leftMs);
+let askedAt = Date.now();
+let said = null;
+
+async function ask() {
+  askedAt = Date.now();
+  for (const server of canFetch ? servers : []) {
+    const answer = await request(server, `/time-left?${new URLSearchParams({ name: texts.election })}`);
+    const given = answer?.ok && (await answer.json().catch(() => null));
+    if (!given) continue;
+    endsAt = given.left_ms > 0 ? Date.now() + given.left_ms : 0;
+    showEnd(given);
+    return show();
+  }
+}
+
+function showEnd({ left_ms, ends, open_until }) {
+  const sentence = document.getElementById("ends");
+  const time = sentence.querySelector("time");
+  sentence.hidden = left_ms <= 0;
+  if (ends && time) time.dateTime = ends;
+  else if (open_until) sentence.textContent = open_until; // from a server of an earlier release
+  showLocalTimes();
+}
+
+function show() {
+  const left = endsAt - Date.now();
+  const minutes = Math.ceil(left / 60000);
+  const text = left <= 0 ? texts.over : minutes === 1 ? texts.minute : texts.minutes.replace("{}", minutes);
+  if (text !== said) notice.textContent = said = text;
+  notice.hidden = left > SOON_MS;
+  notice.setAttribute("aria-live", minutes <= 1 ? "polite" : "off");
+  const calm = document.getElementById("no-hurry");
+  if (calm) calm.hidden = left <= SOON_MS;
+  // If the ballot may have been sent, the button stays: it finds out whether the ballot counts.
+  const cast = document.querySelector("#cast:not([data-sent]) button");
+  if (cast) cast.hidden = cast.disabled = left <= 0;
+}
+
+function tick() {
+  show();
+  const hasJustEnded = askedAt < endsAt && endsAt <= Date.now();
+  if (!document.hidden && (hasJustEnded || Date.now() - askedAt > ASK_MS)) ask();
+}
+
+setInterval(tick, TICK_MS);
+document.addEventListener("visibilitychange", tick);

@@ -1,0 +1,39 @@
+// Keeps the ballot's preview up to date, and offers only the rules that fit the election.
+// Without this script a button updates the preview, and the server explains a rule that does not fit.
+
+import { loadPage } from "./desk-refresh.js";
+
+const PAUSE_MS = 250;
+const form = document.getElementById("election");
+let timer;
+let latest = 0;
+
+async function updatePreview() {
+  const request = ++latest;
+  const fields = new URLSearchParams([...new FormData(form)].filter(([, value]) => typeof value === "string"));
+  const paper = (await loadPage("/draft/preview", fields))?.getElementById("paper");
+  if (paper && request === latest) document.getElementById("paper").replaceWith(paper);
+}
+
+function showRulesForSecrecy() {
+  const sealed = form.elements.sealed.value || "no";
+  for (const rules of form.querySelectorAll("[data-sealed]")) {
+    rules.hidden = rules.disabled = rules.dataset.sealed !== sealed && !rules.querySelector(".flaw");
+  }
+}
+
+/** An instant run-off fills one seat. For more, the same ranking is counted as a transferable vote. */
+function fitMethodToSeats(seats) {
+  const method = form.elements[seats.name.replace("seats", "method")];
+  if (method.value === "irv" && Number(seats.value) > 1) method.value = "scottish-stv";
+}
+
+form.addEventListener("input", ({ target }) => {
+  if (target.name === "sealed") showRulesForSecrecy();
+  if (target.name.endsWith(".seats")) fitMethodToSeats(target);
+  clearTimeout(timer);
+  timer = setTimeout(updatePreview, PAUSE_MS);
+});
+addEventListener("pageshow", showRulesForSecrecy); // Back restores the form after this script has run
+showRulesForSecrecy();
+document.getElementById("update-preview").hidden = true;

@@ -1,0 +1,22 @@
+// Shared browsers: a voter's page that comes back into view after a log-out or another voter's login
+// is emptied at once. The server refuses its forms in any case: see session.py.
+
+const { owner, shown } = document.body.dataset;
+const ballot = document.querySelector("form#ballot");
+
+function check() {
+  const handover = /(?:^|; )(?:__Host-|__Secure-)?handover=(\d+)/.exec(document.cookie);
+  const hasLeft = /(?:^|; )left=1/.test(document.cookie);
+  if (!hasLeft && !(handover && Number(handover[1]) > Number(shown))) return;
+  document.body.textContent = document.title = "";
+  location.replace("/");
+}
+
+addEventListener("focus", check);
+document.addEventListener("visibilitychange", () => document.hidden || check());
+addEventListener("pageshow", (event) => {
+  if (event.persisted) return check();
+  // Back reloads this address for the voter who is logged in now, and may restore another voter's choices.
+  if (history.state?.owner && history.state.owner !== owner) ballot?.reset();
+  if (ballot) history.replaceState({ owner }, "");
+});

@@ -1,0 +1,29 @@
+// A personal link has the name and the code behind the #. They move into the login form, and stay
+// neither in the address nor, once the page is left, in the form. With `?link=1` the form is then
+// sent: a login uses nothing up, so a mail scanner that runs this does no harm.
+
+const form = document.getElementById("entrance");
+const fields = ["name", "code"].map((name) => form.elements.namedItem(name));
+const query = new URLSearchParams(location.search);
+const isLink = query.has("link");
+
+function fillIn() {
+  const given = new URLSearchParams(location.hash.slice(1));
+  if (given.get("e")) {
+    location.replace(`/booth/${isLink ? "?link=1" : ""}${location.hash}`); // a sealed election has its own page
+    return;
+  }
+  document.getElementById("link-incomplete").hidden = !isLink || Boolean(given.get("code"));
+  if (!given.get("name") && !given.get("code")) return;
+  for (const field of fields) field.value = given.get(field.name) || "";
+  query.delete("link");
+  history.replaceState(null, "", location.pathname + `?${query}`.replace(/\?$/, ""));
+  if (isLink && given.get("code")) form.querySelector("[type=submit]").click();
+  else if (given.get("name")) document.getElementById("older-letter").open = true;
+}
+
+addEventListener("DOMContentLoaded", fillIn); // by then login.js listens to the form
+addEventListener("hashchange", fillIn);
+addEventListener("pagehide", () => {
+  for (const field of fields) field.value = "";
+});

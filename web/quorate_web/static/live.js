@@ -1,0 +1,24 @@
+// Refreshes live figures. Without JavaScript, a link on the page reloads them.
+
+const EVERY_MS = 5000;
+const FASTER_MS = 1000;
+const live = document.querySelector("[data-live]");
+
+if (live) setTimeout(look, pause());
+
+function pause() {
+  return "fast" in live.dataset ? FASTER_MS : EVERY_MS;
+}
+
+async function look() {
+  try {
+    const answer = await fetch(live.dataset.live, { cache: "no-store" });
+    const now = await answer.json();
+    if (now.over) return location.reload();
+    for (const [id, text] of Object.entries(now.texts)) document.getElementById(id).textContent = text;
+    for (const [id, value] of Object.entries(now.values)) document.getElementById(id).value = value;
+  } catch {
+    // no answer; the next one may come
+  }
+  setTimeout(look, pause());
+}

@@ -1,0 +1,107 @@
+// Logging in without the code leaving the browser: it is turned into a key, which signs a challenge.
+// Errors are shown here, so that nobody types a code twice. A browser that lacks anything needed for
+// this sends the plain form.
+import { CodedError } from "/booth/errors.js";
+import { fromBase64, toBase64 } from "/booth/formats/bytes.js";
+import { codeSpellings, deriveLookup, deriveVoterKeys, readCode } from "/booth/voter/codes.js";
+import { loginMessage } from "/booth/voter/login_message.js";
+import { newStorageKey, rememberCode } from "/booth/voter/remembered_code.js";
+import { canFetch, findServer, moveTo, post, servers } from "/looks/servers.js";
+
+const ERROR_KINDS = { 403: "refused", 429: "often" }; // by the answer's status
+const form = document.getElementById("entrance");
+const field = (name) => form.elements.namedItem(name);
+let isBusy = false;
+
+/** A server has refused, or has not answered (`answer` is null). */
+class Failure extends Error {
+  constructor(answer, kind = ERROR_KINDS[answer?.status] ?? "silent") {
+    super("the login has failed");
+    this.flaw = kind;
+  }
+}
+
+form.addEventListener("submit", async (event) => {
+  if (!canFetch) return;
+  event.preventDefault();
+  if (isBusy) return;
+  isBusy = true;
+  let server = location.origin;
+  try {
+    if (servers.length > 1) server = (await findServer())?.server ?? server;
+    await logIn(server, field("name").value, await readCode(field("code").value));
+  } catch (error) {
+    if (error instanceof Failure) complain(error.flaw);
+    else if (error instanceof CodedError && error.code.startsWith("code-")) complain("slip");
+    else submitPlainForm(server);
+  } finally {
+    isBusy = false;
+  }
+});
+
+async function logIn(server, typed, code) {
+  let answer;
+  for (const name of codeSpellings(typed)) {
+    const signed = await sign(server, name, code);
+    const storageKey = newStorageKey();
+    answer = await post(server, "/login", { ...signed, storage_key: storageKey });
+    if (answer?.type === "opaqueredirect") {
+      if (server === location.origin) {
+        await rememberCode(storageKey, signed.name, code); // the booth does not ask for it again
+        return goOn();
+      }
+      // Only a navigation is sure to store another host's cookie.
+      return submit(server, "/login", await sign(server, name, code));
+    }
+    if (answer?.status !== 403 || signed.display_name) break;
+  }
+  throw new Failure(answer);
+}
+
+/** Return the fields of a login: the login id, which the code may find, and a signed challenge. */
+async function sign(server, typed, code) {
+  const answer = await post(server, "/challenge", { name: typed, lookup: toBase64(await deriveLookup(code)) });
+  const given = answer?.ok && (await answer.json().catch(() => null));
+  if (!given) throw new Failure(answer);
+  const name = given.name ?? typed;
+  if (!name) throw new Failure(answer, "nameless");
+  const keys = await deriveVoterKeys(code, fromBase64(given.cluster), name);
+  const authority = given.authority ? fromBase64(given.authority) : null;
+  const message = loginMessage(authority, name, fromBase64(given.challenge));
+  return { ...given, name, signature: toBase64(await keys.login.sign(message)) };
+}
+
+/** Open the page that the voter came for. A ballot that was filled in before goes along. */
+function goOn() {
+  if (field("election")) return submit(location.origin, "/review", {});
+  location.replace(`/welcome?${new URLSearchParams({ next: field("next")?.value ?? "" })}`);
+}
+
+/** Send what the form carries, with `fields` in place of the name and the code. */
+function submit(server, path, fields) {
+  const sent = Object.assign(document.createElement("form"), { method: "post", action: server + path });
+  const carried = [...new FormData(form)].filter(([name]) => !["name", "code", "shown"].includes(name));
+  for (const [name, value] of [...carried, ...Object.entries(fields)]) {
+    sent.append(Object.assign(document.createElement("input"), { type: "hidden", name, value }));
+  }
+  moveTo(server);
+  document.body.appendChild(sent).submit();
+  addEventListener("pagehide", () => sent.remove());
+}
+
+function submitPlainForm(server) {
+  moveTo(server);
+  form.action = `${server}/login`;
+  form.submit();
+}
+
+function complain(flaw) {
+  const problem = document.querySelector(".problem");
+  const link = problem.querySelector("a");
+  link.textContent = form.dataset[flaw];
+  const needsName = ["nameless", "refused"].includes(flaw);
+  link.href = needsName ? "#name" : "#code";
+  if (needsName) document.getElementById("older-letter").open = true;
+  problem.hidden = false;
+  problem.focus();
+}

@@ -1,0 +1,96 @@
+// Failover for forms and links: the page stays until one of the web servers has answered. Each server
+// gets the same form with the same id, so a ballot counts once. Without this script, or in a browser
+// that lacks what it needs, forms and links work as usual and the voter opens another address by hand.
+import { forgetCode } from "/booth/voter/remembered_code.js";
+import { canFetch, findServer, moveTo, request, servers, voidLogin } from "/looks/servers.js";
+
+// Without `submitter` (Safari before 15.4) "Change it" could not be told from "Cast my ballot".
+const knowsButton = typeof SubmitEvent === "function" && "submitter" in SubmitEvent.prototype;
+const texts = document.body.dataset;
+
+if (canFetch && knowsButton) {
+  for (const form of document.querySelectorAll("form[method=post]:not(#entrance)")) takeOver(form);
+  if (servers.length > 1) document.addEventListener("click", follow);
+}
+for (const link of document.querySelectorAll("a[data-file]")) link.href = link.dataset.file; // needs no server
+
+function takeOver(form) {
+  // The action changes below, and Back shows the page as it was left.
+  const usual = form.getAttribute("action") ?? location.pathname;
+  let isBusy = false;
+  form.addEventListener("submit", async (event) => {
+    if (event.submitter === undefined) return;
+    event.preventDefault();
+    if (isBusy) return;
+    isBusy = true;
+    const path = event.submitter?.getAttribute("formaction") ?? usual;
+    say(form, texts.busy);
+    try {
+      if (path === "/cast") await cast(form);
+      else if (path === "/logout") await logOut(form);
+      else await send(form, path);
+    } finally {
+      isBusy = false;
+    }
+  });
+}
+
+async function send(form, path) {
+  const found = await findServer();
+  if (found?.isReady) submit(form, found.server, path);
+  else say(form, texts.silent);
+}
+
+async function cast(form) {
+  form.dataset.sent = "true";
+  for (const server of servers) {
+    const body = new URLSearchParams(new FormData(form));
+    const answer = await request(server, "/cast", { method: "POST", body, credentials: "include" });
+    if (!answer || answer.status >= 502) continue;
+    if (answer.type !== "opaqueredirect") return submit(form, server, "/cast"); // its answer is a page
+    moveTo(server);
+    return location.replace(`${server}/receipt`); // Back leads to the ballot, not to this form
+  }
+  // A server may have cast the ballot before it died, so the page must not say "Not cast yet".
+  if (form.dataset.unknown) document.querySelector("h1").textContent = document.title = form.dataset.unknown;
+  say(form, form.dataset.silent ?? texts.silent);
+}
+
+async function logOut(form) {
+  forgetCode();
+  // A booth of the same voter in another tab ends too: see booth/ui/session.js.
+  const name = form.querySelector("bdi")?.textContent;
+  if (typeof BroadcastChannel === "function") new BroadcastChannel("quorate-logout").postMessage({ name });
+  const found = await findServer();
+  if (found) return submit(form, found.server, "/logout");
+  voidLogin();
+  document.querySelector("main").textContent = texts.loggedOut;
+}
+
+function submit(form, server, path) {
+  moveTo(server);
+  form.action = server + path;
+  form.submit();
+}
+
+async function follow(event) {
+  const link = event.target.closest("a[href]");
+  if (!link || event.button || event.ctrlKey || event.metaKey || event.shiftKey || event.altKey) return;
+  if (!servers.includes(link.origin) || link.hash || link.hasAttribute("download")) return;
+  if (link.origin !== location.origin) return moveTo(link.origin);
+  event.preventDefault();
+  const found = await findServer();
+  if (!found) return say(link.parentElement, texts.silent);
+  moveTo(found.server);
+  location.assign(found.server + link.pathname + link.search);
+}
+
+function say(place, text) {
+  let status = place.querySelector(".hint[role=status]");
+  if (!status) {
+    status = place.appendChild(document.createElement("span"));
+    status.className = "hint";
+    status.setAttribute("role", "status");
+  }
+  status.textContent = text;
+}

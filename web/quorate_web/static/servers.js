@@ -1,0 +1,52 @@
+// The web servers of this site: finding one that answers, and leaving this one.
+
+const [SHORT_MS, LONG_MS] = [4000, 25000]; // while there are others to try; for the last one
+const LEFT_S = 7 * 86400; // longer than any login
+const site = document.body.dataset;
+
+/** All web servers, this one first. */
+export const servers = [...new Set([location.origin, ...site.entrances.split(" ").filter(Boolean)])];
+
+/** Whether this browser can make requests from scripts. If not, it uses the plain forms. */
+export const canFetch = typeof fetch === "function" && typeof AbortController === "function";
+
+/** Return a server's answer, or null if it is dead or too slow. A failure shows the other addresses. */
+export async function request(server, path, options = {}, timeoutMs = timeoutFor(server)) {
+  const controller = new AbortController(); // Safari 15 has no AbortSignal.timeout
+  setTimeout(() => controller.abort(), timeoutMs);
+  const usual = { cache: "no-store", redirect: "manual", signal: controller.signal };
+  const answer = await fetch(server + path, { ...usual, ...options }).catch(() => null);
+  if (!answer || answer.status >= 502) document.getElementById("servers")?.setAttribute("open", "");
+  return answer;
+}
+
+function timeoutFor(server) {
+  return server === servers[servers.length - 1] ? LONG_MS : SHORT_MS;
+}
+
+/** Send a form's fields, and wait for as long as the cluster may need. */
+export function post(server, path, fields) {
+  return request(server, path, { method: "POST", body: new URLSearchParams(fields) }, LONG_MS);
+}
+
+/** Return the first server that reaches the cluster, or else the first that answers, or null. */
+export async function findServer() {
+  let alive = null;
+  for (const server of servers) {
+    const answer = await request(server, "/ready", {}, alive ? SHORT_MS : timeoutFor(server));
+    if (answer?.ok) return { server, isReady: true };
+    if (answer && !alive) alive = { server, isReady: false };
+  }
+  return alive;
+}
+
+/** Prepare to go on at a server. If it has its own login, logging out there cannot end this one. */
+export function moveTo(server) {
+  if (site.cookieDomain || new URL(server).hostname === location.hostname) return;
+  addEventListener("pagehide", voidLogin, { once: true });
+}
+
+/** End the login on this host without its server: see session.py. */
+export function voidLogin() {
+  document.cookie = `left=1; path=/; max-age=${LEFT_S}; samesite=strict`;
+}

@@ -1,0 +1,128 @@
+"""Scripts, styles and the booth: served from memory, compressed, and cached by browsers.
+
+Rule 1. Pages name a file with its version, as in `/looks/login.js?v=HASH`. Browsers keep it for a
+        year without asking, since other content has another address.
+Rule 2. At any other address, a file is revalidated on each use. So a corrected booth takes effect
+        at once, and a server never lends its own content to another release's version.
+Rule 3. A page's script is served together with the modules that it imports.
+"""
+
+import gzip
+import re
+from collections.abc import Mapping
+from functools import cache, cached_property
+from hashlib import sha256
+from importlib import resources
+from pathlib import Path, PurePosixPath
+
+import brotli
+from starlette.exceptions import HTTPException
+from starlette.requests import Request
+from starlette.responses import Response
+from starlette.types import Receive, Scope, Send
+
+from quorate_record.formats.booth_manifest import INDEX, MANIFEST, read_folder, write_manifest
+from quorate_record.formats.module_bundle import bundle
+
+REVALIDATE = "no-cache"
+IMMUTABLE = "max-age=31536000, immutable"
+BROTLI_QUALITY = 6
+"""The highest qualities would block the event loop for a second, to save a tenth."""
+_PACKAGE = Path(str(resources.files("quorate_web")))
+_RESULT_STYLES = resources.files("quorate_counting.publishing") / "templates/result.css"
+_FORMER_NAMES = {"looks/entrance.js": "looks/login.js", "looks/door.js": "looks/desk-login.js"}
+"""Pages that an earlier release served still ask for these."""
+_MEDIA_TYPES = {
+    ".css": "text/css",
+    ".html": "text/html",
+    ".js": "text/javascript",
+    ".json": "application/json",
+    ".svg": "image/svg+xml",
+    ".txt": "text/plain",
+}
+_REFUSED_ENCODING = re.compile(r"q=0(\.0*)?")
+
+
+class StaticFile:
+    """One file's content, in each encoding."""
+
+    def __init__(self, name: str, content: bytes) -> None:
+        self.content = content
+        self.version = sha256(content).hexdigest()[:20]
+        self._media_type = _MEDIA_TYPES.get(PurePosixPath(name).suffix, "application/octet-stream")
+
+    @cached_property
+    def _brotli(self) -> bytes:
+        return brotli.compress(self.content, quality=BROTLI_QUALITY)
+
+    @cached_property
+    def _gzip(self) -> bytes:
+        return gzip.compress(self.content, mtime=0)
+
+    def respond(self, request: Request) -> Response:
+        """Respond with the file, or with 304 if the browser has it."""
+        is_versioned = request.scope["query_string"] == f"v={self.version}".encode()
+        headers = {
+            "Cache-Control": IMMUTABLE if is_versioned else REVALIDATE,
+            "ETag": f'W/"{self.version}"',  # weak: it stands for every encoding
+            "Vary": "Accept-Encoding",
+        }
+        if f'"{self.version}"' in request.headers.get("if-none-match", ""):
+            return Response(status_code=304, headers=headers)
+        body, accepted = self.content, _encodings(request.headers.get("accept-encoding", ""))
+        if "br" in accepted:
+            body, headers["Content-Encoding"] = self._brotli, "br"
+        elif "gzip" in accepted:
+            body, headers["Content-Encoding"] = self._gzip, "gzip"
+        return Response(body, media_type=self._media_type, headers=headers)
+
+
+def _encodings(header: str) -> set[str]:
+    """Return the encodings that Accept-Encoding names and does not refuse."""
+    parts = (each.partition(";") for each in header.lower().replace(" ", "").split(","))
+    return {name for name, _, quality in parts if not _REFUSED_ENCODING.fullmatch(quality)}
+
+
+@cache
+def static_files() -> Mapping[str, StaticFile]:
+    """Return this installation's files by their address. They are read once."""
+    booth = read_folder(_PACKAGE / "booth")
+    booth |= {"": booth[INDEX], MANIFEST: write_manifest(booth)}
+    looks = read_folder(_PACKAGE / "static") | {"result.css": _RESULT_STYLES.read_bytes()}
+    sources = {f"booth/{name}": content for name, content in booth.items()}
+    sources |= {f"looks/{name}": content for name, content in looks.items()}
+    scripts = [f"looks/{name}" for name in looks if name.endswith(".js")]
+    contents = sources | {name: bundle(name, sources) for name in scripts}
+    contents |= {former: contents[name] for former, name in _FORMER_NAMES.items()}
+    return {
+        f"/{name}": StaticFile(INDEX if name == "booth/" else name, content)
+        for name, content in contents.items()
+    }
+
+
+class StaticFilesApp:
+    """The ASGI application to mount at `/looks` and at `/booth`."""
+
+    async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
+        """Respond with the file at the request's path."""
+        if scope["method"] not in {"GET", "HEAD"}:
+            raise HTTPException(405)
+        if (found := static_files().get(scope["path"])) is None:
+            raise HTTPException(404)
+        await found.respond(Request(scope))(scope, receive, send)
+
+
+def colour_styles(colour: str) -> StaticFile:
+    """Return the organisation's colour as a style sheet."""
+    return StaticFile("colours.css", f":root {{ --ours: {colour}; }}\n".encode())
+
+
+def add_versions(template: str, colour: str) -> str:
+    """Return a template's source, in which each quoted address of a file has its version."""
+    files = {**static_files(), "/looks/colours.css": colour_styles(colour)}
+
+    def versioned(match: re.Match[str]) -> str:
+        found = files.get(match[1])
+        return match[0] if found is None else f'"{match[1]}?v={found.version}"'
+
+    return re.sub(r'"(/(?:looks|booth)/[\w./-]+)"', versioned, template)

@@ -1,1 +1,0 @@
-"""What the rooms below say, in the words of the pages; `hearing.py` finds them."""

@@ -1,0 +1,284 @@
+// @ts-check
+/** The audit log, row by row, and the election's history: "Audit log" in the format's specification. */
+
+import { isSigned } from "../../booth/crypto/ed25519.js";
+import { digest } from "../../booth/crypto/encoding.js";
+import { equal, toBase64 } from "../../booth/formats/bytes.js";
+import { fromJson, toJson } from "../../booth/formats/canonical_json.js";
+import { signersOf } from "../../booth/formats/receipt.js";
+import { anything, data, integer, list, object, oneOf, table, text } from "../../booth/formats/schema.js";
+import * as voting from "../../booth/formats/signed_messages.js";
+import { threshold } from "../crypto/shares.js";
+import { hereFields, lostFields } from "../formats/files.js";
+import * as messages from "../formats/signed_messages.js";
+import { checking, isAscending } from "./checks.js";
+
+export const SECOND_US = 1_000_000;
+const UNSIGNED_CALLS = ["annul", "creators", "register", "roll", "unregister"];
+const CLUSTER_ROWS = ["close", "restored", "differs", "seen", "here"];
+const BEFORE_ANNOUNCEMENT = ["freeze", "thaw"];
+const anyText = text(Number.MAX_SAFE_INTEGER);
+const rowFields = object({
+  at: integer(),
+  by: data(),
+  id: data(),
+  object: (value, where) => table(anything)(value, where) && /** @type {any} */ (value),
+  signature: data(),
+  what: anyText,
+});
+
+/** @typedef {import("../../booth/formats/definition.js").Definition} Definition */
+/** @typedef {ReturnType<typeof rowFields> & {written: Uint8Array, index: number}} Row */
+/** @typedef {{layer: number, by: number, id: Uint8Array, message: Uint8Array, isRefuted?: boolean}} Loss */
+
+/** The state of an election by its audit log. Hashes of evidence are in base64url. */
+export class History {
+  isFrozen = false;
+  isThawed = false;
+  isClosedEarly = false;
+  /** @type {Row | null} */ announced = null;
+  /** @type {Row | null} */ closed = null;
+  /** @type {Row | null} */ outcome = null;
+  /** The first confirmation or annulment. @type {Row | null} */ final = null;
+  /** @type {Loss[]} */ losses = [];
+  /** @type {{layer: number, evidence: string[]}[]} */ overrides = [];
+  /** @type {string[]} */ differs = [];
+  /** @type {{auditor: number, step: Uint8Array, time: number}[]} */ seen = [];
+  /** Withdrawals and casting votes, each of which may happen once. */ decided = new Set();
+  /** The last step that an earlier row has named. */ complete = 0;
+
+  /** @param {Definition} definition */
+  constructor(definition) {
+    this.ends = definition.ends;
+    this.openingDays = definition.opening_days;
+  }
+
+  /** Return the losses of a layer's key that its trustee has not refuted. @param {number} layer */
+  activeLosses(layer) {
+    return this.losses.filter((loss) => loss.layer === layer && !loss.isRefuted);
+  }
+
+  /** Return a layer's active loss, if its substitute can still open. @param {number} layer */
+  loss(layer) {
+    return this.activeLosses(layer).findLast((loss) => !this.activeLosses(loss.by).length);
+  }
+}
+
+/**
+ * `cast` returns the board's ballot for a key: empty if there is none, null for no voter's key.
+ *
+ * @typedef {{definition: Definition, steps: Uint8Array[],
+ *   cast: (key: Uint8Array) => Uint8Array | null}} Facts
+ * @typedef {Facts & {row: Row, history: History, require: import("./checks.js").Require}} Context
+ * @typedef {[Record<string, any>, (fields: any, context: Context) => unknown]} Rule
+ */
+
+/** @param {Uint8Array[]} steps @param {Uint8Array} step */
+const stepNumber = (steps, step) => steps.findIndex((each) => equal(each, step));
+
+/** @param {Context} context */
+const isVoting = ({ history, row }) => !history.closed && row.at < history.ends;
+
+/** @param {Context} context @param {unknown[]} decision */
+function decideOnce({ history, require }, ...decision) {
+  require(!history.decided.has(JSON.stringify(decision)));
+  history.decided.add(JSON.stringify(decision));
+}
+
+/** Each kind of row: the fields of its object, and its rule. @type {Record<string, Rule>} */
+const RULES = {
+  freeze: [
+    { roll: object({ count: integer(), root: data(32) }) },
+    ({ roll }, { definition, history, require }) => {
+      require(roll.count === definition.roll.count && equal(roll.root, definition.roll.root));
+      require(!history.isFrozen);
+      history.isFrozen = true;
+    },
+  ],
+  thaw: [
+    {},
+    (_, { history, require }) => {
+      require(!history.announced);
+      history.isThawed = true;
+    },
+  ],
+  announce: [
+    {},
+    (_, { history, row, require }) => {
+      require(!history.announced && history.isFrozen && !history.isThawed);
+      history.announced = row;
+    },
+  ],
+  extend: [
+    { ends: integer() },
+    ({ ends }, context) => {
+      const { history, require } = context;
+      require(ends > history.ends && isVoting(context) && !history.isClosedEarly);
+      history.ends = ends;
+    },
+  ],
+  "close-early": [
+    {},
+    (_, context) => {
+      const { definition, history, row, require } = context;
+      require(definition.close_by_hand && history.announced && !history.isClosedEarly);
+      require(definition.opens <= row.at && isVoting(context));
+      history.ends = row.at;
+      history.isClosedEarly = true;
+    },
+  ],
+  "withdraw-candidate": [
+    { question: anyText, withdrawn: anyText },
+    ({ question, withdrawn }, context) => {
+      const { definition, history, require } = context;
+      const asked = definition.questions.find(({ id }) => id === question);
+      require(history.announced && isVoting(context) && !history.isClosedEarly);
+      require(asked?.choices.includes(withdrawn) && !asked.method.startsWith("motion"));
+      require(![asked?.none_of_the_above, asked?.default_option].includes(withdrawn));
+      decideOnce(context, question, withdrawn);
+    },
+  ],
+  close: [
+    {},
+    (_, { history, row, require }) => {
+      require(!history.closed && row.at >= history.ends);
+      history.closed = row;
+    },
+  ],
+  restored: [
+    { node: integer(1) },
+    ({ node }, { definition, require }) => require(node <= definition.nodes.length),
+  ],
+  differs: [
+    { ballot: data(), key: data(32), node: integer(1), proof: anything, signature: data(64) },
+    async ({ ballot, key, node, proof, signature }, { definition, history, row, cast, require }) => {
+      const onBoard = cast(key);
+      require(history.closed && onBoard && !equal(onBoard, ballot));
+      const hash = await digest(ballot);
+      require(await isSigned(key, voting.ballot(definition.e, key, hash), signature));
+      const { election, key: writtenKey, signature: signed } = row.object;
+      const receipt = { ballot: toBase64(hash), election, key: writtenKey, signature: signed };
+      require((await signersOf({ ...receipt, proofs: [proof] }, definition)).includes(node));
+      history.differs.push(toBase64(await digest(toJson(row.object))));
+    },
+  ],
+  seen: [
+    { auditor: integer(1), signature: data(64), step: data(32), time: integer() },
+    async ({ auditor, signature, step, time }, { definition, history, steps, require }) => {
+      const { e, auditors, trustees } = definition;
+      require(auditor <= auditors.length && [0, trustees.length - 1].includes(stepNumber(steps, step)));
+      require(await isSigned(auditors[auditor - 1].key, messages.seen(e, step, time), signature));
+      history.seen.push({ auditor, step, time });
+    },
+  ],
+  lost: [
+    lostFields,
+    async (fields, { definition, history, row, steps, require }) => {
+      const { e, cluster, trustees } = definition;
+      const { layer, by, signature } = fields;
+      require(threshold(definition) && by !== layer && Math.max(by, layer) <= trustees.length);
+      const step = stepNumber(steps.slice(0, layer), fields.step);
+      require(step >= Math.min(history.complete, layer - 1) && !history.loss(layer));
+      const message = messages.lost(e, fields, row.id);
+      require(await isSigned(trustees[by - 1].signing_key, message, signature));
+      history.losses.push({ layer, by, id: row.id, message: await messages.action(cluster, row) });
+      const lost = trustees.filter((_, at) => history.activeLosses(at + 1).length);
+      require(lost.length <= trustees.length - threshold(definition));
+    },
+  ],
+  here: [
+    hereFields,
+    async ({ layer, lost, signature }, { definition: { e, trustees }, history, require }) => {
+      const loss = history.losses.find((each) => each.layer === layer && equal(each.id, lost));
+      require(loss && layer > history.complete);
+      const message = messages.here(e, layer, lost);
+      require(await isSigned(trustees[layer - 1].signing_key, message, signature));
+      /** @type {Loss} */ (loss).isRefuted = true;
+    },
+  ],
+  "go-on": [
+    { evidence: list(data(32)), layer: integer(1), step: data(32) },
+    ({ evidence, layer, step }, { history, steps, require }) => {
+      require(isAscending(evidence) && stepNumber(steps, step) === layer - 1);
+      history.overrides.push({ layer, evidence: evidence.map(toBase64) });
+    },
+  ],
+  lengthen: [
+    { opening_days: integer() },
+    ({ opening_days: days }, { history, require }) => {
+      require(days > history.openingDays);
+      history.openingDays = days;
+    },
+  ],
+  page: [{ hash: data(32) }, () => {}],
+  outcome: [
+    { hash: data(32) },
+    (_, { history, row, require }) => {
+      require(!history.outcome && !history.final);
+      history.outcome = row;
+    },
+  ],
+  "casting-vote": [
+    { question: anyText, vote: oneOf("yes", "no") },
+    ({ question }, context) => {
+      const { definition, history, require } = context;
+      require(definition.questions.find(({ id }) => id === question)?.casting_vote);
+      require(history.outcome && !history.final);
+      decideOnce(context, question);
+    },
+  ],
+  confirm: [
+    { hash: data(32) },
+    (_, { definition, history, row, require }) => {
+      if (history.final) return;
+      const { outcome } = history;
+      require(outcome && outcome.object.hash === row.object.hash);
+      require(outcome && row.at >= outcome.at + definition.complaints * SECOND_US);
+      history.final = row;
+    },
+  ],
+  annul: [{ reason: anyText }, (_, { history, row }) => (history.final ??= row)],
+};
+
+/** Apply a row if it is about this election. An unknown kind is refused. @param {Context} context */
+async function apply(context) {
+  const { definition, history, row, steps, require } = context;
+  const isEarly = BEFORE_ANNOUNCEMENT.includes(row.what);
+  const [field, own] = isEarly ? ["id", definition.election] : ["election", definition.e];
+  if (row.object[field] !== toBase64(own)) return;
+  require(Object.hasOwn(RULES, row.what));
+  require(CLUSTER_ROWS.includes(row.what) ? !row.by.length && !row.id.length : row.signature.length);
+  const [schema, rule] = RULES[row.what];
+  const fields = /** @type {any} */ (object({ ...schema, [field]: data() })(row.object, row.what));
+  await rule(fields, context);
+  if (fields.step) history.complete = Math.max(history.complete, stepNumber(steps, fields.step));
+}
+
+/**
+ * Check the audit log, and return the election's history.
+ *
+ * @param {Facts} facts
+ * @param {import("./officers.js").Officers} officers
+ * @param {Uint8Array[]} lines
+ */
+export async function auditActions(facts, officers, lines) {
+  const history = new History(facts.definition);
+  const ids = new Set();
+  for (const [index, written] of lines.entries()) {
+    await checking("actions", `actions.jsonl:${index + 1}`, async (require) => {
+      const row = { ...rowFields(fromJson(written), "row"), written, index };
+      require([row.by, row.id].every(({ length }) => length === 0 || length === 16));
+      require(!ids.has(toBase64(row.id)));
+      if (row.id.length) ids.add(toBase64(row.id));
+      if (row.signature.length) {
+        const message = await messages.action(facts.definition.cluster, row);
+        require(row.id.length && (await officers.signed(row, message)));
+      } else {
+        require(!row.by.length || (row.id.length && UNSIGNED_CALLS.includes(row.what)));
+        officers.unused.delete(toBase64(row.by));
+      }
+      await apply({ ...facts, history, row, require });
+    });
+  }
+  return history;
+}

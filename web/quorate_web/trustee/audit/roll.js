@@ -1,0 +1,206 @@
+// @ts-check
+/**
+ * The signed roll, and the board's rows against it. Ballots that no voter signed would let their
+ * author subtract them from the result and read the rest.
+ */
+
+import { hasSmallOrder, isSigned } from "../../booth/crypto/ed25519.js";
+import { digest, tag, u64 } from "../../booth/crypto/encoding.js";
+import { merkleRoot } from "../../booth/crypto/merkle.js";
+import { concat, equal, toBase64 } from "../../booth/formats/bytes.js";
+import { fromJson, toJson } from "../../booth/formats/canonical_json.js";
+import { entryBytes } from "../../booth/formats/definition.js";
+import { anything, data, integer, list, object, oneOf, text } from "../../booth/formats/schema.js";
+import * as messages from "../../booth/formats/signed_messages.js";
+import { mapInBatches } from "../batches.js";
+import { checking } from "./checks.js";
+
+/** @typedef {import("../../booth/formats/definition.js").Definition} Definition */
+/** @typedef {import("./checks.js").Require} Require */
+/**
+ * @typedef {{group: string, weight: number, key: Uint8Array, version: number, isLate: boolean,
+ *   hasOwnKeys?: boolean, isRemoved?: boolean}} Voter
+ */
+/** @typedef {ReturnType<typeof boardRow>} BoardRow */
+
+const positive = integer(1);
+const keys = { ballot_key: data(32), login_key: data(32) };
+const standing = { group: text(Number.MAX_SAFE_INTEGER), weight: positive };
+const CHANGES = new Map(
+  Object.entries({
+    add: { ...keys, ...standing, name: data(32) },
+    change: standing,
+    reissue: { ...keys, version: positive },
+    strike: {},
+  }).map(([act, fields]) => [act, object({ act: oneOf(act), number: positive, ...fields })]),
+);
+const batch = object({ acts: list(anything, 1), by: data(16), seq: positive, signature: data() });
+const replacement = object({
+  ...keys,
+  act: oneOf("replace-key"),
+  number: positive,
+  signatures: list(data(64), 3, 3),
+  version: positive,
+});
+const boardRow = object({
+  ballot: data(),
+  key: data(32),
+  number: positive,
+  signature: data(64),
+  weight: positive,
+});
+
+class Roll {
+  /** @type {Map<number, Voter>} */
+  voters = new Map();
+  #keys = new Set();
+  #previous = new Uint8Array(0);
+  #seq = 0;
+  #reissued = 0;
+
+  /** @param {Definition} definition @param {import("./officers.js").Officers} officers */
+  constructor(definition, officers) {
+    this.definition = definition;
+    this.officers = officers;
+  }
+
+  /** @param {Uint8Array} line @param {number} index */
+  append(line, index) {
+    const isLate = index >= this.definition.roll.count;
+    return checking("roll", `roll.jsonl:${index + 1}`, async (require) => {
+      const value = /** @type {any} */ (fromJson(line));
+      if (value.acts) return this.#batch(batch(value, "batch"), isLate, require);
+      require(!isLate);
+      return this.#replace(replacement(value, "keys"), require);
+    });
+  }
+
+  /** Return whether the voters' weights are the definition's classes. */
+  matchesClasses() {
+    const { classes, groups } = this.definition;
+    const held = new Map();
+    for (const { group, weight, isRemoved } of this.voters.values()) {
+      if (!isRemoved && groups.includes(group)) held.set(weight, (held.get(weight) ?? 0) + 1);
+    }
+    return held.size === classes.length && classes.every((of) => held.get(of.weight) === of.holders);
+  }
+
+  /** @param {ReturnType<typeof batch>} row @param {boolean} isLate @param {Require} require */
+  async #batch(row, isLate, require) {
+    const message = concat(
+      tag("roll"),
+      this.definition.cluster,
+      u64(row.seq),
+      await digest(this.#previous),
+      await merkleRoot(row.acts.map(toJson)),
+    );
+    require(row.seq === ++this.#seq && (await this.officers.signed(row, message, "registrar")));
+    this.#previous = message;
+    for (const value of row.acts) {
+      const schema = CHANGES.get(value.act);
+      require(schema);
+      this.#change(schema?.(value, "change"), isLate, require);
+    }
+  }
+
+  /** @param {any} change @param {boolean} isLate @param {Require} require */
+  #change(change, isLate, require) {
+    const { act, number, group, weight } = change;
+    if (act === "add") {
+      require(!this.voters.has(number));
+      const voter = { group, weight, key: change.ballot_key, version: 0, isLate };
+      this.voters.set(number, voter);
+      this.#setKeys(voter, { ...change, version: 1 }, require);
+      return;
+    }
+    const voter = this.#voter(number, require);
+    if (isLate) require(act === "reissue" && ++this.#reissued <= this.definition.reissues);
+    if (act === "change") Object.assign(voter, { group, weight });
+    else if (act === "strike") voter.isRemoved = true;
+    else {
+      require(!voter.hasOwnKeys);
+      this.#setKeys(voter, change, require);
+    }
+  }
+
+  /** @param {ReturnType<typeof replacement>} row @param {Require} require */
+  async #replace(row, require) {
+    const voter = this.#voter(row.number, require);
+    const head = concat(tag("replace-key"), this.definition.cluster, u64(row.number), u64(row.version));
+    const message = concat(head, row.login_key, row.ballot_key);
+    for (const [at, key] of [voter.key, row.login_key, row.ballot_key].entries()) {
+      require(await isSigned(key, message, row.signatures[at]));
+    }
+    this.#setKeys(voter, row, require);
+    voter.hasOwnKeys = true;
+  }
+
+  /** @param {number} number @param {Require} require */
+  #voter(number, require) {
+    const voter = this.voters.get(number);
+    require(voter && !voter.isRemoved);
+    return /** @type {Voter} */ (voter);
+  }
+
+  /**
+   * @param {Voter} voter
+   * @param {{ballot_key: Uint8Array, login_key: Uint8Array, version: number}} row
+   * @param {Require} require
+   */
+  #setKeys(voter, row, require) {
+    require(row.version === ++voter.version);
+    for (const key of [row.login_key, row.ballot_key]) {
+      require(!hasSmallOrder(key) && !this.#keys.has(toBase64(key)));
+      this.#keys.add(toBase64(key));
+    }
+    voter.key = row.ballot_key;
+  }
+}
+
+/**
+ * Check the roll, and return its voters by number.
+ *
+ * @param {Definition} definition
+ * @param {import("./officers.js").Officers} officers
+ * @param {Uint8Array[]} lines
+ */
+export async function auditRoll(definition, officers, lines) {
+  const roll = new Roll(definition, officers);
+  const frozen = lines.slice(0, definition.roll.count);
+  for (const [index, line] of frozen.entries()) await roll.append(line, index);
+  await checking("roll", "roll.jsonl", async (require) => {
+    require(frozen.length === definition.roll.count && roll.matchesClasses());
+    require(equal(await merkleRoot(frozen), definition.roll.root));
+  });
+  for (let index = frozen.length; index < lines.length; index++) {
+    await roll.append(lines[index], index);
+  }
+  return roll.voters;
+}
+
+/**
+ * Check that each ballot is signed by a different entitled voter, and return the rows.
+ *
+ * @param {Definition} definition
+ * @param {Map<number, Voter>} voters
+ * @param {Uint8Array[]} lines of `board.jsonl`
+ */
+export function auditBallots(definition, voters, lines) {
+  const { e, groups, classes } = definition;
+  let previous = 0;
+  return mapInBatches(lines, (line, index) =>
+    checking("ballots", `board.jsonl:${index + 1}`, async (require) => {
+      const row = boardRow(fromJson(line), "row");
+      require(row.number > previous); // before the first await, so rows come in order
+      previous = row.number;
+      const voter = voters.get(row.number);
+      require(voter && !voter.isRemoved && equal(voter.key, row.key) && voter.weight === row.weight);
+      require(voter && groups.includes(voter.group) && (!voter.isLate || definition.late_roll));
+      require(classes.some(({ weight }) => weight === row.weight));
+      require(row.ballot.length === entryBytes(definition, 0));
+      const message = messages.ballot(e, row.key, await digest(row.ballot));
+      require(await isSigned(row.key, message, row.signature));
+      return row;
+    }),
+  );
+}

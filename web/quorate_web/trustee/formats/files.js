@@ -1,0 +1,112 @@
+// @ts-check
+/** The small files that trustees exchange, as in quorate_record/trustees/files.py, and evidence. */
+
+import { toBase64 } from "../../booth/formats/bytes.js";
+import { fromJson, toJson } from "../../booth/formats/canonical_json.js";
+import { receiptSchema } from "../../booth/formats/receipt.js";
+import { anything, data, fieldError, integer, list, object, oneOf, text } from "../../booth/formats/schema.js";
+
+export const trusteeNumber = integer(1, 7);
+const name = text(256, 1);
+const deposit = object({
+  boxes: list(object({ sealed: data(), to: trusteeNumber }), 0, 7),
+  commitments: list(data(32), 0, 20),
+  trustee: trusteeNumber,
+});
+export const acceptance = object({ signature: data(64), trustee: trusteeNumber }, { deposit });
+export const lostFields = {
+  by: trusteeNumber,
+  election: data(32),
+  layer: trusteeNumber,
+  signature: data(64),
+  step: data(32),
+};
+export const hereFields = {
+  election: data(32),
+  layer: trusteeNumber,
+  lost: data(16),
+  signature: data(64),
+};
+
+const FILES = {
+  draft: { election: data(16), title: text(1000, 1), trustees: list(name, 1, 7) },
+  "trustee-keys": {
+    deposit_key: data(32),
+    election: data(16),
+    name,
+    opening_key: data(32),
+    signing_key: data(32),
+  },
+  accept: { accept: acceptance, election: data(32) },
+  accepts: { accepts: list(acceptance, 1, 7), election: data(32) },
+  checked: { checked: object({ signature: data(64), trustee: trusteeNumber }), election: data(32) },
+  "lost-key": { election: data(32), trustee: trusteeNumber },
+  takes: { act: data(16), object: object(lostFields) },
+  help: {
+    election: data(32),
+    helper: trusteeNumber,
+    layer: trusteeNumber,
+    sealed: data(),
+    signature: data(64),
+  },
+  here: { object: object(hereFields) },
+  "trustee-backup": { election: data(16), salt: data(16), sealed: data(48) },
+};
+
+/** These have no version. */
+const EVIDENCE = {
+  layer: {
+    after: data(),
+    before: data(),
+    election: data(32),
+    ephemeral: data(32),
+    layer: trusteeNumber,
+    weight: integer(1),
+  },
+  receipt: { receipt: receiptSchema },
+  deposit: { pieces: list(data(32), 1, 20), trustee: trusteeNumber },
+  twice: {
+    messages: list(data(), 2, 2),
+    objects: list(anything, 2, 2),
+    signatures: list(data(64), 2, 2),
+    signer: data(32),
+  },
+};
+
+/** A parsed file: its fields, and its bytes. @typedef {{kind: string, written: Uint8Array} & Record<string, any>} File */
+
+/** @param {File} file */
+export const isEvidence = ({ kind }) => Object.hasOwn(EVIDENCE, kind);
+
+/**
+ * Parse a file of any kind. Throws CodedError.
+ *
+ * @param {Uint8Array} written
+ * @returns {File}
+ */
+export function readFile(written) {
+  const value = /** @type {any} */ (fromJson(written));
+  const table = [FILES, EVIDENCE].find((each) => Object.hasOwn(each, value.kind));
+  if (!table) throw fieldError("kind", "is not known");
+  const common = table === FILES ? { kind: name, version: oneOf(1) } : { kind: name };
+  return { ...object({ ...table[value.kind], ...common })(value, "file"), written };
+}
+
+/**
+ * Return a value with its bytes in base64url.
+ *
+ * @param {any} value
+ * @returns {unknown}
+ */
+function encoded(value) {
+  if (value instanceof Uint8Array) return toBase64(value);
+  if (Array.isArray(value)) return value.map(encoded);
+  if (typeof value !== "object") return value;
+  return Object.fromEntries(Object.entries(value).map(([key, each]) => [key, encoded(each)]));
+}
+
+/** Return canonical JSON of a value that may contain bytes. @param {unknown} value */
+export const encode = (value) => toJson(encoded(value));
+
+/** @param {keyof typeof FILES} kind @param {object} fields */
+export const writeFile = (kind, fields) => encode({ ...fields, kind, version: 1 });

@@ -1,0 +1,63 @@
+// @ts-check
+/** Everything that a trustee accepts, in words, and below that in full. */
+
+import { fromUtf8 } from "../../booth/formats/bytes.js";
+import { make, verbatim } from "../../booth/ui/dom.js";
+import { threshold } from "../crypto/shares.js";
+import { hint, more } from "./components.js";
+import { duration, say } from "./i18n.js";
+
+/** @typedef {import("../../booth/formats/definition.js").Definition} Definition */
+
+/** @param {Definition} definition */
+function rules(definition) {
+  const { classes, trustees } = definition;
+  const count = classes.reduce((sum, { holders }) => sum + holders, 0);
+  const isWeighted = classes.some(({ weight }) => weight > 1);
+  const late = definition.late_roll ? "summary.late" : "summary.no-late";
+  const [first, last, complaints] = [definition.wait_board, definition.wait_last, definition.complaints].map(duration);
+  return {
+    period: [
+      say("summary.from-to", { from: new Date(definition.opens / 1000), to: new Date(definition.ends / 1000) }),
+      definition.close_by_hand && say("summary.by-hand"),
+    ],
+    voters: [
+      say("summary.count", { count, groups: definition.groups }),
+      ...(isWeighted ? classes.map((each) => say("summary.weight", each)) : []),
+      say(late, { count: definition.reissues }),
+    ],
+    trustees: [
+      verbatim("bdi", trustees.map(({ name }) => name).join(", ")),
+      say(threshold(definition) ? "summary.rebuild" : "summary.no-rebuild", { count: threshold(definition) }),
+      say("summary.secrecy", { count: Math.floor(trustees.length / 2) + 1 }),
+    ],
+    waits: [say("summary.waits-are", { first, last, complaints })],
+    small: [
+      say(definition.small === "withhold" ? "summary.withheld" : "summary.opened", { count: definition.min_cast }),
+    ],
+    servers: [verbatim("bdi", definition.nodes.map(({ name }) => name).join(", "))],
+  };
+}
+
+/** @param {Definition} definition */
+export const summary = (definition) => [
+  make("h2", {}, say("summary")),
+  ...definition.questions.map(({ text, choices, method, seats = 1 }) =>
+    make(
+      "section",
+      { class: "asked" },
+      verbatim("h3", text),
+      make("ul", {}, choices.map((choice) => verbatim("li", choice))),
+      hint("summary.method", { method: method.replace(/\/1$/, ""), seats }),
+    ),
+  ),
+  make(
+    "dl",
+    { class: "facts" },
+    Object.entries(rules(definition)).flatMap(([key, lines]) => [
+      make("dt", {}, say(`summary.${key}`)),
+      ...lines.filter(Boolean).map((line) => make("dd", {}, line)),
+    ]),
+  ),
+  more("summary.all", verbatim("pre", JSON.stringify(JSON.parse(fromUtf8(definition.written)), null, 1))),
+];

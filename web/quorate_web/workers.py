@@ -1,0 +1,59 @@
+"""Worker processes, which accept connections from one listening socket and share nothing else.
+
+Rule 1. Workers are forked before any event loop, thread or gRPC channel exists.
+Rule 2. A worker that fails is replaced after RESTART_S. The others serve meanwhile.
+Rule 3. Workers stop when their parent has gone, even if it was killed.
+"""
+
+import logging
+import multiprocessing
+import os
+import signal
+import threading
+import time
+from collections.abc import Callable
+from multiprocessing.process import BaseProcess
+
+log = logging.getLogger(__name__)
+
+RESTART_S = 1.0
+_STOP = {signal.SIGINT, signal.SIGTERM}
+_HANDLED = {*_STOP, signal.SIGCHLD, signal.SIGHUP}
+
+
+def run_workers(count: int, work: Callable[[], None]) -> None:
+    """Run `work` in so many processes, until a signal has stopped them all."""
+    signal.pthread_sigmask(signal.SIG_BLOCK, _HANDLED)
+    workers = [_start(work) for _ in range(count)]
+    is_stopping = False
+    while workers:
+        if signal.sigwait(_HANDLED) in _STOP:
+            is_stopping = True
+            for worker in workers:
+                worker.terminate()  # the second time, it stops at once
+        for worker in [each for each in workers if not each.is_alive()]:
+            workers.remove(worker)
+            if not is_stopping:
+                log.error("a worker has ended with status %s: starting another", worker.exitcode)
+                time.sleep(RESTART_S)
+                workers.append(_start(work))
+
+
+def _start(work: Callable[[], None]) -> BaseProcess:
+    worker = multiprocessing.get_context("fork").Process(target=_work, args=(work,))
+    worker.start()
+    return worker
+
+
+def _work(work: Callable[[], None]) -> None:
+    os.setpgid(0, 0)  # Ctrl-C reaches the parent alone, which passes it on
+    threading.Thread(target=_stop_after_parent, daemon=True).start()
+    signal.signal(signal.SIGHUP, signal.SIG_IGN)
+    signal.pthread_sigmask(signal.SIG_UNBLOCK, _HANDLED)
+    work()
+
+
+def _stop_after_parent() -> None:
+    if (parent := multiprocessing.parent_process()) is not None:
+        parent.join()
+        os.kill(os.getpid(), signal.SIGTERM)
