@@ -1,7 +1,8 @@
-"""The `quorate` command line: what people type, parsed, called, and shown.
+"""The `quorate` command line.
 
-The only room that knows typer and rich. `commands/` holds a file per group of commands, `asking/`
-the options that they share, `showing/` how answers look. Begin with `app.py`, which lists the
-commands, then `main.py`, which turns whatever goes wrong into one line and an exit status.
-It may import every room but those of the nodes.
+`app.py` lists the commands and `program.py` turns errors into exit statuses. `commands/` has one
+module for each command or group, `options/` the shared options and prompts, and `output/` the text
+and JSON output.
+
+Only this package imports typer and rich. It never imports the node, replication or web packages.
 """

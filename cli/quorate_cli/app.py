@@ -1,57 +1,121 @@
-"""The commands of `quorate`: each is imported when it is typed, which saves the time of the others.
+"""The command table of `quorate`.
 
-To add one, write it in `commands/` and give it a line in COMMANDS.
+A command's module is imported only when the command is used. To add a command, write it in
+`commands/` and list it in `ROLES`.
+
+Older names of commands and options keep working, and `--help` lists them in panels of their own.
+Help texts and hints use only the current names.
 """
 
 import functools
 import inspect
 from collections.abc import Callable, Iterator, Mapping
+from copy import copy
 from importlib import import_module
-from importlib.metadata import version
 from typing import Annotated, cast
 
 import typer
 from typer.core import TyperCommand, TyperGroup, TyperOption
 from typer.main import get_command, get_group
 
-from quorate_cli import starting
-from quorate_cli.asking.options import Settings, with_settings
+from quorate_cli import streams
+from quorate_cli.options.common import Settings, with_settings
+from quorate_cli.version import VERSION_LINE
 
-# In the order of the help. A module of `commands/`, and in it a function, or a group's `app`.
-COMMANDS = {
-    "key": ("voting.keys", "app"),
-    "voter": ("voting.voters", "app"),
-    "roll": ("voting.roll", "app"),
-    "code": ("voting.codes", "app"),
-    "letters": ("voting.letters", "letters"),
-    "election": ("voting.elections", "app"),
-    "vote": ("voting.ballots", "vote"),
-    "ballots": ("voting.bundles", "app"),
-    "verify": ("sealed.looking", "verify"),
-    "complain": ("sealed.looking", "complain"),
-    "record": ("sealed.records", "app"),
-    "page": ("sealed.page", "app"),
-    "audit": ("sealed.auditing", "audit"),
-    "count": ("counting", "count"),
-    "trustee": ("trustee.app", "app"),
-    "log": ("office.log", "log"),
-    "desk": ("office.desk", "desk"),
-    "status": ("operating.status", "status"),
-    "member": ("operating.member", "app"),
-    "compose": ("operating.compose", "app"),
-    "chaos": ("operating.chaos", "app"),
-    "init": ("operating.cluster", "init"),
-    "up": ("operating.cluster", "up"),
-    "down": ("operating.cluster", "down"),
-    "demo": ("operating.demo", "demo"),
-    "node": ("operating.node", "app"),
-    "secret": ("operating.secret", "app"),
-    "certificate": ("operating.certificate", "app"),
-    "backup": ("operating.backups", "backup"),
-    "restore": ("operating.backups", "restore"),
-    "recover": ("operating.recovery", "recover"),
-    "doctor": ("operating.doctor", "doctor"),
+OLD_COMMANDS = {
+    "election": {
+        "collect": "accepts",
+        "declare-lost": "lost",
+        "proceed": "go-on",
+        "extend-opening": "lengthen",
+    },
+    "roll": {"remove": "strike"},
+    "trustee": {"stand-in": "takes", "give-share": "help", "have-key": "here"},
 }
+"""For each command group, the older name of a command by its current name."""
+
+OLD_OPTIONS = {
+    "--site": "--entrance",
+    "--fingerprint": "--election",
+    "--remove-absent": "--strike-absent",
+    "--allow-mass-removal": "--even-most",
+    "--share": "--help-from",
+}
+"""The older name of an option by its current name."""
+
+
+def add_old_options(command: TyperCommand | TyperGroup) -> None:
+    """Let a command accept the older names of its options."""
+    for option in list(command.params):
+        if isinstance(option, TyperOption) and (name := option.opts[0]) in OLD_OPTIONS:
+            alias = copy(option)  # it keeps the parameter's name, so both fill the same value
+            alias.opts = [OLD_OPTIONS[name]]
+            alias.help = f"Same as {name}."
+            alias.rich_help_panel = "Older option names"
+            alias.expose_value, alias.callback = False, None
+            command.params.append(alias)
+
+
+def add_old_commands(name: str, group: TyperGroup) -> None:
+    """Let the group `name` accept the older names of its commands."""
+    for current, old in OLD_COMMANDS.get(name, {}).items():
+        alias = copy(group.commands[current])
+        alias.name = old
+        alias.short_help = f"Same as {current}."
+        if isinstance(alias, TyperCommand):
+            alias.rich_help_panel = "Older command names"
+        group.commands[old] = alias
+
+
+# The commands by role, in the order of the help. Each names a module of `commands/`, and in it a
+# function or a group.
+ROLES = {
+    "Commands for voters": {
+        "vote": ("vote", "vote"),
+        "verify": ("verify", "verify"),
+        "complain": ("verify", "complain"),
+        "key": ("key", "app"),
+    },
+    "Commands for officers": {
+        "start": ("start", "start"),
+        "desk": ("desk", "desk"),
+        "organisation": ("organisation", "app"),
+        "practice": ("practice", "app"),
+        "election": ("election", "app"),
+        "roll": ("roll", "app"),
+        "voter": ("voter", "app"),
+        "mail": ("mail", "app"),
+        "letters": ("letters", "letters"),
+        "code": ("voter", "code_app"),
+        "ballots": ("ballots", "app"),
+        "count": ("count", "count"),
+        "log": ("audit_log", "log"),
+    },
+    "Commands for trustees and auditors": {
+        "trustee": ("trustee", "app"),
+        "record": ("record", "app"),
+        "audit": ("record", "audit_record"),
+        "page": ("page", "app"),
+    },
+    "Commands for operators": {
+        "init": ("cluster", "init"),
+        "up": ("cluster", "up"),
+        "down": ("cluster", "down"),
+        "status": ("status", "status"),
+        "doctor": ("doctor", "doctor"),
+        "member": ("member", "app"),
+        "node": ("node", "app"),
+        "certificate": ("certificate", "app"),
+        "secret": ("certificate", "secret_app"),
+        "backup": ("backup", "backup"),
+        "restore": ("backup", "restore"),
+        "recover": ("backup", "recover"),
+        "compose": ("cluster", "compose_app"),
+        "chaos": ("chaos", "app"),
+        "demo": ("demo", "demo"),
+    },
+}
+COMMANDS = {name: (role, *at) for role, names in ROLES.items() for name, at in names.items()}
 
 Command = TyperCommand | TyperGroup
 
@@ -65,14 +129,14 @@ def build() -> TyperGroup:
     )
     base.callback()(_root)
     group = get_group(base)
-    _show_flags_alone(group)
-    group.commands = _Commands()  # type: ignore[assignment] # it only looks things up
+    _hide_flag_metavars(group)
+    group.commands = _LazyCommands()  # type: ignore[assignment] # it only looks things up
     return group
 
 
 def _version(wanted: bool) -> None:
     if wanted:
-        typer.echo(f"quorate {version('quorate')}")
+        typer.echo(VERSION_LINE)
         raise typer.Exit
 
 
@@ -86,22 +150,24 @@ def _root(
     """Hold elections on a fault-tolerant cluster."""
 
 
-class _Commands(Mapping[str, Command]):
-    """The commands by name, made when they are looked up."""
+class _LazyCommands(Mapping[str, Command]):
+    """The commands by name, imported and built on lookup."""
 
     def __getitem__(self, name: str) -> Command:
-        module, attribute = COMMANDS[name]
+        role, module, attribute = COMMANDS[name]
         found: object = getattr(import_module(f"quorate_cli.commands.{module}"), attribute)
         if isinstance(found, typer.Typer):
             _reflow(found)
             command: Command = get_group(found)
         else:
-            alone = typer.Typer(add_completion=False)
-            alone.command()(found)  # type: ignore[type-var]
-            _reflow(alone)
-            command = cast("TyperCommand", get_command(alone))
-        command.name = name  # what the list of commands shows
-        _begin_when_called(command)
+            single = typer.Typer(add_completion=False)
+            single.command()(found)  # type: ignore[type-var]
+            _reflow(single)
+            command = cast("TyperCommand", get_command(single))
+        command.name, command.rich_help_panel = name, role
+        _prepare(command)
+        if isinstance(command, TyperGroup):
+            add_old_commands(name, command)
         return command
 
     def __iter__(self) -> Iterator[str]:
@@ -111,36 +177,37 @@ class _Commands(Mapping[str, Command]):
         return len(COMMANDS)
 
 
-def _begin_when_called(command: Command) -> None:
-    """Until its function is called, Ctrl-C finds a process that has done nothing."""
-    _show_flags_alone(command)
+def _prepare(command: Command) -> None:
+    """Add older option names, tidy the help, and enable interrupts once the command starts."""
+    add_old_options(command)
+    _hide_flag_metavars(command)
     if isinstance(command, TyperGroup):
         for inner in command.commands.values():
-            _begin_when_called(inner)  # type: ignore[arg-type]
+            _prepare(inner)  # type: ignore[arg-type]
         if not command.invoke_without_command:
             return
     if command.callback is not None:
-        command.callback = _beginning(command.callback)
+        command.callback = _with_interrupts(command.callback)
 
 
-def _show_flags_alone(command: Command) -> None:
-    """Let the help say `--wait`, not `--wait <bool>`: somebody would type `--wait true`."""
+def _hide_flag_metavars(command: Command) -> None:
+    """Show `--wait` in the help, not `--wait <bool>`, which invites `--wait true`."""
     for option in command.get_params(typer.Context(command)):  # --help among them
         if isinstance(option, TyperOption) and option.is_flag:
             option.metavar = ""
 
 
-def _beginning(function: Callable[..., object]) -> Callable[..., object]:
+def _with_interrupts(function: Callable[..., object]) -> Callable[..., object]:
     @functools.wraps(function)
-    def begun(*args: object, **kwargs: object) -> object:
-        starting.begin()
+    def wrapper(*args: object, **kwargs: object) -> object:
+        streams.enable_interrupts()
         return function(*args, **kwargs)
 
-    return begun
+    return wrapper
 
 
 def _reflow(group: typer.Typer) -> None:
-    """Let the help be broken by the terminal's width, not where the docstrings are broken."""
+    """Wrap help texts at the terminal's width, not at the docstrings' line breaks."""
     for command in group.registered_commands:
         paragraphs = inspect.getdoc(command.callback) or ""
         command.help = "\n\n".join(" ".join(p.split()) for p in paragraphs.split("\n\n"))

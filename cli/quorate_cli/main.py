@@ -1,7 +1,7 @@
-"""Where `quorate` begins: what must hold before half a second of imports has passed.
+"""Entry point of `quorate`.
 
-Ctrl-C is one line and 130 at any moment (`starting.py`), and whatever is printed finds an output
-(`streams.py`). Everything else is in `program.py`.
+It sets up the standard streams and Ctrl-C handling (`streams.py`) before the slow imports, then
+calls `program.py`. A lone `--version` is answered without those imports.
 """
 
 import sys
@@ -10,7 +10,7 @@ try:
     import signal
     from collections.abc import Sequence
 
-    from quorate_cli.starting import Guard
+    from quorate_cli import streams
 except KeyboardInterrupt:  # even these take some milliseconds
     sys.stderr.write("error: interrupted before anything was done\n")
     sys.exit(130)
@@ -18,14 +18,26 @@ except KeyboardInterrupt:  # even these take some milliseconds
 
 def main(arguments: Sequence[str] | None = None) -> int:
     """Run `quorate` with `arguments` (default: the process's) and return its exit code."""
-    with Guard():
-        # Under the guard, since they take a while.
-        from quorate_cli import streams  # noqa: PLC0415
-
-        streams.secure()
+    with streams.StartupInterruptGuard():
+        streams.prepare_streams()
+        words = list(sys.argv[1:] if arguments is None else arguments)
+        if words == ["--version"] and _print_version():
+            return 0
+        # Imported under the guard, because the import is slow.
         from quorate_cli.program import run  # noqa: PLC0415
 
-        code = run(list(sys.argv[1:] if arguments is None else arguments))
-    if arguments is None:  # the process ends now: what it did stands, and its status tells it
+        code = run(words)
+    if arguments is None:  # the process ends now: keep the command's exit status
         signal.signal(signal.SIGINT, signal.SIG_IGN)
     return code
+
+
+def _print_version() -> bool:
+    """Print the version. Return False if the output fails, which `program.py` then reports."""
+    from quorate_cli.version import VERSION_LINE  # noqa: PLC0415 - slow, so under the guard
+
+    try:
+        print(VERSION_LINE, flush=True)  # noqa: T201 - `output/console.py` is slow to import
+    except OSError:
+        return False
+    return True

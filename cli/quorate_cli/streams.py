@@ -1,25 +1,34 @@
-"""Standard input, output and error, whatever the process was started with.
+"""Standard streams and interrupt handling at process start.
 
-Rule 1. They exist, so that no file or socket ever gets their numbers; one that was closed leads to
-        nothing.
-Rule 2. No name is too foreign to be printed: what an encoding lacks is escaped.
-Rule 3. Nothing that is typed ends a command: bytes that are no text are kept, and match no name.
+Rule 1. The three streams always exist, so no file or socket gets their descriptors. A closed stream
+is replaced by /dev/null.
+Rule 2. Every name can be printed: characters that the encoding lacks are escaped.
+Rule 3. No input crashes a command: undecodable bytes are kept, and match no name.
+
+Imports and parsing take half a second or more. A KeyboardInterrupt during that time could surface
+as a traceback, as another error or not at all. Nothing has been done yet, so the process exits at
+once. After that, an interrupted command reports its state, including the id of a ballot in flight.
+SIGTERM (`timeout`) and SIGHUP (a closed terminal) are treated like Ctrl-C.
+
+This module and `main.py` import almost nothing, so that the guard is in place early.
 """
 
 import contextlib
 import os
 import select
+import signal
 import sys
 from collections.abc import Callable
 from pathlib import Path
 from stat import S_ISREG
+from types import FrameType
 from typing import TextIO
 
 _STDERR = 2
 
 
-def secure() -> None:
-    """Make the rules hold."""
+def prepare_streams() -> None:
+    """Establish rules 1 to 3."""
     while (descriptor := os.open(os.devnull, os.O_RDWR)) <= _STDERR:
         os.set_inheritable(descriptor, True)
     os.close(descriptor)
@@ -32,26 +41,26 @@ def secure() -> None:
 
 
 def abandon(stream: TextIO) -> TextIO:
-    """Let go of what `stream` could not write, which Python would try again at the end.
+    """Drop the stream's unwritten data, and return /dev/null to use in its place.
 
-    Returns one to nothing in its place.
+    Otherwise Python would try to flush the data again at exit.
     """
     with contextlib.suppress(OSError):  # no descriptor: someone else's stream
-        nothing = os.open(os.devnull, os.O_WRONLY)
-        os.dup2(nothing, stream.fileno())
-        os.close(nothing)
-    return _nothing()
+        devnull = os.open(os.devnull, os.O_WRONLY)
+        os.dup2(devnull, stream.fileno())
+        os.close(devnull)
+    return _open_devnull()
 
 
-def leads_nowhere(stream: TextIO) -> bool:
-    """Tell whether the stream stands for one that was closed or abandoned."""
+def is_discarded(stream: TextIO) -> bool:
+    """Return whether the stream replaces one that was closed or abandoned."""
     return getattr(stream, "name", None) == os.devnull
 
 
-def reader_has_gone(stream: TextIO) -> bool:
-    """Tell whether the stream is a pipe, or a terminal, that nobody reads any more."""
-    if leads_nowhere(stream):
-        return False  # nobody ever wanted to
+def is_reader_gone(stream: TextIO) -> bool:
+    """Return whether the stream is a pipe or terminal whose other end is closed."""
+    if is_discarded(stream):
+        return False  # it never had a reader
     watched = select.poll()
     try:
         watched.register(stream.fileno(), 0)
@@ -61,7 +70,7 @@ def reader_has_gone(stream: TextIO) -> bool:
 
 
 def is_file(stream: TextIO) -> bool:
-    """Tell whether the stream leads into a file, and to nobody's eyes, as a pipe may."""
+    """Return whether the stream is a regular file."""
     with contextlib.suppress(OSError):  # no descriptor: someone else's stream
         return S_ISREG(os.fstat(stream.fileno()).st_mode)
     return False
@@ -69,7 +78,7 @@ def is_file(stream: TextIO) -> bool:
 
 def _escaping(stream: TextIO | None) -> TextIO:
     if stream is None:
-        return _nothing()
+        return _open_devnull()
     # Somebody else's stream may have no such method.
     reconfigure: Callable[..., None] | None = getattr(stream, "reconfigure", None)
     if reconfigure is not None:
@@ -77,5 +86,45 @@ def _escaping(stream: TextIO | None) -> TextIO:
     return stream
 
 
-def _nothing() -> TextIO:
+def _open_devnull() -> TextIO:
     return Path(os.devnull).open("w")
+
+
+INTERRUPTED = 130
+
+_INTERRUPT_SIGNALS = (signal.SIGTERM, signal.SIGHUP)
+
+
+class StartupInterruptGuard:
+    """Context manager in which Ctrl-C exits with one line, until `enable_interrupts`."""
+
+    def __enter__(self) -> None:
+        self._before = {n: signal.getsignal(n) for n in (signal.SIGINT, *_INTERRUPT_SIGNALS)}
+        # Any other handler belongs to the parent process or to an embedding program.
+        if self._before[signal.SIGINT] is signal.default_int_handler:
+            signal.signal(signal.SIGINT, _exit_at_once)
+
+    def __exit__(self, *_: object) -> None:
+        for number, handler in self._before.items():
+            if handler is not None:  # not Python's to restore
+                signal.signal(number, handler)
+
+
+def enable_interrupts() -> None:
+    """Let Ctrl-C raise KeyboardInterrupt again: the command can now report its state."""
+    if signal.getsignal(signal.SIGINT) is _exit_at_once:
+        signal.signal(signal.SIGINT, signal.default_int_handler)
+        for number in _INTERRUPT_SIGNALS:
+            if signal.getsignal(number) is signal.SIG_DFL:
+                signal.signal(number, _interrupt)
+
+
+def _interrupt(_number: int, _frame: FrameType | None) -> None:
+    signal.raise_signal(signal.SIGINT)  # reaches any SIGINT handler, such as an event loop's
+
+
+def _exit_at_once(_number: int, _frame: FrameType | None) -> None:
+    try:
+        os.write(_STDERR, b"error: interrupted before anything was done\n")
+    finally:
+        os._exit(INTERRUPTED)

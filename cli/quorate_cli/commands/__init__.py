@@ -1,1 +1,1 @@
-"""What people can type: a file per group of commands; each parses, calls and shows."""
+"""The commands: one module for each command or group of commands."""

@@ -1,1 +1,0 @@
-"""What is asked of people: the options that commands share."""

@@ -1,0 +1,403 @@
+"""`quorate backup`, `restore` and `recover`: backups, and recovery from lost disks."""
+
+from datetime import UTC, datetime
+from enum import StrEnum
+from pathlib import Path
+from typing import Annotated
+
+import typer
+
+from quorate_cli.commands import cluster
+from quorate_cli.commands.cluster import (
+    ClientPortOption,
+    HostOption,
+    LabOption,
+    MetricsPortOption,
+    NodeOption,
+    NodesOption,
+    OfficerPortOption,
+    PeerPortOption,
+    plan_from_options,
+)
+from quorate_cli.options.common import (
+    FolderArgument,
+    JsonOption,
+    NewFolderArgument,
+    Settings,
+    file_argument,
+    file_option,
+    with_settings,
+)
+from quorate_cli.options.prompts import ask, in_terminal
+from quorate_cli.output import console
+from quorate_cli.output.console import command_line, format_table, with_names
+from quorate_cli.output.progress import download_progress
+from quorate_cli.output.times import format_iso, format_time
+from quorate_client import Backup, NotDone, Profile
+from quorate_client.files.backup import read_backup
+from quorate_operations.provision import Ports
+from quorate_operations.recovery import recover as recovery
+from quorate_operations.recovery.inspect import (
+    Disk,
+    ElectionSummary,
+    StateDifference,
+    StateSummary,
+    Survey,
+    summarize_backup,
+    survey,
+)
+from quorate_operations.recovery.recover import Recovered, changes_since, recover_cluster
+
+FileArgument = Annotated[Path, file_argument("FILE", "The backup file.")]
+
+
+@with_settings
+def backup(
+    settings: Settings,
+    file: FileArgument,
+    *,
+    check: Annotated[
+        bool,
+        typer.Option(
+            "--check",
+            help="Verify an existing backup and show its contents, instead of making one.",
+        ),
+    ] = False,
+) -> None:
+    """Back up a running cluster to a file.
+
+    For the operator. The backup holds the roll, all elections, who has voted and every tally,
+    including those of open elections. Protect it as you protect the nodes' disks. It holds no
+    private keys.
+
+    It includes everything acknowledged before it started. The file is written completely or not at
+    all, and replaces an older backup.
+
+    Example: quorate backup monday.backup
+
+    Example: quorate backup monday.backup --check
+    """
+    if check:
+        made = read_backup(file)
+        contents = summarize_backup(made)
+        document = {**backup_json(made), **contents_json(contents)}
+        lines = [*backup_lines(made, f"{file} is intact"), *summary_lines(contents)]
+    else:
+        with download_progress(shown=not settings.json) as progress, settings.client() as client:
+            made = client.backup(file, progress=progress)
+        document, lines = backup_json(made), backup_lines(made, f"written: {file}")
+    console.print_result(document, *lines, as_json=settings.json)
+
+
+def restore(  # noqa: PLR0913  one argument per option
+    file: FileArgument,
+    directory: NewFolderArgument,
+    *,
+    compare: Annotated[
+        Path | None,
+        file_option(
+            "--compare",
+            "Folder of the old cluster, if it still runs. Shows what the backup is missing.",
+            "DIR",
+        ),
+    ] = None,
+    nodes: NodesOption = None,
+    node: NodeOption = None,
+    client_port: ClientPortOption = 7401,
+    officer_port: OfficerPortOption = None,
+    peer_port: PeerPortOption = None,
+    metrics_port: MetricsPortOption = None,
+    host: HostOption = None,
+    lab: LabOption = False,
+    as_json: JsonOption = False,
+) -> None:
+    """Create a new cluster from a backup.
+
+    The new cluster has the same roll, elections and results, but a new identity. Voters need its
+    cluster.toml and ca.pem, and keep their keys. Changes made after the backup are lost. A sealed
+    election that was not final must be annulled and held again.
+
+    Example: quorate restore monday.backup cluster2
+    """
+    ports = Ports(client_port, officer_port, peer_port, metrics_port)
+    plan = plan_from_options(nodes, node, ports, host, lab=lab)
+    newer = None
+    if compare is not None:
+        made = read_backup(file)
+        newer = changes_since(made, summarize_backup(made), Profile.load(compare))
+    done = recovery.restore(file, directory, plan)
+    if not as_json:
+        console.warn(*plan.warnings)
+    document = {
+        **cluster.summary_json(directory, plan, done.cluster),
+        "backup": {**backup_json(done.backup), **contents_json(done.contents)},
+        "lost": None if newer is None else newer._asdict(),
+    }
+    lines = [
+        *backup_lines(done.backup, f"restored: {file}"),
+        *summary_lines(done.contents),
+        *data_loss_lines(done.backup, newer),
+        *cluster.summary_lines(directory, plan, done.cluster),
+    ]
+    console.print_result(document, *lines, as_json=as_json)
+
+
+COUNTED = ("ballots", "elections", "voters")
+_MAX_LISTED = 20  # open elections that are named
+
+
+def backup_json(backup: Backup) -> dict[str, object]:
+    """Return a backup's header as JSON data."""
+    header = backup.header
+    return {
+        "file": str(backup.path.absolute()),
+        "cluster_id": header.cluster_id,
+        "made_time": format_iso(created_at(backup)),
+        "node": header.node_name,
+        "index": header.index,
+        "version": header.version,
+        "members": list(header.members),
+        "state_bytes": backup.state_bytes,
+    }
+
+
+def backup_lines(backup: Backup, what: str) -> list[str]:
+    """Return a backup's header as lines of text."""
+    header = backup.header
+    return [
+        f"{what}: {backup.state_bytes:,} bytes of state, up to log entry {header.index}",
+        (
+            f"of cluster {header.cluster_id}, made by {header.node_name} at "
+            f"{format_time(created_at(backup))}"
+        ),
+    ]
+
+
+def created_at(backup: Backup) -> datetime:
+    """Return when a backup was made."""
+    return backup.header.made_time.ToDatetime(UTC)
+
+
+def contents_json(data: StateSummary) -> dict[str, object]:
+    """Return the contents as JSON data."""
+    return {
+        "voters": data.voters,
+        "ballots": data.ballots,
+        "elections": [
+            {
+                "name": election.name,
+                "state": election.state,
+                "end_time": format_iso(election.end_time),
+                "ballots": election.ballots,
+            }
+            for election in data.elections
+        ],
+    }
+
+
+def summary_lines(data: StateSummary) -> list[str]:
+    """Return the totals, and a line for each open election."""
+    still_open = data.open_elections
+    lines = [
+        (
+            f"{pluralize(data.voters, 'voter')} on the roll, {pluralize(data.ballots, 'ballot')} in"
+            f" {pluralize(len(data.elections), 'election')}, {len(still_open)} of them open then"
+        )
+    ]
+    now = datetime.now(UTC)
+    lines += [f"  {_open_election_line(election, now)}" for election in still_open[:_MAX_LISTED]]
+    if len(still_open) > _MAX_LISTED:
+        lines.append(f"  and {len(still_open) - _MAX_LISTED} more: --json has them all")
+    return lines
+
+
+def data_loss_lines(backup: Backup, newer: StateDifference | None) -> list[str]:
+    """Describe what a restored cluster lacks. `newer` is what the old one has in addition."""
+    since = format_time(created_at(backup))
+    if newer is None:
+        message = f"what changed after {since} is not in it: ballots, voters, elections"
+    elif newer.ballots or newer.elections or newer.voters:
+        counts = ", ".join(
+            pluralize(number, name.removesuffix("s"))
+            for name, number in zip(COUNTED, newer, strict=False)
+        )
+        message = f"not in it, because they came after {since}: {counts}"
+    else:
+        message = f"the old cluster has no ballot, election or voter that came after {since}"
+    again = (
+        "the roll and the right to create elections are as in the backup: repeat later removals "
+        "and changes"
+    )
+    return [
+        message,
+        *([again] if newer is None or newer.rights else []),
+        "the nodes' settings are new: set yours again, such as course_login = false",
+        "voters need the new cluster.toml and ca.pem, and keep their keys",
+        "web servers need both files too, and take them without a restart",
+        "if the old cluster still runs, stop it: otherwise people can vote in both",
+    ]
+
+
+def pluralize(number: int, name: str) -> str:
+    """Write `1 voter` and `2 voters`."""
+    return f"{number:,} {name}{'' if number == 1 else 's'}"
+
+
+def _open_election_line(election: ElectionSummary, now: datetime) -> str:
+    ballots = pluralize(election.ballots, "ballot")
+    if election.end_time <= now:
+        ended = (
+            f"ended {format_time(election.end_time)}, so a restored cluster closes it with these "
+            "ballots"
+        )
+        return f"{election.name}: {ballots}; {ended}"
+    return f"{election.name}: {ballots}; open until {format_time(election.end_time)}"
+
+
+YES = "yes"
+
+
+class Risk(StrEnum):
+    """The risk that `--force` accepts."""
+
+    NOT_OURS = "not-ours"
+
+
+def recover(
+    directory: FolderArgument,
+    *,
+    yes: Annotated[
+        bool,
+        typer.Option(
+            "--yes", help="Do not ask for confirmation. Possible data loss is still shown."
+        ),
+    ] = False,
+    force: Annotated[
+        Risk | None,
+        typer.Option(
+            "--force",
+            help="`not-ours`: confirm that the program listening at a lost node's address is not "
+            "a node of this cluster. If it is one, you may end up with two clusters.",
+        ),
+    ] = None,
+    as_json: JsonOption = False,
+) -> None:
+    """Rebuild a cluster that has lost most of its disks for good.
+
+    Uses the most up-to-date remaining disk. Shows what remains and what may be lost, and asks you
+    to confirm. If the nodes ran on several machines, first copy their remaining folders to
+    DIR/nodes/NAME. The old folders are moved aside, not deleted. Voters keep their keys and need no
+    new files.
+
+    If the nodes are only down, do not recover: start them.
+
+    Example: quorate recover cluster
+    """
+    if in_terminal():
+        console.print_note("reading the remaining disks")
+    found = survey(directory, even_in_doubt=force is not None)
+    console.print_note(*_survey_lines(found))
+    if not yes:
+        if as_json or not in_terminal():
+            raise typer.BadParameter("this cannot be undone; confirm it with --yes")
+        if ask(f"recover from {found.best.name}? ({YES} or no): ").lower() != YES:
+            raise NotDone("nothing was changed")
+    done = recover_cluster(directory, found)
+    folder = with_names([], str(directory))
+    document = {
+        "cluster_id": done.cluster_id,
+        "former_cluster_id": found.cluster_id,
+        "from": found.best.name,
+        "members": [disk.name for disk in found.initial_members],
+        "left_out": list(found.left_out),
+        "lost": list(found.lost),
+        "may_lack": found.may_lose_data,
+        "aside": str(done.aside),
+        "officers": [str(path) for path in done.officers],
+        "disks": [_document(disk) for disk in found.disks],
+    }
+    console.print_result(
+        document,
+        f"recovered as cluster {done.cluster_id}, with the data of {found.best.name}",
+        f"the nodes' old folders: {done.aside}",
+        "next, if all nodes run on this machine:",
+        f"  {command_line('quorate', 'up', *folder)}",
+        "otherwise copy each folder in nodes/ to its machine, replacing the one there",
+        *_for_officers(done),
+        as_json=as_json,
+    )
+
+
+def _for_officers(done: Recovered) -> list[str]:
+    if not done.officers:
+        return []
+    return [
+        "officers now sign with the new cluster id; copy these to their own folders:",
+        *(f"  {path}" for path in done.officers),
+    ]
+
+
+def _survey_lines(found: Survey) -> list[str]:
+    rows = [(disk.name, *_row(disk)) for disk in found.disks]
+    absent = sorted(set(found.lost) - {disk.name for disk in found.disks})
+    rows += [(name, "-", "-", "-", "lost: no folder here") for name in absent]
+    lines = format_table(("node", "last entry", "last written", "ballots", "state"), rows)
+    if found.may_lose_data:
+        newest = found.best.contents.newest_time if found.best.contents else None
+        since = " last" if newest is None else f" after {format_time(newest)}"
+        lines += [
+            f"may be lost: what was acknowledged{since}",
+            "and was only on the lost disks. Voters can look for their ballots with",
+            "`quorate vote --check`, and cast missing ones again",
+        ]
+    else:
+        lines += [
+            "nothing that was acknowledged is lost: one of these disks has all of it,",
+            f"unless the members have changed since they were {', '.join(found.members)}",
+        ]
+    lines.append("never start a node on a lost disk that turns up: it belongs to the old cluster")
+    return [*lines, *_membership_lines(found)]
+
+
+def _membership_lines(found: Survey) -> list[str]:
+    """Describe where the folder and the best disk disagree. Either may be out of date."""
+    lines = [f"the members will be {', '.join(disk.name for disk in found.initial_members)}"]
+    if found.left_out:
+        lines += [
+            (
+                f"left out, because this folder and {found.best.name}'s log disagree on their "
+                "membership:"
+            ),
+            f"  {', '.join(found.left_out)}; `quorate member add` adds them afterwards",
+        ]
+    for disk in found.moved:
+        lines += [
+            f"{disk.name} will be at {disk.addresses.get('client')}, as its settings here have it;",
+            f"  {found.best.name}'s log has it elsewhere. `quorate member move` fixes that",
+        ]
+    lines.append("if this folder is an old copy, revoke again what was revoked since")
+    return lines
+
+
+def _row(disk: Disk) -> tuple[str, str, str, str]:
+    if disk.contents is None:
+        return "-", "-", "-", f"lost: {disk.lost}"
+    newest = disk.contents.newest_time
+    return (
+        f"{disk.index} of term {disk.term}",
+        "-" if newest is None else format_iso(newest.replace(microsecond=0)),
+        f"{disk.contents.ballots:,}",
+        f"damaged after this entry: {disk.damage}" if disk.damage else "intact",
+    )
+
+
+def _document(disk: Disk) -> dict[str, object]:
+    held = None if disk.contents is None else contents_json(disk.contents)
+    return {
+        "node": disk.name,
+        "lost": disk.lost or None,
+        "damage": disk.damage or None,
+        "index": disk.index,
+        "term": disk.term,
+        "contents": held,
+    }

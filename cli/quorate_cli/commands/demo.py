@@ -1,0 +1,273 @@
+"""`quorate demo`: run the failover demo or the sealed demo, and print its report."""
+
+import asyncio
+import secrets
+import sys
+from collections.abc import Callable, Generator
+from contextlib import contextmanager
+from textwrap import wrap
+from typing import Annotated, TextIO
+
+import typer
+from rich.progress import BarColumn, MofNCompleteColumn, Progress, TextColumn
+from rich.table import Table
+from rich.text import Text
+
+from quorate_cli.options.common import JsonOption
+from quorate_cli.output import console
+from quorate_cli.output.console import TolerantConsole
+from quorate_client import QuorateError, event_loop
+from quorate_client.validation import MAX_SECONDS
+from quorate_counting.display import visible
+from quorate_operations.demo import DemoOptions, run_in_temp_folder
+from quorate_operations.demo import demo as run_demo
+from quorate_operations.demo.plain import CLOSED, DemoReport, NodeAnswer, document
+from quorate_operations.demo.sealed import SealedReport, run_sealed
+from quorate_operations.demo.sealed import rehearse as lay_out
+
+_TICK_S = 0.2
+_TITLE = len("waiting 100 s for the end of the election")
+_BAR = 24
+
+
+class Screen:
+    """Prints to `stream`: a bar per part of the demo on a terminal, or a line."""
+
+    def __init__(self, stream: TextIO) -> None:
+        self.console = TolerantConsole(stream)
+
+    def show(self, line: str, *, style: str = "") -> None:
+        """Print a line at once."""
+        self.console.print_line(line, style)
+
+    @contextmanager
+    def part(self, title: str, total: int) -> Generator[Callable[[int], None]]:
+        """Show a part of the demo with `total` steps; call what it yields with the steps done."""
+        if not self.console.is_terminal:
+            self.show(title)
+            yield lambda _: None
+            return
+        columns = (  # of one width in every part, so that the bars stand below each other
+            TextColumn(f"{{task.description:<{_TITLE}}}", markup=False),
+            BarColumn(bar_width=_BAR),
+            MofNCompleteColumn(),
+        )
+        with Progress(*columns, console=self.console) as progress:
+            task = progress.add_task(title, total=total)
+            yield lambda done: progress.update(task, completed=done)
+
+    async def follow(self, done: Callable[[], int], show: Callable[[int], None]) -> None:
+        """Show `done()` again and again, until cancelled."""
+        while True:
+            show(done())
+            await asyncio.sleep(_TICK_S)
+
+
+def show(report: DemoReport, console: TolerantConsole) -> None:
+    """Print the report as text."""
+    console.show(_results(report))
+    acknowledged = sum(report.outcomes.acknowledged.values())
+    console.print_line(f"{acknowledged} of {report.voters} ballots acknowledged")
+    late = report.outcomes.rejected.get(CLOSED, 0)
+    if late:
+        console.print_line(
+            f"{late} came after the end and were rejected, as they must be", "yellow"
+        )
+    wait = f"longest wait of a voter, with {report.killed} killed: {report.longest_wait_s:.2f} s"
+    console.print_line(wait)
+    console.print_line(f"took {report.took_s:.0f} s (--seed {report.seed})")
+    for problem in report.problems:
+        console.print_line(problem, "red")
+    if report.passed:
+        verdict = "PASS: every acknowledged ballot is counted once, on every node"
+        console.print_line(verdict, "bold green")
+    else:
+        console.print_line("FAIL", "bold red")
+
+
+def _results(report: DemoReport) -> Table:
+    table = Table(title="results, as each node gives them", title_justify="left")
+    table.add_column("choice")
+    table.add_column("acknowledged", justify="right")
+    for name in report.answers:
+        table.add_column(Text(visible(name)), justify="right")
+    for choice in report.choices:
+        expected = report.outcomes.acknowledged.get(choice, 0)
+        counts = [_count(answer, choice, expected) for answer in report.answers.values()]
+        table.add_row(Text(visible(choice)), str(expected), *counts)
+    table.add_section()
+    totals = [
+        Text("-" if answer.error else str(sum(answer.counts.values())))
+        for answer in report.answers.values()
+    ]
+    table.add_row("total", str(sum(report.outcomes.acknowledged.values())), *totals)
+    digests = [Text(answer.digest.hex()[:8] or "-") for answer in report.answers.values()]
+    table.add_row("state", "", *digests)
+    return table
+
+
+def _count(answer: NodeAnswer, choice: str, expected: int) -> Text:
+    if answer.error:
+        return Text("-", "red")
+    count = answer.counts.get(choice, 0)
+    return Text(str(count), "" if count == expected else "bold red")
+
+
+COLUMNS = 80
+
+
+def show_sealed(report: SealedReport, console: TolerantConsole) -> None:
+    """Print the report."""
+    for result in report.results:
+        console.print_line(result)
+    found = report.voters - len(report.lost)
+    console.print_line(
+        f"{found} of {report.voters} voters found their ballots, with {report.killed} killed"
+    )
+    for problem in (
+        *report.findings,
+        *(f"the ballot of {name} is missing" for name in report.lost),
+    ):
+        console.print_line(problem, "red")
+    console.print_line("")
+    console.print_line("Attempts to cheat, each made with the real keys:")
+    for number, attempt in enumerate(report.attempts, 1):
+        named = " and ".join(attempt.found) or "nobody, as anybody may have done it"
+        style = "" if attempt.is_detected else "red"
+        console.print_line(f"{number}. {attempt.what}", "bold")
+        reason = attempt.reason or "not found"
+        for line in wrap(f"found: {reason}", COLUMNS - 3, break_on_hyphens=False):
+            console.print_line(f"   {line}", style)
+        console.print_line(f"   named: {named}", style)
+    console.print_line("")
+    console.print_line(f"took {report.took_s:.0f} s")
+    if report.passed:
+        verdict = "PASS: every ballot was found where it belongs, and every cheat was detected"
+        console.print_line(verdict, "bold green")
+    else:
+        console.print_line("FAIL", "bold red")
+
+
+def sealed_report_json(report: SealedReport) -> dict[str, object]:
+    """Return the sealed demo's report as JSON data."""
+    return {
+        "passed": report.passed,
+        "voters": report.voters,
+        "cast": report.cast,
+        "killed": report.killed,
+        "e": report.e,
+        "results": list(report.results),
+        "flaws": list(report.findings),
+        "lost": list(report.lost),
+        "attempts": [
+            {
+                "what": attempt.what,
+                "found": attempt.reason,
+                "named": list(attempt.found),
+                "is_found_out": attempt.is_detected,
+            }
+            for attempt in report.attempts
+        ],
+        "took_s": round(report.took_s, 3),
+    }
+
+
+VOTERS, SEALED_VOTERS = 300, 60
+
+
+def demo(  # noqa: PLR0913  one argument per option
+    *,
+    voters: Annotated[
+        int | None,
+        typer.Option(
+            "--voters",
+            min=1,
+            max=20_000,
+            help="Number of voters. Default: 300, or 60 with --sealed.",
+        ),
+    ] = None,
+    sealed: Annotated[
+        bool,
+        typer.Option(
+            "--sealed",
+            help="Hold a sealed election with three trustees, and show how cheating is detected.",
+        ),
+    ] = False,
+    seconds: Annotated[
+        float | None,
+        typer.Option(
+            "--seconds",
+            min=5.0,
+            max=MAX_SECONDS,
+            help="How long the election stays open. Default: long enough for all voters.",
+        ),
+    ] = None,
+    rehearse: Annotated[
+        bool,
+        typer.Option(
+            "--rehearse",
+            help="With --sealed: start only the cluster and the desk, so that you can practise.",
+        ),
+    ] = False,
+    seed: Annotated[
+        int | None,
+        typer.Option("--seed", help="Seed for the voters' random choices, to repeat a run."),
+    ] = None,
+    keep: Annotated[
+        bool, typer.Option("--keep", help="Keep the cluster's folder afterwards.")
+    ] = False,
+    as_json: JsonOption = False,
+) -> None:
+    """Run a demo election that survives a crash of the leader.
+
+    Starts three nodes on this machine, lets everyone vote at once and kills the leader. Then it
+    compares the voters' acknowledgements with each node's result. Exits with 1 if they differ.
+
+    With --sealed, a trustee also loses their key, every voter checks their ballot, and seven
+    attempts to cheat are detected. With --rehearse, you play the officer, trustees and voters
+    yourself, without the usual waiting periods.
+
+    Example: quorate demo --voters 1000
+
+    Example: quorate demo --sealed
+    """
+    screen = Screen(sys.stderr if as_json else sys.stdout)
+    run_seed = secrets.randbelow(2**32) if seed is None else seed
+    if rehearse and (as_json or not sealed):
+        raise typer.BadParameter("--rehearse needs --sealed, and cannot be used with --json")
+    if rehearse:
+        _rehearse(screen, keep=keep)
+        return
+    report: DemoReport | SealedReport
+    if sealed:
+        if seconds is not None:
+            raise typer.BadParameter("--seconds is for the demo without --sealed")
+        count = voters or SEALED_VOTERS
+        held = run_in_temp_folder(
+            lambda at: run_sealed(at, count, run_seed, screen), screen, keep=keep
+        )
+        report = event_loop.run(held)
+    else:
+        options = DemoOptions(voters or VOTERS, seconds, run_seed)
+        report = event_loop.run(run_demo(options, screen, keep=keep))
+    match report:
+        case SealedReport() if as_json:
+            console.print_json(sealed_report_json(report))
+        case SealedReport():
+            show_sealed(report, screen.console)
+        case _ if as_json:
+            console.print_json(document(report))
+        case _:
+            show(report, screen.console)
+    if not report.passed:
+        raise typer.Exit(QuorateError.exit_code)
+
+
+def _rehearse(screen: Screen, *, keep: bool) -> None:
+    """Run a cluster for practice until Ctrl-C."""
+    try:
+        event_loop.run(
+            run_in_temp_folder(lambda folder: lay_out(folder, screen), screen, keep=keep)
+        )
+    except KeyboardInterrupt:
+        screen.show("The rehearsal is over, and the cluster has stopped.")

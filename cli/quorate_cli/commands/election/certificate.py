@@ -1,0 +1,76 @@
+"""`quorate election certificate`: the result as a document to print and sign."""
+
+from pathlib import Path
+from typing import Annotated
+from zoneinfo import ZoneInfo
+
+import typer
+
+from quorate_cli.options.common import NameArgument, Settings, file_option, with_settings
+from quorate_cli.options.locale import Language, check_zone
+from quorate_cli.output import console
+from quorate_cli.output.results import require_available
+from quorate_client.files.io import write_file
+from quorate_counting.publishing.certificate import MAX_ORGANISATION_LENGTH
+from quorate_office.publishing import fetch_publication, write_certificate
+
+
+def _organisation(value: str) -> str:
+    if len(value) > MAX_ORGANISATION_LENGTH:
+        raise typer.BadParameter(f"must be at most {MAX_ORGANISATION_LENGTH} characters")
+    return value
+
+
+@with_settings
+def certificate(  # noqa: PLR0913 - one argument per option
+    settings: Settings,
+    name: NameArgument,
+    *,
+    to: Annotated[Path | None, file_option("--output", "Write the page to this file.")] = None,
+    organisation: Annotated[
+        str,
+        typer.Option(
+            "--organisation",
+            metavar="TEXT",
+            callback=_organisation,
+            help="The body that voted. Default: a line to fill in by hand.",
+            show_default=False,
+        ),
+    ] = "",
+    language: Annotated[
+        Language, typer.Option("--language", help="Language of the certificate.")
+    ] = Language["en"],
+    zone: Annotated[
+        str | None,
+        typer.Option(
+            "--zone",
+            metavar="NAME",
+            callback=check_zone,
+            help="Time zone for the dates, such as Europe/Berlin. Default: this machine's.",
+        ),
+    ] = None,
+) -> None:
+    """Write the certificate of a result, to print and sign.
+
+    It has the dates, the electorate, the turnout, each question's rules and result, the hashes and
+    lines for signatures. Open the file in a browser to print it or to save it as a PDF.
+
+    Example: quorate election certificate agm --organisation "Hill Rowing Club" --output agm.html
+    """
+    if settings.json:
+        raise typer.BadParameter("a certificate is HTML; for JSON, use `quorate election result`")
+    with settings.client() as client:
+        results = client.get_results(name)
+        require_available(results)
+        publication = fetch_publication(client, name, results, language=language.value)
+    page = write_certificate(
+        publication,
+        organisation=organisation,
+        language=language.value,
+        zone=None if zone is None else ZoneInfo(zone),
+    )
+    if to is None:
+        console.print_bytes(page)
+    else:
+        write_file(to, page, mode=None)
+        console.print_note(f"written: {to}")

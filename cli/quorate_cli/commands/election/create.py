@@ -1,0 +1,505 @@
+"""Creating elections: `quorate election create`, `draft`, `drafts`, `announce` and `creators`."""
+
+from datetime import UTC, datetime
+from hashlib import sha256
+from pathlib import Path
+from typing import Annotated
+
+import typer
+
+from quorate_cli.commands.election.key_holder import PassphraseOption, announce_held
+from quorate_cli.commands.election.sealed_setup import (
+    announce_sealed,
+    draft_sealed,
+    election_or_empty,
+)
+from quorate_cli.options.actions import (
+    action_id,
+    interrupt_hint,
+    print_warnings,
+    require_done,
+    retry_hint,
+)
+from quorate_cli.options.common import (
+    EndOption,
+    ForOption,
+    NameArgument,
+    RequestIdOption,
+    Settings,
+    check_names,
+    end_time,
+    file_argument,
+    file_name,
+    future_end_time,
+    name_argument,
+    request_id,
+    with_settings,
+)
+from quorate_cli.options.prompts import (
+    VoterKeyOption,
+    VoterOption,
+    YesOption,
+    confirm,
+    load_optional_voter,
+)
+from quorate_cli.output import console
+from quorate_cli.output.console import command_line, with_names
+from quorate_cli.output.elections import definition_lines, voting_period
+from quorate_cli.output.outcomes import (
+    CommandInterrupted,
+    Rejected,
+    outcome_message,
+    require_outcome,
+)
+from quorate_cli.output.results import counts_of, show_counts
+from quorate_cli.output.times import format_iso, format_time
+from quorate_client import (
+    Client,
+    CreateElectionOutcome,
+    LocalError,
+    NotFound,
+    VoterKey,
+    WrittenElection,
+    validation,
+)
+from quorate_client.validation import from_microseconds
+from quorate_counting.definition import Definition
+from quorate_counting.pitfalls import find_pitfalls
+from quorate_counting.questions import Question
+from quorate_office.election_toml import example as written_example
+from quorate_office.election_toml import format_election_file, read_election_file
+from quorate_office.sealed.setup_folder import SetupFolder
+from quorate_office.weighting import count_weights, state_weighting
+from quorate_proto.signing.encoding import from_json, to_base64, to_json
+from quorate_proto.v1.office_pb2 import Draft
+
+PAGE = 1000
+NOT_SEALED = "not sealed: anyone who runs a node or has its disk can find out who voted what"
+
+
+@with_settings
+def draft(
+    settings: Settings,
+    file: Annotated[
+        Path | None, file_argument("FILE.toml", "The file that describes the election.")
+    ] = None,
+    example: Annotated[
+        bool,
+        typer.Option("--example", help="Print an example file to start from, and do nothing else."),
+    ] = False,
+) -> None:
+    """Save a draft of an election. Only officers can see it.
+
+    For the registrar. Shows what voters will read. Edit the file and repeat until it is right, then
+    run `quorate election announce`. If the file names trustees, the election is sealed, and this
+    writes the file that the trustees need to make their keys.
+
+    Example: quorate election draft --example > board.toml
+    """
+    if example:
+        console.print_text(written_example(datetime.now(UTC)))
+        return
+    if file is None:
+        raise typer.BadParameter("give the election's file; --example prints one to start from")
+    wanted = read_election_file(file)
+    with settings.client() as client:
+        _check_end(client, file, wanted.definition)
+        if wanted.sealed is not None:
+            draft_sealed(settings, client, file, wanted)
+            return
+        if wanted.ignores_weights:
+            wanted = state_weighting(wanted, count_weights(client, wanted.definition.groups))
+        with interrupt_hint(["election", "drafts", *settings.flags()]):
+            is_new, put = _save_draft(client, wanted)
+        warnings = list(put.warnings)
+    document = {
+        "election": wanted.name,
+        "outcome": "DONE" if is_new else "UNCHANGED",
+        "definition_hash": to_base64(put.definition_hash),
+        "warnings": warnings,
+    }
+    announce_it = command_line("quorate", *settings.election_command("announce", wanted.name))
+    message = (
+        f"{'drafted' if is_new else 'unchanged'}: {wanted.name}; to announce it: {announce_it}"
+    )
+    console.print_preview(
+        *definition_lines(wanted.definition), "", NOT_SEALED, as_json=settings.json
+    )
+    print_warnings(warnings)
+    console.print_result(document, message, as_json=settings.json)
+
+
+def draft_or_none(client: Client, name: str) -> Draft | None:
+    """Return the draft of that name, if there is one."""
+    try:
+        return client.get_draft(name)
+    except NotFound:
+        return None
+
+
+def _save_draft(client: Client, wanted: WrittenElection) -> tuple[bool, Draft]:
+    """Save the draft; return whether it changed, and the draft. Raises Rejected."""
+    new = sha256(to_json(wanted.definition.as_json())).digest()
+    present = draft_or_none(client, wanted.name) or Draft()
+    if present.definition_hash == new:
+        return False, present
+    for content in wanted.attachments.values():
+        client.put_attachment(content)
+    replaced = present.definition_hash
+    require_done(client.put_draft(wanted.name, wanted.definition, replaces=replaced))
+    return True, client.get_draft(wanted.name)
+
+
+@with_settings
+def drafts(
+    settings: Settings,
+    name: Annotated[
+        str | None,
+        name_argument("NAME", "The draft to print or discard. Default: list all drafts."),
+    ] = None,
+    discard: Annotated[bool, typer.Option("--discard", help="Delete the draft.")] = False,
+) -> None:
+    """List the drafts, or print one as a file that you can edit.
+
+    Example: quorate election drafts board > board.toml
+    """
+    if name is None:
+        if discard:
+            raise typer.BadParameter("--discard needs the draft's NAME")
+        _list(settings)
+        return
+    with settings.client() as client:
+        found = client.get_draft(name)
+        if discard:
+            with interrupt_hint(["election", "drafts", *settings.flags()]):
+                outcome = require_done(client.drop_draft(name, replaces=found.definition_hash))
+            console.print_result(
+                {"election": name, "outcome": outcome},
+                f"discarded: the draft {name}",
+                as_json=settings.json,
+            )
+            return
+    definition = _definition(found)
+    if settings.json:
+        console.print_json(_document(found) | {"definition": definition.as_json()})
+    else:
+        console.print_text(format_election_file(name, definition))
+
+
+def _list(settings: Settings) -> None:
+    with settings.client() as client:
+        found = client.list_drafts(page_size=PAGE)
+    if settings.json:
+        console.print_json([_document(each) for each in found])
+    else:
+        console.print_table(("draft", "title"), [(each.name, each.title) for each in found])
+
+
+@with_settings
+def announce(
+    settings: Settings,
+    name: NameArgument,
+    yes: YesOption = False,
+    request_id_hex: RequestIdOption = None,
+    words_from: PassphraseOption = None,
+) -> None:
+    """Announce a draft, which makes it an election.
+
+    For the registrar. Shows the election and asks you to confirm. Afterwards nothing can be
+    changed, except that the end can be postponed. For a sealed election, give its file instead of
+    its name. With key_holder = "officer" that is the whole setup: it makes your key and freezes the
+    roll, and is safe to interrupt and repeat.
+
+    Example: quorate election announce board
+
+    Example: quorate election announce board.toml
+    """
+    if name.endswith(".toml"):
+        _announce_file(settings, file_name(name), words_from, yes=yes)
+        return
+    repeated, warnings = action_id(request_id_hex), list[str]()
+    with settings.client() as client:
+        found = draft_or_none(client, name)
+        if found is None:
+            definition_hash = _announced(client, name)
+        else:
+            definition, definition_hash = _definition(found), found.definition_hash
+            warnings += found.warnings
+            console.print_preview(
+                *definition_lines(definition), "", NOT_SEALED, as_json=settings.json
+            )
+            print_warnings(warnings)
+            confirm(f"Announce {name}? It can't be changed afterwards.", yes=yes)
+        outcome = "UNCHANGED"
+        if found is not None or repeated is not None:
+            with interrupt_hint(settings.election_command("show", name)):
+                act = client.announce_election(name, definition_hash, act_id=repeated)
+                outcome = require_done(act)
+        election = client.get_election_details(name, as_officer=True).election
+    ends = election.end_time.ToDatetime(UTC)
+    document = {
+        "election": name,
+        "outcome": outcome,
+        "definition_hash": to_base64(definition_hash),
+        "end_time": format_iso(ends),
+        "warnings": warnings,
+    }
+    message = f"{'already ' * (outcome == 'UNCHANGED')}announced: {name}, {voting_period(election)}"
+    console.print_result(document, message, as_json=settings.json)
+
+
+def _announce_file(settings: Settings, file: Path, words_from: Path | None, *, yes: bool) -> None:
+    """Announce a sealed election. Raises LocalError for the file of any other."""
+    try:
+        written = read_election_file(file)
+    except LocalError:  # trustees have accepted the definition beside it, whatever it says now
+        begun = SetupFolder(file).definition()
+        if begun is None or begun.key_holder:
+            raise
+        announce_sealed(settings, file, yes=yes)
+        return
+    if written.sealed is None:
+        by_name = command_line("quorate", *settings.election_command("announce", written.name))
+        raise LocalError(f"{file} names no trustees, so its draft is announced by name: {by_name}")
+    if written.sealed.key_holder:
+        if SetupFolder(file).definition() is None:
+            with settings.client() as client:
+                _check_end(client, file, written.definition)
+        announce_held(settings, file, written, words_from, yes=yes)
+    else:
+        announce_sealed(settings, file, yes=yes)
+
+
+def _announced(client: Client, name: str) -> bytes:
+    """Return the definition hash of an election that is already announced. Raises Rejected."""
+    announced = election_or_empty(client, name).definition_hash
+    if not announced:
+        raise Rejected("DRAFT_NOT_FOUND", f"{outcome_message('DRAFT_NOT_FOUND')}: {name}")
+    return announced
+
+
+def _check_end(client: Client, file: Path, definition: Definition) -> None:
+    now, ends = client.cluster_clock(), from_microseconds(definition.ends_us)
+    if ends <= now:
+        raise LocalError(
+            f"{file}: ends ({format_time(ends)}) has passed, so nobody could vote; nothing was sent"
+        )
+
+
+def _document(found: Draft) -> dict[str, object]:
+    return {
+        "election": found.name,
+        "title": found.title,
+        "definition_hash": to_base64(found.definition_hash),
+    }
+
+
+@with_settings
+def create(  # noqa: PLR0913 - an election has that many properties
+    settings: Settings,
+    *,
+    name: NameArgument,
+    group: Annotated[
+        list[str],
+        typer.Option(
+            "--group",
+            metavar="GROUP",
+            help="A group whose members may vote. Repeatable.",
+            callback=check_names,
+        ),
+    ],
+    choice: Annotated[
+        list[str],
+        typer.Option(
+            "--choice",
+            metavar="CHOICE",
+            help="A choice on the ballot. Repeat it for each choice, in ballot order.",
+            callback=check_names,
+        ),
+    ],
+    voter: VoterOption = None,
+    key: VoterKeyOption = None,
+    duration: ForOption = None,
+    end: EndOption = None,
+    wait: Annotated[
+        bool, typer.Option("--wait", help="Wait until the election ends, and show the result.")
+    ] = False,
+    yes: YesOption = False,
+    request_id_hex: RequestIdOption = None,
+) -> None:
+    """Create an election with one question.
+
+    For the registrar, and for voters allowed by `quorate election creators`. For several questions,
+    rankings or other rules, use `quorate election draft`. You are asked to confirm if something
+    looks like a typo, such as a group with no members.
+
+    Example: quorate election create lunch --group students --choice pizza --choice soup --for 10m
+    """
+    ends, repeated = end_time(end, duration, datetime.now(UTC)), request_id(request_id_hex)
+    by = load_optional_voter(settings, voter, key)
+    if len(choice) == 1:
+        console.print_note("note: there is one choice only; --choice may be repeated")
+    with settings.client() as client:
+        if repeated is None:
+            ends = future_end_time(client, end, duration)
+        question = Question("q1", name, tuple(choice), "plurality")
+        ends_us = validation.timestamp(ends, "end").ToMicroseconds()
+        wanted = WrittenElection(name, Definition(name, (question,), tuple(sorted(group)), ends_us))
+        if by is None:
+            if repeated is not None:
+                raise typer.BadParameter(
+                    "officers need no --request-id here: repeat the command with the same --end"
+                )
+            outcome = _create_as_officer(client, settings, wanted, ends, yes=yes)
+        else:
+            if repeated is None:
+                _confirm_warnings(client, wanted, by, yes=yes)
+            outcome = _create_as_voter(client, settings, wanted, ends, by, repeated)
+        election = client.get_election(name)  # a repeated request keeps the first end time
+        document: dict[str, object] = {
+            "election": name,
+            "outcome": outcome,
+            "end_time": format_iso(election.end_time.ToDatetime(UTC)),
+        }
+        message = f"created: {name}, {voting_period(election)}"
+        if not wait:
+            console.print_result(document, message, as_json=settings.json)
+            return
+        _await_result(client, settings, document, message)
+
+
+def _confirm_warnings(
+    client: Client, wanted: WrittenElection, by: VoterKey | None, *, yes: bool
+) -> bool:
+    """Show likely typos and ask for confirmation; return whether there were any."""
+    asked = wanted.definition
+    try:
+        warnings = client.find_warnings(
+            groups=asked.groups, choices=asked.questions[0].choices, by=by
+        )
+    except LocalError:  # older nodes lack this call
+        return False
+    print_warnings(warnings)
+    if warnings:
+        confirm(f"Create {wanted.name} anyway?", yes=yes)
+    return bool(warnings)
+
+
+def _create_as_voter(  # noqa: PLR0913, PLR0917 - the parts of one request
+    client: Client,
+    settings: Settings,
+    wanted: WrittenElection,
+    ends: datetime,
+    by: VoterKey,
+    repeated: bytes | None,
+) -> str:
+    with interrupt_hint(settings.election_command("show", wanted.name)):
+        answer = client.create_election(
+            wanted.name,
+            groups=wanted.definition.groups,
+            choices=wanted.definition.questions[0].choices,
+            end_time=ends,
+            by=by,
+            request_id=repeated,
+        )
+    return require_outcome(answer, CreateElectionOutcome.CREATED)
+
+
+def _create_as_officer(
+    client: Client, settings: Settings, wanted: WrittenElection, ends: datetime, *, yes: bool
+) -> str:
+    """Draft and announce the election. A repeated command resumes where it stopped."""
+    name, definition = wanted.name, wanted.definition
+    present = election_or_empty(client, name).definition_hash
+    mine = sha256(to_json(definition.as_json())).digest()
+    if present == mine:
+        return "CREATED"
+    draft = draft_or_none(client, name)
+    if draft is not None and draft.definition_hash != mine:
+        raise draft_conflict(settings, draft)
+    was_asked = draft is None and _confirm_warnings(client, wanted, None, yes=yes)
+    if pitfalls := [each.text for each in find_pitfalls(definition, {})]:
+        print_warnings([*pitfalls, "such rules need a file: quorate election draft --example"])
+    options = [f"--group={group}" for group in definition.groups]
+    options += [f"--choice={choice}" for choice in definition.questions[0].choices]
+    again = with_names([*options, "--end", format_iso(ends), *["--yes"] * was_asked], name)
+    with retry_hint(settings, ["election", "list"], "election", "create", *again):
+        if draft is None:
+            require_done(client.put_draft(name, definition))
+        require_done(client.announce_election(name, definition))
+    return "CREATED"
+
+
+def draft_conflict(settings: Settings, draft: Draft) -> Rejected:
+    """Return the rejection of a name that a draft has, which says what to do."""
+    options = with_names(settings.flags(), draft.name)
+    announce = command_line("quorate", "election", "announce", *options)
+    discard = command_line("quorate", "election", "drafts", "--discard", *options)
+    advice = f"`{announce}` announces it, `{discard}` deletes it"
+    return Rejected("NAME_TAKEN", f"a draft has that name: {advice}")
+
+
+def _await_result(
+    client: Client, settings: Settings, document: dict[str, object], message: str
+) -> None:
+    name, waiting = str(document["election"]), "waiting for the result..."
+    if settings.json:
+        console.print_note(waiting)
+    else:
+        console.print_result(document, message, waiting, as_json=False)
+    try:
+        results = client.wait_results(name)
+    except KeyboardInterrupt:
+        options = with_names(["--wait", *settings.flags()], name)
+        later = command_line("quorate", "election", "result", *options)
+        raise CommandInterrupted(
+            f"interrupted; the election was created; for its result: {later}"
+        ) from None
+    counts = counts_of(results)
+    if settings.json:
+        console.print_json(document | {"counts": counts})
+    else:
+        show_counts(counts)
+        console.print_line("Election is over")
+
+
+@with_settings
+def creators(
+    settings: Settings,
+    group: Annotated[
+        list[str] | None,
+        typer.Option(
+            "--group",
+            metavar="GROUP",
+            callback=check_names,
+            help="Allow the voters of this group. Repeatable.",
+        ),
+    ] = None,
+    everyone: Annotated[bool, typer.Option("--everyone", help="Allow all voters.")] = False,
+    officers: Annotated[bool, typer.Option("--officers", help="Allow only officers.")] = False,
+    request_id_hex: RequestIdOption = None,
+) -> None:
+    """Show or set who may create elections.
+
+    Only the registrar can set it. In a new cluster only officers may, unless the cluster was
+    created with --lab.
+
+    Example: quorate election creators --group board
+    """
+    repeated, wanted = action_id(request_id_hex), group or []
+    if bool(wanted) + everyone + officers > 1:
+        raise typer.BadParameter("give one of --group, --everyone and --officers")
+    with settings.client() as client, interrupt_hint(["election", "creators", *settings.flags()]):
+        if wanted or everyone or officers:
+            require_done(client.set_creator_groups(None if everyone else wanted, act_id=repeated))
+        groups = client.get_creators()
+    if groups is None:
+        whose = "every voter"
+    else:
+        whose = f"voters of {', '.join(groups)}" if groups else "officers only"
+    document = {"groups": list(groups or ()), "everyone": groups is None}
+    console.print_result(document, f"elections may be created by {whose}", as_json=settings.json)
+
+
+def _definition(found: Draft) -> Definition:
+    return Definition.from_json(from_json(found.definition))

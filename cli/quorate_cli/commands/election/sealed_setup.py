@@ -1,0 +1,557 @@
+"""Setting up a sealed election: `draft`, `freeze`, `thaw`, `collect`, `announce`, `page`, `status`.
+
+Each step reads the files beside the election's TOML file, writes one new file and prints the next
+step. Every step is safe to repeat.
+"""
+
+from collections.abc import Iterator, Sequence
+from datetime import UTC, datetime
+from hashlib import sha256
+from pathlib import Path
+from typing import Annotated
+
+from quorate_cli.commands.page import HashOption, read_hash
+from quorate_cli.options.actions import interrupt_hint, print_warnings, require_done
+from quorate_cli.options.common import (
+    NameArgument,
+    Settings,
+    file_argument,
+    file_name,
+    name_argument,
+    with_settings,
+)
+from quorate_cli.options.mailer import mailer_beside
+from quorate_cli.options.prompts import YesOption, confirm
+from quorate_cli.output import console
+from quorate_cli.output.console import command_line, with_names
+from quorate_cli.output.elections import (
+    definition_lines,
+    sealed_definition_lines,
+    sealed_terms_lines,
+)
+from quorate_cli.output.outcomes import rejected
+from quorate_cli.output.times import format_iso, format_time
+from quorate_client import (
+    Client,
+    LocalError,
+    NotDone,
+    NotFound,
+    SealedElection,
+    SealedStage,
+    WrittenElection,
+)
+from quorate_client.validation import from_microseconds
+from quorate_office.election_toml import read_election_file
+from quorate_office.page_check import installed_manifest
+from quorate_office.relay.officer import TrusteeRelay
+from quorate_office.sealed.actions import await_signatures, define, draft_warnings
+from quorate_office.sealed.actions import freeze as freeze_roll
+from quorate_office.sealed.setup_folder import SetupFolder, Step, missing_keys, setup_status
+from quorate_office.sealed.signers import SigningNodes
+from quorate_proto.signing.actions import ID_BYTES
+from quorate_proto.signing.encoding import to_base64
+from quorate_proto.v1.election_pb2 import Election
+from quorate_record.formats.booth_manifest import hash_of
+from quorate_record.formats.definition import Definition, format_fingerprint
+from quorate_record.trustees.files import Draft
+
+FileArgument = Annotated[Path, file_argument("FILE.toml", "The file that describes the election.")]
+
+
+def require_draft(setup: SetupFolder) -> Draft:
+    """Return the draft. Raises LocalError."""
+    draft = setup.draft()
+    if draft is None:
+        raise LocalError(f"{setup.draft_file}: is missing; first: {next_step('draft', setup.file)}")
+    return draft
+
+
+def require_definition(setup: SetupFolder) -> Definition:
+    """Return the definition. Raises LocalError."""
+    definition = setup.definition()
+    if definition is None:
+        first = next_step("freeze", setup.file)
+        raise LocalError(f"{setup.definition_file}: is missing; first: {first}")
+    return definition
+
+
+def join_names(names: Sequence[str]) -> str:
+    """Join names as in a sentence: `A, B and C`."""
+    return " and ".join(filter(None, (", ".join(names[:-1]), *names[-1:])))
+
+
+def next_step(command: str, file: Path) -> str:
+    """Return the command of the next step, to be pasted."""
+    return command_line("quorate", "election", command, str(file))
+
+
+def election_or_empty(client: Client, name: str) -> Election:
+    """Return an election, or one without a name if there is none."""
+    try:
+        return client.get_election(name)
+    except NotFound:
+        return Election()
+
+
+def sealed_election(client: Client, name: str) -> SealedElection:
+    """Return a sealed election. Raises NotFound, also for one that is not sealed."""
+    e = client.get_election(name).sealed
+    if not e:
+        raise NotFound(f"{name}: its ballots are not sealed; this command is for sealed elections")
+    return client.get_sealed_election(name, e=e)
+
+
+def _relay_files(settings: Settings, file: Path, *, mail: bool = False) -> bool:
+    """Exchange files with trustees who have links. Returns whether there are any."""
+    relay = TrusteeRelay(file)
+    if not relay.is_used:
+        return False
+    with settings.client() as client:
+        progress = relay.advance(client, mailer_beside(file) if mail else None)
+    for name, contact in progress.contacts.trustees.items():
+        if mail and contact.problem:
+            console.warn(f"the mail to {name} was not sent: {contact.problem}")
+    return True
+
+
+def draft_sealed(settings: Settings, client: Client, file: Path, written: WrittenElection) -> None:
+    """Write the draft that trustees need to make their keys. Nothing is sent."""
+    setup = SetupFolder(file)
+    if written.sealed is None:
+        raise LocalError(f"{file}: its ballots are not sealed")
+    if (frozen := setup.definition()) is not None:
+        raise LocalError(
+            f"{file}: the roll has been frozen for it since {setup.definition_file.name} was "
+            f"made (fingerprint {format_fingerprint(frozen.e)}). "
+            f"To change it: {next_step('thaw', file)}"
+        )
+    _check_name(client, written.name)
+    warnings = draft_warnings(client, written)
+    console.print_preview(
+        *definition_lines(written.definition),
+        "",
+        *sealed_terms_lines(written.sealed),
+        as_json=settings.json,
+    )
+    print_warnings(warnings)
+    if written.sealed.key_holder:
+        checked = {"election": written.name, "outcome": "UNCHANGED", "warnings": warnings}
+        message = f"checked: {file}; to announce it: {next_step('announce', file)}"
+        console.print_result(checked, message, as_json=settings.json)
+        return
+    draft, is_new = setup.write_draft(written.name, written.sealed.trustees)
+    missing = missing_keys(draft, setup)
+    document = {
+        "election": written.name,
+        "outcome": "DONE" if is_new else "UNCHANGED",
+        "draft": str(setup.draft_file),
+        "keys_missing": missing,
+        "warnings": warnings,
+    }
+    message = f"{'drafted' if is_new else 'unchanged'}: {setup.draft_file}"
+    console.print_result(
+        document, message, *_key_instructions(setup, missing), as_json=settings.json
+    )
+
+
+@with_settings
+def freeze(settings: Settings, file: FileArgument, yes: YesOption = False) -> None:
+    """Freeze the roll for a sealed election, and write its definition.
+
+    For the registrar, once all trustees have sent their keys. Shows what the trustees will accept,
+    and asks you to confirm. Until the election ends, you can only replace lost letters and add late
+    voters.
+
+    Example: quorate election freeze board.toml
+    """
+    setup, is_relayed = SetupFolder(file), _relay_files(settings, file)
+    definition, is_new = setup.definition(), False
+    if definition is None:
+        if _is_held(file):
+            raise LocalError(f"{file}: this freezes the roll too: {next_step('announce', file)}")
+        written, draft = read_election_file(file), require_draft(setup)
+        if written.sealed is None:
+            raise LocalError(f"{file}: its ballots are not sealed")
+        if (draft.title, draft.trustees) != (written.name, written.sealed.trustees):
+            raise LocalError(f"{file}: was changed since; first: {next_step('draft', file)}")
+        if missing := missing_keys(draft, setup):
+            if is_relayed:
+                raise NotDone(
+                    f"{join_names(missing)} made no key yet: {next_step('trustees', file)}"
+                )
+            new = f"quorate trustee new {setup.draft_file.name}"
+            raise NotDone(f"the keys of {join_names(missing)} are not beside {file}: {new}")
+        with settings.client() as client:
+            _check_name(client, written.name)
+            definition = _freeze(settings, client, setup, written, yes=yes)
+        is_new = setup.put(setup.definition_file, definition.written)
+    names = join_names([trustee.name for trustee in definition.trustees])
+    document = {
+        "election": definition.title,
+        "outcome": "DONE" if is_new else "UNCHANGED",
+        "e": format_fingerprint(definition.e),
+        "definition": str(setup.definition_file),
+    }
+    then = [
+        f"Give that file to {names}. Each trustee reviews it and sends you a file back:",
+        f"  quorate trustee accept {setup.definition_file.name}",
+        f"Put these beside {file}, and then: {next_step('collect', file)}",
+    ]
+    if _relay_files(settings, file, mail=True):
+        then = [f"{names} can now accept it. Next: {next_step('trustees', file)} --watch"]
+    console.print_result(
+        document,
+        f"{'frozen' if is_new else 'already frozen'}: {setup.definition_file}",
+        f"  fingerprint  {format_fingerprint(definition.e)}",
+        *then,
+        as_json=settings.json,
+    )
+
+
+@with_settings
+def thaw(settings: Settings, file: FileArgument, yes: YesOption = False) -> None:
+    """Unfreeze the roll, and abandon an election that is not announced yet.
+
+    For the registrar. Use it to change the roll or the election after `freeze`. All trustees must
+    then make new keys.
+
+    Example: quorate election thaw board.toml
+    """
+    setup = SetupFolder(file)
+    draft = require_draft(setup)
+    confirm("Unfreeze the roll? All trustees will have to make new keys.", yes=yes)
+    with settings.client() as client, interrupt_hint(["log", *settings.flags()]):
+        outcome = require_done(client.unfreeze_roll(draft.election_id))
+    setup.clear()
+    _relay_files(settings, file)  # this ends the links
+    document = {"election": draft.title, "outcome": outcome}
+    message = f"the roll is unfrozen; to start again: {next_step('draft', file)}"
+    console.print_result(document, message, as_json=settings.json)
+
+
+def _freeze(
+    settings: Settings, client: Client, setup: SetupFolder, written: WrittenElection, *, yes: bool
+) -> Definition:
+    """Freeze the current roll, and return the matching definition."""
+    definition = define(client, setup, written)
+    console.print_preview(*sealed_definition_lines(definition, frozen=False), as_json=settings.json)
+    print_warnings(draft_warnings(client, written))
+    confirm("Freeze the roll until this election is over?", yes=yes)
+    with interrupt_hint(["log", *settings.flags()]):
+        definition, act = freeze_roll(client, setup, written, definition)
+    require_done(act)
+    return definition
+
+
+def _is_held(file: Path) -> bool:
+    """Return whether a file is that of an election whose key the officer holds."""
+    try:
+        terms = read_election_file(file).sealed
+    except LocalError:
+        return False
+    return terms is not None and bool(terms.key_holder)
+
+
+def _check_name(client: Client, name: str) -> None:
+    """Refuse a name that is taken, before the trustees start work."""
+    if election_or_empty(client, name).name:
+        raise rejected("NAME_TAKEN")
+
+
+def _key_instructions(setup: SetupFolder, missing: list[str]) -> Iterator[str]:
+    if missing:
+        draft = setup.draft_file
+        yield f"The keys of {join_names(missing)} are missing."
+        yield f"Give them {draft.name}. Each trustee makes a key and sends you a file back:"
+        yield f"  quorate trustee new {draft.name}"
+        yield f"Put these beside {setup.file}, and then: {next_step('freeze', setup.file)}"
+    else:
+        yield f"All trustees' keys are here. Next: {next_step('freeze', setup.file)}"
+
+
+@with_settings
+def collect(settings: Settings, file: FileArgument) -> None:
+    """Collect the trustees' acceptances into one file for them to check.
+
+    Example: quorate election collect board.toml
+    """
+    setup = SetupFolder(file)
+    definition = require_definition(setup)
+    found = setup.accepts(definition)
+    missing = _missing_trustees(definition, {each.trustee for each in found})
+    if missing:
+        raise NotDone(
+            f"{join_names(missing)} did not accept yet, or the file is not beside {file}: "
+            f"quorate trustee accept {setup.definition_file.name}"
+        )
+    is_new = setup.put_accepts(definition, found)
+    document = {
+        "election": definition.title,
+        "outcome": "DONE" if is_new else "UNCHANGED",
+        "accepts": str(setup.accepts_file),
+    }
+    names = join_names([trustee.name for trustee in definition.trustees])
+    console.print_result(
+        document,
+        f"all have accepted: {setup.accepts_file}",
+        f"Give that file to {names}.",
+        "Each checks it, and gives you a file back:",
+        f"  quorate trustee check {setup.accepts_file.name}",
+        f"Put these beside {file}, and then: {next_step('announce', file)}",
+        as_json=settings.json,
+    )
+
+
+def announce_sealed(settings: Settings, file: Path, *, yes: bool) -> None:
+    """Announce the election, and wait until a majority of the nodes has signed it."""
+    setup, is_relayed = SetupFolder(file), _relay_files(settings, file)
+    definition = require_definition(setup)
+    found = setup.accepts(definition)
+    checked = setup.checked(definition, found)
+    missing = _missing_trustees(definition, {each.by for each in checked})
+    if missing and is_relayed:
+        raise NotDone(f"{join_names(missing)} did not check yet: {next_step('trustees', file)}")
+    if missing or len(found) < len(definition.trustees):
+        raise NotDone(
+            f"{join_names(missing)} did not check the acceptances yet, or the file is not beside "
+            f"{file}: quorate trustee check {setup.accepts_file.name}"
+        )
+    console.print_preview(*sealed_definition_lines(definition), as_json=settings.json)
+    warnings = receipt_key_warnings(settings, definition)
+    console.warn(*warnings)
+    confirm(f"Announce {definition.title}? It can't be changed afterwards.", yes=yes)
+    with settings.client() as client, interrupt_hint(["election", "list", *settings.flags()]):
+        outcome = require_done(client.announce_sealed(definition, found, checked))
+        stage = await_signatures(client, definition)
+    document = {
+        "election": definition.title,
+        "outcome": outcome,
+        "e": format_fingerprint(definition.e),
+        "stage": stage.name,
+        "warnings": warnings,
+    }
+    ready = "a majority of the nodes has signed it: send the letters. Each must show:"
+    if stage == SealedStage.ANNOUNCED:
+        ready = (
+            "do not send the letters until a majority of the nodes has signed it. Each must show:"
+        )
+    console.print_result(
+        document,
+        f"announced: {definition.title}",
+        ready,
+        f"  fingerprint  {format_fingerprint(definition.e)}",
+        as_json=settings.json,
+    )
+
+
+def receipt_key_warnings(settings: Settings, definition: Definition) -> list[str]:
+    """Return a warning for receipt keys that are gone, or that a lost disk would take with it."""
+    with settings.client() as client:
+        members = client.cluster_status().nodes
+    if not any(member.receipt_key for member in members):
+        return ["the nodes' receipt keys were not checked: only officers can see them"]
+    nodes = SigningNodes.of(definition, members)
+    warnings = [nodes.summary] if nodes.key_missing or nodes.unknown else []
+    if nodes.not_exported:
+        loss = f"fewer than {nodes.needed} nodes keep their keys"
+        if nodes.needed == 1:
+            loss = "that key is lost"
+        warnings.append(
+            f"no export of the receipt key is recorded for {', '.join(nodes.not_exported)}. If"
+            f" {loss}, this election cannot be finished."
+            " Ask the operator to run `quorate node export-receipt-key` for each"
+        )
+    return warnings
+
+
+def _missing_trustees(definition: Definition, numbers: set[int]) -> list[str]:
+    return [of.name for number, of in enumerate(definition.trustees, 1) if number not in numbers]
+
+
+@with_settings
+def page(settings: Settings, name: NameArgument, page_hash: HashOption = None) -> None:
+    """Sign the hash of a sealed election's voting page.
+
+    For the registrar. Needed if the page was not known at `freeze`, or has changed with an upgrade.
+    The latest signed hash applies, and the record lists all of them.
+
+    Example: quorate election page "Board 2030"
+    """
+    signed = read_hash(page_hash) or hash_of(installed_manifest())
+    with settings.client() as client:
+        definition = sealed_election(client, name).definition
+        fields = {"election": to_base64(definition.e), "hash": to_base64(signed)}
+        before = [to_base64(definition.page), *_signed_before(client, fields["election"])]
+        outcome = "UNCHANGED"
+        if before[-1] != fields["hash"]:
+            # The same page may come back after another one: that is a new action. The command
+            # repeated is not.
+            history = "\0".join([fields["election"], *before, fields["hash"]])
+            act_id = sha256(history.encode()).digest()[:ID_BYTES]
+            with interrupt_hint(settings.election_command("status", name)):
+                outcome = require_done(client.submit_action("page", fields, act_id=act_id))
+    document = {"election": name, "outcome": outcome, "hash": signed.hex()}
+    message = (
+        f"{'signed' if outcome == 'DONE' else 'unchanged'}: the page of {name} is {signed.hex()}"
+    )
+    console.print_result(document, message, as_json=settings.json)
+
+
+def _signed_before(client: Client, e: str) -> list[str]:
+    """Return the hashes that officers have signed for an election, the oldest first."""
+    actions = client.read_audit_log().actions
+    about = [a.object for a in actions if a.what == "page" and a.object.get("election") == e]
+    return [str(each["hash"]) for each in about]
+
+
+SECOND_US = 1_000_000
+
+
+@with_settings
+def status(
+    settings: Settings,
+    name: Annotated[
+        str,
+        name_argument(
+            "NAME|FILE.toml", "The election's name or, before it is announced, its file."
+        ),
+    ],
+) -> None:
+    """Show a sealed election's progress and the next step.
+
+    Example: quorate election status board.toml
+    """
+    if not name.endswith(".toml"):
+        _show_announced(settings, name)
+        return
+    setup = SetupFolder(file_name(name))
+    _relay_files(settings, setup.file)
+    definition = setup.definition()
+    if definition is not None:
+        with settings.client() as client:
+            is_there = election_or_empty(client, definition.title).sealed == definition.e
+        if is_there:
+            _show_announced(settings, definition.title)
+            return
+    step, missing, following = _setup_progress(setup)
+    if _is_held(setup.file) and following != next_step("thaw", setup.file):
+        step, missing, following = "not announced yet", [], next_step("announce", setup.file)
+    lines = [f"{name}: {_STAGE_TEXTS.get(step, step)}"]
+    if missing:
+        lines.append(f"missing: {join_names(missing)}")
+    lines.append(f"next: {following}")
+    # Programs get the released values.
+    following = following.replace("quorate election collect", "quorate election accepts", 1)
+    document = {"file": name, "stage": step, "missing": missing, "next": following}
+    console.print_result(document, *lines, as_json=settings.json)
+
+
+def _setup_progress(setup: SetupFolder) -> tuple[str, list[str], str]:
+    """Return the current stage, the trustees whose files are missing, and the next command."""
+    file = setup.file
+    if not file.exists():
+        raise LocalError(f"{file}: no such file")
+    step, missing = setup_status(setup, datetime.now(UTC))
+    match step:
+        case Step.DRAFT:
+            return "not drafted yet", missing, next_step("draft", file)
+        case Step.KEYS:
+            making = f"quorate trustee new {setup.draft_file.name} (each of them)"
+            return "waits for the trustees' keys", missing, making
+        case Step.FREEZE:
+            return "all trustees' keys are here", missing, next_step("freeze", file)
+        case Step.THAW:
+            passed = "its end has passed before it was announced"
+            return passed, missing, next_step("thaw", file)
+        case Step.ACCEPT:
+            accepting = f"quorate trustee accept {setup.definition_file.name} (each of them)"
+            return _FROZEN, missing, accepting
+        case Step.COLLECT:
+            return "all trustees have accepted", missing, next_step("accepts", file)
+        case Step.CHECK:
+            checking = f"quorate trustee check {setup.accepts_file.name} (each of them)"
+            return "waits for the trustees to check", missing, checking
+        case Step.ANNOUNCE:
+            return "all trustees have checked", missing, next_step("announce", file)
+
+
+def _show_announced(settings: Settings, name: str) -> None:
+    with settings.client() as client:
+        election = sealed_election(client, name)
+        now = client.cluster_clock()
+    response = election.response
+    document = {
+        "election": name,
+        "e": election.fingerprint,
+        "stage": election.stage.name,
+        "end_time": format_iso(election.ends),
+        "waits_for": response.waits_for,
+        "may_open": format_iso(from_microseconds(response.may_open_us))
+        if response.may_open_us
+        else None,
+        "overdue": format_iso(from_microseconds(response.overdue_us))
+        if response.overdue_us
+        else None,
+        "voted": response.voted,
+        "annulled_because": response.annulled_because,
+    }
+    if settings.json:
+        console.print_json(document)
+    else:
+        console.print_table(("", ""), list(_rows(settings, name, election, now)), header=False)
+
+
+def _rows(
+    settings: Settings, name: str, election: SealedElection, now: datetime
+) -> Iterator[tuple[str, str]]:
+    response, stage, d = election.response, election.stage, election.definition
+    yield "election", name
+    yield "fingerprint", election.fingerprint
+    yield "state", _STAGES.get(stage, stage.name.lower())
+    yield "end", format_time(election.ends)
+    yield "trustees", ", ".join(trustee.name for trustee in d.trustees)
+    if response.voted:
+        yield "voted", f"{response.voted:,} of {sum(each.holders for each in d.classes):,}"
+    if response.annulled_because:
+        yield "reason", response.annulled_because
+    if response.waits_for:
+        yield "turn", f"{response.waits_for} has to open the ballots"
+        if response.may_open_us > now.astimezone(UTC).timestamp() * SECOND_US:
+            yield "from", format_time(from_microseconds(response.may_open_us))
+        yield "until", format_time(from_microseconds(response.overdue_us))
+    command = _NEXT_COMMANDS.get(stage, ("record", "fetch"))
+    if d.key_holder and stage in {SealedStage.OPENING, SealedStage.COUNTED}:
+        command = ("election", "open")
+    to_run = command_line("quorate", *command, *with_names(settings.flags(), name))
+    yield "next", _NEXT_STEPS.get(stage, to_run)
+    if stage == SealedStage.OPENING and not d.key_holder:
+        yield "then", "quorate election hand-in FILE, with the file that the trustee sends back"
+
+
+_FROZEN = "the roll stands still; waits for the trustees to accept"  # a JSON value
+_STAGE_TEXTS = {_FROZEN: "the roll is frozen; waits for the trustees to accept"}
+_STAGES = {
+    SealedStage.ANNOUNCED: "announced; the nodes have yet to sign it, so nobody can vote",
+    SealedStage.READY: "announced, and not open yet",
+    SealedStage.OPEN: "open",
+    SealedStage.CLOSED: "closed; the nodes are agreeing on the list of ballots",
+    SealedStage.OPENING: "closed; the trustees open the ballots",
+    SealedStage.COUNTED: "counted, and not published",
+    SealedStage.PROVISIONAL: "published; open to complaints",
+    SealedStage.FINAL: "final",
+    SealedStage.ANNULLED: "annulled",
+}
+
+
+_WAIT = "wait a moment for the nodes; if nothing changes, see `quorate status`"
+_VOTE = "voters cast their ballots; the fingerprint is on their letters"
+_NEXT_STEPS = {
+    SealedStage.ANNOUNCED: _WAIT,
+    SealedStage.READY: _VOTE,
+    SealedStage.OPEN: _VOTE,
+    SealedStage.CLOSED: _WAIT,
+}
+_NEXT_COMMANDS = {
+    SealedStage.COUNTED: ("election", "publish"),
+    SealedStage.PROVISIONAL: ("election", "confirm"),
+}

@@ -1,0 +1,244 @@
+"""`quorate letters`: write voters' letters from the codes file."""
+
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from dataclasses import replace
+from enum import StrEnum
+from pathlib import Path
+from typing import Annotated
+from zoneinfo import ZoneInfo
+
+import typer
+
+from quorate_cli.options.common import (
+    Settings,
+    file_argument,
+    file_name,
+    file_option,
+    name_option,
+    with_settings,
+)
+from quorate_cli.options.locale import Language, check_zone
+from quorate_cli.options.mail_account import as_option_error
+from quorate_cli.options.prompts import read_text
+from quorate_cli.output import console
+from quorate_cli.output.progress import count_progress
+from quorate_cli.output.roll import print_skipped
+from quorate_client import LocalError
+from quorate_office.letters.mailing import (
+    FILES,
+    LetterElection,
+    Mailing,
+    Recipients,
+    check_against_roll,
+    election_from_cluster,
+    election_from_file,
+    in_groups,
+    parse_root_url,
+)
+from quorate_office.letters.render import (
+    MAX_OWN_LINES,
+    fits_letter,
+    write_folder,
+    write_pages,
+    write_table,
+)
+from quorate_office.mail import Kind, Mailer, Words
+from quorate_office.organisation import Organisation
+from quorate_office.roll.credentials import CodeList, Letter
+from quorate_proto.signing.confusables import spellings
+
+PAGE = 1000
+
+
+class Paper(StrEnum):
+    """The paper size."""
+
+    A4 = "a4"
+    LETTER = "letter"
+
+
+@with_settings
+def letters(  # noqa: PLR0913 - what letters differ in
+    settings: Settings,
+    *,
+    codes: Annotated[
+        Path, file_argument("CODES.csv", "The codes file from `quorate roll import --codes`.")
+    ],
+    organisation: Annotated[
+        str | None, name_option("--from", "TEXT", "The sender, such as your club's name.")
+    ] = None,
+    contact: Annotated[
+        str | None,
+        name_option("--contact", "TEXT", "Who voters can ask for help: a name and a phone number."),
+    ] = None,
+    site: Annotated[
+        list[str] | None,
+        typer.Option(
+            "--site",
+            metavar="URL",
+            help="Address of the voting site. Repeat it if there are several.",
+        ),
+    ] = None,
+    election: Annotated[
+        str | None,
+        typer.Option(
+            "--election",
+            metavar="NAME",
+            help="The election's name, FILE.toml or FILE.definition.json. Without it, the "
+            "letters are for all future elections.",
+        ),
+    ] = None,
+    only: Annotated[
+        list[str] | None,
+        typer.Option("--only", metavar="VOTER", help="Write only this voter's letter. Repeatable."),
+    ] = None,
+    not_mailed: Annotated[
+        bool,
+        typer.Option(
+            "--not-mailed", help="Only for voters without an e-mail address, or whose mail failed."
+        ),
+    ] = False,
+    text_from: Annotated[
+        Path | None,
+        file_option("--text-from", "A file with your own words. Default: those of the e-mail."),
+    ] = None,
+    language: Annotated[
+        Language | None, typer.Option("--language", help="Language of the letters.")
+    ] = None,
+    paper: Annotated[Paper, typer.Option("--paper", help="Paper size.")] = Paper.A4,
+    zone: Annotated[
+        str | None,
+        typer.Option(
+            "--zone",
+            metavar="NAME",
+            callback=check_zone,
+            help="Time zone for times in the letters, such as Europe/Berlin.",
+        ),
+    ] = None,
+    split: Annotated[
+        int | None,
+        typer.Option("--split", metavar="N", min=1, help="Put at most N letters in each file."),
+    ] = None,
+    folder: Annotated[
+        Path | None,
+        file_option(
+            "-o --output",
+            "A new or empty folder for the letters. Default: named after the codes file.",
+            "FOLDER",
+        ),
+    ] = None,
+) -> None:
+    """Write voters' letters, ready to print or mail-merge.
+
+    For the registrar. Each letter has instructions and the voter's code, also as a QR code. If the
+    election is already announced, only voters who are eligible now get a letter. Keep the folder as
+    secret as the codes file, and delete it once the letters are sent. The sender, contact, site,
+    language and time zone default to those of `quorate organisation set`.
+
+    Example: quorate letters letters.csv --election board --from "Sailing club"
+    --contact "Ada, 030 1234567" --site https://vote.example.org
+    """
+    stored = Organisation.load(codes.parent)
+    organisation, contact = organisation or stored.name, contact or stored.contact
+    site = site or ([stored.site] if stored.site else [])
+    if not site:
+        raise typer.BadParameter("--site is missing")
+    if not codes.exists():
+        raise LocalError(f"{codes}: no such file; `quorate roll import --codes {codes}` writes it")
+    everybody = CodeList(codes)
+    only = [_as_listed(everybody, name) for name in only or ()]
+    listed = [letter for letter in everybody if not only or letter.name in only]
+    ballot, found = _ballot_and_recipients(settings, election, listed)
+    mailer, name = Mailer(codes.parent, stored), None if ballot is None else ballot.name
+    if not_mailed:
+        found = replace(found, letters=mailer.unreachable(name, found.letters))
+    with as_option_error():
+        words = Words(text=read_text(text_from)) if text_from else None
+    if not found.letters:
+        print_skipped("letter", found.others, only)
+        raise LocalError(f"{codes}: nobody on this list gets a letter; nothing was written")
+    occasion = Mailing(
+        organisation=organisation,
+        contact=contact,
+        sites=tuple(map(parse_root_url, site)),
+        zone=stored.zone if zone is None else ZoneInfo(zone),
+        ballot=ballot,
+        text=(words or mailer.words(name or "", Kind.INVITATION)).text,
+    )
+    if not fits_letter(occasion.text):
+        console.warn(
+            f"your own words have more than {MAX_OWN_LINES} printed lines, and are left out; "
+            "give shorter ones with --text-from"
+        )
+    target = folder or codes.with_suffix("")
+    with count_progress("letters", len(found.letters), shown=not settings.json) as progress:
+        parts = _parts(found.letters, split or len(found.letters), progress)
+        files = {
+            name: write_pages(
+                occasion, part, language=language or stored.language, paper=paper.value
+            )
+            for name, part in parts.items()
+        }
+        write_folder(target, {**files, "merge.csv": write_table(occasion, found.letters)})
+    print_skipped("letter", found.others, only)
+    e = "" if ballot is None else ballot.e
+    document = {
+        "folder": str(target),
+        "files": [*files, "merge.csv"],
+        "letters": len(found.letters),
+        "e": e,
+    }
+    console.print_result(
+        document,
+        f"written: {target}, {len(found.letters):,} letters; keep them secret, since anyone can "
+        "vote with them",
+        *([f"  fingerprint  {e}"] if e else []),
+        f"Open {next(iter(files))} in a browser, and print it on one side of the paper",
+        as_json=settings.json,
+    )
+
+
+def _as_listed(listed: CodeList, typed: str) -> str:
+    """Return a voter's name as it is on the list."""
+    for name in spellings(typed):
+        if listed.get(name) is not None:
+            return name
+    raise LocalError(f"{typed!r} is not on the list {listed.path}")
+
+
+def _ballot_and_recipients(
+    settings: Settings, election: str | None, listed: list[Letter]
+) -> tuple[LetterElection | None, Recipients]:
+    """Return the election's ballot, and the voters who get a letter."""
+    if election is None:
+        return None, Recipients(listed)
+    if election.endswith(FILES):
+        ballot = election_from_file(file_name(election))
+        return ballot, Recipients(in_groups(listed, ballot.groups))
+    with settings.client() as client:
+        ballot, is_known = election_from_cluster(client, election)
+        roll = client.list_voters(page_size=PAGE)
+        cluster = client.get_roll_head().cluster
+    if not is_known:
+        console.print_note(
+            f"fingerprint  {ballot.e}: compare it with the one that `quorate election announce` "
+            "showed"
+        )
+    return ballot, check_against_roll(listed, roll, cluster, ballot.groups)
+
+
+def _parts(
+    letters: Sequence[Letter], most: int, progress: Callable[[int], None]
+) -> Mapping[str, Iterable[Letter]]:
+    """Return each file's letters by file name. Iterating over them reports progress."""
+
+    def taken(first: int) -> Iterator[Letter]:
+        for number, letter in enumerate(letters[first : first + most], first + 1):
+            yield letter
+            progress(number)
+
+    begins = range(0, len(letters), most)
+    if len(begins) == 1:
+        return {"letters.html": taken(0)}
+    digits = len(str(len(begins)))
+    return {f"letters-{at:0{digits}}.html": taken(first) for at, first in enumerate(begins, 1)}

@@ -1,0 +1,419 @@
+"""`quorate mail`: e-mail to voters, from the registrar's machine."""
+
+from collections import Counter
+from collections.abc import Mapping
+from dataclasses import replace
+from datetime import UTC, datetime
+from pathlib import Path
+from typing import Annotated
+
+import typer
+
+from quorate_cli.options.common import (
+    Settings,
+    check_name,
+    file_option,
+    name_argument,
+    with_settings,
+)
+from quorate_cli.options.mailer import MailOptions, with_mail_options
+from quorate_cli.options.prompts import YesOption, confirm, read_text
+from quorate_cli.output import console, mail
+from quorate_cli.output.outcomes import CommandInterrupted
+from quorate_cli.output.progress import count_progress
+from quorate_cli.output.roll import print_skipped
+from quorate_cli.output.times import format_iso, format_time
+from quorate_client import LocalError, NotDone, Unknown
+from quorate_client.validation import parse_time
+from quorate_common.address import is_local_url
+from quorate_office.mail import FAILED, Ending, Kind, Mailer, Plan, Report, Request, State, Words
+from quorate_office.mail.planning import REMINDER_GAP_S
+from quorate_office.roll.credentials import CodeList
+
+_MAX_FAILURES_LISTED = 10
+
+app = typer.Typer(help="E-mail invitations, reminders and results to voters.")
+
+Election = Annotated[str, name_argument("ELECTION", "The election's name.")]
+Subject = Annotated[
+    str | None,
+    typer.Option("--subject", metavar="TEXT", help="Your own subject. It is remembered."),
+]
+TextFrom = Annotated[
+    Path | None,
+    file_option("--text-from", "A file with your own words, as plain text. They are remembered."),
+]
+DryRun = Annotated[
+    bool, typer.Option("--dry-run", help="Show the mail and how long it takes. Send nothing.")
+]
+Wait = Annotated[
+    bool, typer.Option("--wait", help="At the daily limit, wait and go on instead of ending.")
+]
+Again = Annotated[bool, typer.Option("--again", help="Also to those who have had this mail.")]
+
+
+def _add_sending_command(name: str, kind: Kind, description: str) -> None:
+    """Add one of the commands that differ only in the kind of mail."""
+    may_renew = kind in {Kind.NOTICE, Kind.INVITATION}
+    fresh_codes_option = typer.Option(
+        "--fresh-codes",
+        help="First give the voters new codes, so that those in older mail stop working.",
+        hidden=not may_renew,
+    )
+
+    def command(  # noqa: PLR0913 - its options
+        settings: Settings,
+        options: MailOptions,
+        election: Election,
+        *,
+        subject: Subject = None,
+        text_from: TextFrom = None,
+        dry_run: DryRun = False,
+        again: Again = False,
+        fresh_codes: Annotated[bool, fresh_codes_option] = False,
+        wait: Wait = False,
+        yes: YesOption = False,
+    ) -> None:
+        if fresh_codes and not may_renew:
+            raise typer.BadParameter("only `invite` and `notice` take --fresh-codes")
+        mailer = options.mailer(may_ask=not dry_run)
+        words = _words(mailer.words(election, kind), subject, text_from)
+        request = Request(election, kind, again=again, words=words, fresh_codes=fresh_codes)
+        _send(settings, mailer, request, dry_run=dry_run, wait=wait, yes=yes)
+
+    command.__doc__ = description
+    app.command(name)(with_mail_options(command))
+
+
+_add_sending_command(
+    "invite",
+    Kind.INVITATION,
+    """Send each voter their link and code.
+
+    For the registrar. You can stop it at any time and run it again: it writes only to voters who
+    have not had the mail, or who have a new address or code. The defaults of the options come from
+    `quorate organisation set`.
+
+    Example: quorate mail invite board --codes letters.csv --smtp smtp://127.0.0.1:2525
+    --from vote@example.org --url https://vote.example.org
+    """,
+)
+_add_sending_command(
+    "remind",
+    Kind.REMINDER,
+    f"""Remind those who have not voted. In a sealed election, remind everybody.
+
+    For the registrar. If the last reminder is unfinished or less than {REMINDER_GAP_S // 3600}
+    hours old, this continues it and writes to nobody twice.
+
+    Example: quorate mail remind board
+    """,
+)
+_add_sending_command(
+    "results",
+    Kind.RESULTS,
+    """Send the published result to the election's voters.
+
+    For the registrar.
+
+    Example: quorate mail results board
+    """,
+)
+_add_sending_command(
+    "notice",
+    Kind.NOTICE,
+    """Announce an election without a code, to find bad addresses early.
+
+    For the registrar. ELECTION may also be a draft or FILE.toml. Send it before you freeze a sealed
+    election, because only a few codes can be replaced afterwards.
+
+    Example: quorate mail notice board.toml
+    """,
+)
+
+
+@app.command()
+@with_mail_options
+def resend(  # noqa: PLR0913 - its options
+    settings: Settings,
+    options: MailOptions,
+    election: Election,
+    voters: Annotated[
+        list[str] | None,
+        typer.Argument(
+            metavar="[VOTER]...",
+            help="Names or addresses. Default: all whose invitation has failed or is unsent.",
+        ),
+    ] = None,
+    *,
+    dry_run: DryRun = False,
+    yes: YesOption = False,
+) -> None:
+    """Send voters their invitation again, with the same code.
+
+    For the registrar.
+
+    Example: quorate mail resend board "Ada Lovelace"
+    """
+    mailer = options.mailer(may_ask=not dry_run)
+    codes = CodeList(options.codes_file)
+    chosen = [_login_id(codes, check_name(voter)) for voter in voters or ()]
+    request = Request(election, resend=chosen, resend_failed=not chosen)
+    _send(settings, mailer, request, dry_run=dry_run, wait=False, yes=yes)
+
+
+@app.command("test")
+@with_mail_options
+def send_test(  # noqa: PLR0913 - its options
+    settings: Settings,
+    options: MailOptions,
+    election: Annotated[
+        str | None, name_argument("[ELECTION]", "Send this election's mail, with a sample code.")
+    ] = None,
+    *,
+    to: Annotated[
+        str | None,
+        typer.Option("--to", metavar="ADDRESS", help="Where to send it. Default: the sender."),
+    ] = None,
+    kind: Annotated[Kind, typer.Option("--kind", help="Which mail.")] = Kind.INVITATION,
+    subject: Subject = None,
+    text_from: TextFrom = None,
+) -> None:
+    """Send one mail to yourself, to try the account or to see what voters get.
+
+    Example: quorate mail test board --to ada@example.org
+    """
+    mailer, plan = options.mailer(), None
+    if election is not None:
+        words = _words(mailer.words(election, kind), subject, text_from)
+        with settings.client() as client:
+            plan = mailer.plan(client, Request(election, kind, words=words))
+        if words is not None:
+            mailer.set_words(plan.audience.election.name, kind, words)
+    address = mailer.send_test(to or "", plan)
+    line = f"sent: a test mail to {address}"
+    if plan is not None and plan.is_practice:
+        line = f"kept: a test mail in {mailer.outbox(plan.audience.election.name).folder}"
+    console.print_result({"to": address}, line, as_json=settings.json)
+
+
+@app.command()
+@with_mail_options
+def status(
+    settings: Settings,
+    options: MailOptions,
+    election: Annotated[
+        str | None, name_argument("[ELECTION]", "The election's name. Default: all.")
+    ] = None,
+    *,
+    everybody: Annotated[
+        bool, typer.Option("--all", help="List every voter, not only those with a problem.")
+    ] = False,
+) -> None:
+    """Read new bounces, and show the state of each voter's mail.
+
+    "Sent" means that your mail server has taken it. This needs no cluster.
+
+    Example: quorate mail status board
+    """
+    mailer = options.mailer(may_ask=options.bounces is not None)
+    try:
+        mailer.read_bounces()
+    except LocalError as error:
+        if options.bounces is not None:
+            raise
+        console.warn(str(error))
+    batches = [(batch, mailer.deliveries(batch.id)) for batch in mailer.batches(election)]
+    if settings.json:
+        console.print_json({"mails": [mail.batch_json(*each) for each in batches]})
+        return
+    if not batches:
+        console.print_line(f"no mail has been sent with {options.codes_file}")
+    for batch, deliveries in batches:
+        begun = format_time(datetime.fromtimestamp(batch.created, UTC))
+        console.print_line(
+            f"{batch.election}: {batch.kind} of {begun}: {mail.counts_line(batch.counts)}"
+        )
+        rows = [
+            (f"  {each.name}", each.address, mail.state_name(each.state), each.reply)
+            for each in deliveries
+            if everybody or each.state not in {State.SENT, State.WAITING}
+        ]
+        console.print_table(("voter", "address", "state", "reply"), rows, header=False)
+
+
+@app.command()
+@with_mail_options
+def schedule(  # noqa: PLR0913 - its options
+    settings: Settings,
+    options: MailOptions,
+    election: Election,
+    *,
+    at: Annotated[
+        list[str] | None,
+        typer.Option(
+            "--at", metavar="TIME", help="Add a reminder, such as 2030-01-30T09:00Z. Repeatable."
+        ),
+    ] = None,
+    clear: Annotated[bool, typer.Option("--clear", help="Remove the scheduled ones.")] = False,
+    run: Annotated[
+        bool, typer.Option("--run", help="Send the reminder if one is due, as the desk would.")
+    ] = False,
+) -> None:
+    """Show or change an election's scheduled reminders, which the desk sends while it runs.
+
+    Example: quorate mail schedule board --at 2030-01-30T09:00+01:00
+    """
+    mailer = options.mailer(may_ask=run)
+    if at or clear:
+        times = [*(() if clear else mailer.reminders(election)), *map(_future_time, at or ())]
+        if at:
+            with settings.client() as client:
+                ends = client.get_election(election).end_time.ToDatetime(UTC)
+            if max(times) >= ends:
+                raise typer.BadParameter(f"voting ends at {format_time(ends)}", param_hint="--at")
+        mailer.set_reminders(election, set(times))
+    if run:
+        with settings.client() as client:
+            due = [each for each in mailer.due_reminders(client) if each.election == election]
+        if due:
+            _send(settings, mailer, due[0], dry_run=False, wait=False, yes=True)
+            return
+    times = mailer.reminders(election)
+    lines = [f"reminder: {format_time(each)}" for each in times] or ["no reminder is scheduled"]
+    document = {"election": election, "reminders": list(map(format_iso, times))}
+    console.print_result(document, *lines, as_json=settings.json)
+
+
+@app.command()
+@with_settings
+def forget(
+    settings: Settings,
+    election: Election,
+    *,
+    codes: Annotated[
+        Path | None, file_option("--codes", "The codes file, beside the queue.", "FILE.csv")
+    ] = None,
+    yes: YesOption = False,
+) -> None:
+    """Erase an election's mail from the queue: addresses, states, words and schedule.
+
+    Example: quorate mail forget board
+    """
+    confirm(f"Erase the record of who has had mail about {election}?", yes=yes)
+    MailOptions(codes).mailer(may_ask=False).forget(election)
+    document = {"election": election}
+    console.print_result(document, f"erased: the mail of {election}", as_json=settings.json)
+
+
+def _send(  # noqa: PLR0913 - the options
+    settings: Settings, mailer: Mailer, request: Request, *, dry_run: bool, wait: bool, yes: bool
+) -> None:
+    """Show the plan, ask, send and report."""
+    with settings.client() as client:
+        plan = mailer.plan(client, request)
+        _warn(mailer, plan)
+        document: dict[str, object] = {
+            "election": plan.audience.election.name,
+            "kind": request.kind.value,
+            "planned": len(plan.pending),
+            "estimate_s": round(plan.estimate_s),
+            "voted": plan.audience.voted,
+        }
+        preview = [f"Subject: {plan.preview.subject}", "", *plan.preview.text.splitlines(), ""]
+        if dry_run:
+            document |= {"counts": mail.counts_json(plan.counts), "preview": plan.preview._asdict()}
+            lines = *preview, *mail.plan_lines(plan, request.kind)
+            console.print_result(document, *lines, as_json=settings.json)
+            return
+        mailer.check_account(plan)
+        if plan.pending or plan.renews_codes:
+            console.print_note(*([] if yes else preview), *mail.plan_lines(plan, request.kind))
+            confirm("Send?", yes=yes)
+        try:
+            with count_progress("mails", len(plan.pending), shown=not settings.json) as show:
+                report = mailer.send(
+                    client, request, wait=wait, progress=lambda now: show(now.sent + now.refused)
+                )
+        except KeyboardInterrupt:
+            raise CommandInterrupted("interrupted; run this again to send the rest") from None
+    _report(mailer, plan, report, document, as_json=settings.json)
+
+
+def _warn(mailer: Mailer, plan: Plan) -> None:
+    print_skipped("mail", plan.audience.skipped)
+    if not plan.audience.is_verified:
+        console.print_note(
+            f"fingerprint  {plan.audience.election.e}: compare it with the one that `quorate "
+            "election announce` showed"
+        )
+    if plan.ends_too_late:
+        console.warn("at this rate and daily limit, voting ends before the last mail is sent")
+    if is_local_url(mailer.organisation.site) and not plan.is_practice:
+        console.warn(f"the links lead to {mailer.organisation.site}, which only this machine opens")
+
+
+def _report(
+    mailer: Mailer, plan: Plan, report: Report, document: Mapping[str, object], *, as_json: bool
+) -> None:
+    """Print what a run did. Exits with status 4 or 5 if mail is left."""
+    deliveries, progress = mailer.deliveries(report.batch), report.progress
+    counts, name = Counter(each.state for each in deliveries), plan.audience.election.name
+    done = f"kept in {mailer.outbox(name).folder}" if plan.is_practice else "sent"
+    lines = [f"{done}: {mail.count_of(progress.sent, 'mail')}; in all {mail.counts_line(counts)}"]
+    if not plan.pending and counts[State.SENT]:
+        lines.append("nobody is waiting for this mail; --again sends it to everybody once more")
+    failed = [each for each in deliveries if each.state in FAILED][:_MAX_FAILURES_LISTED]
+    lines += [f"  {each.state}: {each.name} <{each.address}>: {each.reply}" for each in failed]
+    if (failed or counts[State.NO_ADDRESS]) and document["kind"] == Kind.INVITATION:
+        words = ("quorate", "letters", str(mailer.codes), "--election", name, "--not-mailed")
+        lines.append(f"Print letters for those without mail: {console.command_line(*words)}")
+    result = {
+        **document,
+        "ending": report.ending.value,
+        "sent": progress.sent,
+        "refused": progress.refused,
+        "left": progress.left,
+        "counts": mail.counts_json(counts),
+    }
+    if report.ending == Ending.DONE:
+        console.print_result(result, *lines, as_json=as_json)
+        return
+    error, outcome = (Unknown, "indefinite") if counts[State.UNKNOWN] else (NotDone, "definite")
+    message = mail.ending_line(report)
+    result["error"] = {"code": error.code, "message": message, "outcome": outcome}
+    console.print_result(result, *lines, as_json=as_json)
+    if not as_json:
+        console.print_error(f"error: {message}")
+    raise typer.Exit(error.exit_code)
+
+
+def _words(stored: Words, subject: str | None, text_from: Path | None) -> Words | None:
+    """Return the stored words with the given ones, or None if none are given."""
+    if subject is None and text_from is None:
+        return None
+    words = stored if subject is None else replace(stored, subject=subject)
+    return words if text_from is None else replace(words, text=read_text(text_from))
+
+
+def _login_id(codes: CodeList, typed: str) -> str:
+    """Return the one voter with this login id, name or address."""
+    if codes.get(typed) is not None:
+        return typed
+    wanted = typed.casefold()
+    found = [e.name for e in codes if wanted in {e.display_name.casefold(), e.email.casefold()}]
+    if not found:
+        raise LocalError(f"{typed!r} is not on the list {codes.path}")
+    if len(found) > 1:
+        raise LocalError(f"{typed!r} fits several voters; name one of: {', '.join(found[:10])}")
+    return found[0]
+
+
+def _future_time(typed: str) -> datetime:
+    try:
+        time = parse_time(typed)
+    except ValueError as problem:
+        raise typer.BadParameter(f"{typed!r} {problem}", param_hint="--at") from None
+    if time <= datetime.now(UTC):
+        raise typer.BadParameter(f"{typed!r} has passed", param_hint="--at")
+    return time

@@ -1,1 +1,0 @@
-"""What officers do with elections, by their certificate; and what voters may do with their own."""

@@ -1,1 +1,0 @@
-"""What operators type: clusters, their nodes, and what they withstand."""

@@ -1,0 +1,134 @@
+"""`quorate organisation`: the settings that letters, mail and the desk share."""
+
+from dataclasses import asdict
+from pathlib import Path
+from typing import Annotated
+
+import typer
+
+from quorate_cli.options import mail_account as options
+from quorate_cli.options.common import JsonOption, file_option
+from quorate_cli.options.mail_account import as_option_error, with_given
+from quorate_cli.options.prompts import ask_secret, in_terminal, read_line
+from quorate_cli.output import console
+from quorate_client.files.io import read_file
+from quorate_office.mail_account import check_line
+from quorate_office.organisation import (
+    MAX_LOGO_BYTES,
+    Organisation,
+    load_password,
+    save_password,
+    store_logo,
+)
+
+app = typer.Typer(help="Set your organisation's name, voting site and mail account once.")
+
+FolderOption = Annotated[
+    Path | None,
+    file_option("--folder", "The folder with your codes file. Default: this one.", "DIR"),
+]
+
+
+@app.command()
+def show(folder: FolderOption = None, as_json: JsonOption = False) -> None:
+    """Show the organisation's settings.
+
+    Example: quorate organisation show
+    """
+    _print(folder or Path(), as_json=as_json)
+
+
+@app.command("set")
+def set_(  # noqa: PLR0913 - one for each setting
+    *,
+    name: Annotated[
+        str | None, typer.Option("--name", metavar="TEXT", help="Your organisation's name.")
+    ] = None,
+    logo: Annotated[Path | None, file_option("--logo", "An SVG, PNG, WebP or JPEG file.")] = None,
+    zone: options.ZoneOption = None,
+    language: options.LanguageOption = None,
+    contact: options.ContactOption = None,
+    url: options.UrlOption = None,
+    smtp: options.SmtpOption = None,
+    sender: options.SenderOption = None,
+    user: options.UserOption = None,
+    ask_password: Annotated[
+        bool, typer.Option("--ask-password", help="Ask for the mail password, and store it.")
+    ] = False,
+    password_from: options.PasswordFromOption = None,
+    token_command: options.TokenCommandOption = None,
+    smtp_ca: options.SmtpCaOption = None,
+    rate: options.RateOption = None,
+    daily_limit: options.DailyLimitOption = None,
+    bounces: options.BouncesOption = None,
+    folder: FolderOption = None,
+    as_json: JsonOption = False,
+) -> None:
+    """Change the settings that you name, and keep the others.
+
+    They are saved in organisation.toml, and are the defaults of `quorate mail`, `quorate letters`
+    and the desk. An empty value clears a setting. Changing the mail server's host deletes the
+    stored password.
+
+    Example: quorate organisation set --name "Sailing club" --url https://vote.example.org
+    --smtp smtp://mail.example.org --from vote@example.org --user vote --ask-password
+    """
+    folder = folder or Path()
+    stored = Organisation.load(folder)
+    account = with_given(
+        stored.mail,
+        server=smtp,
+        sender=sender,
+        user=user,
+        token_command=token_command,
+        ca=options.absolute(smtp_ca),
+        rate=rate,
+        daily_limit=daily_limit,
+        bounces=options.absolute(bounces),
+    )
+    changed = with_given(
+        stored,
+        name=name,
+        time_zone=zone,
+        language=language and language.value,
+        contact=contact,
+        site=url,
+        mail=account,
+    )
+    password = _new_password(password_from, ask=ask_password)
+    if logo is not None:
+        with as_option_error():
+            stored_as = store_logo(folder, logo.name, read_file(logo, limit=MAX_LOGO_BYTES))
+        changed = with_given(changed, logo=stored_as)
+    changed.save(folder)
+    if password is not None:
+        save_password(folder, password)
+    _print(folder, as_json=as_json)
+
+
+def _new_password(source: Path | None, *, ask: bool) -> str | None:
+    if source is not None:
+        password = read_line(source, "the mail password")
+    elif not ask:
+        return None
+    elif in_terminal():
+        password = ask_secret("mail password: ")
+    else:
+        raise typer.BadParameter("cannot ask without a terminal; use --password-from")
+    with as_option_error():
+        check_line("password_from", password)
+    return password
+
+
+def _print(folder: Path, *, as_json: bool) -> None:
+    document = asdict(Organisation.load(folder))
+    has_password = bool(load_password(folder))
+    mail = document.pop("mail")
+    shown = document | {f"mail {name}": value for name, value in mail.items()}
+    shown["mail password"] = "stored" if has_password else ""
+    rows = [(name.replace("_", " "), str(value or "-")) for name, value in shown.items()]
+    console.print_result(
+        document | {"mail": mail | {"has_password": has_password}},
+        *console.format_table(("setting", "value"), rows, header=False),
+        as_json=as_json,
+    )

@@ -1,0 +1,44 @@
+"""`quorate practice`: begin and end a practice election with sample members."""
+
+from pathlib import Path
+
+import typer
+
+from quorate_cli.options.common import Settings, with_settings
+from quorate_cli.output import console
+from quorate_office import practice
+
+app = typer.Typer(help="Try an election with sample members.", no_args_is_help=True)
+
+
+@app.command()
+@with_settings
+def begin(settings: Settings) -> None:
+    """Put five sample members on the roll, and open an election for them.
+
+    Their codes are added to letters.csv in the current folder. Their mail is never sent, and they
+    can take no part in a real election. Safe to repeat.
+
+    Example: quorate practice begin
+    """
+    with settings.client() as client:
+        name = practice.begin(client, Path.cwd())
+    console.print_result(
+        {"election": name, "group": practice.GROUP, "codes": practice.CODES_FILE},
+        f"the election {name} is open; the sample members' codes are in {practice.CODES_FILE}",
+        as_json=settings.json,
+    )
+
+
+@app.command()
+@with_settings
+def end(settings: Settings) -> None:
+    """Remove the sample members and their codes, and annul their elections.
+
+    Run it in the folder where the practice began. Real members and elections are not touched.
+
+    Example: quorate practice end
+    """
+    with settings.client() as client:
+        practice.end(client, Path.cwd())
+    console.print_result({"ended": True}, "the practice has ended", as_json=settings.json)

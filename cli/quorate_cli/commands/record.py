@@ -1,0 +1,222 @@
+"""`quorate record` and `audit`: download, witness and audit the record of a sealed election.
+
+`python -m quorate_record audit` gives the same report without the rest of Quorate.
+"""
+
+import time
+from pathlib import Path
+from typing import Annotated
+
+import typer
+
+from quorate_cli.commands.vote_sealed import find
+from quorate_cli.options.common import (
+    FingerprintOption,
+    JsonOption,
+    KeyOption,
+    NameArgument,
+    Settings,
+    file_argument,
+    file_option,
+    with_settings,
+)
+from quorate_cli.output import console
+from quorate_cli.output.ballots import file_named_after
+from quorate_cli.output.console import command_line
+from quorate_cli.output.progress import download_progress
+from quorate_client import LocalError, NotFound, SealedElection
+from quorate_client.files.io import read_file_or_pipe
+from quorate_client.keys import load_private_keys
+from quorate_client.sync import download_record
+from quorate_proto.signing.encoding import from_base64
+from quorate_record.audit import report as audit_report
+from quorate_record.audit.audit import audit
+from quorate_record.audit.audit import witness as seen
+from quorate_record.audit.report import verdict
+from quorate_record.audit.roll import MAX_LIST_BYTES
+from quorate_record.audit_request import AuditRequest, run_audit
+from quorate_record.evidence import MAX_BYTES as MAX_EVIDENCE_BYTES
+from quorate_record.formats import archive
+from quorate_record.formats.archive import MAX_BYTES as MAX_RECORD_BYTES
+from quorate_record.formats.archive import SUFFIX
+from quorate_record.formats.definition import HASH_BYTES, parse_fingerprint
+
+app = typer.Typer(help="Download or witness the public record of a sealed election.")
+
+
+@app.command()
+@with_settings
+def fetch(
+    settings: Settings,
+    name: NameArgument,
+    *,
+    target: Annotated[
+        Path | None,
+        file_option(
+            "-o --output",
+            f"Save the record in this file, replacing an older one. Default: NAME{SUFFIX}.",
+        ),
+    ] = None,
+    fingerprint: FingerprintOption = None,
+) -> None:
+    """Download a sealed election's record as one file.
+
+    Needs no login. The record is the same on every node, and grows until the election is final.
+
+    Example: quorate record fetch board
+    """
+    election = _sealed(settings, name, fingerprint)
+    path = target or file_named_after(election.definition, SUFFIX)
+    with download_progress(shown=not settings.json) as progress, settings.client() as client:
+        size = client.fetch_record(election.definition.e, path, progress=progress)
+        alike = client.compare_record(election.definition.e, path)
+    nodes, most = len(election.definition.nodes), alike >= election.definition.majority
+    document = {
+        "alike": alike,
+        "most": most,
+        "file": str(path),
+        "bytes": size,
+        "e": election.fingerprint,
+        "stage": election.stage.name,
+    }
+    judge = command_line("quorate", "audit", str(path))
+    console.print_result(
+        document,
+        f"fetched: {path} ({size:,} bytes), the same at {alike} of {nodes} nodes",
+        *(
+            []
+            if most
+            else ["That is not a majority. Trustees must not open this copy; fetch it again."]
+        ),
+        "to audit it, with the fingerprint from a voter's letter:",
+        f"  {judge} --fingerprint FINGERPRINT",
+        as_json=settings.json,
+    )
+
+
+@app.command()
+@with_settings
+def witness(
+    settings: Settings, name: NameArgument, key: KeyOption, *, fingerprint: FingerprintOption = None
+) -> None:
+    """Sign that you have seen the published lists, as a named auditor.
+
+    Do this when the list of ballots is published, and again before the last trustee opens them.
+    Trustees wait for it so that voters have time to check. The whole record is audited before you
+    sign.
+
+    Example: quorate record witness board --key aude.pem
+    """
+    election = _sealed(settings, name, fingerprint)
+    keys = list(filter(None, load_private_keys(key)))
+    e, named = election.definition.e, {each.key for each in election.definition.auditors}
+    own = next((k for k in keys if k.public_key().public_bytes_raw() in named), keys[0])
+    with settings.client() as client:
+        with download_progress(shown=not settings.json) as progress:
+            content = download_record(client, e, progress)
+        report, record = audit(archive.read(content), e=e)
+        if record is None or not report.is_good:
+            raise LocalError(f"you should not sign for this record. {verdict(report)}")
+        try:
+            attestation = seen(record, own, time.time_ns() // 1000)
+        except ValueError as error:
+            raise LocalError(str(error)) from None
+        client.put_note("seen", attestation)
+    message = f"signed: you have seen the record at this stage: {report.reached}"
+    console.print_result({"e": election.fingerprint, **attestation}, message, as_json=settings.json)
+
+
+def _sealed(settings: Settings, name: str, fingerprint: str | None) -> SealedElection:
+    election = find(settings, name, fingerprint)
+    if election is None:
+        raise NotFound(f"{name}: there is no sealed election of that name")
+    return election
+
+
+def _hash_or_none(value: str | None) -> str | None:
+    if value is not None:
+        try:
+            known = len(from_base64(value)) == HASH_BYTES
+        except ValueError:
+            known = False
+        if not known:
+            raise typer.BadParameter("must be 43 characters, as `ca` in an election's definition")
+    return value
+
+
+FilesArgument = Annotated[
+    list[Path],
+    file_argument(
+        "FILE",
+        "The record, from `quorate record fetch`. If you give several copies, they must agree.",
+    ),
+]
+CaOption = Annotated[
+    str | None,
+    typer.Option(
+        "--ca",
+        metavar="HASH",
+        callback=_hash_or_none,
+        help="Hash of the cluster's CA key, if you have no fingerprint. This proves less.",
+    ),
+]
+RollOption = Annotated[
+    list[Path] | None,
+    file_option(
+        "--roll", "The registrar's codes file, to compare with the roll. Repeatable.", "CSV"
+    ),
+]
+EvidenceOption = Annotated[
+    list[Path] | None,
+    file_option("--evidence", "Evidence from `quorate complain` to check. Repeatable."),
+]
+ReceiptOption = Annotated[
+    list[Path] | None,
+    file_option("--receipt", "Receipt of a ballot that must be in the record. Repeatable."),
+]
+
+
+def audit_record(  # noqa: PLR0913 - one argument per option
+    files: FilesArgument,
+    *,
+    fingerprint: FingerprintOption = None,
+    ca: CaOption = None,
+    roll: RollOption = None,
+    evidence: EvidenceOption = None,
+    receipt: ReceiptOption = None,
+    as_json: JsonOption = False,
+) -> None:
+    """Check the record of a sealed election. Needs no cluster.
+
+    Checks every signature, ballot and vote. The report names who is at fault where a signature
+    proves it, and lists what a record cannot show.
+
+    Exits with 0 if this is the election you named and nothing is wrong, otherwise with 1.
+
+    Example: quorate audit board.qrecord --fingerprint UY75-BWHO-EULZ-E24J-TLXP-MWDF-QP4V-ALKM
+    """
+    report = run_audit(
+        AuditRequest(
+            records=_contents(files, MAX_RECORD_BYTES),
+            e=b"" if fingerprint is None else parse_fingerprint(fingerprint),
+            ca=b"" if ca is None else from_base64(ca),
+            letters=_contents(roll, MAX_LIST_BYTES),
+            evidence=_contents(evidence, MAX_EVIDENCE_BYTES),
+            receipts=_contents(receipt, MAX_EVIDENCE_BYTES),
+        )
+    )
+    now_us = time.time_ns() // 1000
+    if as_json:
+        console.print_json(audit_report.as_json(report, now_us))
+    else:
+        console.print_line(*audit_report.as_text(report, now_us).splitlines())
+    if status := audit_report.exit_status(report):
+        raise typer.Exit(status)
+
+
+def _contents(files: list[Path] | None, limit: int) -> dict[str, bytes]:
+    """Return the files' contents by name. Raises LocalError."""
+    named = {str(file): file for file in files or ()}
+    if len(named) < len(files or ()):
+        raise LocalError("a file is named twice")
+    return {name: read_file_or_pipe(file, limit) for name, file in named.items()}

@@ -1,0 +1,372 @@
+"""`quorate roll`: import, export and edit the signed roll."""
+
+import sys
+from collections.abc import Generator, Iterable
+from contextlib import contextmanager
+from pathlib import Path
+from typing import Annotated
+
+import typer
+
+from quorate_cli.commands import roll_member
+from quorate_cli.commands.roll_member import RequiredCodesOption, existing_codes
+from quorate_cli.options import prompts
+from quorate_cli.options.actions import interrupt_hint
+from quorate_cli.options.common import Settings, check_name, file_name, with_settings
+from quorate_cli.output import console
+from quorate_cli.output.outcomes import CommandInterrupted, Rejected, outcome_message
+from quorate_cli.output.progress import count_progress
+from quorate_cli.output.roll import (
+    columns_line,
+    group_change_warning,
+    plan_json,
+    plan_lines,
+    second_ballot_warning,
+)
+from quorate_client import (
+    Client,
+    LocalError,
+    NotDone,
+    NotFound,
+    PutRollBatchOutcome,
+    QuorateError,
+    RollChange,
+    RollChanged,
+    Unknown,
+)
+from quorate_client.files.io import read_file_or_pipe, write_file
+from quorate_counting.display import quoted
+from quorate_office.roll.apply import RollUpdater, open_elections, risks_second_ballot
+from quorate_office.roll.credentials import CodeList
+from quorate_office.roll.csv_import import ListOptions, read_member_list
+from quorate_office.roll.csv_table import COLUMNS, MAX_BYTES, roll_as_csv, voter_row
+from quorate_office.roll.eligibility import Filter
+from quorate_office.roll.findings import summarize
+from quorate_office.roll.plan import Plan, compare
+from quorate_proto.signing.roll import Remove
+from quorate_proto.v1.roll_pb2 import Voter
+
+PAGE = 1000
+
+app = typer.Typer(help="Import and export the roll: the list of who may vote.")
+
+CodesOption = Annotated[
+    Path | None,
+    typer.Option(
+        "--codes",
+        metavar="FILE.csv",
+        parser=file_name,
+        help="The codes file, with each voter's number, code and e-mail address. It is created or "
+        "extended. Keep it secret, and do not lose it.",
+    ),
+]
+
+
+_NOT_UPGRADED = (
+    "until every node runs version 0.3, voters log in with their name and their code; after the "
+    "upgrade, run `quorate roll sync`"
+)
+app.command()(roll_member.add)
+app.command()(roll_member.edit)
+app.command("list")(roll_member.list_)
+
+
+def _check_mappings(values: list[str] | None) -> list[str]:
+    if wrong := [value for value in values or () if "=" not in value]:
+        raise typer.BadParameter(f"{wrong[0]!r} is not FIELD=COLUMN")
+    return values or []
+
+
+def _check_filters(values: list[str] | None) -> list[str]:
+    try:
+        for value in values or ():
+            Filter.parse(value)
+    except LocalError as error:
+        raise typer.BadParameter(str(error)) from error
+    return values or []
+
+
+def _text_if_any(value: str) -> str:
+    return check_name(value) if value else ""
+
+
+@app.command("import")
+@with_settings
+def import_(  # noqa: PLR0913 - what officers' files differ in
+    settings: Settings,
+    *,
+    file: Annotated[
+        Path,
+        typer.Argument(
+            metavar="FILE",
+            parser=file_name,
+            help="The member list: CSV, .xlsx, .xls or .ods.",
+        ),
+    ],
+    codes: CodesOption = None,
+    dry_run: Annotated[
+        bool,
+        typer.Option("--dry-run", help="Show errors and what would change, but change nothing."),
+    ] = False,
+    named: Annotated[
+        list[str] | None,
+        typer.Option(
+            "--map",
+            metavar="FIELD=COLUMN",
+            callback=_check_mappings,
+            help="Say which column holds a field: weight=Shares or name=First+Last. Repeatable.",
+        ),
+    ] = None,
+    where: Annotated[
+        list[str] | None,
+        typer.Option(
+            "--where",
+            metavar="COLUMN=VALUE",
+            callback=_check_filters,
+            help="Import only rows with this value, such as Paid=yes, or without it: "
+            "Status!=Lapsed. Repeatable.",
+        ),
+    ] = None,
+    sheet: Annotated[
+        str,
+        typer.Option("--sheet", metavar="NAME", help="The sheet of a workbook that has several."),
+    ] = "",
+    number_namesakes: Annotated[
+        bool,
+        typer.Option(
+            "--number-namesakes",
+            help="If members have the same name, show the member number after it: Ann Lee (1002).",
+        ),
+    ] = False,
+    encoding: Annotated[
+        str | None,
+        typer.Option(
+            "--encoding",
+            metavar="NAME",
+            help="The file's encoding if it is not UTF-8, such as cp1252.",
+        ),
+    ] = None,
+    group: Annotated[
+        str,
+        typer.Option(
+            "--group",
+            metavar="GROUP",
+            callback=_text_if_any,
+            help="The group for new voters who have none in the file. Default: members, if "
+            "neither the file nor the roll has another.",
+        ),
+    ] = "",
+    only_new: Annotated[
+        bool, typer.Option("--new", help="Refuse names that are already on the roll.")
+    ] = False,
+    remove_absent: Annotated[
+        bool, typer.Option("--remove-absent", help="Remove voters who are not in the file.")
+    ] = False,
+    allow_mass_removal: Annotated[
+        bool,
+        typer.Option(
+            "--allow-mass-removal", help="Let --remove-absent remove more than half of the roll."
+        ),
+    ] = False,
+    yes: Annotated[
+        bool,
+        typer.Option(
+            "--yes", help="Do not ask whether new voters are others than the missing ones."
+        ),
+    ] = False,
+) -> None:
+    """Add and update voters from a member list.
+
+    For the registrar. The list needs names, in one column or two. It may have a group, a weight, a
+    member number, an e-mail address and a key. Addresses go into the codes file, never to a node.
+    The key is a .pub file, for voters who have their own keys; all others get codes. Voters are
+    recognised by member number, else address, else name, and keep their codes. If the file
+    has errors, they are listed by line and nothing changes. Safe to repeat: after an interruption
+    it continues where it stopped.
+
+    Example: quorate roll import members.csv --codes letters.csv --dry-run
+    """
+    options = ListOptions(
+        encoding=encoding,
+        sheet=sheet,
+        named=dict(value.split("=", 1) for value in named or ()),
+        filters=[Filter.parse(value) for value in where or ()],
+        number_namesakes=number_namesakes,
+    )
+    entries = read_member_list(read_file_or_pipe(file, MAX_BYTES), file, options)
+    with settings.client() as client:
+        roll = client.list_voters(page_size=PAGE)
+        letters = None if codes is None else CodeList(codes)
+        plan = compare(entries, roll, letters=letters or (), group=group, only_new=only_new)
+        _print_notes(() if settings.json else [columns_line(plan)])
+        _print_notes(map(str, summarize(plan.findings)))
+        if plan.wrong:
+            raise LocalError(f"{file}: {_count(len(plan.wrong), 'mistake')}; nothing was done")
+        if remove_absent and not allow_mass_removal:
+            plan.check_removals(roll)
+        _print_notes(map(group_change_warning, open_elections(client, plan.moved)))
+        if risks_second_ballot(client, plan):
+            console.print_note(second_ballot_warning(plan))
+            # Scripts for earlier releases cannot answer, and must keep working.
+            if prompts.in_terminal() and not dry_run:
+                prompts.confirm("Are they all new people?", yes=yes)
+        if dry_run:
+            lines = plan_lines(plan, remove=remove_absent)
+            document = plan_json(plan, done=0, remove=remove_absent)
+            console.print_result(document, *lines, "nothing was done", as_json=settings.json)
+            return
+        done = _apply(client, plan, letters, remove=remove_absent, quiet=settings.json)
+    lines = [
+        *plan_lines(plan, remove=remove_absent, whole=False),
+        f"done: {_count(done + plan.corrections, 'change')}",
+    ]
+    if plan.new:
+        lines.append(f"for the letters: {codes}; it has the codes, so keep it secret")
+    document = plan_json(plan, done=done, remove=remove_absent)
+    console.print_result(document, *lines, as_json=settings.json)
+
+
+def _apply(
+    client: Client, plan: Plan, letters: CodeList | None, *, remove: bool, quiet: bool
+) -> int:
+    if letters is None and plan.new:
+        raise LocalError(
+            f"{_count(len(plan.new), 'new voter')}: give --codes FILE.csv to save their codes; "
+            "nothing was done"
+        )
+    if letters is None and plan.renamed:
+        raise LocalError(
+            f"{_count(len(plan.renamed), 'corrected name')}: give --codes FILE.csv, which has the "
+            "names for the letters; nothing was done"
+        )
+    if letters is not None and (addresses := len(plan.readdressed)):
+        console.print_note(
+            f"note: {letters.path}: the e-mail address of {_count(addresses, 'voter')} changes"
+        )
+    total = plan.count(remove=remove) - plan.corrections
+    with _resume_hint(), count_progress("changes", total, shown=not quiet) as progress:
+        result = RollUpdater(client, letters, progress).apply(plan, remove=remove)
+        if (plan.new or plan.renamed) and not client.get_roll_head().takes_details:
+            console.print_note(f"note: {_NOT_UPGRADED}")
+    return _require_applied(result, plan.corrections)
+
+
+@app.command()
+@with_settings
+def sync(settings: Settings, codes: RequiredCodesOption) -> None:
+    """Let the codes in a codes file log in without a name.
+
+    For the registrar. Imports and edits do this themselves. Run it once after an upgrade to version
+    0.3, for the letters that are already out. It also sends the display names.
+
+    Example: quorate roll sync --codes letters.csv
+    """
+    with settings.client() as client:
+        count = RollUpdater(client, existing_codes(codes)).publish()
+    if count is None:
+        raise NotDone(_NOT_UPGRADED)
+    console.print_result(
+        {"updated": count}, f"updated: {_count(count, 'voter')}", as_json=settings.json
+    )
+
+
+@app.command()
+@with_settings
+def export(
+    settings: Settings,
+    file: Annotated[
+        Path | None,
+        typer.Argument(
+            metavar="[FILE.csv]",
+            parser=file_name,
+            help="The file to create. Default: standard output.",
+        ),
+    ] = None,
+) -> None:
+    """Export the roll as CSV, to edit in a spreadsheet and import again.
+
+    Example: quorate roll export roll.csv
+    """
+    with settings.client() as client:
+        roll = client.list_voters(page_size=PAGE)
+    if settings.json:
+        console.print_json([dict(zip(COLUMNS, voter_row(voter), strict=True)) for voter in roll])
+        return
+    if file is None:
+        sys.stdout.write(roll_as_csv(roll).replace("\r\n", "\n"))
+        return
+    content = roll_as_csv(roll).encode("utf-8-sig")  # Excel looks for the byte order mark
+    write_file(file, content, mode=None, replace=False)
+    console.print_line(f"written: {file}, {_count(len(roll), 'voter')}")
+
+
+@app.command()
+@with_settings
+def remove(
+    settings: Settings,
+    names: Annotated[list[str], typer.Argument(metavar="NAME...", help="The voters' login ids.")],
+) -> None:
+    """Remove voters from the signed roll. Their ballots still count.
+
+    Example: quorate roll remove "Ada Lovelace"
+    """
+    with settings.client() as client:
+        voters = [_voter_to_remove(client, name) for name in dict.fromkeys(names)]
+        if missing := [voter.name for voter in voters if not voter.number]:
+            raise Rejected("NUMBER_UNKNOWN", f"{missing[0]!r} is not on the signed roll")
+        changes = [RollChange(Remove(voter.number), voter.name) for voter in voters]
+        with interrupt_hint(["roll", "export", *settings.flags()]):
+            done = _require_applied(client.change_roll(changes))
+    console.print_result(
+        {"struck": [voter.name for voter in voters]},
+        f"removed: {_count(done, 'voter')}",
+        as_json=settings.json,
+    )
+
+
+def _voter_to_remove(client: Client, name: str) -> Voter:
+    try:
+        return client.get_voter(name)
+    except NotFound as error:
+        raise NotFound(f"the roll has no voter {quoted(name)}; nobody was removed") from error
+
+
+def _require_applied(result: RollChanged, corrections: int = 0) -> int:
+    """Return the number of changes applied. Raises Rejected unless all were."""
+    if result.outcome == PutRollBatchOutcome.DONE:
+        return result.done
+    whose = "" if result.refused is None else f"{quoted(result.refused.name)}: "
+    before = f"; {_count(result.done, 'change')} before it are done" if result.done else ""
+    if corrections:
+        before += f"; {_count(corrections, 'correction')} of names and addresses went through"
+    name = str(result.outcome)
+    words = outcome_message(name, result.refused_because, of_voter=True)
+    raise Rejected(name, f"{whose}{words}{before}")
+
+
+def _print_notes(lines: Iterable[str]) -> None:
+    for line in lines:
+        console.print_note(line)
+
+
+def _count(number: int, what: str) -> str:
+    return f"{number:,} {what}{'' if number == 1 else 's'}"
+
+
+@contextmanager
+def _resume_hint() -> Generator[None]:
+    """Tell the user that the same command resumes an import that stopped."""
+    more = "run the same command to continue"
+    try:
+        yield
+    except KeyboardInterrupt:
+        raise CommandInterrupted(f"interrupted; {more}") from None
+    except (NotDone, Unknown) as error:
+        raise _ImportStoppedError(f"the import may be incomplete ({error}); {more}") from error
+
+
+class _ImportStoppedError(QuorateError):
+    """An import stopped partway."""
+
+    exit_code = Unknown.exit_code
+    code = Unknown.code

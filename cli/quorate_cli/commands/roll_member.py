@@ -1,0 +1,166 @@
+"""`quorate roll add`, `edit` and `list`: single members."""
+
+from collections.abc import Generator
+from contextlib import contextmanager
+from pathlib import Path
+from typing import Annotated
+
+import typer
+
+from quorate_cli.options.actions import interrupt_hint
+from quorate_cli.options.common import Settings, file_option, name_option, with_settings
+from quorate_cli.output import console
+from quorate_cli.output.outcomes import Rejected, outcome_message
+from quorate_cli.output.roll import group_change_warning
+from quorate_client import LocalError
+from quorate_office.roll import members
+from quorate_office.roll.apply import open_elections
+from quorate_office.roll.credentials import CodeList
+
+_CODES_HELP = "The codes file from `quorate roll import`, which also has the addresses."
+RequiredCodesOption = Annotated[Path, file_option("--codes", _CODES_HELP, "FILE.csv")]
+EmailOption = Annotated[
+    str | None, typer.Option("--email", metavar="ADDRESS", help="The e-mail address.")
+]
+MemberNumberOption = Annotated[
+    str | None,
+    typer.Option("--member-number", metavar="TEXT", help="The organisation's own number."),
+]
+GroupOption = Annotated[str | None, name_option("--group", "GROUP", "The member's group.")]
+WeightOption = Annotated[
+    int | None, typer.Option("--weight", metavar="N", help="The weight of the member's ballots.")
+]
+
+
+@with_settings
+def add(  # noqa: PLR0913 - a member has that many properties
+    settings: Settings,
+    *,
+    name: Annotated[str, typer.Argument(metavar="NAME", help="The member's name.")],
+    codes: RequiredCodesOption,
+    email: EmailOption = None,
+    member_number: MemberNumberOption = None,
+    group: GroupOption = None,
+    weight: WeightOption = None,
+    namesake: Annotated[
+        bool,
+        typer.Option("--namesake", help="Confirm that a similar member is another person."),
+    ] = False,
+) -> None:
+    """Add one member, and save their code in the codes file.
+
+    For the registrar.
+
+    Example: quorate roll add "Ada Lovelace" --email ada@example.org --codes letters.csv
+    """
+    with settings.client() as client, _changing(settings):
+        member = members.add_member(
+            client,
+            CodeList(codes),
+            name,
+            group=group or "",
+            weight=1 if weight is None else weight,
+            email=email or "",
+            member_number=member_number or "",
+            namesake=namesake,
+        )
+    lines = f"added: {_describe(member)}", f"the code is in {codes}"
+    console.print_result(member._asdict(), *lines, as_json=settings.json)
+
+
+@with_settings
+def edit(  # noqa: PLR0913 - a member has that many properties
+    settings: Settings,
+    *,
+    login: Annotated[
+        str, typer.Argument(metavar="LOGIN-ID", help="As `quorate roll list` shows it.")
+    ],
+    codes: RequiredCodesOption,
+    name: Annotated[
+        str | None, typer.Option("--name", metavar="NAME", help="The name that people see.")
+    ] = None,
+    email: EmailOption = None,
+    member_number: MemberNumberOption = None,
+    group: GroupOption = None,
+    weight: WeightOption = None,
+) -> None:
+    """Change one member. They keep their login id and their code.
+
+    For the registrar. An empty address or member number deletes it. While a sealed election has
+    frozen the roll, only the group and the weight cannot change.
+
+    Example: quorate roll edit "Ada Lovelace" --name "Ada King" --codes letters.csv
+    """
+    if all(value is None for value in (name, email, member_number, group, weight)):
+        raise typer.BadParameter("give --name, --email, --member-number, --group or --weight")
+    with settings.client() as client, _changing(settings):
+        former = client.get_voter(login).group
+        member = members.edit_member(
+            client,
+            existing_codes(codes),
+            login,
+            display_name=name,
+            email=email,
+            member_number=member_number,
+            group=group,
+            weight=weight,
+        )
+        for election in open_elections(client, {former} ^ {member.group}):
+            console.print_note(group_change_warning(election))
+    console.print_result(member._asdict(), f"saved: {_describe(member)}", as_json=settings.json)
+
+
+@with_settings
+def list_(
+    settings: Settings,
+    text: Annotated[
+        str, typer.Argument(metavar="[TEXT]", help="Search in names, numbers and addresses.")
+    ] = "",
+    codes: Annotated[Path | None, file_option("--codes", _CODES_HELP, "FILE.csv")] = None,
+    group: Annotated[str | None, name_option("--group", "GROUP", "Only this group.")] = None,
+) -> None:
+    """List or search the members, and count them by group.
+
+    Example: quorate roll list lovelace --codes letters.csv
+    """
+    letters = None if codes is None else existing_codes(codes)
+    with settings.client() as client:
+        everybody = members.list_members(client, letters)
+    found = members.search_members(everybody, text, group=group or "")
+    counts = members.count_by_group(found)
+    if settings.json:
+        console.print_json({"members": [each._asdict() for each in found], "groups": counts})
+        return
+    rows = [
+        (m.display_name, m.login_id, m.group, str(m.weight), m.member_number, m.email)
+        for m in found
+    ]
+    console.print_table(("name", "login id", "group", "weight", "member number", "e-mail"), rows)
+    groups = "".join(f", {count:,} in {name}" for name, count in counts.items())
+    console.print_line(f"{len(found):,} of {len(everybody):,}{groups}")
+
+
+def existing_codes(path: Path) -> CodeList:
+    """Read a codes file. Raises LocalError if there is none."""
+    if not path.exists():
+        raise LocalError(f"{path}: no such file; `quorate roll import --codes` creates it")
+    return CodeList(path)
+
+
+def _describe(member: members.Member) -> str:
+    facts = [member.group, f"weight {member.weight}", member.email]
+    if member.login_id != member.display_name:
+        facts.append(f"login id {member.login_id}")
+    return f"{member.display_name} ({', '.join(filter(None, facts))})"
+
+
+@contextmanager
+def _changing(settings: Settings) -> Generator[None]:
+    """Report a refusal as a rejection, and say how to check the outcome after Ctrl-C."""
+    try:
+        with interrupt_hint(["roll", "list", *settings.flags()]):
+            yield
+    except members.RollRefused as error:
+        name = str(error.result.outcome)
+        words = outcome_message(name, error.result.refused_because, of_voter=True)
+        raise Rejected(name, f"{words}; nothing was changed") from error

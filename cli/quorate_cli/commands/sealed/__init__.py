@@ -1,1 +1,0 @@
-"""Sealed elections: what voters and auditors type."""

@@ -1,0 +1,251 @@
+"""`quorate status`: show the state of the cluster's nodes."""
+
+import math
+import time
+from collections.abc import Iterator, Sequence
+from dataclasses import asdict
+from datetime import UTC
+from typing import Annotated
+
+import typer
+
+from quorate_cli.commands.certificate import officer_expiry_warnings
+from quorate_cli.options.common import Settings, with_settings
+from quorate_cli.output import console
+from quorate_client import Client, NotDone, QuorateError
+from quorate_client.status_check import cross_check
+from quorate_office.sealed.signers import SigningNodes
+from quorate_operations.members.change import signing_nodes
+from quorate_proto.signing.encoding import to_base64
+from quorate_proto.v1.cluster_pb2 import GetClusterStatusResponse, NodeStatus, Role
+
+_ROLES = {
+    Role.ROLE_LEADER: "leader",
+    Role.ROLE_FOLLOWER: "follower",
+    Role.ROLE_CANDIDATE: "candidate",
+}
+POLL_INTERVAL_S = 0.2
+DIGEST_DIGITS = 8  # enough to see that two differ; --json has them whole
+STRAGGLERS_S = 3.0  # how long --wait waits for the rest, once a majority is ready
+FORMAT_OF_0_1 = 2  # version 0.1 uses this format and does not report it
+
+
+@with_settings
+def status(
+    settings: Settings,
+    digest: Annotated[
+        bool,
+        typer.Option("--digest", help="Also show a hash of each node's state, to compare them."),
+    ] = False,
+    wait: Annotated[
+        bool,
+        typer.Option(
+            "--wait",
+            help="Wait until at least a majority of the nodes is ready, or until --timeout.",
+        ),
+    ] = False,
+) -> None:
+    """Show each node's role and whether it is ready.
+
+    The answer comes from a node that is not cut off. For each running sealed election, it also
+    shows how many nodes can still sign.
+
+    Exits with 0 if a majority is ready, otherwise with 4.
+
+    Example: quorate status --wait
+    """
+    deadline = time.monotonic() + settings.timeout_s
+
+    def ask(client: Client) -> GetClusterStatusResponse:
+        return client.cluster_status(include_digest=digest)
+
+    def query(client: Client) -> GetClusterStatusResponse:
+        first = ask(client)
+        left_s = max(deadline - time.monotonic(), POLL_INTERVAL_S)
+        return cross_check(settings.profile(), first, ask, _voters, left_s)
+
+    with settings.client() as client:
+        cluster = query(client)
+        majority_since = math.inf
+        while wait:
+            now = time.monotonic()
+            majority_since = min(majority_since, now) if _majority_ready(cluster) else math.inf
+            settled = majority_since < math.inf and _all_ready(cluster)
+            if settled or now >= min(deadline, majority_since + STRAGGLERS_S):
+                break
+            time.sleep(POLL_INTERVAL_S)
+            cluster = query(client)
+        majority = _majority_ready(cluster)
+        sealed, unchecked = _sealed(client, cluster, settings.profile().ca)
+    leader = next((n.name for n in cluster.nodes if n.reachable and n.role == Role.ROLE_LEADER), "")
+    if not settings.json:
+        console.warn(*officer_expiry_warnings(settings.profile()))
+    if settings.json:
+        console.print_json(
+            {
+                "cluster_id": cluster.cluster_id,
+                "answered_by": cluster.answered_by,
+                "leader": leader or None,
+                "majority_ready": majority,
+                "nodes": [_document(node) for node in cluster.nodes],
+                "sealed_elections": None
+                if unchecked
+                else [{**asdict(each), "stuck": each.is_stuck} for each in sealed],
+            }
+        )
+    else:
+        _show(cluster, leader, digest)
+        _show_sealed(sealed, unchecked)
+    if not majority:
+        if settings.json:
+            raise typer.Exit(NotDone.exit_code)
+        ready, voters = _ready(cluster), len(_voters(cluster))
+        message = f"{ready} of {voters} nodes are ready, which is not a majority"
+        raise NotDone(f"{message}; wait with --wait, or look at the logs of the others")
+
+
+def _sealed(
+    client: Client, cluster: GetClusterStatusResponse, ca: bytes | None
+) -> tuple[list[SigningNodes], str]:
+    """Return who can sign for the sealed elections under way, or why that was not checked."""
+    if not _majority_ready(cluster):
+        return [], "no majority is ready"
+    try:
+        return signing_nodes(client, cluster.nodes, ca), ""
+    except QuorateError as error:
+        return [], str(error)
+
+
+def _show_sealed(sealed: Sequence[SigningNodes], unchecked: str) -> None:
+    for each in sealed:
+        console.print_line(f"sealed election {each.election!r}: {each.summary}")
+        if each.advice:
+            console.print_line(f"  {each.advice}")
+    if unchecked:
+        console.print_line(f"not checked: sealed elections: {unchecked}")
+
+
+def _voters(cluster: GetClusterStatusResponse) -> list[NodeStatus]:
+    """Return the voting members, without learners."""
+    return [node for node in cluster.nodes if not node.learner]
+
+
+def _ready(cluster: GetClusterStatusResponse) -> int:
+    return sum(node.reachable and node.ready for node in _voters(cluster))
+
+
+def _majority_ready(cluster: GetClusterStatusResponse) -> bool:
+    return _ready(cluster) > len(_voters(cluster)) // 2
+
+
+def _all_ready(cluster: GetClusterStatusResponse) -> bool:
+    """Return whether every reachable node is ready."""
+    return all(node.ready for node in cluster.nodes if node.reachable)
+
+
+def _show(cluster: GetClusterStatusResponse, leader: str, digest: bool) -> None:
+    has_details = any(map(_has_officer_details, cluster.nodes))
+    columns = ["node", "address", "role", "ready"]
+    columns += ["term", "commit", "applied", "clock"] if has_details else []
+    columns += ["digest"] if digest and has_details else []
+    rows = [_row(node, digest=digest) for node in cluster.nodes]
+    rows = [(row + [""] * len(columns))[: len(columns)] for row in rows]
+    console.print_table(columns, rows, numbers=("term", "commit", "applied", "clock"))
+    for node in cluster.nodes:
+        if node.reachable and node.not_ready_reason:
+            console.print_line(f"{node.name} is not ready: {node.not_ready_reason}")
+        if node.certificates.warning:
+            console.print_line(f"{node.name}: {node.certificates.warning}")
+    if digest and not has_details:
+        console.print_line("not checked: digests: only officers can see them")
+    if has_details:
+        console.print_line(*_upgrade_lines(cluster.nodes))
+    console.print_line(f"leader: {leader}" if leader else "no leader")
+
+
+def _has_officer_details(node: NodeStatus) -> bool:
+    """Return whether the status has the fields that only officers get.
+
+    Those fields change with each ballot, so they would reveal turnout.
+    """
+    return node.HasField("clock_offset") or bool(node.digest)
+
+
+def _row(node: NodeStatus, *, digest: bool) -> list[str]:
+    row = [node.name, node.client_endpoint]
+    if not node.reachable:
+        return [*row, "learner, no answer" if node.learner else "no answer"]
+    row += [_role(node), "yes" if node.ready else "no"]
+    if _has_officer_details(node):
+        row += [str(node.term), str(node.commit_index), str(node.applied_index), _offset(node)]
+        row += [node.digest.hex()[:DIGEST_DIGITS]] if digest else []
+    return row
+
+
+def _document(node: NodeStatus) -> dict[str, object]:
+    document: dict[str, object] = {
+        "name": node.name,
+        "endpoint": node.client_endpoint,
+        "reachable": node.reachable,
+        "learner": node.learner,
+    }
+    if node.officer_endpoint:
+        document["officer_endpoint"] = node.officer_endpoint
+    if node.reachable:
+        document |= {
+            "role": _role(node),
+            "leader": node.leader_name or None,
+            "ready": node.ready,
+        }
+    if node.reachable and _has_officer_details(node):
+        document |= {
+            "term": node.term,
+            "commit_index": node.commit_index,
+            "applied_index": node.applied_index,
+            "not_ready_reason": node.not_ready_reason or None,
+            "clock_offset_s": node.clock_offset.ToTimedelta().total_seconds(),
+            "version": node.version,
+            "reads_format": _reads(node),
+            "format": node.format or FORMAT_OF_0_1,
+        }
+    if node.HasField("certificates"):
+        document["certificates"] = {
+            "end": node.certificates.end.ToDatetime(UTC).isoformat(),
+            "warning": node.certificates.warning or None,
+        }
+    if node.digest:
+        document["digest"] = node.digest.hex()
+    if node.receipt_key:
+        document["receipt_key"] = to_base64(node.receipt_key)
+    if node.HasField("receipt_key_exported"):
+        document["receipt_key_exported"] = node.receipt_key_exported
+    return document
+
+
+def _upgrade_lines(nodes: Sequence[NodeStatus]) -> Iterator[str]:
+    """Yield a line for each node that blocks a newer data format."""
+    here = [node for node in nodes if node.reachable]
+    newest, current = max(map(_reads, here)), max(node.format for node in here)
+    for node in nodes if newest > (current or FORMAT_OF_0_1) else ():
+        if not node.reachable:
+            yield f"format {newest} is switched on once {node.name} answers, and can read it"
+        elif _reads(node) < newest:
+            yield (
+                f"{node.name} runs {node.version}, which can't read format {newest}:"
+                f" it is switched on once {node.name} is updated"
+            )
+
+
+def _reads(node: NodeStatus) -> int:
+    return node.reads_format or FORMAT_OF_0_1
+
+
+def _role(node: NodeStatus) -> str:
+    return "learner" if node.learner else _ROLES.get(node.role, "unknown")
+
+
+def _offset(node: NodeStatus) -> str:
+    offset_ms = round(node.clock_offset.ToTimedelta().total_seconds() * 1000)
+    if not node.ready and not node.clock_offset.ToNanoseconds():
+        return "?"  # a node that has not compared its clock reports no offset
+    return f"{offset_ms:+d} ms" if offset_ms else "0 ms"

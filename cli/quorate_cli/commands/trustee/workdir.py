@@ -1,0 +1,240 @@
+"""A trustee's working folder, and helpers shared by the trustee commands.
+
+`ada.secret` is the key and `ada.signed` its signing log; both stay in the folder. All other files
+are for other people, and repeating a command writes them again. If the folder has the trustee's
+link, commands send these files through the relay.
+"""
+
+import sys
+import time
+from collections.abc import Callable, Generator
+from contextlib import contextmanager
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Annotated, TypeVar
+
+import typer
+
+from quorate_cli.options import prompts
+from quorate_cli.options.common import file_argument, file_option
+from quorate_cli.output import console
+from quorate_cli.output.times import format_iso, format_time
+from quorate_client import LocalError, NotDone, QuorateError
+from quorate_client.files.io import read_file_or_pipe, write_file
+from quorate_client.sealed.files import read_record
+from quorate_client.validation import from_microseconds
+from quorate_office.relay.trustee import RelayLink
+from quorate_record.crypto.trustee_keys import TrusteeKeys
+from quorate_record.formats import archive
+from quorate_record.formats.definition import Definition
+from quorate_record.trustees.decrypt import AuditedRecord
+from quorate_record.trustees.files import MAX_BYTES
+from quorate_record.trustees.keystore import KeyFile
+from quorate_record.trustees.session import (
+    RefusedError,
+    SigningLog,
+    TooEarlyError,
+    TrusteeSession,
+    open_signing_log,
+)
+
+SECRET, SIGNED = ".secret", ".signed"
+LINK_FILE = "trustee.link"
+MAX_TRIES = 3
+
+Read = TypeVar("Read")
+
+KeyOption = Annotated[
+    Path | None,
+    file_option("--key", f"Your key file. Default: the only {SECRET} file in this folder."),
+]
+WordsOption = Annotated[
+    Path | None,
+    file_option(
+        "--words-from", "Read your six words from this file, or from standard input with -."
+    ),
+]
+
+
+class Refused(QuorateError):  # noqa: N818 - an outcome, shown as one
+    """A trustee rule forbids the step; the message names the rule."""
+
+    exit_code = 3
+    code = "refused"
+
+
+@dataclass(frozen=True, slots=True)
+class Workdir:
+    """A key and its folder."""
+
+    secret: Path
+    file: KeyFile
+
+    @classmethod
+    def find(cls, key: Path | None) -> "Workdir":
+        """Load `key`, or the only key in the current folder. Raises LocalError."""
+        if key is None:
+            found = sorted(Path().glob(f"*{SECRET}"))
+            if len(found) != 1:
+                names = ", ".join(map(str, found)) or "none is here"
+                raise LocalError(f"which key? {names}; give --key FILE, or go to its folder")
+            key = found[0]
+        return cls(key, read(key, KeyFile.read))
+
+    @property
+    def signed(self) -> Path:
+        """The path of the key's signing log."""
+        return self.secret.with_suffix(SIGNED)
+
+    def write_output(self, ending: str, content: bytes) -> Path:
+        """Write a file for others beside the key."""
+        path = self.beside(ending)
+        write_file(path, content)
+        return path
+
+    def deliver(self, path: Path, by_hand: str) -> str:
+        """Send a file through the relay, and say so. Without a link, return `by_hand`."""
+        try:
+            if (link := stored_link(self.secret.parent)) is None:
+                return by_hand
+            link.send(read_record(path))
+        except QuorateError as error:  # the command's result must still be shown
+            console.warn(str(error))
+            return f"{path} is not sent yet; run: quorate trustee next"
+        return f"{path} is sent."
+
+    def beside(self, ending: str) -> Path:
+        """Return the path of an output file beside the key."""
+        return self.secret.with_name(f"{self.secret.stem}{ending}")
+
+    def unlock(self, words_from: Path | None) -> TrusteeKeys:
+        """Decrypt the private keys with the trustee's six words."""
+        if words_from is not None:
+            try:
+                return self.file.unlock(prompts.read_line(words_from, "your six words"))
+            except ValueError as error:
+                raise LocalError(f"{words_from}: {error}") from None
+        if not prompts.in_terminal():
+            raise typer.BadParameter(
+                "cannot ask for your six words without a terminal; use --words-from"
+            )
+        for _ in range(MAX_TRIES):
+            try:
+                return self.file.unlock(prompts.ask_secret("Your six words (hidden): "))
+            except ValueError as error:
+                console.print_note(str(error))
+        raise LocalError(
+            f"{self.secret}: wrong words. You can restore the key from the 53 characters on your "
+            "paper: quorate trustee new FILE --paper"
+        )
+
+
+def stored_link(folder: Path) -> RelayLink | None:
+    """Return the link that `quorate trustee next` has stored in a folder. Raises LocalError."""
+    path = folder / LINK_FILE
+    return RelayLink.parse(prompts.read_line(path, "your link")) if path.exists() else None
+
+
+@contextmanager
+def use_signing_log(workdir: Workdir) -> Generator[SigningLog]:
+    """Open the key's signing log, and report rule violations as Refused."""
+    try:
+        with open_signing_log(workdir.signed) as signing_log:
+            yield signing_log
+    except RefusedError as refused:
+        raise Refused(str(refused)) from None
+    except BlockingIOError:
+        raise LocalError(f"{workdir.signed}: another command is using this key") from None
+
+
+@contextmanager
+def unlocked_key(
+    key: Path | None, words_from: Path | None, *, as_json: bool
+) -> Generator[tuple[Workdir, TrusteeSession]]:
+    """Unlock the trustee's key. If a step is too early, print when to try again."""
+    workdir = Workdir.find(key)
+    keys = workdir.unlock(words_from)
+    with use_signing_log(workdir) as signing_log:
+        check_log_matches_key(signing_log, workdir)
+        try:
+            yield workdir, TrusteeSession(keys, workdir.file.election_id, signing_log)
+        except TooEarlyError as early:
+            from_time = from_microseconds(early.from_us)
+            console.print_result(
+                {"not_before": format_iso(from_time)},
+                f"Not yet: {early}.",
+                f"Run the same command again after {format_time(from_time)}.",
+                as_json=as_json,
+            )
+            raise typer.Exit(NotDone.exit_code) from None
+
+
+def now_us() -> int:
+    """Return the local clock in microseconds since 1970 UTC."""
+    return time.time_ns() // 1000
+
+
+def check_log_matches_key(signing_log: SigningLog, workdir: Workdir) -> None:
+    """Raise LocalError if the signing log belongs to another key."""
+    own = workdir.file.trustee.signing_key
+    if signing_log.record_once("key", own) != own:
+        raise LocalError(f"{workdir.signed}: belongs to a different key than {workdir.secret}")
+
+
+def read(path: Path, reader: Callable[[bytes], Read]) -> Read:
+    """Parse a small file. Raises LocalError."""
+    try:
+        return reader(read_file_or_pipe(path, MAX_BYTES))
+    except ValueError as error:
+        raise LocalError(f"{path}: {error}; is it the right file?") from None
+
+
+STEP = 200
+"""Ballots between updates of the progress bar."""
+
+RecordArgument = Annotated[
+    Path, file_argument("RECORD", "The record, from `quorate record fetch`.")
+]
+
+
+def audited(definition: Definition, path: Path, *others: Path) -> AuditedRecord:
+    """Read and audit a record, with a progress bar in a terminal.
+
+    `others` are copies from other nodes. Raises LocalError if they differ.
+    """
+    record = read_record(path)
+    for other in others:
+        if read_record(other) != record:
+            raise LocalError(
+                f"{other}: is not the same as {path}; fetch both again, and if they still "
+                "differ, show them to an auditor and open nothing"
+            )
+    try:
+        files = archive.read(record)
+    except ValueError as error:
+        raise LocalError(f"{path}: is not a record: {error}") from None
+    with progress_bar("Checking the record", None):
+        return AuditedRecord.read(files, definition)
+
+
+@contextmanager
+def progress_bar(what: str, total: int | None) -> Generator[Callable[[], object]]:
+    """Show a bar in a terminal, and yield a callback for each of `total` steps."""
+    if not sys.stderr.isatty():
+        yield lambda: None
+        return
+    # Only here, as this import takes longer than many a command.
+    from rich.console import Console  # noqa: PLC0415
+    from rich.progress import BarColumn, Progress, TextColumn, TimeRemainingColumn  # noqa: PLC0415
+
+    columns = (TextColumn("{task.description}"), BarColumn(), TimeRemainingColumn())
+    with Progress(*columns, console=Console(stderr=True), transient=True) as progress:
+        task, done = progress.add_task(what, total=total), 0
+
+        def step() -> None:
+            nonlocal done
+            done += 1
+            if done % STEP == 0:
+                progress.advance(task, STEP)
+
+        yield step

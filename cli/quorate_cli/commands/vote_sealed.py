@@ -1,0 +1,196 @@
+"""`quorate vote` in a sealed election.
+
+Rule 1. Check whether the election is sealed before sending any choice: nodes can read plain
+ballots.
+Rule 2. The election must match the fingerprint on the voter's letter. Without `--fingerprint`, the
+voter is asked to compare it.
+Rule 3. Write the ballot file before sending anything. A retry needs only that file.
+"""
+
+from dataclasses import dataclass
+from pathlib import Path
+
+import typer
+
+from quorate_cli.options import prompts
+from quorate_cli.options.ballot import BallotSource, Paper
+from quorate_cli.options.common import Settings
+from quorate_cli.output import console
+from quorate_cli.output.ballots import (
+    file_named_after,
+    heading,
+    introduction,
+    sealed_ballot_json,
+    signature_status,
+)
+from quorate_cli.output.console import command_line
+from quorate_cli.output.outcomes import (
+    InterruptedBallot,
+    Rejected,
+    RetryableError,
+    rejected,
+)
+from quorate_client import (
+    CastSealedBallotOutcome,
+    LocalError,
+    NotDone,
+    NotFound,
+    SealedCast,
+    SealedElection,
+    SealedStage,
+    Unknown,
+    VoterKey,
+)
+from quorate_client.files.ballot_file import Answers
+from quorate_client.sealed.files import is_sealed_ballot, read_sealed_ballot
+from quorate_client.sealed.verify_election import check_ballot_key
+from quorate_proto.signing.encoding import to_json
+from quorate_record.formats.definition import parse_fingerprint
+
+_REJECTION_BY_STAGE = {
+    SealedStage.ANNOUNCED: "ELECTION_NOT_OPEN",
+    SealedStage.READY: "ELECTION_NOT_OPEN",
+    SealedStage.ANNULLED: "ELECTION_ANNULLED",
+}
+
+
+def find(settings: Settings, name: str, fingerprint: str | None) -> SealedElection | None:
+    """Return a sealed election; None if the one of that name is not sealed."""
+    e = b"" if fingerprint is None else parse_fingerprint(fingerprint)
+    client = settings.client()  # an error in the settings says nothing about the election
+    try:
+        with client:
+            return client.get_sealed_election(name, e=e)
+    except NotFound as error:
+        if fingerprint is None:
+            return None
+        raise NotFound(f"{name}: there is no sealed election of that name") from error
+    except NotDone as error:
+        raise NotDone(f"not cast (definite): {error}") from error
+    except LocalError:
+        if fingerprint is None:  # nodes of an earlier version know no sealed elections
+            return None
+        raise
+
+
+@dataclass(frozen=True, slots=True)
+class Booth:
+    """Fills in and casts a sealed ballot. `file` defaults to one named after the election."""
+
+    settings: Settings
+    election: SealedElection
+    file: Path | None
+
+    @property
+    def path(self) -> Path:
+        """Where the ballot is kept."""
+        return self.file or file_named_after(self.election.definition, ".ballot")
+
+    def vote(self, by: VoterKey, source: BallotSource) -> None:
+        """Ask for the vote and cast it, or continue with an existing ballot file."""
+        path = self.path
+        if is_sealed_ballot(path):
+            self._check_pending(path, by, source)
+            cast(self.settings, path, repeated=True)
+            return
+        refusal = _REJECTION_BY_STAGE.get(self.election.stage)
+        if refusal is None and self.election.stage > SealedStage.OPEN:
+            refusal = "ELECTION_CLOSED"
+        if refusal is not None:
+            raise rejected(refusal, self.election.response.annulled_because)
+        self.election.check()
+        definition = self.election.definition
+        with self.settings.client() as client:
+            entry = client.get_my_entry(by=by)
+            check_ballot_key(entry, by)
+            weights = {of.weight for of in definition.classes}
+            if entry.group not in definition.groups or entry.weight not in weights:
+                raise rejected("GROUP_NOT_ALLOWED")
+            console.print_note(*heading(self.election))
+            if not self.election.is_identified:
+                _confirm_fingerprint()
+            console.print_note(*introduction(definition, entry.weight, path))
+            seed, withdrawn = f"{definition.title}\0{by.name}", self.election.withdrawn
+            paper = Paper(definition.description, seed, withdrawn, client.get_attachment)
+            vote = source.vote(definition.questions, title=definition.title, paper=paper)
+            client.seal_vote(self.election, vote, path, by=by)
+        cast(self.settings, path, repeated=False)
+
+    def _check_pending(self, path: Path, by: VoterKey, source: BallotSource) -> None:
+        """Refuse a ballot file of another voter, or one with a different vote."""
+        pending, definition = read_sealed_ballot(path), self.election.definition
+        key = None if by.ballot_key is None else by.public_pair[1]
+        if (pending.definition.e, pending.key) != (definition.e, key):
+            raise LocalError(f"{path}: the file of another ballot; name another with --ballot")
+        if source.is_given:
+            paper = Paper(withdrawn=self.election.withdrawn)
+            vote: Answers = source.vote(definition.questions, title=definition.title, paper=paper)
+            if to_json(vote) != to_json(pending.answers):
+                raise LocalError(
+                    f"{path}: this ballot was sealed with another vote, and may already be cast. "
+                    "It cannot be changed; to continue with it, leave the choice out"
+                )
+
+
+def _confirm_fingerprint() -> None:
+    """Ask the voter to compare the fingerprint. Raises typer.Abort if it differs."""
+    if not prompts.in_terminal():
+        raise typer.BadParameter(
+            "give the election's fingerprint from your letter with --fingerprint FINGERPRINT",
+            param_hint=None,
+        )
+    if prompts.ask("is the fingerprint the same on your letter? [yes/no] ").casefold() not in {
+        "y",
+        "yes",
+    }:
+        console.print_note(
+            "Then do not vote here. Show the letter, and these lines, to the officers."
+        )
+        raise typer.Abort
+
+
+def cast(settings: Settings, file: Path, *, repeated: bool) -> None:
+    """Send the ballot in a file, and print the outcome."""
+    ballot = read_sealed_ballot(file)
+    again = command_line("quorate", "vote", *settings.flags(), "--ballot", str(file))
+    printed_lines = list[str]()
+
+    def progress(now: SealedCast) -> None:
+        if signature_status(now) not in printed_lines:
+            printed_lines.append(signature_status(now))
+            console.print_note(printed_lines[-1])
+
+    try:
+        with settings.client() as client:
+            result = client.cast_sealed(file, repeated=repeated, progress=progress)
+    except NotDone as error:
+        raise NotDone(f"not cast (definite): {error}; the ballot is in {file}: {again}") from error
+    except Unknown as error:
+        raise RetryableError(
+            f"unknown (safe to repeat): {error}", error.request_id, again
+        ) from error
+    except KeyboardInterrupt:
+        words = "interrupted: unknown (safe to repeat); to find out the outcome"
+        raise InterruptedBallot(words, ballot.signature[:16], again) from None
+    if result.outcome == CastSealedBallotOutcome.ALREADY_CAST:
+        if not repeated:  # that other one stays, so this one never counts
+            file.unlink(missing_ok=True)
+        raise Rejected(
+            "ALREADY_CAST",
+            "another ballot was already cast with your key. If you did not cast it on another "
+            "device, somebody has your code or key: tell the registrar",
+        )
+    if result.outcome != CastSealedBallotOutcome.ACCEPTED:
+        name = str(result.outcome)
+        raise rejected(name, result.annulled_because)
+    if not result.is_cast:
+        words = f"{signature_status(result)}; to get the others"
+        raise RetryableError(words, ballot.signature[:16], again)
+    verify = command_line("quorate", "verify", *settings.flags(), str(file), "--number", "N")
+    console.print_result(
+        sealed_ballot_json(ballot.definition, result, file),
+        signature_status(result),
+        "Keep the file. After the end, check your ballot; N is the number on your letter:",
+        verify,
+        as_json=settings.json,
+    )

@@ -1,1 +1,0 @@
-"""What voters and officers type: keys, the roll, elections and ballots."""

@@ -1,0 +1,1 @@
+"""Options, arguments and prompts that several commands share."""

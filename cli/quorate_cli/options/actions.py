@@ -1,0 +1,68 @@
+"""Helpers for commands that change the cluster: ids, outcomes, and hints after an interruption."""
+
+from collections.abc import Generator, Sequence
+from contextlib import contextmanager
+
+import typer
+
+from quorate_cli.options.common import Settings, request_id
+from quorate_cli.output import console
+from quorate_cli.output.console import command_line
+from quorate_cli.output.outcomes import (
+    CommandInterrupted,
+    Rejected,
+    RetryableError,
+    require_outcome,
+)
+from quorate_client import ActionOutcome, ActionResult, Unknown
+from quorate_proto.signing.actions import ID_BYTES
+
+
+@contextmanager
+def interrupt_hint(check_command: Sequence[str]) -> Generator[None]:
+    """On Ctrl-C, name the command that shows whether the change was made."""
+    try:
+        yield
+    except KeyboardInterrupt:
+        command = command_line("quorate", *check_command)
+        raise CommandInterrupted(
+            f"interrupted; it may have been done or not; to check: {command}"
+        ) from None
+
+
+def action_id(value: str | None) -> bytes | None:
+    """Decode `--request-id` for an officer's action: 16 bytes in hexadecimal."""
+    decoded = request_id(value)
+    if decoded is not None and len(decoded) != ID_BYTES:
+        raise typer.BadParameter(f"must be {ID_BYTES} bytes here", param_hint="--request-id")
+    return decoded
+
+
+def require_done(act: ActionResult) -> str:
+    """Return the outcome's name if the action was done. Otherwise raise Rejected."""
+    reason = act.annulled_because or act.refused_because
+    if act.outcome == ActionOutcome.ELECTION_OPEN:  # only about a result
+        words = "there is no result yet: it is open, or being counted; try again in a moment"
+        raise Rejected("ELECTION_OPEN", words)
+    return require_outcome(act.outcome, ActionOutcome.DONE, ActionOutcome.ANNULLED, reason=reason)
+
+
+def print_warnings(warnings: Sequence[str]) -> None:
+    """Print warnings about likely typos."""
+    for warning in warnings:
+        console.print_note(f"note: {warning}")
+
+
+@contextmanager
+def retry_hint(settings: Settings, check_command: Sequence[str], *words: str) -> Generator[None]:
+    """Name the exact command to repeat after an unknown outcome, or to check after Ctrl-C.
+
+    This is for commands that depend on the clock or send several actions. Retyping one of those
+    unchanged would be a different request.
+    """
+    with interrupt_hint([*check_command, *settings.flags()]):
+        try:
+            yield
+        except Unknown as error:
+            again = command_line("quorate", *words[:2], *settings.flags(), *words[2:])
+            raise RetryableError(str(error), error.request_id, again) from error

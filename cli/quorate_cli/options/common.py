@@ -1,0 +1,439 @@
+"""Options, arguments, value parsers and usage errors that many commands share."""
+
+import functools
+import inspect
+import os
+import re
+from collections.abc import Callable, Generator, Mapping
+from contextlib import contextmanager
+from dataclasses import dataclass, fields
+from datetime import datetime, timedelta
+from pathlib import Path
+from typing import Annotated, Any, Concatenate, ParamSpec, TypeVar
+
+import typer
+
+from quorate_cli.output.console import with_names
+from quorate_cli.output.times import format_time
+from quorate_client import Client, LocalError, Profile
+from quorate_client.profile import FILE_NAME
+from quorate_client.validation import (
+    MAX_REQUEST_ID_BYTES,
+    MAX_SECONDS,
+    REQUEST_ID_BYTES,
+    parse_duration,
+    parse_time,
+)
+from quorate_record.formats.definition import parse_fingerprint
+
+CLUSTER_VARIABLE = "QUORATE_CLUSTER"
+DEFAULT_FOLDER = Path("cluster")
+DEFAULT_TIMEOUT_S = 30.0
+MIN_TIMEOUT_S = 0.1  # a call
+MAX_NAME_BYTES = 256  # what the cluster takes; a test compares both with the cluster's own
+MAX_TEXTS = 200  # groups, or choices, of an election
+_NAME_PREVIEW = 20  # characters of a name that is too long
+
+P = ParamSpec("P")
+Options = TypeVar("Options")
+
+
+@dataclass(frozen=True, slots=True)
+class Settings:
+    """The common options; None or False if not given."""
+
+    cluster: Path | None = None
+    endpoints: str | None = None
+    ca: Path | None = None
+    plaintext: bool = False
+    timeout: float | None = None
+    json: bool = False
+
+    @property
+    def timeout_s(self) -> float:
+        """How many seconds a whole call may take."""
+        return self.timeout or DEFAULT_TIMEOUT_S
+
+    def profile(self) -> Profile:
+        """Return the selected cluster's profile. Raises LocalError if there is none."""
+        if self.endpoints is not None:
+            if self.cluster is not None:
+                raise typer.BadParameter("give --cluster or --endpoints, not both")
+            return Profile.from_endpoints(
+                self.endpoints.split(","), ca=self.ca, plaintext=self.plaintext
+            )
+        if self.ca is not None or self.plaintext:
+            raise typer.BadParameter("--ca and --plaintext need --endpoints")
+        return Profile.load(self.folder())
+
+    def folder(self) -> Path:
+        """Return the selected cluster's folder or profile file. Raises LocalError."""
+        if self.cluster is not None:
+            return self.cluster
+        if folder := os.environ.get(CLUSTER_VARIABLE):
+            return Path(folder)
+        if (DEFAULT_FOLDER / FILE_NAME).exists():
+            return DEFAULT_FOLDER
+        raise LocalError(
+            f"which cluster? give --cluster DIR or --endpoints, or set {CLUSTER_VARIABLE}"
+        )
+
+    def flags(self) -> list[str]:
+        """Return the flags that select the same cluster in another command."""
+        non_empty = {"--cluster": self.cluster, "--endpoints": self.endpoints, "--ca": self.ca}
+        flags = [f for name, value in non_empty.items() if value for f in (name, str(value))]
+        return [*flags, "--plaintext"] if self.plaintext else flags
+
+    def election_command(self, command: str, name: str) -> list[str]:
+        """Return the arguments of `quorate election COMMAND NAME`, for the same cluster."""
+        return ["election", command, *with_names(self.flags(), name)]
+
+    def client(self) -> Client:
+        """Return a client for the selected cluster."""
+        return Client(self.profile(), timeout_s=self.timeout_s)
+
+
+def check_timeout(seconds: float | None) -> float | None:
+    """Validate a timeout. NaN is refused too."""
+    if seconds is not None and not MIN_TIMEOUT_S <= seconds <= MAX_SECONDS:
+        raise typer.BadParameter(f"must be {MIN_TIMEOUT_S} to {MAX_SECONDS:.0f} seconds")
+    return seconds
+
+
+def non_empty(value: str) -> str:
+    """Refuse an empty value: `--endpoints "$NODES"` must not mean another cluster."""
+    if not value:
+        raise typer.BadParameter("must not be empty")
+    return value
+
+
+def file_name(value: str) -> Path:
+    """Parse a path. An empty one is refused, since Path would make it the current folder."""
+    return Path(non_empty(value))
+
+
+def file_option(names: str, description: str, metavar: str = "FILE") -> object:
+    """Declare an option whose value is a path. Spaces separate its `names`."""
+    return typer.Option(*names.split(), metavar=metavar, parser=file_name, help=description)
+
+
+def file_argument(metavar: str, description: str) -> object:
+    """Declare an argument that is a path."""
+    return typer.Argument(metavar=metavar, parser=file_name, help=description)
+
+
+def check_name(value: str) -> str:
+    """Check a name: not empty, not too long, and valid UTF-8."""
+    try:
+        size = len(non_empty(value).encode())
+    except UnicodeEncodeError as error:
+        raise typer.BadParameter("not valid UTF-8") from error
+    if size > MAX_NAME_BYTES:
+        start = f"{value[:_NAME_PREVIEW]}..."
+        raise typer.BadParameter(
+            f"{start!r} is too long: {size} bytes of UTF-8, and {MAX_NAME_BYTES} are allowed"
+        )
+    return value
+
+
+def name_option(name: str, metavar: str, description: str) -> object:
+    """Declare an option whose value is a name; see `check_name`."""
+    return typer.Option(name, metavar=metavar, callback=_check_given_name, help=description)
+
+
+def name_argument(metavar: str, description: str) -> object:
+    """Declare an argument that is a name; see `check_name`."""
+    return typer.Argument(metavar=metavar, callback=_check_given_name, help=description)
+
+
+def _check_given_name(value: str | None) -> str | None:
+    return None if value is None else check_name(value)
+
+
+_option = functools.partial(typer.Option, rich_help_panel="Common options")
+_COMMON: dict[str, object] = {
+    "cluster": Annotated[
+        Path | None,
+        _option(
+            "--cluster",
+            metavar="DIR",
+            parser=file_name,
+            help=f"The cluster's folder. Default: ${CLUSTER_VARIABLE} or ./cluster.",
+        ),
+    ],
+    "endpoints": Annotated[
+        str | None,
+        _option(
+            "--endpoints",
+            metavar="HOST:PORT,...",
+            parser=non_empty,
+            help="Addresses of the nodes, instead of --cluster.",
+        ),
+    ],
+    "ca": Annotated[
+        Path | None,
+        _option(
+            "--ca",
+            metavar="FILE",
+            parser=file_name,
+            help="With --endpoints: the cluster's CA certificate.",
+        ),
+    ],
+    "plaintext": Annotated[
+        bool,
+        _option("--plaintext", help="With --endpoints: connect without TLS, to a lab cluster."),
+    ],
+    "timeout": Annotated[
+        float | None,
+        _option(
+            "--timeout",
+            metavar="SECONDS",
+            callback=check_timeout,
+            help="Time limit for each request, including retries. Default: "
+            f"{DEFAULT_TIMEOUT_S:.0f}.",
+        ),
+    ],
+    "json": Annotated[bool, _option("--json", help="Print the result as JSON.")],
+}
+
+
+def with_settings(command: Callable[Concatenate[Settings, P], None]) -> Callable[..., None]:
+    """Add the common options to `command`, and pass them as its first argument."""
+
+    @functools.wraps(command)
+    def wrapper(ctx: typer.Context, *args: P.args, **kwargs: P.kwargs) -> None:
+        common = {name: kwargs.pop(name) for name in _COMMON}
+        settings = with_defaults(Settings(**common), outer_settings(ctx))  # type: ignore[arg-type] # typer saw to it
+        ctx.find_root().obj = settings
+        command(settings, *args, **kwargs)
+
+    return add_options(wrapper, _COMMON, Settings())
+
+
+def with_defaults(own: Options, outer: Options) -> Options:
+    """Complete a dataclass of options by those that were given earlier on the command line."""
+    given: Any = own
+    merged = {f.name: getattr(own, f.name) or getattr(outer, f.name) for f in fields(given)}
+    return type(own)(**merged)
+
+
+def add_options(
+    wrapper: Callable[..., None], options: Mapping[str, object], defaults: object
+) -> Callable[..., None]:
+    """Make typer pass its context, and `options`, instead of a command's first argument."""
+    own = list(inspect.signature(wrapper).parameters.values())[1:]
+    keyword = inspect.Parameter.KEYWORD_ONLY
+    parameters = [
+        inspect.Parameter("ctx", inspect.Parameter.POSITIONAL_OR_KEYWORD, annotation=typer.Context),
+        *(parameter.replace(kind=keyword) for parameter in own),
+        *(
+            inspect.Parameter(name, keyword, default=getattr(defaults, name), annotation=kind)
+            for name, kind in options.items()
+        ),
+    ]
+    wrapper.__annotations__ = {parameter.name: parameter.annotation for parameter in parameters}
+    vars(wrapper)["__signature__"] = inspect.Signature(parameters)
+    return wrapper
+
+
+def check_names(values: list[str] | None) -> list[str]:
+    """Check the groups or the choices of an election."""
+    values = values or []
+    if len(values) > MAX_TEXTS:
+        raise typer.BadParameter(f"there are {len(values)}, and {MAX_TEXTS} are allowed")
+    if twice := [value for value in dict.fromkeys(values) if values.count(value) > 1]:
+        raise typer.BadParameter(f"{twice[0]!r} is given twice")
+    return [check_name(value) for value in values]
+
+
+def request_id(value: str | None) -> bytes | None:
+    """Decode --request-id: 16 to 64 bytes in hexadecimal."""
+    if value is None:
+        return None
+    try:
+        decoded = bytes.fromhex(value)
+    except ValueError as error:
+        raise typer.BadParameter("not hexadecimal", param_hint="--request-id") from error
+    if not REQUEST_ID_BYTES <= len(decoded) <= MAX_REQUEST_ID_BYTES:
+        raise typer.BadParameter("must be 16 to 64 bytes", param_hint="--request-id")
+    return decoded
+
+
+NameArgument = Annotated[str, name_argument("NAME", "The election's name.")]
+VoterArgument = Annotated[str, name_argument("NAME", "The voter's name.")]
+AsOption = Annotated[str, name_option("--as", "VOTER", "Your name on the roll.")]
+KeyOption = Annotated[Path, file_option("--key", "Your private key file, from `quorate key new`.")]
+RequestIdOption = Annotated[
+    str | None,
+    typer.Option(
+        "--request-id",
+        metavar="HEX",
+        help="Repeat the request with this id after an unknown outcome. It takes effect at most "
+        "once, and you get the original answer.",
+    ),
+]
+ForOption = Annotated[
+    str | None,
+    typer.Option(
+        "--for",
+        metavar="DURATION",
+        help="End the election this long from now: 90s, 5m, 1h30m, 3d or 1w.",
+    ),
+]
+EndOption = Annotated[
+    str | None,
+    typer.Option(
+        "--end", metavar="TIME", help="End the election at this time, such as 2030-01-31T20:00:00Z."
+    ),
+]
+
+
+def folder_of(profile: Path) -> Path:
+    """Return a cluster's folder, given the folder or its profile file."""
+    return profile.parent if profile.suffix == ".toml" else profile
+
+
+def check_node_names(cluster: Path, given: list[str], option: str) -> None:
+    """Refuse a name that is not that of one of the cluster's nodes."""
+    names = [node.name for node in Profile.load(cluster).nodes]
+    if unknown := [name for name in given if name not in names]:
+        message = f"{cluster} has no node {unknown[0]!r}; it has {', '.join(names)}"
+        raise typer.BadParameter(message, param_hint=option)
+
+
+def _cluster_folder(value: str) -> Path:
+    return folder_of(file_name(value))
+
+
+NewFolderArgument = Annotated[
+    Path, file_argument("DIR", "The folder to create for the new cluster.")
+]
+FolderArgument = Annotated[
+    Path, typer.Argument(metavar="DIR", help="The cluster's folder.", parser=_cluster_folder)
+]
+
+
+def outer_settings(ctx: typer.Context) -> Settings:
+    """Return the common options that were given before the command's name."""
+    outer: object = ctx.find_root().obj
+    return outer if isinstance(outer, Settings) else Settings()
+
+
+def _wants_json(ctx: typer.Context, value: bool) -> bool:
+    return value or outer_settings(ctx).json
+
+
+JsonOption = Annotated[
+    bool, typer.Option("--json", callback=_wants_json, help="Print the result as JSON.")
+]
+"""True if `--json` was given, before or after the command's name."""
+
+
+_INVALID = r"Invalid value for '(.*?)': "
+_REWORDINGS = (  # typer's and pydantic's messages, and ours
+    (r"Missing (?:option|argument) '(.*)'", r"\1 is missing"),
+    (r"Missing command", r"the command is missing"),
+    (r"No such command ('.*?')", r"there is no command \1"),
+    (r"No such command ('.*?')\. Did you mean (.*)\?", r"there is no command \1 (perhaps \2)"),
+    (r"No such option: (\S+)", r"there is no option \1"),
+    (r"No such option: (\S+) \(Possible options: (.*)\)", r"there is no option \1 (perhaps \2)"),
+    (r"Got unexpected extra arguments? \((.*)\)", r"too many arguments: \1"),
+    (r"Got unexpected extra argument\(s\) \((.*)\)", r"too many arguments: \1"),
+    (r"Option '(.*)' requires an argument", r"\1 needs a value"),
+    (r"Option '(.*)' does not take a value", r"\1 takes no value"),
+    (_INVALID + r"Input should be a valid integer.*", r"\1 must be a whole number"),
+    (_INVALID + r"Input should be a valid number.*", r"\1 must be a number"),
+    (_INVALID + r"Input should be greater than or equal to (.*)", r"\1 must be \2 or more"),
+    (_INVALID + r"Input should be less than or equal to (.*)", r"\1 must be \2 or less"),
+    (_INVALID + r"(?:Value error, )?(.*)", r"\1: \2"),
+    (r"Invalid value(?: for (.*?))?: (.*)", r"\1: \2"),
+)
+
+
+def reword_usage_error(message: str) -> str:
+    """Return a shorter form of typer's message."""
+    message = message.rstrip(".")
+    for theirs, ours in _REWORDINGS:
+        if found := re.fullmatch(theirs, message, re.DOTALL):
+            return found.expand(ours).removeprefix(": ")
+    return message
+
+
+@contextmanager
+def as_usage_error() -> Generator[None]:
+    """Report a LocalError as a usage error, where only the arguments can cause it."""
+    try:
+        yield
+    except LocalError as error:
+        raise typer.BadParameter(str(error)) from error
+
+
+_YEAR_LIMIT = 2255
+"""The year of `definition.LATEST_US`."""
+
+
+def end_time(end: str | None, duration: str | None, now: datetime) -> datetime:
+    """Return `end` (ISO 8601 with a zone), or the time `duration` after `now`."""
+    if (end is None) == (duration is None):
+        raise typer.BadParameter("give the end of the election: either --for or --end")
+    try:
+        if duration is not None:
+            return now + _duration(duration)
+        return _timestamp(end or "")
+    except OverflowError as error:
+        raise typer.BadParameter("that is after the year 9999") from error
+
+
+def future_end_time(client: Client, end: str | None, duration: str | None) -> datetime:
+    """Return the end time by the cluster's clock. Refuses one in the past or too far ahead."""
+    now = client.cluster_clock()
+    ends = end_time(end, duration, now)
+    if ends <= now:
+        raise typer.BadParameter(
+            f"{end!r} has passed, so nobody could vote: it is {format_time(now)}; nothing was sent",
+            param_hint="--end",
+        )
+    if ends.year >= _YEAR_LIMIT:
+        raise typer.BadParameter(f"elections end before {_YEAR_LIMIT}", param_hint="--end or --for")
+    return ends
+
+
+def _duration(text: str) -> timedelta:
+    try:
+        length = parse_duration(text)
+    except ValueError as problem:
+        raise typer.BadParameter(f"{text!r} {problem}", param_hint="--for") from None
+    if not length:
+        raise typer.BadParameter(
+            f"duration must be greater than zero, got {text!r} (examples: 90s, 5m, 3d)",
+            param_hint="--for",
+        )
+    return length
+
+
+def _timestamp(text: str) -> datetime:
+    try:
+        return parse_time(text)
+    except ValueError as problem:
+        raise typer.BadParameter(f"{text!r} {problem}", param_hint="--end") from None
+
+
+def check_fingerprint(value: str | None) -> str | None:
+    """Validate an election fingerprint as printed on letters."""
+    if value is not None:
+        try:
+            parse_fingerprint(value)
+        except ValueError as error:
+            raise typer.BadParameter(str(error)) from error
+    return value
+
+
+FingerprintOption = Annotated[
+    str | None,
+    typer.Option(
+        "--fingerprint",
+        metavar="FINGERPRINT",
+        callback=check_fingerprint,
+        help="A sealed election's fingerprint: the 32 characters on the voter's letter.",
+    ),
+]

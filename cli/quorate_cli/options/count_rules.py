@@ -1,0 +1,163 @@
+"""The options of `quorate count` for a body's rules: majorities, quorums and the like."""
+
+import functools
+import re
+from collections.abc import Callable, Sequence
+from types import SimpleNamespace
+from typing import Annotated, Any, Concatenate, Literal, ParamSpec
+
+import typer
+
+from quorate_cli.options.common import add_options
+from quorate_counting import QuestionError
+from quorate_counting.formats.rules import CountRules
+
+P = ParamSpec("P")
+_SHARE = re.compile(
+    r"(?:(?P<at_least>at.?least|>=)|(?P<more_than>more.?than|>))?[ :=]*"
+    r"(?P<top>[0-9]{1,9})(?:/(?P<bottom>[0-9]{1,6})|(?P<percent>%))?"
+)
+_FLAGS = {"ratios": "ratio", "list_sizes": "list-size"}
+
+
+def _option(name: str, metavar: str, description: str) -> object:
+    return typer.Option(name, metavar=metavar, help=description, rich_help_panel="Rules")
+
+
+def _number(name: str, description: str, least: int = 1) -> object:
+    return typer.Option(name, metavar="N", min=least, help=description, rich_help_panel="Rules")
+
+
+_OPTIONS: dict[str, object] = {
+    "majority": Annotated[
+        str | None,
+        _option(
+            "--majority",
+            "SHARE",
+            'The votes needed, such as "at least 2/3". Default for a motion: "more than 1/2".',
+        ),
+    ],
+    "majority_of": Annotated[
+        str | None,
+        _option(
+            "--majority-of",
+            "BASE",
+            "The majority's base: yes+no (default), yes+no+invalid, ballots or entitled. When "
+            "electing people, the first two are called valid and valid+invalid.",
+        ),
+    ],
+    "quorum": Annotated[
+        str | None,
+        _option(
+            "--quorum", "SHARE", 'The ballots needed: a number, or a share such as "at least 1/3".'
+        ),
+    ],
+    "entitled": Annotated[
+        int | None, _number("--entitled", "The number of votes that could have been cast.")
+    ],
+    "invalid": Annotated[
+        int | None, _number("--invalid", "Spoilt ballots that are not in the file.", 0)
+    ],
+    "casting_vote": Annotated[
+        Literal["yes", "no", "pending"] | None,
+        _option(
+            "--casting-vote",
+            "VOTE",
+            "The chair's vote on a tied motion: yes, no or pending. Default: a tie rejects it.",
+        ),
+    ],
+    "runoff": Annotated[
+        int | None,
+        _number("--runoff", "Candidates in a run-off for each open seat, or 0. Default: 2.", 0),
+    ],
+    "none_of_the_above": Annotated[
+        str | None, _option("--none-of-the-above", "NAME", "The choice that leaves seats vacant.")
+    ],
+    "withdrawn": Annotated[
+        list[str] | None, _option("--withdrawn", "NAME", "A candidate who withdrew. Repeatable.")
+    ],
+    "default_option": Annotated[
+        str | None,
+        _option("--default-option", "NAME", "For schulze: the choice that all others must beat."),
+    ],
+    "ratio": Annotated[
+        list[str] | None,
+        _option(
+            "--ratio", "NAME=3:1", "An option's supermajority over the default option. Repeatable."
+        ),
+    ],
+    "option_quorum": Annotated[
+        int | None,
+        _number("--option-quorum", "The votes that must rank an option above the default option."),
+    ],
+    "threshold": Annotated[
+        str | None,
+        _option("--threshold", "SHARE", "The share of the votes that a list needs, such as 5%."),
+    ],
+    "list_size": Annotated[
+        list[str] | None,
+        _option("--list-size", "NAME=N", "The number of candidates on a list. Repeatable."),
+    ],
+}
+
+
+def with_rules(command: Callable[Concatenate[CountRules, P], None]) -> Callable[..., None]:
+    """Give a command these options, which it receives as its first argument."""
+
+    @functools.wraps(command)
+    def wrapper(ctx: typer.Context, *args: P.args, **kwargs: P.kwargs) -> None:  # noqa: ARG001
+        command(_rules({name: kwargs.pop(name) for name in _OPTIONS}), *args, **kwargs)
+
+    return add_options(wrapper, _OPTIONS, SimpleNamespace(**dict.fromkeys(_OPTIONS)))
+
+
+def usage_error(error: QuestionError) -> typer.BadParameter:
+    """Return an error in the rules, with the option's name instead of the question's field."""
+    field, _, reason = str(error).partition(": ")
+    name = field.removesuffix(".at_least").removesuffix(".more_than")
+    flag = _FLAGS.get(name, re.sub("[._]", "-", name))
+    return typer.BadParameter(reason, param_hint=f"--{flag}")
+
+
+def _rules(given: dict[str, Any]) -> CountRules:
+    base = {"of": given["majority_of"]} if given["majority_of"] else {}
+    sizes = _pairs(given["list_size"] or (), "--list-size", "[0-9]{1,9}", "Green=5")
+    return CountRules(
+        majority=_share(given["majority"], "--majority") | base,
+        quorum=_share(given["quorum"], "--quorum"),
+        threshold=_share(given["threshold"], "--threshold"),
+        casting_vote=given["casting_vote"],
+        runoff=given["runoff"],
+        none_of_the_above=given["none_of_the_above"] or "",
+        default_option=given["default_option"] or "",
+        ratios=_pairs(given["ratio"] or (), "--ratio", ".+", "Merge=3:1"),
+        option_quorum=given["option_quorum"] or 0,
+        list_sizes={name: int(size) for name, size in sizes.items()},
+        entitled=given["entitled"] or 0,
+        withdrawn=tuple(given["withdrawn"] or ()),
+        invalid=given["invalid"] or 0,
+    )
+
+
+def _share(text: str | None, flag: str) -> dict[str, object]:
+    """Parse "more than 1/2", "at least 2/3", "5%" or "20". The default is "at least"."""
+    if text is None:
+        return {}
+    found = _SHARE.fullmatch(text.strip().lower())
+    if found is None:
+        raise typer.BadParameter('write it like "at least 2/3" or "more than 1/2"', param_hint=flag)
+    top, bottom = int(found["top"]), 100 if found["percent"] else found["bottom"]
+    if bottom and top * 2 == int(bottom) and not (found["at_least"] or found["more_than"]):
+        raise typer.BadParameter('say "more than 1/2" or "at least 1/2"', param_hint=flag)
+    comparison = "more_than" if found["more_than"] else "at_least"
+    return {comparison: f"{top}/{bottom}" if bottom else top}
+
+
+def _pairs(texts: Sequence[str], flag: str, pattern: str, example: str) -> dict[str, str]:
+    pairs: dict[str, str] = {}
+    for text in texts:
+        name, _, value = (part.strip() for part in text.rpartition("="))
+        if not name or name in pairs or not re.fullmatch(pattern, value):
+            raise typer.BadParameter(f"write it like {example}, once for a name", param_hint=flag)
+        pairs[name] = value
+    return pairs

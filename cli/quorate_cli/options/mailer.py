@@ -1,0 +1,124 @@
+"""The options that all `quorate mail` commands share. They override the stored settings."""
+
+import functools
+import inspect
+from collections.abc import Callable
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Annotated, Concatenate, ParamSpec
+
+import typer
+
+from quorate_cli.options import mail_account as account
+from quorate_cli.options.common import Settings, file_option, with_settings
+from quorate_cli.options.mail_account import absolute, with_given
+from quorate_cli.options.prompts import ask_secret, in_terminal, read_line
+from quorate_common.commands import command_output
+from quorate_office.mail import Mailer
+from quorate_office.mail.mailer import CODES_FILE
+from quorate_office.mail_account import MailAccount
+from quorate_office.organisation import Organisation, load_password
+
+P = ParamSpec("P")
+
+
+@dataclass(frozen=True, slots=True)
+class MailOptions:
+    """The options; None if not given."""
+
+    codes: Annotated[
+        Path | None,
+        file_option(
+            "--codes",
+            f"The codes file. The queue and the settings are beside it. Default: {CODES_FILE}.",
+            "FILE.csv",
+        ),
+    ] = None
+    url: account.UrlOption = None
+    organisation: Annotated[
+        str | None, typer.Option("--organisation", metavar="TEXT", help="Your organisation's name.")
+    ] = None
+    contact: account.ContactOption = None
+    language: account.LanguageOption = None
+    zone: account.ZoneOption = None
+    smtp: account.SmtpOption = None
+    sender: account.SenderOption = None
+    user: account.UserOption = None
+    password_from: account.PasswordFromOption = None
+    token_command: account.TokenCommandOption = None
+    smtp_ca: account.SmtpCaOption = None
+    rate: account.RateOption = None
+    daily_limit: account.DailyLimitOption = None
+    bounces: account.BouncesOption = None
+
+    @property
+    def codes_file(self) -> Path:
+        """The codes file."""
+        return self.codes or Path(CODES_FILE)
+
+    def mailer(self, *, may_ask: bool = True) -> Mailer:
+        """Return the folder's mailer. `may_ask` allows a prompt for a missing password."""
+        folder = self.codes_file.parent
+        stored = Organisation.load(folder)
+        is_other_host = self.smtp is not None and stored.mail.host not in {
+            "",
+            with_given(MailAccount(), server=self.smtp).host,
+        }
+        # The stored login and limits belong to the stored server.
+        mail = with_given(
+            MailAccount(sender=stored.mail.sender) if is_other_host else stored.mail,
+            server=self.smtp,
+            sender=self.sender,
+            user=self.user,
+            token_command=self.token_command,
+            ca=absolute(self.smtp_ca),
+            rate=self.rate,
+            daily_limit=self.daily_limit,
+            bounces=self.bounces,
+        )
+        organisation = with_given(
+            stored,
+            name=self.organisation,
+            site=self.url,
+            contact=self.contact,
+            language=self.language and self.language.value,
+            time_zone=self.zone,
+            mail=mail,
+        )
+        password = "" if is_other_host else load_password(folder)
+        if self.password_from is not None:
+            password = read_line(self.password_from, "the mail password")
+            login = {"user": mail.user or mail.sender, "token_command": ""}
+            organisation = with_given(organisation, mail=with_given(mail, **login))
+        elif mail.user and not (password or mail.token_command) and may_ask and in_terminal():
+            password = ask_secret(f"mail password of {mail.user}: ")
+        return Mailer(
+            folder,
+            organisation,
+            codes=self.codes_file,
+            password=password,
+            run_command=command_output,
+        )
+
+
+def mailer_beside(file: Path) -> Mailer:
+    """Return the mailer of the folder that has an election's file."""
+    return MailOptions(codes=file.with_name(CODES_FILE)).mailer()
+
+
+def with_mail_options(
+    command: Callable[Concatenate[Settings, MailOptions, P], None],
+) -> Callable[..., None]:
+    """Add the common and the mail options to `command`, and pass them as its first arguments."""
+    shared = inspect.signature(MailOptions).parameters
+
+    @functools.wraps(command)
+    def wrapper(settings: Settings, /, *args: P.args, **kwargs: P.kwargs) -> None:
+        options = MailOptions(**{name: kwargs.pop(name) for name in shared})  # type: ignore[arg-type] # typer saw to it
+        with account.as_option_error():
+            command(settings, options, *args, **kwargs)
+
+    first, _, *own = inspect.signature(command).parameters.values()
+    rest = (each.replace(kind=each.KEYWORD_ONLY) for each in (*own, *shared.values()))
+    vars(wrapper)["__signature__"] = inspect.Signature([first, *rest])
+    return with_settings(wrapper)

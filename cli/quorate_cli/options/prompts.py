@@ -1,0 +1,204 @@
+"""Terminal prompts and input from files, including a voter's name, key and code.
+
+Secrets and choices are read this way because arguments appear in the process list and the shell's
+history. Prompts go to standard error, so standard output has only the result.
+
+A code is never an argument, because other users of the machine could read it.
+"""
+
+import getpass
+import sys
+from collections.abc import Mapping
+from contextlib import suppress
+from dataclasses import replace
+from pathlib import Path
+from typing import Annotated
+
+import typer
+
+from quorate_cli.options.common import Settings, check_name, file_option, name_option
+from quorate_cli.output import console
+from quorate_client import LocalError, Unauthenticated, VoterKey, load_private_key
+from quorate_client.files.io import read_file_or_pipe
+from quorate_common.files.reading import format_size
+from quorate_proto.signing.codes import read_code
+from quorate_proto.signing.confusables import lookalikes, spellings
+
+_MAX_INPUT = 1 << 20  # characters that are taken from anywhere
+
+
+def in_terminal() -> bool:
+    """Return whether there is a terminal to prompt on."""
+    return sys.stdin is not None and sys.stdin.isatty() and sys.stderr.isatty()
+
+
+def ask(question: str) -> str:
+    """Prompt until the answer is not empty. Raises typer.Abort at the end of input."""
+    while True:
+        if answer := ask_once(question):
+            return answer
+
+
+def ask_once(question: str) -> str:
+    """Prompt once, and return the answer. Raises typer.Abort at the end of input."""
+    console.print_prompt(question)
+    line = sys.stdin.readline(_MAX_INPUT)
+    if not line:  # Ctrl-D, or the terminal is gone
+        console.print_note("")
+        raise typer.Abort
+    return line.strip()
+
+
+def ask_secret(question: str) -> str:
+    """Prompt without echo. Raises typer.Abort at the end of input."""
+    try:
+        return getpass.getpass(question, sys.stderr)
+    except EOFError:
+        raise typer.Abort from None
+
+
+def require_or_terminal(words: Mapping[str, object]) -> None:
+    """Raise a usage error if a value is None and there is no terminal to ask on."""
+    missing = [name for name, value in words.items() if value is None]
+    if missing and not in_terminal():
+        raise typer.BadParameter(f"to vote, you must also give {', '.join(missing)}")
+
+
+def read_line(source: Path, what: str) -> str:
+    """Read a one-line file, or standard input for `-`. `what` names the content in errors."""
+    line = read_text(source).removesuffix("\n").removesuffix("\r")
+    if not line or "\n" in line:
+        raise LocalError(f"{source}: must hold one line, which is {what}")
+    return line
+
+
+def read_text(source: Path) -> str:
+    """Read a file or pipe, or standard input for `-`."""
+    try:
+        if str(source) == "-":
+            text = sys.stdin.read(_MAX_INPUT + 1) if sys.stdin is not None else ""
+        else:
+            text = read_file_or_pipe(source, _MAX_INPUT).decode()
+    except UnicodeDecodeError as error:
+        raise LocalError(f"{source}: not valid UTF-8") from error
+    except OSError as error:
+        raise LocalError(f"{source}: cannot be read: {error.strerror or error}") from error
+    if len(text) > _MAX_INPUT:
+        raise LocalError(
+            f"{source}: too long (the limit is {format_size(_MAX_INPUT)}); is it the right file?"
+        )
+    return text.removeprefix("\ufeff")  # editors on Windows put it there
+
+
+YesOption = Annotated[bool, typer.Option("--yes", help="Do not ask for confirmation.")]
+
+
+def confirm(question: str, *, yes: bool) -> None:
+    """Ask before an irreversible step. Raises typer.Abort if the user declines."""
+    if yes:
+        return
+    if not in_terminal():
+        raise typer.BadParameter(
+            "cannot ask for confirmation without a terminal; confirm with --yes"
+        )
+    if ask_once(f"{question} [y/N] ").casefold() not in {"y", "yes"}:
+        raise typer.Abort
+
+
+OptionalAsOption = Annotated[
+    str | None, name_option("--as", "VOTER", "Your name on the roll. A code needs none.")
+]
+CodeOption = Annotated[
+    bool,
+    typer.Option("--code", help="Ask for the code on your letter, instead of using a key file."),
+]
+CodeFromOption = Annotated[
+    Path | None,
+    file_option("--code-from", "Read your code from this file, or from standard input with -."),
+]
+
+
+def ask_code(source: Path | None) -> str:
+    """Read the code from a file (`-`: standard input), or prompt without echo."""
+    if source is not None:
+        try:
+            return read_code(read_line(source, "the code on the letter"))
+        except ValueError as error:
+            raise typer.BadParameter(f"{source}: {error}") from None
+    if not in_terminal():
+        raise typer.BadParameter("cannot ask for the code without a terminal; use --code-from")
+    while True:
+        try:
+            return read_code(ask_secret("the code on your letter: "))
+        except ValueError as error:
+            console.print_note(str(error))
+
+
+def resolve_voter_name(settings: Settings, typed: VoterKey) -> VoterKey:
+    """Return the voter under the roll's spelling of a name that may only look the same."""
+    voters = [replace(typed, name=name) for name in lookalikes(typed.name)]
+    for voter in voters if len(voters) > 1 else ():
+        with settings.client() as client, suppress(Unauthenticated):
+            client.get_my_entry(by=voter)
+            return voter
+    return replace(typed, name=spellings(typed.name)[-1])
+
+
+def load_voter(
+    settings: Settings,
+    voter: str | None,
+    key: Path | None,
+    code_from: Path | None,
+    *,
+    use_code: bool,
+) -> tuple[VoterKey, Path | None]:
+    """Return the voter's keys and their file; the file is None if they come from a code.
+
+    Asks for the name only with a key file, or with a code that the cluster cannot find.
+    """
+    use_code = use_code or code_from is not None
+    if key is not None and use_code:
+        raise typer.BadParameter("give --key or a code, not both")
+    if key is None and not use_code:
+        typed = ask_once("your private key file (press Enter to use the code on your letter):  ")
+        key = Path(typed) if typed else None
+    if key is not None:
+        return resolve_voter_name(settings, VoterKey.load(voter or _ask_name(), key)), key
+    code = ask_code(code_from)
+    with settings.client() as client:
+        try:
+            return client.voter_by_code(voter or "", code), None
+        except Unauthenticated as error:
+            if not in_terminal():
+                raise Unauthenticated(f"{error}; give it with --as") from error
+            console.print_note(str(error))
+        return client.voter_by_code(_ask_name(), code), None
+
+
+def _ask_name() -> str:
+    if not in_terminal():
+        raise typer.BadParameter("with --key, you must also give --as VOTER")
+    return check_name(ask("your name on the roll: "))
+
+
+VoterOption = Annotated[
+    str | None, name_option("--as", "VOTER", "Act as this voter. Default: act as the registrar.")
+]
+VoterKeyOption = Annotated[
+    Path | None, file_option("--key", "With --as: the voter's private key file.")
+]
+
+
+def load_optional_voter(settings: Settings, voter: str | None, key: Path | None) -> VoterKey | None:
+    """Return the acting voter, or None if the registrar acts with a certificate."""
+    if voter is not None and key is not None:
+        return resolve_voter_name(settings, VoterKey(voter, load_private_key(key)))
+    if voter is not None or key is not None:
+        raise typer.BadParameter("--as VOTER and --key FILE must be given together")
+    profile = settings.profile()
+    if not profile.lab and "registrar" not in profile.officers:
+        raise typer.BadParameter(
+            "who are you? voters give --as VOTER --key FILE; the registrar, a --cluster folder "
+            "with the registrar's certificate"
+        )
+    return None

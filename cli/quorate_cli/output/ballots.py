@@ -1,0 +1,164 @@
+"""Output about a voter's ballot: receipts, follow-up commands and notes on sealed elections.
+
+Rule 1. The first line has the ballot's id, so it is enough on its own.
+Rule 2. No choice is ever printed. A pasted command asks for it again if needed.
+"""
+
+import re
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from datetime import UTC
+from pathlib import Path
+
+from quorate_cli.output import console
+from quorate_cli.output.console import command_line, with_names
+from quorate_cli.output.times import format_time
+from quorate_client import SealedCast, SealedElection
+from quorate_client.files.ballot_file import SavedBallot
+from quorate_proto.v1.ballot_pb2 import Receipt
+from quorate_record.formats.definition import Definition, format_fingerprint
+from quorate_record.formats.tally import is_weighted
+
+
+@dataclass(frozen=True, slots=True)
+class FollowUpCommands:
+    """Builds the commands that check or resend a ballot.
+
+    `flags` select the cluster, and `file` is the ballot file.
+    """
+
+    flags: Sequence[str]
+    file: Path | None = None
+    key: Path | None = None
+    choice_from: Path | None = None
+    answers_from: Path | None = None
+    code_from: Path | None = None
+    code: bool = False
+
+    def check(self, ballot: SavedBallot) -> str:
+        """Return the command that asks whether `ballot` was counted."""
+        return self._vote(ballot, ["--check"])
+
+    def cast(self, ballot: SavedBallot) -> str:
+        """Return the command that resends `ballot` under the same id."""
+        options = [] if self.key is None else ["--key", str(self.key)]
+        if self.code_from is not None and str(self.code_from) != "-":
+            options = ["--code-from", str(self.code_from)]
+        elif self.code:
+            options = ["--code"]
+        if self.file is not None:
+            return self._vote(ballot, options)
+        for option, file in {
+            "--choice-from": self.choice_from,
+            "--answers": self.answers_from,
+        }.items():
+            if file is not None and str(file) != "-":
+                options += [option, str(file)]
+        return self._vote(ballot, options)
+
+    def _vote(self, ballot: SavedBallot, options: Sequence[str]) -> str:
+        if self.file is not None:
+            words = [*self.flags, *options, "--ballot", str(self.file)]
+        else:
+            which = ["--as", ballot.voter, "--request-id", ballot.ballot_id.hex()]
+            words = with_names([*self.flags, *options, *which], ballot.election)
+        return command_line("quorate", "vote", *words)
+
+
+def show_receipt(
+    ballot: SavedBallot, receipt: Receipt, *more: str, repeated: bool, as_json: bool
+) -> None:
+    """Print the receipt. The `more` lines are left out of JSON."""
+    document = {
+        "election": ballot.election,
+        "outcome": "COUNTED",
+        "request_id": ballot.ballot_id.hex(),
+        "repeated": repeated,
+        "receipt": {
+            "election": receipt.election_name,
+            "voter": ballot.voter,
+            "ballot_id": receipt.ballot_id.hex(),
+            "cluster_time": receipt.cluster_time.ToJsonString(),
+        },
+    }
+    counted = f"counted: ballot {receipt.ballot_id.hex()}"
+    at = f"as of {format_time(receipt.cluster_time.ToDatetime(UTC))}, by the cluster's clock"
+    console.print_result(document, counted, at, *more, as_json=as_json)
+
+
+def heading(election: SealedElection) -> Iterator[str]:
+    """Yield the election's title, end and fingerprint."""
+    yield f"{election.definition.title}: sealed ballots, open until {format_time(election.ends)}"
+    yield f"  fingerprint  {election.fingerprint}"
+    yield "     Compare it with your letter, from the first to the last character."
+
+
+def introduction(definition: Definition, weight: int, file: Path) -> Iterator[str]:
+    """Yield what a voter with this weight should know before sealing a ballot."""
+    times = "once" if weight == 1 else f"{weight:,} times"
+    holders = _format_holders(definition, weight)
+    weighted = [is_weighted(question) for question in definition.questions]
+    if all(weighted):
+        yield f"  Your ballot counts {times}{holders}."
+    elif any(weighted):
+        yield f"  On weighted questions your ballot counts {times}{holders}."
+    else:
+        yield f"  Every ballot counts once. Yours is still published with its weight, {weight:,}."
+    yield from _trustee_lines(definition)
+    if definition.close_by_hand:
+        yield "  The officers may end voting early."
+    if definition.small == "withhold" and definition.min_cast > 1:
+        yield (
+            f"  Where fewer than {definition.min_cast} ballots have the same weight, they stay "
+            "sealed."
+        )
+        yield "  Those ballots are not counted."
+    yield "  Keep your ballot file private. With the published record it shows how you"
+    yield f"  voted: {file}"
+
+
+def signature_status(cast: SealedCast) -> str:
+    """Return a line with the number of nodes that have signed the receipt."""
+    if cast.is_cast:
+        return f"cast: {cast.signed} of {cast.nodes} nodes have signed for your ballot"
+    needed = cast.nodes // 2 + 1
+    return f"accepted, receipt unfinished: {cast.signed} of {needed} signatures"
+
+
+def file_named_after(definition: Definition, suffix: str) -> Path:
+    """Return the file of an election in the current folder, where its title allows it."""
+    title = re.sub(r"[^\w.-]+", "-", definition.title).strip("-.")
+    return Path(f"{title[:60] or 'sealed'}{suffix}")
+
+
+def sealed_ballot_json(definition: Definition, cast: SealedCast, file: Path) -> dict[str, object]:
+    """Return a sealed ballot's outcome as JSON data."""
+    return {
+        "election": definition.title,
+        "e": format_fingerprint(definition.e),
+        "outcome": "CAST" if cast.is_cast else str(cast.outcome),
+        "signed": cast.signed,
+        "nodes": cast.nodes,
+        "ballot": str(file),
+    }
+
+
+def _format_holders(definition: Definition, weight: int) -> str:
+    holders = next((of.holders for of in definition.classes if of.weight == weight), 1)
+    if holders == 1:
+        return ", and nobody else's does"
+    return f", as do those of {holders:,} voters in all"
+
+
+def _trustee_lines(definition: Definition) -> Iterator[str]:
+    """Yield who opens the ballots, and how many of them together could break secrecy."""
+    names = [trustee.name for trustee in definition.trustees]
+    if definition.key_holder:
+        yield f"  The election officer ({names[0]}) holds the key to the ballots. The officer, and"
+        yield "  whoever controls the computer with the key, could see who voted what."
+        return
+    if len(names) == 1:
+        yield f"  {names[0]} alone opens the ballots, and could see who voted what."
+        return
+    yield f"  After the end they are opened by {', '.join(names[:-1])} and {names[-1]}, in turn;"
+    yield f"  {definition.helpers or len(names)} of these together could see who voted what."

@@ -1,0 +1,291 @@
+"""Console output: text and tables for people, and one JSON document for programs.
+
+Rule 1. Lines are never wrapped or cut, so copied text is complete.
+Rule 2. Names are shown exactly. Control characters, and characters that the output's encoding
+lacks, are escaped.
+Rule 3. A completed change is always reported. If standard output fails, `print_result` writes the
+text to standard error, and the exit status still reflects the change.
+Rule 4. For all other output, a failed write is an error, unless the reader has gone (`| head -1`)
+or the output was closed.
+Rule 5. An error may contain a ballot's id, so it goes to standard output if standard error fails.
+
+Tables fit 80 columns where the names allow. A very wide cell shifts only its own row, and no line
+has trailing spaces.
+
+Commands that users paste are quoted for the shell. A word with characters that rule 2 would escape
+is written byte by byte as $'...', which bash, zsh, ksh and busybox read.
+"""
+
+import errno
+import io
+import json
+import os
+import shlex
+import sys
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from typing import TextIO, cast
+
+from rich.cells import cell_len
+from rich.console import Console, RenderableType
+from rich.text import Text
+
+from quorate_cli import streams
+from quorate_client import LocalError
+from quorate_counting.display import visible
+
+MAX_PADDING = 24  # what one column pads the others to, at most
+_GAP = "  "
+
+
+def format_table(
+    columns: Sequence[str],
+    rows: Sequence[Sequence[str]],
+    *,
+    numbers: Sequence[str] = (),
+    header: bool = True,
+) -> list[str]:
+    """Return the lines; the columns named in `numbers` are aligned to the right."""
+    lines = [[name.upper() for name in columns], *rows] if header else list(rows)
+    widths = [
+        max((width for row in lines if (width := cell_len(row[place])) <= MAX_PADDING), default=0)
+        for place in range(len(columns))
+    ]
+    right = [name in numbers for name in columns]
+    return [_GAP.join(map(_padded, row, widths, right)).rstrip() for row in lines]
+
+
+def _padded(cell: str, width: int, right: bool) -> str:
+    spaces = " " * (width - cell_len(cell))
+    return spaces + cell if right else cell + spaces
+
+
+def print_result(document: Mapping[str, object], *lines: str, as_json: bool) -> None:
+    """Report a completed change: `document` as JSON, or `lines` as text."""
+    text = _as_text(lines)
+    discarded = streams.is_discarded(sys.stdout)
+    if _write_output(_json(document) if as_json else text) is not None or discarded:
+        _write_error(text)
+
+
+def print_preview(*lines: str, as_json: bool) -> None:
+    """Print lines and a blank one; on standard error if standard output carries JSON."""
+    (print_note if as_json else print_line)(*lines, "")
+
+
+def print_json(document: Mapping[str, object] | Sequence[object]) -> None:
+    """Print the one JSON document on standard output."""
+    print_text(_json(document))
+
+
+def print_line(*lines: str) -> None:
+    """Print lines for people on standard output."""
+    print_text(_as_text(lines))
+
+
+def print_table(
+    columns: Sequence[str],
+    rows: Iterable[Sequence[str]],
+    *,
+    numbers: Sequence[str] = (),
+    header: bool = True,
+) -> None:
+    """Print rows for people; the columns named in `numbers` are aligned to the right."""
+    cells = [[escape_for_output(cell) for cell in row] for row in rows]
+    lines = format_table(columns, cells, numbers=numbers, header=header)
+    print_text("".join(f"{line}\n" for line in lines))
+
+
+def print_text(text: str) -> None:
+    """Print text as it is on standard output: a file for programs."""
+    failed = _write_output(text)
+    if failed is not None and not isinstance(failed, BrokenPipeError):
+        raise LocalError(f"standard output: {failed.strerror or failed}") from failed
+
+
+def print_bytes(content: bytes) -> None:
+    """Print bytes as they are on standard output, whatever its encoding."""
+    print_text("")
+    try:
+        sys.stdout.buffer.write(content)
+        sys.stdout.buffer.flush()
+    except OSError as error:
+        sys.stdout = streams.abandon(sys.stdout)
+        if not isinstance(error, BrokenPipeError):
+            raise LocalError(f"standard output: {error.strerror or error}") from error
+
+
+def print_note(*lines: str) -> None:
+    """Print lines on standard error, ignoring write errors."""
+    _write_error(_as_text(lines))
+
+
+def warn(*warnings: str) -> None:
+    """Print warnings on standard error."""
+    print_note(*(f"warning: {warning}" for warning in warnings))
+
+
+def print_error(line: str) -> None:
+    """Print an error on standard error; where that fails, on standard output."""
+    discarded = streams.is_discarded(sys.stderr)
+    if not _write_error(f"{escape_for_output(line)}\n") or discarded:
+        _write_output(f"{escape_for_output(line)}\n")
+
+
+def print_prompt(question: str) -> None:
+    """Print a question on standard error; the answer is typed behind it."""
+    _write_error(escape_for_output(question))
+
+
+def flush() -> None:
+    """Flush standard output, so that a full disk is reported as an error."""
+    print_text("")
+
+
+def discard_unwritten() -> None:
+    """Drop output that cannot be written, so that Python does not retry it at exit."""
+    _write_output("")
+
+
+def escape_for_output(text: str) -> str:
+    """Escape what is not printable, and what standard output or error has no characters for."""
+    shown = visible(text)
+    for stream in (sys.stdout, sys.stderr):
+        encoding = getattr(stream, "encoding", None) or "utf-8"
+        shown = shown.encode(encoding, "backslashreplace").decode(encoding)
+    return shown
+
+
+def _as_text(lines: Iterable[str]) -> str:
+    return "".join(f"{escape_for_output(line)}\n" for line in lines)
+
+
+def _json(document: object) -> str:
+    return json.dumps(document, indent=2) + "\n"
+
+
+def _write_output(text: str) -> OSError | None:
+    """Write and flush. On failure, abandon the stream and return the error."""
+    try:
+        sys.stdout.write(text)
+        sys.stdout.flush()
+    except OSError as error:
+        sys.stdout = streams.abandon(sys.stdout)
+        return error
+    return None
+
+
+def _write_error(text: str) -> bool:
+    try:
+        sys.stderr.write(text)
+        sys.stderr.flush()
+    except OSError:
+        sys.stderr = streams.abandon(sys.stderr)
+        return False
+    return True
+
+
+PIPE_WIDTH = 1000  # columns, where no terminal gives one: programs want whole lines
+
+_DISK_FULL = (errno.ENOSPC, errno.EDQUOT)
+
+
+class TolerantConsole(Console):
+    """A console that never raises OSError, for commands that must clean up processes."""
+
+    def __init__(self, stream: TextIO) -> None:
+        width = None if stream.isatty() else PIPE_WIDTH
+        tolerant = cast("TextIO", _TolerantStream(stream))  # it has all that rich uses of one
+        super().__init__(file=tolerant, width=width, emoji=False, highlight=False)
+
+    def print_line(self, line: str, style: str = "") -> None:
+        """Print a line, whatever is in it, exactly."""
+        self.show(Text(visible(line), style))
+
+    def show(self, what: RenderableType) -> None:
+        """Print `what` with lines as long as they come."""
+        self.print(what, soft_wrap=True)
+
+    def write_raw(self, line: str) -> None:
+        """Write a line for programs as it is."""
+        self.file.write(line + "\n")
+        self.file.flush()
+
+
+class _TolerantStream(io.TextIOBase):
+    """A stream wrapper that never raises OSError.
+
+    It goes silent when the reader or terminal is gone, and keeps trying on a full disk. Characters
+    that the encoding lacks are escaped.
+    """
+
+    def __init__(self, stream: TextIO) -> None:
+        self._stream = stream
+        self._gone = False
+
+    @property
+    def encoding(self) -> str:  # type: ignore[override]  # a property there, too
+        """The stream's."""
+        return self._stream.encoding or "utf-8"
+
+    def isatty(self) -> bool:
+        """Return whether the stream is a terminal."""
+        return self._stream.isatty()
+
+    def fileno(self) -> int:
+        """Return the stream's descriptor."""
+        return self._stream.fileno()
+
+    def write(self, text: str) -> int:
+        """Write what can be written."""
+        shown = text.encode(self.encoding, "backslashreplace").decode(self.encoding)
+        self._try(lambda: self._stream.write(shown))
+        return len(text)
+
+    def flush(self) -> None:
+        """Flush the stream."""
+        self._try(self._stream.flush)
+
+    def _try(self, do: Callable[[], object]) -> None:
+        if self._gone or self._stream.closed:
+            return
+        try:
+            do()
+        except OSError as error:
+            if error.errno in _DISK_FULL:
+                return  # the stream keeps what it has room for, and tries it again
+            self._gone = True
+            # Python flushes the buffer at exit, so send it to /dev/null.
+            nothing = os.open(os.devnull, os.O_WRONLY)
+            os.dup2(nothing, self._stream.fileno())
+            os.close(nothing)
+
+
+def command_line(*words: str) -> str:
+    """Join words into a quoted shell command."""
+    return " ".join(map(_quoted, words))
+
+
+def with_names(options: Sequence[str], *names: str) -> list[str]:
+    """Put a command's arguments beside its options, behind `--` where one looks like an option."""
+    if any(name.startswith("-") for name in names):
+        return [*options, "--", *names]
+    return [*names, *options]
+
+
+def _quoted(word: str) -> str:
+    if escape_for_output(word) == word:
+        return shlex.quote(word)
+    return "$'" + "".join(map(_by_bytes, word)) + "'"
+
+
+def _by_bytes(char: str) -> str:
+    if char in "\\'":
+        return "\\" + char
+    if char.isascii() and char.isprintable():
+        return char
+    try:
+        raw = os.fsencode(char)  # as the shell hands it on
+    except UnicodeEncodeError:  # this machine could not have been given it
+        raw = char.encode()
+    # Always three digits: a digit that follows is a character of its own.
+    return "".join(f"\\{byte:03o}" for byte in raw)

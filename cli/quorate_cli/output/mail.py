@@ -1,0 +1,90 @@
+"""Plans, runs and states of mail, for people and as JSON."""
+
+import math
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from datetime import UTC, datetime
+
+from quorate_cli.output.times import format_iso, format_time
+from quorate_office.mail import Batch, Delivery, Ending, Kind, Plan, Report, State, describe_reason
+
+_MINUTE_S, _HOUR_S, _DAY_S = 60, 3600, 86_400
+
+
+def count_of(count: int, noun: str) -> str:
+    """Return `1 mail` or `1,200 mails`."""
+    return f"{count:,} {noun}{'' if count == 1 else 's'}"
+
+
+def format_estimate(seconds: float) -> str:
+    """Return a rough duration, such as `about 3 hours`."""
+    if seconds < _MINUTE_S:
+        return "under a minute"
+    for unit, length in (("day", _DAY_S), ("hour", _HOUR_S)):
+        if seconds >= 2 * length:
+            return f"about {count_of(round(seconds / length), unit)}"
+    return f"about {count_of(math.ceil(seconds / _MINUTE_S), 'minute')}"
+
+
+def plan_lines(plan: Plan, kind: Kind) -> Iterator[str]:
+    """Yield what is about to be sent."""
+    mails, time = count_of(len(plan.pending), "mail"), format_estimate(plan.estimate_s)
+    yield f"to send: {mails}, which takes {time}"
+    if plan.renews_codes:
+        yield "  the voters get new codes first; their old mail and letters stop working"
+    if sent := plan.counts[State.SENT]:
+        yield f"  {count_of(sent, 'voter')} had it already"
+    if kind == Kind.REMINDER and plan.audience.voted is None:
+        yield "  everybody is reminded, since this election does not tell who has voted"
+    elif plan.audience.voted:
+        yield f"  left out, since they have voted: {plan.audience.voted:,}"
+
+
+def ending_line(report: Report) -> str:
+    """Return why a run has left mail unsent, and what to do."""
+    left, reason = count_of(report.progress.left, "mail"), report.progress.reason
+    if report.ending == Ending.DAILY_LIMIT:
+        time = format_time(datetime.fromtimestamp(report.progress.resume_at, UTC))
+        return (
+            f"{left} left: the daily limit is reached; run this again after {time}, or add --wait"
+        )
+    why = describe_reason(reason) if reason else "stopped"
+    return f"{left} left: {why}; run this again to continue"
+
+
+def counts_json(counts: Counter[State]) -> dict[str, int]:
+    """Return the number of voters in each state, including the empty ones."""
+    return {state.value: counts[state] for state in State}
+
+
+def counts_line(counts: Counter[State]) -> str:
+    """Return the states that some voters are in, such as `38 sent, 2 no address`."""
+    in_order = sorted(State, key=lambda state: state != State.SENT)
+    said = [f"{counts[state]:,} {state_name(state)}" for state in in_order if counts[state]]
+    return ", ".join(said) or "nobody"
+
+
+def state_name(state: State) -> str:
+    """Return a state in words."""
+    return "without an address" if state == State.NO_ADDRESS else state.value
+
+
+def batch_json(batch: Batch, deliveries: Sequence[Delivery]) -> dict[str, object]:
+    """Return a batch with each voter's state."""
+    return {
+        "election": batch.election,
+        "kind": batch.kind.value,
+        "begun": format_iso(datetime.fromtimestamp(int(batch.created), UTC)),
+        "counts": counts_json(batch.counts),
+        "voters": [
+            {
+                "voter": each.voter,
+                "name": each.name,
+                "email": each.address,
+                "state": each.state.value,
+                "reply": each.reply,
+                "attempts": each.attempts,
+            }
+            for each in deliveries
+        ],
+    }

@@ -1,0 +1,148 @@
+"""Messages and exceptions for the outcomes in the gRPC API."""
+
+from quorate_cli.streams import INTERRUPTED
+from quorate_client import Interrupted, QuorateError, Unknown
+from quorate_client.models import Outcome
+
+
+class Rejected(QuorateError):  # noqa: N818 - an outcome, shown as one
+    """The cluster rejected the request; `outcome` is the reason's name."""
+
+    exit_code = 3
+    code = "rejected"
+
+    def __init__(self, outcome: str, message: str) -> None:
+        super().__init__(f"rejected ({message})")
+        self.outcome = outcome
+
+
+class NotCounted(Rejected):
+    """A ballot that was asked for is not counted, and never will be."""
+
+    code = "not_counted"
+
+    def __init__(self, outcome: str, message: str) -> None:
+        super().__init__(outcome, message)
+        self.args = (f"not counted ({message})",)
+
+
+class CommandInterrupted(QuorateError):  # noqa: N818 - an outcome, shown as one
+    """The user pressed Ctrl-C; the message gives the current state."""
+
+    exit_code = INTERRUPTED
+    code = "interrupted"
+
+
+class RetryableError(Unknown):
+    """An unknown outcome, with the command that resolves it."""
+
+    def __init__(self, message: str, request_id: bytes, command: str) -> None:
+        super().__init__(message, request_id)
+        self.command = command
+
+
+class InterruptedBallot(RetryableError, Interrupted):  # noqa: N818 - named like its base
+    """Ctrl-C came while a ballot was under way."""
+
+
+MESSAGES = {
+    "ELECTION_ANNULLED": "an officer has annulled the election, and none of its ballots counts",
+    "REASON_INVALID": "the reason is empty, or longer than 500 bytes",
+    "WITHDRAWN": "this request created the election, and an officer has annulled it since",
+    "REQUEST_ID_REUSED": "this request id was used before, to ask for something else",
+    "NOT_A_CREATOR": "your group may not create elections; see `quorate election creators`",
+    "BALLOT_PAPER_TOO_LARGE": "its name, groups and choices have more than 16 KiB together",
+    "TOO_MANY_OPEN": "this voter has 500 open elections, and more must wait until one is closed",
+    "TOO_MANY_OF_CREATOR": (
+        "this voter has reached their limit of elections, an eighth of the remaining capacity; "
+        "an officer can annul those in which nobody has voted"
+    ),
+    "TOO_MUCH_TEXT_OF_CREATOR": (
+        "this voter's elections have reached their limit of text, an eighth of the remaining "
+        "capacity; an officer can annul those in which nobody has voted"
+    ),
+    "TOO_MUCH_TEXT": "the cluster holds as much text of elections as it can, which is 32 MiB",
+    "INVALID_TOKEN": "the cluster refused the voter's token; are they still on the roll?",
+    "ELECTION_NOT_FOUND": "there is no such election; see `quorate election list`",
+    "GROUP_NOT_ALLOWED": "the voter's group may not vote in this election",
+    "ELECTION_CLOSED": "the election is closed",
+    "ALREADY_CAST": (
+        "this voter has already cast a ballot in this election: by an earlier command, or by "
+        "somebody with your key"
+    ),
+    "CHOICE_NOT_FOUND": "there is no such choice on the ballot; see `quorate election show`",
+    "GROUPS_OR_CHOICES_MISSING": "an election needs at least one group and one choice",
+    "NAME_INVALID": "the name is not allowed; a name has 1 to 256 bytes of UTF-8",
+    "GROUPS_INVALID": "groups are 1 to 200, all different, each of 1 to 256 bytes of UTF-8",
+    "CHOICES_INVALID": "choices are 1 to 200, all different, each of 1 to 256 bytes of UTF-8",
+    "END_TIME_INVALID": "the end time is out of range",
+    "NAME_TAKEN": "there is an election of that name already",
+    "TOO_MANY_ELECTIONS": "the cluster holds as many elections as it can",
+    "NOT_CREATOR": "only the election's creator may extend it",
+    "END_TIME_NOT_LATER": "the end may only be moved to a later time",
+    "TOO_MANY_EXTENSIONS": "the election was extended as often as is allowed",
+    "ELECTION_OPEN": "the election is still open; --wait waits for its end",
+    "GROUP_INVALID": "the group is not allowed; its name has 1 to 256 bytes of UTF-8",
+    "PUBLIC_KEY_INVALID": "that is not a usable Ed25519 public key",
+    "ROLL_FULL": "the roll holds as many voters as it can",
+    "NOT_COUNTED": "no ballot has this id, and none will: the election is closed",
+    "NOT_COUNTED_YET": "no ballot with this id is counted so far, and the election is open",
+    "ON_SIGNED_ROLL": "the voter is on the signed roll, which `quorate roll` changes",
+    "CLUSTER_DIFFERS": "that was signed for another cluster",
+    "SEQ_TAKEN": "another registrar is changing the roll; try again",
+    "SIGNATURE_INVALID": "the signature is not valid: is it the right certificate, or key?",
+    "ACT_INVALID": "this program and the cluster's are not compatible; update both",
+    "WEIGHT_INVALID": "a weight is a whole number from 1 to 1,000,000",
+    "NUMBER_TAKEN": "the voter number was used before; repeat the command to get another",
+    "NUMBER_UNKNOWN": "there is no such voter on the signed roll; see `quorate roll export`",
+    "KEY_TAKEN": "the key was on the roll before, and cannot be used again",
+    "KEYS_ARE_HERS": "the voter has made their own keys, and nobody else may replace them",
+    "KEY_REPLACED": "your keys were replaced; vote with the new ones",
+    "VERSION_WRONG": "the voter's keys were changed meanwhile; look at the roll, and try again",
+    "TOO_MANY_KEYS": "these keys were replaced as often as is allowed; ask the registrar",
+    "ELECTION_NOT_OPEN": "the election is announced, and not open yet",
+    "VOTE_INVALID": "an answer is not valid for its question; nothing of the ballot is counted",
+    "REPLACED": "the voter has cast another ballot in its place",
+    "COUNTING": "the election is over, and being counted; ask again in a moment",
+    "NOT_PUBLISHED": "it is counted, and an officer has yet to publish it",
+    "BEING_OPENED": "its ballots are sealed",
+    "ID_TAKEN": "this id was used before, for something else",
+    "LOG_FULL": "the audit log is full: officers can do no more in this cluster",
+    "NOT_BY_HAND": "this election's definition does not let officers do that by hand",
+    "DRAFT_NOT_FOUND": "there is no such draft",
+    "DRAFT_CHANGED": "the draft is not the one that you have seen; look at it again",
+    "TOO_MANY_DRAFTS": "there are 100 drafts already; announce some, or discard them",
+    "END_TIME_PASSED": "its end has passed: nobody could vote",
+    "ROLL_DIFFERS": "somebody changed the roll meanwhile; try again",
+    "ACT_REFUSED": "that is against the rules of sealed elections",
+    "QUESTION_NOT_FOUND": "the election has no such question; see `quorate election show`",
+    "NOT_A_CANDIDATE": "no candidate on the ballot has this name",
+    "ALREADY_WITHDRAWN": "the candidate has already withdrawn",
+    "NOT_TIED": "the motion is not tied, so the chair has no casting vote",
+    "CASTING_VOTE_GIVEN": "the casting vote has already been given, and it stands",
+    "ROLL_FROZEN": "the roll is frozen for a sealed election",
+    "HAS_CAST": "the voter has voted in a sealed election, and keeps their keys until it is over",
+    "VOTER_NOT_FOUND": "there is no such voter on the roll; see `quorate voter list`",
+}
+
+
+VOTER_MESSAGES = {"NAME_TAKEN": "there is a voter of that name already"}
+"""Messages for outcomes that mean something else when the subject is a voter."""
+
+
+def outcome_message(name: str, reason: str = "", *, of_voter: bool = False) -> str:
+    """Return an outcome's words, with an officer's reason if there is one."""
+    message = (VOTER_MESSAGES if of_voter else {}).get(name) or MESSAGES.get(name, name)
+    return f"{message}: {reason}" if reason else message
+
+
+def rejected(name: str, reason: str = "") -> Rejected:
+    """Return the error for an outcome, in its usual words."""
+    return Rejected(name, outcome_message(name, reason))
+
+
+def require_outcome(outcome: Outcome, *accepted: Outcome, reason: str = "") -> str:
+    """Return the outcome's name if it is among `accepted`; else raise Rejected."""
+    if outcome not in accepted:
+        raise rejected(outcome.name, reason)
+    return outcome.name

@@ -1,1 +1,0 @@
-"""What people and programs get to see: lines, tables and JSON."""

@@ -1,1 +1,0 @@
-"""What operators are shown of a cluster."""

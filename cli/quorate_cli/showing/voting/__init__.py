@@ -1,1 +1,0 @@
-"""What voters and officers are shown of elections, ballots, results and the roll."""
