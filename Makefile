@@ -1,21 +1,24 @@
-.PHONY: bench demo pictures test test-all test-long test-compose simulate chaos venv dev clean help
+.PHONY: start bench demo docs reference screenshots pictures test test-all test-long test-compose simulate chaos venv dev clean help
 
 help:  ## say what can be made
 	@grep -E '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 16
 
-.venv/ready: pyproject.toml scripts/make-venv
+.venv/ready: pyproject.toml requirements.lock scripts/make-venv
 	@PYTHON="$(PYTHON)" scripts/make-venv
+
+start: .venv/ready  ## run Quorate on this machine, and open your desk in the browser
+	@.venv/bin/quorate start $(if $(FOLDER),"$(FOLDER)")
 
 demo: .venv/ready  ## an election on three nodes that loses its leader, in under a minute
 	@.venv/bin/quorate demo
 
-test: .venv/ready  ## lint, types, import contracts, generated code, tests: in ten minutes on two cores
+test: .venv/ready  ## lint, types, import contracts, generated code, tests: about 6 minutes on two cores
 	@.venv/bin/tox run-parallel --parallel-live  # the tests wait for nodes while types are looked at
 
 test-all: test test-long  ## that, and all that takes longer: containers, more simulation and chaos, every Python
 
 test-long: .venv/ready
-	@scripts/with-every-python .venv/bin/tox -e long,py3.12,py3.13,py3.14
+	@scripts/with-every-python .venv/bin/tox run-parallel --parallel 2 --parallel-live -e long,py3.14,py3.13,py3.12
 
 SIMULATE = $(if $(SEED),--seed $(SEED),--seeds $(or $(SEEDS),1000) $(if $(FIRST),--first $(FIRST)))
 SIMULATE += $(if $(NODES),--nodes $(NODES)) $(if $(MUTATION),--mutation $(MUTATION)) $(if $(TRACE),--trace)
@@ -35,12 +38,23 @@ test-compose: .venv/ready  ## the cluster of docker-compose.yml, on a real Docke
 
 pictures: .venv/ready  ## every page in every state, as pictures/.../PAGE.png: look at them
 	@.venv/bin/python -m pip install -q --group test
-	@QUORATE_PICTURES=pictures .venv/bin/python -m pytest -q tests/browser/test_looks.py \
+	@QUORATE_PICTURES=pictures .venv/bin/python -m pytest -q tests/browser/test_accessibility.py \
 		tests/browser/test_sealed_page.py::test_no_step_keeps_anybody_out
 
-bench: .venv/ready  ## as many ballots as etcd writes keys? both on this machine, in bench/: ROUNDS=5 PARTS=casting
+bench: .venv/ready  ## what a voter and a ballot cost beside etcd, in bench/: ROUNDS=5 PARTS="voters casting"
 	@.venv/bin/python -m pip install -q --group bench
 	@PYTHONPATH=tests:benchmarks .venv/bin/python -P -m beside_etcd $(PARTS) --rounds $(or $(ROUNDS),5)
+
+reference: .venv/ready  ## regenerate the reference pages for commands, settings and APIs from the code
+	@.venv/bin/python scripts/generate_reference.py
+
+screenshots: .venv/ready  ## remake the manual's screenshots in docs/images/; needs Chromium
+	@.venv/bin/python -m pip install -q --group screenshots
+	@PYTHONPATH=tests .venv/bin/python scripts/screenshots.py
+
+docs: reference  ## build the manual as a site with search, in site/; view it with `.venv/bin/zensical serve`
+	@.venv/bin/python -m pip install -q --group docs
+	@.venv/bin/zensical build --clean --strict
 
 venv: .venv/ready  ## set up .venv with the quorate commands
 
@@ -48,4 +62,4 @@ dev: .venv/ready  ## everything for working on Quorate, in .venv
 	@.venv/bin/python -m pip install -q --group dev
 
 clean:  ## take away all that was made here
-	rm -rf bench .venv .tox .hypothesis .mypy_cache .pytest_cache .ruff_cache dist
+	rm -rf bench site .cache .venv .tox .hypothesis .mypy_cache .pytest_cache .ruff_cache dist

@@ -5,6 +5,7 @@ together, since they share a cluster; so do all that share the one Docker engine
 begins first.
 """
 
+import gc
 import os
 from collections.abc import Generator
 from pathlib import Path
@@ -15,10 +16,9 @@ from xdist.remote import Producer
 from xdist.scheduler import LoadFileScheduling
 from xdist.workermanage import WorkerController
 
-from support import second_try
 from support.cluster import LocalCluster
-from support.lone_member import lone
 from support.signals import ignore_alone, ignored
+from support.single_raft_node import lone
 
 __all__ = ["lone"]  # a fixture
 
@@ -40,11 +40,16 @@ settings.load_profile(os.environ.get("HYPOTHESIS_PROFILE", "ci"))
 
 TESTS = Path(__file__).parent
 IGNORED = ignored()  # before anything is changed
+# Tests of real processes, which a busy machine can make late. Not chaos or the simulation: there, a
+# run that does not end is a finding.
+SECOND_TRY_FOLDERS = ("browser", "cluster", "compose", "conformance", "hostile", "release", "web")
 LONGEST_FIRST = (
     "simulation",
+    "compose/test_tour",  # has clusters of its own: before the shared one is up
     "compose",
     "cluster/test_operating",
     "chaos",
+    "release",
     "cluster",
     "hostile",  # takes every core by itself: not beside the simulation, chaos and the type checkers
     "web",
@@ -74,7 +79,7 @@ def pytest_configure(config: pytest.Config) -> None:
     told: dict[str, list[int]] = getattr(config, "workerinput", {})
     ignore_alone(told.get("ignored", IGNORED))
     if "QUORATE_SECOND_TRY" in os.environ:
-        config.pluginmanager.register(second_try)
+        config.pluginmanager.import_plugin("support.second_try")
 
 
 @pytest.hookimpl(optionalhook=True)
@@ -92,13 +97,27 @@ def pytest_runtest_makereport(
     if report.failed and isinstance(item, pytest.Function):
         for given in (item.funcargs or {}).values():
             if isinstance(given, LocalCluster):
-                report.sections += given.last_words()
+                report.sections += given.log_tails()
     return report
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_collection() -> Generator[None, object, object]:
+    """Keep the garbage collector off the modules and tests, which all live to the end."""
+    gc.disable()
+    try:
+        return (yield)
+    finally:
+        gc.freeze()
+        gc.enable()
 
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     items.sort(key=_turn)
+    for item in items:
+        if item.path.relative_to(TESTS).parts[0] in SECOND_TRY_FOLDERS:
+            item.add_marker(pytest.mark.second_try)
 
 
 def _turn(item: pytest.Item) -> int:

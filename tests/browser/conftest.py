@@ -1,6 +1,5 @@
 """A real browser. Tests that need one are skipped by name where there is none."""
 
-import os
 import shutil
 from collections.abc import Iterator
 from contextlib import AbstractContextManager
@@ -11,37 +10,42 @@ from playwright.sync_api import Browser, Page, expect, sync_playwright
 
 from support.booth import Booth, serving
 from support.firefox import Firefox, firefox
-from support.pages.sharing import council
-from support.pages.window import PATIENCE_MS
+from support.pages.chromium import FULL_BROWSER, HEADLESS_SHELL, launch_options
+from support.pages.fixtures import council, https_council
+from support.pages.pictures import FOLDER
+from support.pages.window import TIMEOUT_MS
 
-__all__ = ["council"]  # a fixture
+__all__ = ["council", "https_council"]  # fixtures
 
-PROGRAM = shutil.which("chromium") or shutil.which("google-chrome")
 FIREFOX = shutil.which("firefox-esr") or shutil.which("firefox")
 BOOTH = Path(__file__).parents[2] / "web/quorate_web/booth"
 
-expect.set_options(timeout=PATIENCE_MS)  # its own five seconds are a measurement on a busy machine
+expect.set_options(timeout=TIMEOUT_MS)  # its own five seconds are a measurement on a busy machine
 
 
 @pytest.fixture(scope="module")
-def chromium() -> Iterator[Browser]:
+def chromium_program() -> str | None:
+    """The headless shell, if it is installed. A file that needs the full browser overrides this."""
+    return HEADLESS_SHELL or FULL_BROWSER
+
+
+@pytest.fixture(scope="module")
+def chromium(chromium_program: str | None) -> Iterator[Browser]:
     """Debian's Chromium; make a context for each test.
 
     While it runs its library keeps an event loop: no test beside it in a file may be async.
     """
-    if PROGRAM is None:
-        pytest.skip("needs a browser: Debian's package chromium")
-    sandbox = [] if os.geteuid() else ["--no-sandbox"]  # root has none
+    options = launch_options(chromium_program)
     with sync_playwright() as playwright:
-        browser = playwright.chromium.launch(executable_path=PROGRAM, args=sandbox)
+        browser = playwright.chromium.launch(**options)
         yield browser
         browser.close()
 
 
 @pytest.fixture
 def pictures(tmp_path: Path) -> Path:
-    """Return where pictures of pages go: `make pictures` keeps them."""
-    return Path(os.environ.get("QUORATE_PICTURES") or tmp_path)
+    """Return where printed pages go: `make pictures` keeps them."""
+    return Path(FOLDER or tmp_path)
 
 
 @pytest.fixture(
@@ -50,7 +54,7 @@ def pictures(tmp_path: Path) -> Path:
 def booth(
     request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory
 ) -> Iterator[Booth]:
-    """A page that has the modules of `booth/trust`, and is served as strictly as the real one."""
+    """A page that has the booth's modules, and is served as strictly as the real one."""
     window: AbstractContextManager[Page | Firefox]
     if request.param == "chromium":
         browser: Browser = request.getfixturevalue("chromium")

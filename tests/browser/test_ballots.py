@@ -10,27 +10,25 @@ from typing import Any
 import pytest
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
-from quorate_proto.signing.canonical import to_json
-from quorate_proto.signing.writing import digest, to_base64
-from quorate_record.files import names
-from quorate_record.papers import ballots, messages
-from quorate_record.papers.definition import Definition
-from quorate_record.papers.receipts import Receipt
-from quorate_record.sealing.opening import Sealed, open_layer
-from quorate_record.sealing.trustee_keys import keys_of
+from quorate_proto.signing.encoding import digest, to_base64, to_json
+from quorate_record.crypto.onion import LayerInput, open_layer
+from quorate_record.crypto.trustee_keys import derive_keys
+from quorate_record.formats import archive, ballots, signed_messages
+from quorate_record.formats.ballots import Receipt
+from quorate_record.formats.definition import Definition
 from quorate_record.voters.ballot_file import BallotFile
 from support import tampering
-from support.booth import Booth, Flawed
+from support.booth import Booth, BoothError
 from support.trust import member, vectors
 
 TRUST = vectors()
 CLUSTER = bytes.fromhex(TRUST["cluster"])
-DEFINITION = Definition.read(member(names.DEFINITION))
+DEFINITION = Definition.read(member(archive.DEFINITION))
 CODED = [voter for voter in TRUST["voters"] if voter["code"] is not None]
 CODE: str = CODED[0]["code"]
 RECEIPTS = {each["key"]: each for each in TRUST["receipts"]["receipts"]}
 READ = "const definition = await t.readDefinition(given.definition);"
-KEYS = "const keys = await t.keysOf(given.code, definition.cluster, given.name);"
+KEYS = "const keys = await t.deriveVoterKeys(given.code, definition.cluster, given.name);"
 
 
 def file_of(ballot: dict[str, Any]) -> BallotFile:
@@ -62,8 +60,8 @@ def test_a_file_that_python_wrote_is_read_and_written_again(booth: Booth) -> Non
     written = [file.written for file in FILES]
     made = booth.run(
         """
-        const read = await Promise.all(given.files.map(t.readBallot));
-        return [await Promise.all(read.map(t.fileOf)), read.map((each) => each.signers)];
+        const read = await Promise.all(given.files.map(t.readBallotFile));
+        return [await Promise.all(read.map(t.writeBallotFile)), read.map((each) => each.signers)];
         """,
         files=written,
     )
@@ -76,7 +74,7 @@ def test_a_changed_file_is_refused_where_python_refuses_it(booth: Booth) -> None
     cases = [files["a.json"] for _, files in _changed(FILES[0].written)]
     found = booth.run(
         """
-        const isRead = (file) => t.readBallot(file).then(() => true, () => false);
+        const isRead = (file) => t.readBallotFile(file).then(() => true, () => false);
         return Promise.all(given.cases.map(isRead));
         """,
         cases=cases,
@@ -123,20 +121,20 @@ def made_by(name: str, **more: object) -> dict[str, object]:
 
 def test_a_ballot_that_was_made_in_a_browser_is_opened_by_the_trustees(booth: Booth) -> None:
     own = made_by("ada")
-    file = BallotFile.read(booth.run(f"{MAKE} return t.fileOf(ballot);", **own))
+    file = BallotFile.read(booth.run(f"{MAKE} return t.writeBallotFile(ballot);", **own))
     assert (file.number, file.weight, file.answers) == (own["number"], own["weight"], ([1],))
-    given = [Sealed(file.sealed().cast, file.key)]
+    given = [LayerInput(file.sealed().cast, file.key)]
     for layer, trustee in enumerate(TRUST["trustees"], 1):
-        keys = keys_of(bytes.fromhex(trustee["seed"]), DEFINITION.election_id)
+        keys = derive_keys(bytes.fromhex(trustee["seed"]), DEFINITION.election_id)
         opened = open_layer(DEFINITION, layer, file.weight, keys.opening, given)
-        given = [Sealed(entry) for entry in opened.entries]
+        given = [LayerInput(entry) for entry in opened.entries]
     vote = ballots.read(DEFINITION, given[0].box)
     assert vote == ballots.Vote(file.sealed().tracker, ((1,),))
 
 
 @pytest.mark.parametrize("vote", [[[2]], [[0, 1]], [[-1]], [["0"]], [0], [], [[0.5]]])
 def test_an_answer_that_would_not_count_is_not_sealed(booth: Booth, vote: list[object]) -> None:
-    with pytest.raises(Flawed) as caught:
+    with pytest.raises(BoothError) as caught:
         booth.run(f"{MAKE} return null;", **made_by("ada", vote=vote))
     assert caught.value.code == "vote-invalid"
 
@@ -146,18 +144,19 @@ def test_a_ballot_is_made_again_from_its_slip_and_from_no_other(booth: Booth) ->
         f"""
         {MAKE}
         const made = (text, of = keys) =>
-          t.ballotFromSlip(text, definition, of, given.number, given.weight);
+          t.ballotFromBackupCode(text, definition, of, given.number, given.weight);
         const codeOf = (promise) => promise.then(() => "", (flaw) => flaw.code);
-        const slip = await t.slipOf(ballot);
+        const slip = await t.backupCodeOf(ballot);
         const again = await made(` ${{slip.toLowerCase().replaceAll("-", " ")}}`);
         const others = Array.from(slip, (letter, at) =>
           slip.slice(0, at) + (letter === "7" ? "8" : "7") + slip.slice(at + 1));
-        const strange = await t.keysOf(given.code, definition.cluster, "eve");
+        const strange = await t.deriveVoterKeys(given.code, definition.cluster, "eve");
         const wrong = await Promise.all([
           ...others.filter((_, at) => slip[at] !== "-").map((each) => codeOf(made(each))),
           codeOf(made("")), codeOf(made(slip, strange)), codeOf(made(slip.slice(0, -1))),
         ]);
-        return [slip, t.same(await t.fileOf(again), await t.fileOf(ballot)), wrong];
+        const isSame = t.equal(await t.writeBallotFile(again), await t.writeBallotFile(ballot));
+        return [slip, isSame, wrong];
         """,
         **made_by("ada"),
     )
@@ -172,13 +171,13 @@ def test_a_ballot_is_made_again_from_its_slip_and_from_no_other(booth: Booth) ->
 # ---------------------------------------------------------------------- what nodes answer
 
 HEAR = """
-const hearing = new t.Hearing(await t.readBallot(given.file));
+const quorum = new t.Quorum(await t.readBallotFile(given.file));
 const heard = [];
 for (const [node, answer] of given.answers) {
-  await hearing.hear(node, answer);
-  heard.push([hearing.result, hearing.isOver]);
+  await quorum.add(node, answer);
+  heard.push([quorum.result, quorum.isOver]);
 }
-return [heard, await t.fileOf(hearing.ballot), hearing.doubts?.code ?? ""];
+return [heard, await t.writeBallotFile(quorum.ballot), quorum.doubt?.code ?? ""];
 """
 ACCEPTED, CLOSED, ALREADY_CAST = 1, 9, 11
 
@@ -237,7 +236,7 @@ def test_another_ballot_is_believed_with_the_voters_own_signature(booth: Booth) 
     seed = next(each["ballot_seed"] for each in CODED if each["number"] == file.number)
     other = digest(b"another ballot")
     signature = Ed25519PrivateKey.from_private_bytes(bytes.fromhex(seed)).sign(
-        messages.ballot_by_hash(DEFINITION.e, file.key, other)
+        signed_messages.ballot_by_hash(DEFINITION.e, file.key, other)
     )
     answers = [
         ("n1", answer(ALREADY_CAST, ballot=other, signature=file.signature)),

@@ -7,24 +7,23 @@ from typing import Any, cast
 
 import pytest
 
+from quorate_record import evidence
 from quorate_record.audit.audit import audit
-from quorate_record.evidence import papers
-from quorate_record.evidence.judging import judge
-from quorate_record.files import archive, names
-from quorate_record.papers import messages
-from quorate_record.papers.definition import Definition
-from quorate_record.sealing.opening import Opened
+from quorate_record.crypto.onion import LayerOutput
+from quorate_record.evidence import verify_evidence
+from quorate_record.formats import archive, signed_messages
+from quorate_record.formats.definition import Definition
 from quorate_record.voters.ballot_file import BallotFile
-from quorate_record.voters.verifying import complaint as complaint_of
+from quorate_record.voters.verify import complaint as complaint_of
 from support import tampering, trust
-from support.booth import Booth, Flawed
+from support.booth import Booth, BoothError
 from support.forging import closed_election, lines, receipt_of, record, sign_board
 from support.sealed import SealedElection
 from support.sealed.people import public, seed
 from support.trust.stages import E, stage
 
 CHECK = """
-const ballot = given.file ? await t.readBallot(given.file) : null;
+const ballot = given.file ? await t.readBallotFile(given.file) : null;
 return t.checkRecord(given.record, ballot, given.number);
 """
 
@@ -32,7 +31,7 @@ return t.checkRecord(given.record, ballot, given.number);
 def file_of(election: SealedElection, name: str, vote: list[int], **more: Any) -> BallotFile:
     """Return the file of somebody who voted in a town's election."""
     key, sealed = election.ballot_key(name), election.seal(name, vote)
-    message = messages.ballot(election.definition.e, public(key), sealed.cast)
+    message = signed_messages.ballot(election.definition.e, public(key), sealed.cast)
     return BallotFile(
         election.definition,
         election.numbers[name],
@@ -53,14 +52,14 @@ def check(booth: Booth, election: SealedElection, file: BallotFile) -> dict[str,
 
 
 def states(verdict: Mapping[str, Any]) -> dict[str, str]:
-    return {look["what"]: look["state"] for look in verdict["looks"]}
+    return {look["what"]: look["state"] for look in verdict["checks"]}
 
 
 def tiny(name: str) -> BallotFile:
     """Return the file of a voter of the small election."""
     found = next(each for each in trust.vectors()["ballots"] if each["name"] == name)
     key, own, signature = (bytes.fromhex(found[each]) for each in ("key", "seed", "signature"))
-    definition = Definition.read(trust.member(names.DEFINITION))
+    definition = Definition.read(trust.member(archive.DEFINITION))
     vote = tuple(found["vote"])
     return BallotFile(definition, found["number"], found["weight"], key, vote, own, signature)
 
@@ -72,7 +71,7 @@ def test_a_voter_finds_her_ballot_in_every_list_and_her_vote_as_it_counts(booth:
     for name in ("ada", "erin", "frank"):
         file = tiny(name)
         verdict = booth.run(CHECK, record=trust.record(), file=file.written, number=file.number)
-        assert (verdict["reached"], verdict["flaws"], verdict["e"]) == ("final", [], E)
+        assert (verdict["reached"], verdict["findings"], verdict["e"]) == ("final", [], E)
         assert set(states(verdict).values()) == {"found"}
         assert list(states(verdict)) == ["key", "board", "layer-1", "layer-2", "vote"]
         assert (verdict["vote"], verdict["evidence"]) == (list(file.answers), None)
@@ -85,7 +84,7 @@ def test_at_each_step_the_rest_is_not_there_yet(booth: Booth) -> None:
         written = tampering.packed(stage(layers), E)
         verdict = booth.run(CHECK, record=written, file=file.written, number=file.number)
         assert verdict["reached"] == (f"layer-{layers}" if layers else "board")
-        assert verdict["flaws"] == []
+        assert verdict["findings"] == []
         assert list(states(verdict).values()) == ["found"] * (2 + layers) + ["not-yet"] * (
             3 - layers
         )
@@ -100,31 +99,31 @@ def test_a_page_goes_on_while_a_worker_checks(booth: Booth) -> None:
         """
         const parts = [];
         const heard = (part, what) => parts.push([part, what]);
-        const verdict = await t.checkAside(given.record, given.file, given.number, heard);
+        const verdict = await t.runInWorker({ task: "ballot", ...given }, heard);
         return [verdict, parts];
         """,
         record=record(election.files(), election),
         file=file.written,
         number=file.number,
     )
-    assert (verdict["reached"], verdict["flaws"], verdict["vote"]) == ("final", [], [[0]])
+    assert (verdict["reached"], verdict["findings"], verdict["vote"]) == ("final", [], [[0]])
     assert [part for part, _ in parts] == sorted(part for part, _ in parts)
     assert parts[-1] == [1, "final"]
     assert {"board", "layer-1", "layer-2", "layer-3", "outcome"} <= {what for _, what in parts}
 
 
 def test_what_is_no_record_or_another_ones_is_told(booth: Booth) -> None:
-    with pytest.raises(Flawed) as caught:
-        booth.run("return t.checkAside(new Uint8Array(1024), null, 1);")
+    with pytest.raises(BoothError) as caught:
+        booth.run("return t.runInWorker({ task: 'election', record: new Uint8Array(1024) });")
     assert caught.value.code == "record-unreadable"
     stranger = file_of(closed_election(), "ada", [0])
-    with pytest.raises(Flawed) as caught:
+    with pytest.raises(BoothError) as caught:
         booth.run(CHECK, record=trust.record(), file=stranger.written, number=1)
     assert caught.value.code == "record-other"
 
 
 def test_who_did_not_vote_learns_whether_somebody_did_in_her_name(booth: Booth) -> None:
-    look = "return (await t.checkRecord(given.record, null, given.number)).looks;"
+    look = "return (await t.checkRecord(given.record, null, given.number)).checks;"
     assert booth.run(look, record=trust.record(), number=5) == [
         {"what": "nobody", "state": "missing"}
     ]
@@ -134,7 +133,7 @@ def test_who_did_not_vote_learns_whether_somebody_did_in_her_name(booth: Booth) 
     election.close()
     written = record(election.files(), election)
     assert booth.run(look, record=written, number=2) == [{"what": "nobody", "state": "found"}]
-    with pytest.raises(Flawed, match="Nobody on the roll has number 99"):
+    with pytest.raises(BoothError, match="Nobody on the roll has number 99"):
         booth.run(look, record=written, number=99)
 
 
@@ -142,7 +141,7 @@ def test_ballots_of_a_small_class_stay_sealed(booth: Booth) -> None:
     election = SealedElection(small="withhold", min_cast=4)
     election.run({"flo": ([0],)})
     verdict = check(booth, election, file_of(election, "flo", [0]))
-    assert (verdict["reached"], verdict["flaws"]) == ("final", [])
+    assert (verdict["reached"], verdict["findings"]) == ("final", [])
     assert states(verdict) == {"key": "found", "board": "found", "withheld": "found"}
 
 
@@ -155,7 +154,7 @@ def test_a_trustee_who_exchanges_a_ballot_is_named_with_evidence(booth: Booth, l
     election = closed_election()
     file, forged = file_of(election, "ada", [0]), election.seal("bob", [1]).layers[layer]
 
-    def exchange(opened: Opened) -> Opened:
+    def exchange(opened: LayerOutput) -> LayerOutput:
         own = file.sealed().layers[layer]
         others = (forged if entry == own else entry for entry in opened.entries)
         return opened._replace(entries=tuple(sorted(others)))
@@ -167,39 +166,37 @@ def test_a_trustee_who_exchanges_a_ballot_is_named_with_evidence(booth: Booth, l
     report, book = audit(archive.read(record(election.files(), election)), e=election.definition.e)
     assert report.is_good
     assert book is not None
-    assert [(flaw["code"], flaw["who"]) for flaw in verdict["flaws"]] == [
+    assert [(flaw["code"], flaw["who"]) for flaw in verdict["findings"]] == [
         ("ballot-dropped", [f"t{layer}"])
     ]
     complaint = complaint_of(file, book)
     assert complaint is not None
-    assert verdict["evidence"] == papers.write(complaint.evidence)
-    assert judge(papers.read(verdict["evidence"]), book).parties == (f"trustee t{layer}",)
+    assert verdict["evidence"] == evidence.write(complaint.evidence)
+    assert verify_evidence(evidence.read(verdict["evidence"]), book).parties == (
+        f"trustee t{layer}",
+    )
 
 
 def test_nodes_that_signed_for_a_ballot_and_for_a_board_without_it_are_named(booth: Booth) -> None:
     election = closed_election()
     file = replace(file_of(election, "ada", [0]), receipt=receipt_of(election, "ada", [2, 3]))
     rows = lines(row.written for row in election.board_rows[1:])
-    files = sign_board(election, election.files() | {names.BOARD_ROWS: rows}, [1, 2])
+    files = sign_board(election, election.files() | {archive.BOARD_ROWS: rows}, [1, 2])
     written = record(files, election)
     verdict = booth.run(CHECK, record=written, file=file.written, number=1)
     assert states(verdict) == {"key": "found", "board": "missing"}
-    assert [(flaw["code"], flaw["who"]) for flaw in verdict["flaws"]] == [
+    assert [(flaw["code"], flaw["who"]) for flaw in verdict["findings"]] == [
         ("ballot-not-on-board", ["n2"])
     ]
     _, book = audit(archive.read(written))
     assert book is not None
-    assert judge(papers.read(verdict["evidence"]), book).parties == ("node n2",)
+    assert verify_evidence(evidence.read(verdict["evidence"]), book).parties == ("node n2",)
 
 
 # ---------------------------------------------------------------------- altered copies
 
 
-LEFT_TO_AUDIT = (
-    "certificates.json",
-    "announcement.json[0].act",
-    f"actions.jsonl: {len(trust.lines(names.ACTIONS)) - 1} ",  # nobody has signed that row yet
-)
+LEFT_TO_AUDIT = "certificates.json"
 
 
 def test_an_altered_copy_is_found_and_accuses_nobody(booth: Booth) -> None:
@@ -207,12 +204,12 @@ def test_an_altered_copy_is_found_and_accuses_nobody(booth: Booth) -> None:
     files = archive.read(trust.record())
     _, book = audit(files)
     assert book is not None
-    lengths = {names.list_name(*at): book.definition.entry_bytes(at[0]) for at in book.lists}
+    lengths = {archive.list_name(*at): book.definition.entry_bytes(at[0]) for at in book.lists}
     altered = [*tampering.every_field(files), *tampering.every_entry(files, lengths)]
     chosen = random.sample([each for each in altered if not each.how.startswith(LEFT_TO_AUDIT)], 30)
     found = booth.run(
         """
-        const ballot = await t.readBallot(given.file);
+        const ballot = await t.readBallotFile(given.file);
         const said = [];
         for (const record of given.records) {
           said.push(await t.checkRecord(record, ballot, 5).catch((flaw) => flaw.code));
@@ -225,20 +222,20 @@ def test_an_altered_copy_is_found_and_accuses_nobody(booth: Booth) -> None:
     for each, verdict in zip(chosen, found, strict=True):
         if isinstance(verdict, dict):
             said = cast("dict[str, Any]", verdict)
-            assert said["flaws"] or said["reached"] != "final", each.how
-            assert not any(flaw["who"] for flaw in said["flaws"]), each.how
+            assert said["findings"] or said["reached"] != "final", each.how
+            assert not any(flaw["who"] for flaw in said["findings"]), each.how
             assert "missing" not in states(said).values(), each.how
 
 
 def test_a_file_that_is_missing_is_found(booth: Booth) -> None:
     """But certificates, which are left to the audit, and the last word, which may yet come."""
     files = archive.read(trust.record())
-    left = (names.CONTENTS, names.CERTIFICATES, names.FINAL, names.DEFINITION)
+    left = (archive.CONTENTS, archive.CERTIFICATES, archive.FINAL, archive.DEFINITION)
     gone = [name for name in files if name not in left]
     records = [tampering.packed({n: files[n] for n in files if n != name}, E) for name in gone]
     found = booth.run(
         "return Promise.all(given.records.map((each) => t.checkRecord(each, null, 5)"
-        ".then(({ flaws }) => flaws.length, (flaw) => flaw.code)));",
+        ".then(({ findings }) => findings.length, (flaw) => flaw.code)));",
         records=records,
     )
     assert all(found), dict(zip(gone, found, strict=True))
@@ -255,11 +252,11 @@ def test_a_ballot_that_was_sealed_for_another_weight_is_no_trustees_fault(booth:
     election.close()
     election.open(1)
     verdict = check(booth, election, file)
-    assert [(flaw["code"], flaw["who"]) for flaw in verdict["flaws"]] == [("weight-other", [])]
+    assert [(flaw["code"], flaw["who"]) for flaw in verdict["findings"]] == [("weight-other", [])]
     assert (states(verdict)["layer-1"], verdict["evidence"]) == ("missing", None)
 
 
-def test_whatever_bytes_come_there_is_a_verdict_or_a_flaw(booth: Booth) -> None:
+def test_whatever_bytes_come_there_is_a_verdict_or_an_error(booth: Booth) -> None:
     records = [bytearray(trust.record()) for _ in range(40)]
     for each in records:
         for at in random.sample(range(len(each)), 3):
@@ -268,7 +265,7 @@ def test_whatever_bytes_come_there_is_a_verdict_or_a_flaw(booth: Booth) -> None:
         """
         const codes = [];
         for (const record of given.records) {
-          const { reached, code } = await t.checkRecord(record, null, 5).catch((flaw) => flaw);
+          const { reached, code } = await t.verifyElection(record).catch((flaw) => flaw);
           codes.push(reached ?? code ?? "");
         }
         return codes;

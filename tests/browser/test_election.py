@@ -3,6 +3,7 @@
 Many cases go to the browser at once: the way there and back costs more than what is done there.
 """
 
+import unicodedata
 from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import replace
@@ -12,19 +13,20 @@ from typing import Any, cast
 import pytest
 
 from quorate_counting import Question, check
-from quorate_proto.signing.canonical import from_json, to_json
+from quorate_proto.signing.confusables import code_spellings, lookalikes
+from quorate_proto.signing.encoding import from_json, to_base64, to_json
 from quorate_proto.signing.login import login_message
-from quorate_proto.signing.writing import to_base64
-from quorate_record.files import names
-from quorate_record.papers.announcement import Announcement, missing
-from quorate_record.papers.definition import Definition
+from quorate_record.formats import archive
+from quorate_record.formats.definition import Definition
+from quorate_record.formats.setup import Announcement, announcement_gaps
 from support import tampering
-from support.booth import Booth, Flawed
+from support.booth import Booth, BoothError
+from support.confusables import TYPED_AND_ENROLLED
 from support.trust import member, vectors
 
 TRUST = vectors()
 CLUSTER = bytes.fromhex(TRUST["cluster"])
-DEFINITION = Definition.read(member(names.DEFINITION))
+DEFINITION = Definition.read(member(archive.DEFINITION))
 CODED = [voter for voter in TRUST["voters"] if voter["code"] is not None]
 CODE: str = CODED[0]["code"]
 
@@ -33,7 +35,7 @@ def test_a_code_gives_the_same_keys_and_no_page_can_copy_them(booth: Booth) -> N
     made = booth.run(
         """
         return Promise.all(given.voters.map(async ({ code, name }) => {
-          const keys = await t.keysOf(await t.readCode(code), given.cluster, ` ${name} `);
+          const keys = await t.deriveVoterKeys(await t.readCode(code), given.cluster, ` ${name} `);
           return [keys.login.publicKey, keys.ballot.publicKey, Object.keys(keys.ballot)];
         }));
         """,
@@ -50,6 +52,15 @@ def test_a_name_is_looked_for_as_it_is_typed_and_then_with_plain_blanks(booth: B
     typed = [" Ada ", "Ada \u00a0Lovelace", "Zoe\u0308 B"]
     made = booth.run("return given.typed.map(t.spellings);", typed=typed)
     assert made == [["Ada"], ["Ada \u00a0Lovelace", "Ada Lovelace"], ["Zo\u00eb B"]]
+
+
+def test_the_browser_tries_the_same_spellings_as_the_client(booth: Booth) -> None:
+    typed = [unicodedata.normalize("NFC", name) for pair in TYPED_AND_ENROLLED for name in pair]
+    made = booth.run("return given.typed.map(t.spellings);", typed=typed)
+    assert made == list(map(lookalikes, typed))
+    typed += ["jürgen müller", "ÄNNE O'NEILL-ROTH", "ann"]
+    made = booth.run("return given.typed.map(t.codeSpellings);", typed=typed)
+    assert made == list(map(code_spellings, typed))
 
 
 def test_a_code_is_read_however_it_is_typed(booth: Booth) -> None:
@@ -71,7 +82,7 @@ def test_a_code_is_read_however_it_is_typed(booth: Booth) -> None:
     ],
 )
 def test_a_slip_in_a_code_is_told_without_the_code(booth: Booth, typed: str, flaw: str) -> None:
-    with pytest.raises(Flawed) as caught:
+    with pytest.raises(BoothError) as caught:
         booth.run("return t.readCode(given.typed);", typed=typed)
     assert caught.value.code == flaw
     assert CODE[2:20] not in str(caught.value)
@@ -92,7 +103,7 @@ def test_a_definition_is_read_with_its_e(booth: Booth) -> None:
     made = booth.run(
         """
         const definition = await t.readDefinition(given.definition);
-        return { ...definition, first: t.readPrinted(definition.printed.toLowerCase()) };
+        return { ...definition, first: t.readFingerprint(definition.printed.toLowerCase()) };
         """,
         definition=DEFINITION.written,
     )
@@ -127,8 +138,8 @@ def test_the_definition_of_a_cluster_with_a_new_ca_is_read_and_only_as_version_2
 def test_a_definition_that_python_reads_is_read_and_no_weak_key_is_taken(booth: Booth) -> None:
     """The page leaves questions' own rules, and what else does not fit, to those who signed."""
     cases = [
-        files[names.DEFINITION]
-        for _, files in tampering.every_field({names.DEFINITION: DEFINITION.written})
+        files[archive.DEFINITION]
+        for _, files in tampering.every_field({archive.DEFINITION: DEFINITION.written})
     ]
     weak = to_base64(bytes(32))
     for kind, member_name in (("nodes", "receipt_key"), ("trustees", "opening_key")):
@@ -186,13 +197,13 @@ def _rankings() -> Iterator[tuple[tuple[int, ...], ...]]:
 
 
 def test_a_ballot_is_sealed_only_where_python_would(booth: Booth) -> None:
-    written = member(names.ANNOUNCEMENT)
-    altered = list(tampering.every_field({names.ANNOUNCEMENT: written}))
-    cases = [written, *(files[names.ANNOUNCEMENT] for _, files in altered)]
+    written = member(archive.ANNOUNCEMENT)
+    altered = list(tampering.every_field({archive.ANNOUNCEMENT: written}))
+    cases = [written, *(files[archive.ANNOUNCEMENT] for _, files in altered)]
     found = booth.run(
         """
         const definition = await t.readDefinition(given.definition);
-        return Promise.all(given.cases.map((each) => t.lacks(definition, each)));
+        return Promise.all(given.cases.map((each) => t.missingSignatures(definition, each)));
         """,
         definition=DEFINITION.written,
         cases=cases,
@@ -204,6 +215,6 @@ def test_a_ballot_is_sealed_only_where_python_would(booth: Booth) -> None:
 
 def _lacks(written: bytes) -> list[str]:
     try:
-        return missing(DEFINITION, Announcement.read(written))
+        return announcement_gaps(DEFINITION, Announcement.read(written))
     except ValueError:
         return ["unreadable"]

@@ -4,10 +4,13 @@ import re
 from collections.abc import Iterator
 
 import pytest
-from playwright.sync_api import Browser, Page
+from playwright.sync_api import Browser, Page, expect
 
+from quorate_office.roll.credentials import Letter
+from quorate_office.roll.links import personal_link
+from quorate_proto.signing.codes import make_code
 from support.pages import Council
-from support.pages.deaths import DEATHS
+from support.pages.faults import DEATHS
 from support.pages.window import Window
 
 pytestmark = pytest.mark.cluster
@@ -24,7 +27,7 @@ MOST_KEYS = 80
 @pytest.fixture
 def window(council: Council, chromium: Browser) -> Iterator[Window]:
     """Whatever a test does there, the browser has nothing to complain of: no rule of ours (CSP)."""
-    window = Window(chromium, council.entrances[0])
+    window = Window(chromium, council.site_urls[0])
     yield window
     window.context.close()
     assert not window.complaints
@@ -64,9 +67,7 @@ def test_a_keyboard_is_enough_and_every_step_is_told(council: Council, window: W
     election = council.announce(close_by_hand=True)
     voter = council.someone()
     page = window.open(f"/?next={election}")
-    go_to(page, "name")
-    page.keyboard.type(voter.name)
-    type_keys(page, "Tab")
+    go_to(page, "code")
     page.keyboard.type(voter.code)
     enter(page)
     go_to(page, "Check my ballot")
@@ -106,7 +107,7 @@ def test_a_letters_link_fills_the_form_and_the_code_stays_in_the_browser(
     voter = council.someone()
     code = "-".join(re.findall(".{1,5}", voter.code))
     page = window.open(f"/#name={voter.name.replace(' ', '%20')}&code={code}")
-    assert page.url == f"{council.entrances[0]}/"
+    assert page.url == f"{council.site_urls[0]}/"
     assert page.input_value("#name") == voter.name
     window.press("form[action='/login'] button")
     assert page.title().startswith("My elections")
@@ -118,12 +119,39 @@ def test_a_letters_link_fills_the_form_and_the_code_stays_in_the_browser(
     assert not any(in_clear(voter.code, each) for each in everything)
 
 
+def test_a_personal_link_opens_the_ballot_however_often_and_even_if_damaged(
+    council: Council, window: Window
+) -> None:
+    election, first, second = council.announce(), council.someone(), council.someone()
+    links = [
+        personal_link("", Letter(1, each.name, "", 1, each.code, ""), election=election)
+        for each in (first, second)
+    ]
+    for voter, link in ((first, links[0]), (first, links[0]), (second, links[1])):
+        page = window.open(link)
+        page.wait_for_url("**/ballot?*")
+        assert voter.name in page.text_content("body")
+    assert not any(in_clear(first.code, f"{each.url} {each.post_data}") for each in window.sent)
+    window.open(links[0].replace("#", "%23")).wait_for_url("**/ballot?*")
+    assert first.name in page.text_content("body")
+    window.open(links[1].partition("#")[0]).wait_for_selector("#link-incomplete")
+    page.fill("#code", second.code.lower())
+    page.click("form[action='/login'] button")
+    page.wait_for_url("**/ballot?*")
+    assert second.name in page.text_content("body")
+
+
 def test_who_mistypes_types_only_that_again(council: Council, window: Window) -> None:
     voter, other = council.someone(), council.someone()
     page = window.open("/")
+    assert not page.is_visible("#name")
+    page.fill("#code", make_code(bytes(16)))
+    page.click("form[action='/login'] button")
+    page.wait_for_selector(".problem:focus:has-text('was not found')")
+    assert page.is_visible("#name")  # an older letter needs it
     for name, code, flaw in (
-        (voter.name, voter.code[:-1], "a slip in this code"),
-        (other.name, voter.code, "do not belong together"),
+        (voter.name, voter.code[:-1], "a typo in this code"),
+        (other.name, voter.code, "do not match"),
     ):
         page.fill("#name", name)
         page.fill("#code", code)
@@ -203,14 +231,60 @@ def test_when_an_entrance_dies_the_next_one_takes_the_ballot(
     council: Council, chromium: Browser
 ) -> None:
     election = council.announce()
-    window = Window(chromium, council.entrances[0])
+    window = Window(chromium, council.site_urls[0])
     page = window.open(f"/?next={election}")
     window.log_in(council.someone())
     page.check("[name=q0][value='1']")
     window.press("text=Check my ballot")
-    with DEATHS["this entrance is killed"](council):
+    with DEATHS["this web server is killed"](council):
         window.press("text=Cast my ballot")
         assert page.title().startswith("Your ballot is counted")
-        assert page.url == f"{council.entrances[1]}/receipt"
+        assert page.url == f"{council.site_urls[1]}/receipt"
     assert council.cast(election) == 1
+    window.context.close()
+
+
+@pytest.mark.parametrize(
+    ("browser", "shown"),
+    [
+        ({"locale": "en-GB"}, "Friday, 1 January 2027, 23:30 UTC"),
+        (
+            {"locale": "en-US", "timezone_id": "America/New_York"},
+            "Friday, 1 January 2027, 6:30 PM EST",
+        ),
+        ({"locale": "de-DE", "timezone_id": "Europe/Berlin"}, "Samstag, 2. Januar 2027, 00:30 MEZ"),
+    ],
+)
+def test_times_are_written_in_the_voters_own_zone(
+    council: Council, chromium: Browser, browser: dict[str, str], shown: str
+) -> None:
+    window = Window(chromium, council.site_urls[0], **{"timezone_id": "UTC"} | browser)
+    page = window.open("/about")
+    page.evaluate("""async () => {
+      document.body.appendChild(document.createElement("time")).dateTime = "2027-01-01T23:30Z";
+      await import("/booth/times.js");
+    }""")
+    assert " ".join(page.inner_text("time").split()) == shown
+    window.context.close()
+
+
+@pytest.mark.parametrize(("has_scripts", "zone"), [(True, "GMT+9"), (False, "UTC")])
+def test_a_ballot_has_the_voters_time_and_names_other_servers_only_when_needed(
+    council: Council, chromium: Browser, has_scripts: bool, zone: str
+) -> None:
+    window = Window(
+        chromium, council.site_urls[0], java_script_enabled=has_scripts, timezone_id="Asia/Tokyo"
+    )
+    page = window.open(f"/?next={council.announce()}")
+    window.log_in(council.someone())
+    expect(page.locator("#ends time")).to_contain_text(zone)
+    other = page.locator(f"footer a[href='{council.site_urls[1]}']")
+    expect(other).to_be_hidden()
+    if has_scripts:
+        expect(page.locator("#servers")).to_be_hidden()
+        page.route("**/ready", lambda route: route.abort())
+        page.click("text=Check my ballot")
+    else:
+        page.click("text=If this page stops responding")
+    expect(other).to_be_visible()
     window.context.close()

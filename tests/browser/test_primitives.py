@@ -1,12 +1,11 @@
 """What everything rests on, in a browser: Python's bytes, and cases in which libraries differ."""
 
-from quorate_proto.signing import trees
-from quorate_proto.signing.canonical import to_json
-from quorate_proto.signing.signatures import is_signed
-from quorate_proto.signing.writing import to_base64
-from quorate_record.papers.sealing_keys import is_public_key
-from quorate_record.sealing import hpke
-from quorate_record.sealing.sealing import derive
+from quorate_proto.signing import merkle
+from quorate_proto.signing.ed25519 import is_signed
+from quorate_proto.signing.encoding import to_base64, to_json
+from quorate_record.crypto import hpke
+from quorate_record.crypto.onion import derive
+from quorate_record.formats.x25519 import is_public_key
 from support import edwards
 from support.booth import Booth
 from support.vectors import wycheproof
@@ -80,7 +79,7 @@ def test_something_is_sealed_to_the_keys_that_python_takes(booth: Booth) -> None
     keys = [unhex(public) for _, public, _, _ in wycheproof("x25519")]
     keys += [key[:31] + bytes([key[31] | 128]) for key in keys]
     keys += [(2**255 - 19 + more).to_bytes(32, "little") for more in range(-1, 19)]
-    found = booth.run("return given.keys.map((key) => t.isSealingKey(key));", keys=keys)
+    found = booth.run("return given.keys.map((key) => t.isPublicKey(key));", keys=keys)
     assert found == [is_public_key(key) for key in keys]
 
 
@@ -120,17 +119,17 @@ def test_trees_and_the_ways_to_their_roots_are_those_of_python(booth: Booth) -> 
           t.rootByPath(given.entries[at], at, count, path)));
         const wrong = given.paths.flatMap((paths, count) => paths.map((path, at) =>
           t.rootByPath(given.entries[at], at, count + 1, path)));
-        const roots = some.map((each) => t.root(each));
+        const roots = some.map((each) => t.merkleRoot(each));
         return Promise.all([roots, ways, wrong].map((all) => Promise.all(all)));
         """,
         entries=entries,
-        paths=[trees.paths(entries[:count]) for count in range(20)],
+        paths=[merkle.paths(entries[:count]) for count in range(20)],
     )
-    roots = [trees.root(entries[:count]) for count in range(20)]
+    roots = [merkle.root(entries[:count]) for count in range(20)]
     assert made[0] == roots
     assert made[1] == [root for count, root in enumerate(roots) for _ in range(count)]
     assert made[2] == [
-        trees.root_by_path(entries[at], at, count + 1, path)
+        merkle.root_by_path(entries[at], at, count + 1, path)
         for count in range(20)
-        for at, path in enumerate(trees.paths(entries[:count]))
+        for at, path in enumerate(merkle.paths(entries[:count]))
     ]

@@ -6,13 +6,14 @@ from pathlib import Path
 import pytest
 from playwright.sync_api import Browser, expect
 
-from quorate_client import ActOutcome, Client, SealedStage, VoterKey
-from quorate_proto.signing.writing import digest, to_base64
-from quorate_record.papers.definition import printed
+from quorate_client import ActionOutcome, Client, SealedStage, VoterKey
+from quorate_proto.signing.encoding import digest, to_base64
+from quorate_record.formats.definition import format_fingerprint
+from support.booth_voter import Visitor
 from support.cluster import eventually
+from support.informed import QUESTIONS
 from support.pages.council import KINDS, Council
 from support.sealed.on_nodes import Announced, hold, opened
-from support.visitor import Visitor
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
@@ -26,12 +27,13 @@ def announce(codes: dict[str, str], client: Client) -> Announced:
     cluster = client.get_roll_head().cluster
     voters = {name: VoterKey.from_code(name, code, cluster) for name, code in codes.items()}
     numbers = {name: number for number, name in enumerate(voters, 1)}
-    return hold(client, NAME, voters, numbers, seconds=OPEN_S, questions=KINDS)
+    questions = (*KINDS, QUESTIONS[0])  # with a motion, the definition and outcome have version 3
+    return hold(client, NAME, voters, numbers, seconds=OPEN_S, questions=questions)
 
 
 def fill_in(visitor: Visitor, chair: str) -> None:
     """Answer a question of each kind, and look at it once more."""
-    for choice in (chair, "Monday", "Sunday"):
+    for choice in (chair, "Monday", "Sunday", "Abstain"):
         visitor.page.get_by_label(choice, exact=True).check()
     for button in ("Next rank: boats", "Next rank: roof", "Better: roof"):
         visitor.press(button)
@@ -47,7 +49,7 @@ def fill_in(visitor: Visitor, chair: str) -> None:
 def reads(visitor: Visitor, chair: str) -> None:
     """See that the page has the answers of `fill_in`."""
     answers = [chair, "MondaySunday", "roofboats", "tea = songcake", "oar: good", "blue: 5green: 0"]
-    expect(visitor.page.locator("main .answer")).to_contain_text(answers)
+    expect(visitor.page.locator("main .answer")).to_contain_text([*answers, "Abstain"])
 
 
 def finish(held: Announced, folder: Path, client: Client) -> None:
@@ -65,10 +67,10 @@ def finish(held: Announced, folder: Path, client: Client) -> None:
         record = (folder / "record").read_bytes()
         client.put_opening(e, opened(held.definition, keys, layer, record))
     at(SealedStage.COUNTED)
-    outcome = to_base64(digest(client.get_sealed_election(NAME).told.outcome))
+    outcome = to_base64(digest(client.get_sealed_election(NAME).response.outcome))
     for what in ("outcome", "confirm"):
         said = {"election": to_base64(e), "hash": outcome}
-        assert client.act(what, said).outcome == ActOutcome.DONE
+        assert client.submit_action(what, said).outcome == ActionOutcome.DONE
 
 
 def test_votes_of_every_kind_are_cast_in_browsers_and_each_open_page_finds_its_own_at_the_end(
@@ -76,22 +78,26 @@ def test_votes_of_every_kind_are_cast_in_browsers_and_each_open_page_finds_its_o
 ) -> None:
     with Council(tmp_path, 3) as council:
         held = council.office(partial(announce, council.codes))
-        letter = {"e": printed(held.definition.e)}
+        letter = {"e": format_fingerprint(held.definition.e)}
         pages = list[Visitor]()
-        for (name, code), entrance in zip(council.codes.items(), council.entrances, strict=True):
+        for (name, code), site_url in zip(council.codes.items(), council.site_urls, strict=True):
             number = str(held.numbers[name])
-            page = Visitor(chromium, entrance, name=name, code=code, number=number, **letter)
+            page = Visitor(chromium, site_url, name=name, code=code, number=number, **letter)
             page.press("Go to my ballot")
             fill_in(page, "Ben Bold" if pages else "Ann Archer")
-            page.press("Seal it")
-            page.save("Save the file", tmp_path / f"{number}.ballot")
             page.press("Cast my ballot")
             page.sees("Your ballot is cast")
             pages.append(page)
         council.office(partial(finish, held, tmp_path))
         for page, choice in zip(pages, ("Ann Archer", "Ben Bold", "Ben Bold"), strict=True):
             main = page.page.locator("main")
-            expect(main).to_contain_text("All is well", timeout=BY_ITSELF_MS)
+            expect(main).to_contain_text("Your vote was counted", timeout=BY_ITSELF_MS)
             reads(page, choice)
+        page.page.get_by_role("link", name="See the result").click()
+        page.page.get_by_role("link", name="Verify this election").click()
+        page.sees("The ballots are verified, but not every count")
+        page.sees("Each of the 3 ballots is signed")
+        page.sees("this page lacks the method majority-judgment")
+        for page in pages:
             page.page.context.close()
             assert not page.complaints

@@ -1,6 +1,8 @@
 """The page of sealed elections: whatever a server answers, it says only what is signed."""
 
 import json
+import re
+import time
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any, cast
@@ -9,36 +11,56 @@ from urllib.parse import parse_qs
 import pytest
 from playwright.sync_api import Browser, Route, expect
 
-from quorate_proto.signing.canonical import from_json, to_json
-from quorate_proto.signing.writing import to_base64
+from quorate_proto.signing.encoding import from_base64, from_json, to_base64, to_json
 from quorate_proto.v1 import election_pb2, record_pb2
-from quorate_proto.v1.sealed_pb2 import CastSealedBallotRequest
+from quorate_record import evidence as record_evidence
 from quorate_record.audit.audit import audit
-from quorate_record.evidence import papers
-from quorate_record.evidence.judging import judge
-from quorate_record.files import archive
-from quorate_record.papers import messages
+from quorate_record.evidence import verify_evidence
+from quorate_record.formats import archive, signed_messages
 from quorate_record.voters.ballot_file import BallotFile
-from quorate_web.guard.rates import Rate
-from quorate_web.pages import entering
-from quorate_web.site import records
-from support import fake_sealed, trust
+from quorate_web.middleware.rate_limit import Rate
+from quorate_web.views import login, sealed_api
+from support import fake_sealed, tampering, trust
+from support.booth_voter import Visitor
 from support.client_fakes import FakeCluster
-from support.entrance import entrance
-from support.pages.barriers import barriers
+from support.pages.accessibility import barriers
 from support.pages.window import PHONE
-from support.visitor import Visitor
+from support.web_app import web_app
+
+pytestmark = pytest.mark.long
 
 ADA = trust.vectors()["voters"][0]
 HERS = trust.vectors()["ballots"][0]
 E = trust.vectors()["E_printed"]
 SLIP_OF = """async (file) => {
-  const { fromHex } = await import("/booth/trust/bytes.js");
-  const { readBallot, slipOf } = await import("/booth/trust/ballot.js");
-  return slipOf(await readBallot(fromHex(file)));
+  const { fromHex } = await import("/booth/formats/bytes.js");
+  const { readBallotFile, backupCodeOf } = await import("/booth/voter/ballot_file.js");
+  return backupCodeOf(await readBallotFile(fromHex(file)));
 }"""
 HIDDEN_PX = """(field) =>
   Math.max(field.scrollWidth - field.clientWidth, field.scrollHeight - field.clientHeight)"""
+TRANSLATABLE = """() => [...document.querySelectorAll("main *")]
+  .filter((element) => element.translate)
+  .flatMap((element) => [...element.childNodes].map((node) => node.nodeValue))
+  .join(" ")"""
+NOTICES = """async () => {
+  await (await import("/booth/ui/i18n.js")).loadCatalogues();
+  const { secrecyNotice, weightNotice } = await import("/booth/ui/notices.js");
+  const common = { classes: [{ weight: 4, holders: 9 }], questions: [{ weighted: false }] };
+  return [
+    { ...common, trustees: [{ name: "A" }, { name: "B" }, { name: "C" }] },
+    { ...common, trustees: [{ name: "Olga" }], key_holder: "officer" },
+  ].map((each) => weightNotice(each, 4).textContent + secrecyNotice(each).textContent);
+}"""
+KEEP = """async ([code, file]) => {
+  const { fromHex } = await import("/booth/formats/bytes.js");
+  const { readCode } = await import("/booth/voter/codes.js");
+  const { readBallotFile } = await import("/booth/voter/ballot_file.js");
+  const { openBallotStore } = await import("/booth/voter/ballot_store.js");
+  const ballot = await readBallotFile(fromHex(file));
+  return (await openBallotStore(await readCode(code), ballot.definition)).save(ballot);
+}"""
+SCRIPT = "text/javascript"
 LETTER = {"name": "ada", "code": ADA["code"], "number": "5", "e": E}
 
 
@@ -58,9 +80,9 @@ def nodes() -> Iterator[FakeCluster]:
 @pytest.fixture(scope="module")
 def address(nodes: FakeCluster) -> Iterator[str]:
     """An entrance that asks the nodes each time, and has no limit for one voter's logins."""
-    with pytest.MonkeyPatch.context() as changed, entrance(nodes.profile) as address:
-        changed.setattr(records, "LOOK_S", 0)
-        changed.setattr(entering, "LOGINS_OF_NAME", Rate(1000, 1000))
+    with pytest.MonkeyPatch.context() as changed, web_app(nodes.profile) as address:
+        changed.setattr(sealed_api, "CACHE_S", 0)
+        changed.setattr(login, "LOGINS_PER_NAME", Rate(1000, 1000))
         yield address
 
 
@@ -74,52 +96,102 @@ def ada(chromium: Browser, nodes: FakeCluster, address: str) -> Iterator[Visitor
     assert not visitor.complaints
 
 
-def vote(visitor: Visitor, file: Path) -> None:
-    """Fill in a ballot, save it, and send it."""
+def vote(visitor: Visitor, *, shared: bool = False) -> None:
+    """Fill in a ballot, and cast it."""
     visitor.press("Go to my ballot")
     visitor.choose("Red")
-    visitor.press("Seal it")
-    visitor.save("Save the file", file)
-    visitor.press("Cast my ballot")
+    if shared:
+        visitor.cast_on_shared_device()
+    else:
+        visitor.press("Cast my ballot")
 
 
-def test_a_ballot_is_saved_first_then_sent_and_neither_code_nor_seed_ever_leaves_the_page(
-    ada: Visitor, nodes: FakeCluster, tmp_path: Path
+def casts(visitor: Visitor) -> set[str]:
+    """Return the distinct ballots that the page has sent."""
+    return {body for url, body in visitor.sent if url.endswith("/sealed/cast")}
+
+
+def test_three_steps_need_no_download_and_neither_code_nor_seed_is_sent_or_stored_in_clear(
+    ada: Visitor, tmp_path: Path
 ) -> None:
-    ada.press("Go to my ballot")
-    assert "#" not in ada.page.url
+    downloads = []
+    ada.page.on("download", lambda download: downloads.append(download.url))
+    ada.follow_personal_link(**LETTER)
     ada.choose("Red")
-    ada.press("Seal it")
-    assert ada.page.get_by_role("button", name="Cast my ballot").is_disabled()
-    file = ada.save("Save the file", tmp_path / "first")
-    before = BallotFile.read(file.read_bytes())
-    assert not [request for node in nodes.nodes for request in node.asked(CastSealedBallotRequest)]
+    assert "#" not in ada.page.url
+    assert (casts(ada), ada.stored()) == (set(), {})
     ada.press("Cast my ballot")
-    ada.sees("3 of 3 computers have signed")
-    after = BallotFile.read(ada.save("Save the file with its receipt", file).read_bytes())
-    assert (after.seed, after.signature, after.answers) == (before.seed, before.signature, ([1],))
-    assert after.receipt is not None
-    assert len(after.receipt.signers(after.definition)) == 3
-    sent = json.dumps(ada.sent)
-    for secret in (ADA["code"], to_base64(after.seed), after.seed.hex(), "#"):
-        assert secret not in sent
+    ada.sees("3 of 3 servers have signed")
+    assert downloads == []
+    file = BallotFile.read(ada.save_ballot(tmp_path / "ballot").read_bytes())
+    assert file.answers == ([1],)
+    assert file.receipt is not None
+    assert len(file.receipt.signers(file.definition)) == 3
+    [entry] = ada.stored().values()
+    seen = json.dumps([ada.sent, ada.stored()]).encode() + from_base64(entry)
+    for secret in (ADA["code"], to_base64(file.seed), file.seed.hex(), '"vote"'):
+        assert secret.encode() not in seen
+    ada.press("Remove it from this browser")
+    assert ada.stored() == {}
 
 
-@pytest.mark.long
-def test_who_types_everything_compares_the_election_with_her_letter(
-    chromium: Browser, nodes: FakeCluster, address: str
+def test_after_a_closed_tab_the_link_alone_sends_the_same_bytes(ada: Visitor, address: str) -> None:
+    ada.page.route("**/sealed/cast", lambda _: None)  # no answer
+    with ada.page.expect_request("**/sealed/cast"):
+        vote(ada)
+    ada.page.close()
+    later = Visitor(ada.page.context, address)
+    later.follow_personal_link(**LETTER)
+    later.sees("Your ballot is cast")
+    assert casts(later) == casts(ada)
+
+
+def test_a_second_tab_cannot_replace_the_ballot_that_was_sent(ada: Visitor, address: str) -> None:
+    other = Visitor(ada.page.context, address, **LETTER)
+    other.press("Go to my ballot")
+    other.choose(fake_sealed.definition().questions[0].choices[0])
+    vote(ada)
+    ada.sees("Your ballot is cast")
+    kept = ada.stored()
+    other.press("Cast my ballot")
+    other.sees("already sent a ballot from another tab")
+    assert (casts(other), other.stored()) == (set(), kept)
+
+
+@pytest.mark.parametrize("shared", [True, False])
+def test_a_shared_device_or_a_full_storage_keeps_nothing_and_offers_a_file(
+    ada: Visitor, tmp_path: Path, shared: bool
 ) -> None:
-    nodes.state.sealed.announce()
-    visitor = Visitor(chromium, address)
-    visitor.fill(name="ada", code=f" {ADA['code'].lower()} ")
-    visitor.press("Go to my ballot")
-    visitor.sees(E.replace("-", " "))
-    visitor.press("Something differs")
-    visitor.sees("Do not vote here")
-    visitor.page.go_back()
-    visitor.press("All is the same")
-    visitor.sees("Your ballot counts 3 times, as do those of 2 voters in all.")
-    visitor.page.context.close()
+    if not shared:
+        ada.page.evaluate("() => { Storage.prototype.setItem = () => { throw new Error(); }; }")
+    vote(ada, shared=shared)
+    ada.sees("This browser has not kept your ballot")
+    assert ada.stored() == {}
+    file = ada.save("Save my ballot file", tmp_path / "ballot")
+    assert BallotFile.read(file.read_bytes()).receipt is not None
+
+
+def test_without_a_link_the_ballot_asks_to_compare_the_election_with_the_letter(
+    ada: Visitor,
+) -> None:
+    ada.sees("who are you?")
+    ada.page.reload()
+    ada.fill(name="ada", code=f" {ADA['code'].lower()} ")
+    ada.press("Go to my ballot")
+    notice = ada.page.locator("div.note")
+    expect(notice).to_be_visible()
+    expect(notice).to_contain_text(f"{E.replace('-', ' ')} Your number: 5")
+    ada.sees("Your ballot counts 3 times, as do those of 2 voters in all.")
+
+
+def test_the_notices_follow_the_definition(ada: Visitor) -> None:
+    ada.sees("who are you?")
+    plain, officer = ada.page.evaluate(NOTICES)
+    assert "Every ballot counts once" in plain
+    assert "counts 4 times" not in plain
+    assert "2 of them together could see" in plain
+    assert "The election officer (Olga) holds the key" in officer
+    assert all("operator of this website could read" in each for each in (plain, officer))
 
 
 def test_another_election_than_that_on_the_letter_is_refused(
@@ -128,7 +200,7 @@ def test_another_election_than_that_on_the_letter_is_refused(
     nodes.state.sealed.announce()
     visitor = Visitor(chromium, address, **(LETTER | {"e": E.replace("U", "V")}))
     visitor.press("Go to my ballot")
-    visitor.sees("This is another election than the one on your letter")
+    visitor.sees("This is not the election on your letter")
     visitor.page.context.close()
 
 
@@ -142,13 +214,20 @@ def altered(**changes: object) -> Any:
     return handle
 
 
-def test_the_page_lists_the_entrances(ada: Visitor) -> None:
-    entrances = ["https://1.vote.example.org", "https://2.vote.example.org"]
-    ada.page.route("**/sealed/site*", altered(entrances=entrances))
+def test_the_other_addresses_appear_when_a_server_fails(ada: Visitor, address: str) -> None:
+    other = f"{address}/other"
+    ada.page.route("**/sealed/site*", altered(entrances=[address, other]))
     ada.page.reload()
-    for each in entrances:
-        link = ada.page.locator("footer").get_by_role("link", name=each.removeprefix("https://"))
-        expect(link).to_have_attribute("href", f"{each}/booth/")
+    link = ada.page.locator(f"footer a[href='{other}/booth/']")
+    expect(link).to_have_count(1)
+    expect(link).to_be_hidden()
+    ada.page.route("**/sealed/challenge*", lambda route: route.fulfill(status=503))
+    ada.fill(name="ada", code=ADA["code"])
+    ada.press("Go to my ballot")
+    ada.sees("does not answer")
+    expect(link).to_be_visible()
+    ada.page.close()  # no later complaint of the 503
+    ada.complaints.clear()
 
 
 def but(written: bytes, **changes: object) -> str:
@@ -157,18 +236,18 @@ def but(written: bytes, **changes: object) -> str:
     return to_base64(to_json(members | changes))
 
 
-def test_a_definition_with_another_question_is_refused_whoever_serves_it(ada: Visitor) -> None:
+def test_a_definition_with_another_question_is_refused_from_any_server(ada: Visitor) -> None:
     other = but(fake_sealed.definition().written, title="Board 2028")
     ada.page.route("**/sealed/election*", altered(definition=other))
     ada.press("Go to my ballot")
-    ada.sees("This is another election than the one on your letter")
+    ada.sees("This is not the election on your letter")
 
 
 def test_an_election_that_lacks_a_signature_gets_no_ballot(ada: Visitor) -> None:
     other = but(trust.member("announcement.json"), checked=[])
     ada.page.route("**/sealed/election*", altered(announcement=other))
     ada.press("Go to my ballot")
-    ada.sees("Not everybody who must has signed this election")
+    ada.sees("This election lacks required signatures")
 
 
 def lie(outcome: int, **said: bytes) -> Any:
@@ -179,93 +258,80 @@ def lie(outcome: int, **said: bytes) -> Any:
     return altered(answers=answers)
 
 
-def test_a_forged_receipt_is_none(ada: Visitor, tmp_path: Path) -> None:
+def test_a_forged_receipt_is_none(ada: Visitor) -> None:
     ada.page.route("**/sealed/cast", lie(1, receipt=b'{"proofs":[]}'))
-    vote(ada, tmp_path / "ballot")
-    ada.sees("0 of 2 signatures are there")
+    vote(ada)
+    ada.sees("0 of the 2 signatures")
     ada.page.unroute("**/sealed/cast")
     ada.press("Send this ballot")
-    ada.sees("3 of 3 computers have signed")
+    ada.sees("3 of 3 servers have signed")
 
 
-@pytest.mark.long
-def test_that_she_has_voted_before_is_believed_with_her_own_signature_only(
-    ada: Visitor, tmp_path: Path
-) -> None:
+def test_that_she_has_voted_before_is_believed_with_her_own_signature_only(ada: Visitor) -> None:
     ada.page.route("**/sealed/cast", lie(11, ballot=bytes(32), signature=bytes(64)))
-    vote(ada, tmp_path / "ballot")
+    vote(ada)
     ada.sees("says that you have voted before, and can't prove it")
     proof = fake_sealed.another_ballot()
     ada.page.unroute("**/sealed/cast")
     ada.page.route("**/sealed/cast", lie(11, ballot=proof.ballot, signature=proof.signature))
     ada.press("Send this ballot")
-    ada.sees("Another ballot of yours is cast")
+    ada.sees("You have already cast another ballot")
 
 
-@pytest.mark.long
-def test_who_comes_too_late_with_a_ballot_can_look_whether_it_had_come_before(
-    ada: Visitor, tmp_path: Path
-) -> None:
+def test_who_comes_too_late_with_a_ballot_can_look_whether_it_had_come_before(ada: Visitor) -> None:
     ada.page.route("**/sealed/cast", lie(9))
-    vote(ada, tmp_path / "ballot")
+    vote(ada)
     ada.sees("This election is over")
     ada.press("Look for my ballot")
     ada.sees("What becomes of your ballot")
 
 
-@pytest.mark.long
 def test_the_same_ballot_is_sent_again_from_its_file_on_another_day(
     ada: Visitor, chromium: Browser, address: str, tmp_path: Path
 ) -> None:
     ada.page.route("**/sealed/cast", lambda route: route.fulfill(status=503))
-    vote(ada, tmp_path / "ballot")
+    vote(ada, shared=True)
     ada.sees("We cannot tell yet whether your ballot counts")
+    ada.save_ballot(tmp_path / "ballot")
     ada.complaints.clear()  # the browser notes that there was no answer
     later = Visitor(chromium, address)
     later.come_back(tmp_path / "ballot", 5)
     later.sees("Send this ballot?")
     later.press("Send this ballot")
-    later.sees("3 of 3 computers have signed")
+    later.sees("3 of 3 servers have signed")
     later.page.context.close()
 
 
 def type_slip(visitor: Visitor, slip: str) -> None:
     """Type what is on paper: in small letters, with blanks, an O for each 0."""
-    visitor.press("Use the slip")
-    visitor.fill(slip=f" {slip.lower().replace('0', 'o')} ")
+    visitor.page.locator(".aside summary").click()
+    visitor.press("Use the backup code")
+    visitor.fill(backup=f" {slip.lower().replace('0', 'o')} ")
     visitor.press("Go on")
 
 
-@pytest.mark.long
 def test_a_slip_on_paper_sends_the_same_ballot_again_from_another_device(
-    ada: Visitor, chromium: Browser, address: str
+    ada: Visitor, chromium: Browser, address: str, tmp_path: Path
 ) -> None:
     ada.page.route("**/sealed/cast", lambda route: route.fulfill(status=503))
-    ada.press("Go to my ballot")
-    ada.choose("Red")
-    ada.press("Seal it")
-    ada.page.get_by_text("Write down a slip instead").click()
-    slip = ada.page.locator(".slip").inner_text()
-    ada.page.get_by_label("I have these letters on paper").check()
-    ada.press("Cast my ballot")
-    ada.sees("We cannot tell yet whether your ballot counts")
+    vote(ada, shared=True)
+    slip = ada.page.evaluate(SLIP_OF, ada.save_ballot(tmp_path / "ballot").read_bytes().hex())
     ada.complaints.clear()  # the browser notes that there was no answer
-    [first] = {body for url, body in ada.sent if url.endswith("/sealed/cast")}
+    [first] = casts(ada)
 
     later = Visitor(chromium, address, **LETTER)
     later.page.set_viewport_size(PHONE)
     later.press("Go to my ballot")
-    later.page.get_by_text("Have you begun already").click()
     type_slip(later, slip[:-1] + ("2" if slip[-1] == "1" else "1"))
-    later.sees("This slip does not fit")
-    assert later.page.locator("[name=slip]").evaluate(HIDDEN_PX) <= 0  # it can be compared
-    later.fill(slip=slip)
+    later.sees("This backup code does not fit")
+    assert later.page.locator("[name=backup]").evaluate(HIDDEN_PX) <= 0  # it can be compared
+    later.fill(backup=slip)
     later.press("Go on")
     later.sees("Send this ballot?")
     later.sees("Red")
     later.press("Send this ballot")
-    later.sees("3 of 3 computers have signed")
-    [again] = {body for url, body in later.sent if url.endswith("/sealed/cast")}
+    later.sees("3 of 3 servers have signed")
+    [again] = casts(later)
     assert parse_qs(again)["ballot"] == parse_qs(first)["ballot"]
     later.page.context.close()
     assert not later.complaints
@@ -283,7 +349,7 @@ def her_file(folder: Path) -> Path:
     assert key is not None
     public, seed = key.public_key().public_bytes_raw(), bytes.fromhex(HERS["seed"])
     bare = BallotFile(held, 5, HERS["weight"], public, tuple(HERS["vote"]), seed, b"")
-    signature = key.sign(messages.ballot(held.e, public, bare.sealed().cast))
+    signature = key.sign(signed_messages.ballot(held.e, public, bare.sealed().cast))
     file = folder / "ada.ballot"
     signed = BallotFile(held, 5, HERS["weight"], public, bare.answers, seed, signature)
     file.write_bytes(signed.written)
@@ -294,35 +360,171 @@ def test_an_open_page_finds_her_vote_beside_its_tracker_when_all_is_published(
     ada: Visitor, nodes: FakeCluster, tmp_path: Path
 ) -> None:
     publish(nodes, record_pb2.SEALED_STAGE_FINAL)
-    ada.come_back(her_file(tmp_path), 5)
-    ada.sees("All is well")
+    ada.come_back(her_file(tmp_path))
+    ada.sees("Your vote was counted")
     ada.sees(HERS["tracker"])
 
 
-@pytest.mark.long
+def test_a_returning_voter_is_told_at_once_with_or_without_the_seed(
+    ada: Visitor, nodes: FakeCluster, tmp_path: Path
+) -> None:
+    publish(nodes, record_pb2.SEALED_STAGE_FINAL)
+    ada.follow_personal_link(**LETTER)
+    ada.sees("Your ballot is on the public list")
+    assert ada.page.evaluate(KEEP, [ADA["code"], her_file(tmp_path).read_bytes().hex()])
+    ada.follow_personal_link(**LETTER)
+    ada.sees("Your vote was counted")
+    link = ada.page.get_by_role("link", name="See the result")
+    expect(link).to_have_attribute("href", "/result?name=Board+2027")
+
+
 def test_a_slip_finds_her_vote_when_all_is_published(
     ada: Visitor, nodes: FakeCluster, tmp_path: Path
 ) -> None:
     publish(nodes, record_pb2.SEALED_STAGE_FINAL)
     ada.press("Go to my ballot")
     type_slip(ada, ada.page.evaluate(SLIP_OF, her_file(tmp_path).read_bytes().hex()))
-    ada.sees("All is well")
+    ada.sees("Your vote was counted")
     ada.sees(HERS["tracker"])
 
 
 def test_a_ballot_that_is_not_in_the_record_gives_evidence_against_those_who_signed_for_it(
     ada: Visitor, nodes: FakeCluster, tmp_path: Path
 ) -> None:
-    vote(ada, tmp_path / "ballot")  # it isn't the one that the record has
-    ada.sees("3 of 3 computers have signed")
+    vote(ada)  # it isn't the one that the record has
+    ada.sees("3 of 3 servers have signed")
     publish(nodes, record_pb2.SEALED_STAGE_OPENING)
-    ada.press("Look now")
+    ada.press("Check again")
     ada.sees("Your ballot is not among the sealed ones that were cast.")
     ada.sees("Their own signatures show that it was n2, n3.")
     evidence = ada.save("Save the evidence", tmp_path / "evidence").read_bytes()
     _, book = audit(archive.read(trust.record()), e=fake_sealed.definition().e)
     assert book is not None
-    assert judge(papers.read(evidence), book).parties == ("node n2", "node n3")
+    assert verify_evidence(record_evidence.read(evidence), book).parties == ("node n2", "node n3")
+
+
+def test_the_ballot_shows_the_32_characters_of_the_letter_also_by_link(ada: Visitor) -> None:
+    ada.press("Go to my ballot")
+    ada.sees("Your ballot counts 3 times")
+    ada.sees(E.replace("-", " "))
+
+
+def test_a_file_that_was_never_accepted_is_called_that(
+    ada: Visitor, nodes: FakeCluster, tmp_path: Path
+) -> None:
+    ada.page.route("**/sealed/cast", lie(9))
+    vote(ada, shared=True)
+    unsent = ada.save_ballot(tmp_path / "unsent")
+    publish(nodes, record_pb2.SEALED_STAGE_FINAL)
+    ada.press("Log out")
+    ada.come_back(unsent, 5)
+    ada.sees("This ballot was never accepted")
+    ada.sees("Another ballot was cast under your number")
+    assert "wrong" not in ada.page.inner_text("main")
+
+
+def test_the_record_is_checked_when_the_workers_script_can_no_longer_be_loaded(
+    ada: Visitor, nodes: FakeCluster, tmp_path: Path
+) -> None:
+    publish(nodes, record_pb2.SEALED_STAGE_FINAL)
+    ada.sees("who are you?")
+    ada.page.context.route("**/booth/**", lambda route: route.abort())
+    ada.come_back(her_file(tmp_path))
+    ada.sees("Your vote was counted")
+    ada.complaints.clear()
+
+
+def test_anybody_verifies_the_election_and_an_altered_record_fails(
+    ada: Visitor, nodes: FakeCluster, address: str
+) -> None:
+    publish(nodes, record_pb2.SEALED_STAGE_FINAL)
+    e = fake_sealed.definition().e
+    ada.page.goto(f"{address}/booth/?verify={to_base64(e)}")
+    ada.sees("The result is verified")
+    ada.sees("Blue wins5Red 4")
+    files = dict(archive.read(trust.record()))
+    files[archive.OUTCOME] = files[archive.OUTCOME].replace(b"[5,4]", b"[4,5]")
+    altered_record = tampering.packed(files, e)
+    ada.page.route("**/sealed/record*", lambda route: route.fulfill(body=altered_record))
+    ada.page.reload()
+    ada.sees("This election failed verification")
+
+
+def end_in(nodes: FakeCluster, seconds: float) -> None:
+    """Move the end. The stage stays open, as it does for a web server that has not asked again."""
+    for election in nodes.state.sealed.announced.values():
+        election.ends_us = int((time.time() + seconds) * 1e6)
+
+
+def test_the_time_left_follows_the_clusters_clock_and_cast_is_not_offered_after_the_end(
+    ada: Visitor, nodes: FakeCluster
+) -> None:
+    ada.page.clock.install(time=time.time() + 7200)  # her own clock is wrong
+    end_in(nodes, 630)
+    ada.press("Go to my ballot")
+    ada.sees("You have 10 minutes left")
+    ada.choose("Red")
+    cast = ada.page.get_by_role("button", name="Cast my ballot")
+    for seconds, words, offered in (
+        (55, "less than a minute left", 1),
+        (-1, "It is too late", 0),
+        (330, "You have 5 minutes left", 1),  # an officer has extended it
+    ):
+        end_in(nodes, seconds)
+        ada.page.clock.fast_forward(31_000)
+        ada.sees(words)
+        expect(cast).to_have_count(offered)
+
+
+@pytest.mark.parametrize("lost", ["booth/booth.bundle.js", "booth/locales/en.json", "sealed/site*"])
+def test_a_page_that_did_not_load_does_not_blame_the_browser(ada: Visitor, lost: str) -> None:
+    ada.page.route(f"**/{lost}", lambda route: route.abort())
+    ada.page.reload()
+    expect(ada.page.get_by_role("heading", name="did not load completely")).to_be_visible()
+    assert "too old" not in ada.page.inner_text("main")
+    ada.page.unroute(f"**/{lost}")
+    ada.complaints.clear()
+    ada.page.get_by_role("button", name="Load again").click()
+    ada.sees("who are you?")
+
+
+def test_the_booth_loads_in_eight_requests(ada: Visitor) -> None:
+    ada.sees("who are you?")
+    requests = []
+    ada.page.on("request", lambda request: requests.append(request.url))
+    ada.page.reload()
+    ada.sees("who are you?")
+    assert 0 < len([each for each in requests if "icon" not in each]) < 8  # the icon may come later
+
+
+def test_an_old_browser_that_cannot_run_the_page_is_told_so(ada: Visitor) -> None:
+    ada.page.add_init_script("crypto.subtle.generateKey = () => Promise.reject(new Error())")
+    ada.page.route("**/booth.bundle.js", lambda route: route.fulfill(body="?", content_type=SCRIPT))
+    ada.page.reload()
+    expect(ada.page.get_by_role("heading", name="This browser is too old")).to_be_visible()
+
+
+def test_a_browser_without_abort_signal_timeout_votes(ada: Visitor) -> None:
+    ada.page.evaluate("delete AbortSignal.timeout")
+    vote(ada)
+    ada.sees("Your ballot is cast")
+
+
+def test_a_translator_is_kept_from_names_and_codes(ada: Visitor) -> None:
+    held = fake_sealed.definition()
+    names = ["ada", held.title, *held.questions[0].choices, held.trustees[0].name, E[:4]]
+    ada.press("Go to my ballot")
+    ada.sees("Your ballot counts 3 times")
+    seen = ada.page.evaluate(TRANSLATABLE)
+    ada.choose("Red")
+    seen += ada.page.evaluate(TRANSLATABLE)
+    assert "You are" in seen
+    assert [name for name in names if re.search(rf"\b{name}\b", seen)] == []
+
+
+def test_a_ballot_file_is_named_in_the_script_of_its_election(ada: Visitor) -> None:
+    name = """async (title) => (await import("/booth/ui/downloads.js")).fileName(title)"""
+    assert ada.page.evaluate(name, "समिति चुनाव") == "समिति-चुनाव"
 
 
 def steps(
@@ -339,42 +541,35 @@ def steps(
     visitor.fill(code=ADA["code"])
     visitor.press("Go to my ballot")
     visitor.sees(E.replace("-", " "))
-    yield "comparing", visitor
-    visitor.press("All is the same")
     yield "ballot", visitor
     visitor.choose("Red")
     yield "review", visitor
-    visitor.press("Seal it")
-    yield "saving", visitor
-    visitor.save("Save the file", folder / "ballot")
     visitor.press("Cast my ballot")
-    visitor.sees("3 of 3 computers have signed")
+    visitor.sees("3 of 3 servers have signed")
     yield "cast", visitor
     publish(nodes, record_pb2.SEALED_STAGE_OPENING)
-    visitor.press("Look now")
+    visitor.press("Check again")
     visitor.sees("Your ballot is not among the sealed ones that were cast.")
     yield "not counted", visitor
     visitor.page.context.close()
     publish(nodes, record_pb2.SEALED_STAGE_FINAL)
     later = Visitor(chromium, address, **LETTER)
-    later.press("Use the file of my ballot")
+    later.press("Open my ballot file")
     yield "file of a ballot", later
     later.page.go_back()
-    later.come_back(her_file(folder), 5)
-    later.sees("All is well")
+    later.come_back(her_file(folder))
+    later.sees("Your vote was counted")
     yield "counted", later
+    later.page.get_by_role("link", name="See the result").click()
+    later.sees("The result is verified")
+    yield "verified", later
     later.page.context.close()
 
 
-@pytest.mark.long
 def test_no_step_keeps_anybody_out(
-    chromium: Browser, address: str, nodes: FakeCluster, tmp_path: Path, pictures: Path
+    chromium: Browser, address: str, nodes: FakeCluster, tmp_path: Path
 ) -> None:
     for number, (name, visitor) in enumerate(steps(chromium, address, nodes, tmp_path), 1):
         page = visitor.page
-        for colours in ("dark", "light"):
-            page.emulate_media(color_scheme=colours)
-            picture = pictures / "sealed" / colours / f"{number:02} {name}.png"
-            page.screenshot(path=picture, full_page=True)
-            assert not barriers(page), name
+        assert not barriers(page, f"sealed/{number:02} {name}"), name
         assert page.locator("h1").count() == 1, name

@@ -1,1 +1,1 @@
-"""Real nodes, real faults, and a judge who was not there: see docs/CHAOS.md."""
+"""Real nodes under real faults, and a checker: see docs/internals/chaos-testing.md."""

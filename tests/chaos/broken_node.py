@@ -13,14 +13,14 @@ from dataclasses import replace
 from typing import TypeVar
 
 from quorate_node.__main__ import main
-from quorate_node.sealed.comparing import Comparing
+from quorate_node.sealed.comparison import BoardComparer
 from quorate_node.sealed.record import documents
 from quorate_proto.internal import command_pb2 as pb
 from quorate_replication import Elections, Outcome, Replica
-from quorate_replication.state import voter as voters
-from quorate_replication.state.parts.sorted_map import SortedMap
-from quorate_replication.state.voter import Voter
-from quorate_replication.storage import os_disk
+from quorate_replication.state.collections import SortedMap
+from quorate_replication.state.roll import voters
+from quorate_replication.state.roll.voters import Voter
+from quorate_replication.storage import disk
 
 T = TypeVar("T")
 
@@ -65,16 +65,16 @@ def _forget(state: Elections, ballot: pb.CastBallot) -> None:
 def stale_reads() -> None:
     """Answer from what this node has, however far it is behind."""
 
-    async def read_latest(self: Replica, look: Callable[[Elections], T], timeout_s: float) -> T:
+    async def read_latest(self: Replica, query: Callable[[Elections], T], timeout_s: float) -> T:
         del timeout_s
-        return await self.read(look)
+        return await self.read(query)
 
     Replica.read_latest = read_latest  # type: ignore[method-assign]
 
 
 def no_sync() -> None:
     """Call bytes durable that the disk may still forget."""
-    setattr(os_disk, "os", _Careless())  # noqa: B010 - a module attribute that has a type
+    setattr(disk, "os", _Careless())  # noqa: B010 - a module attribute that has a type
 
 
 class _Careless:
@@ -89,7 +89,7 @@ class _Careless:
 
 
 def forgetful_board() -> None:
-    """Leave every second voter off the board of a sealed election, whoever has signed for her."""
+    """Leave every second voter off the board of a sealed election, despite their receipts."""
 
     def unpack(packed: bytes) -> Voter:
         voter = voters.unpack(packed)
@@ -99,7 +99,7 @@ def forgetful_board() -> None:
         return []
 
     setattr(documents, "unpack", unpack)  # noqa: B010 - as below
-    setattr(Comparing, "missing", nothing_missing)  # noqa: B010
+    setattr(BoardComparer, "missing", nothing_missing)  # noqa: B010
 
 
 BROKEN: dict[str, Callable[[], None]] = {

@@ -9,9 +9,9 @@ import asyncio
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 
-from chaos.deed import Deed
+from chaos.active_fault import Deed
+from chaos.availability import majority_can_work
 from chaos.faults import FAULTS
-from chaos.harm import majority_can_work
 from chaos.nodes import NodeEnded
 from chaos.records import Fault
 from chaos.schedule import Planned

@@ -26,8 +26,8 @@ def between(some: Iterable[str], others: Iterable[str]) -> list[Link]:
 class Network:
     """All links; whatever is done to them is undone by `heal`."""
 
-    def __init__(self, dice: random.Random) -> None:
-        self._dice = dice
+    def __init__(self, rng: random.Random) -> None:
+        self._rng = rng
         self._homes: dict[str, str] = {}
         self._doors: dict[str, Door] = {}
         self._callers: dict[str, dict[str, Relay]] = {}  # of each node, by address
@@ -49,11 +49,11 @@ class Network:
     def add(self, name: str, home: str) -> None:
         """Open a node's door, and let it call at those of the others."""
         self._callers[name] = {
-            _host(other): Relay(home, self._dice) for other in self._homes.values()
+            _host(other): Relay(home, self._rng) for other in self._homes.values()
         }
         for other, callers in self._callers.items():
             if other != name:
-                callers[_host(home)] = Relay(self._homes[other], self._dice)
+                callers[_host(home)] = Relay(self._homes[other], self._rng)
         self._homes[name] = home
         self._doors[name] = Door(self._callers[name])
 

@@ -1,7 +1,7 @@
 """One node's process: started, signalled, killed, and its last words.
 
 The process that is signalled is the node itself. It has a session of its own, so that a Ctrl-C
-reaches only whoever runs the stage, and it dies if that one is killed (with util-linux's setpriv).
+reaches only its parent, and it dies if the parent is killed (with util-linux's setpriv).
 """
 
 import asyncio
@@ -14,7 +14,7 @@ from pathlib import Path
 
 from chaos.clocks import Clocks
 from chaos.tools import finish
-from quorate_operations.processes import last_line
+from quorate_operations.processes.spawn import last_line
 
 GRACE_S = 15.0
 """Between SIGTERM and the end of a node that works: half a second and 5 s for open calls."""

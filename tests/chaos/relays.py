@@ -1,4 +1,4 @@
-"""TCP relays: whoever connects to a door talks to another port, through the caller's own weather.
+"""TCP relays: forward connections to another port, with the faults set for each caller.
 
 What is held back (by a delay, or by a cut) comes later and in order, like what TCP has to send
 again; connections that are made during a cut are accepted, and nothing passes. Bytes are never
@@ -54,7 +54,7 @@ class _Side(asyncio.Protocol):
 
     def data_received(self, data: bytes) -> None:
         weather = self._relay.weather
-        due = self._loop.time() + weather.delay_s + weather.jitter_s * self._relay.dice.random()
+        due = self._loop.time() + weather.delay_s + weather.jitter_s * self._relay.rng.random()
         self._last_due = max(due, self._last_due)
         self._held.append((self._last_due, data))
         self._held_bytes += len(data)
@@ -127,10 +127,10 @@ class _Side(asyncio.Protocol):
 class Relay:
     """Passes on to `target`, host:port, what a `Door` has let in."""
 
-    def __init__(self, target: str, dice: random.Random) -> None:
+    def __init__(self, target: str, rng: random.Random) -> None:
         self.weather = Weather()
         self.sides: set[_Side] = set()
-        self.dice = dice
+        self.rng = rng
         self._target = target
         self._dialling: set[asyncio.Task[None]] = set()
         self._waiting: list[_Side] = []  # accepted during a cut

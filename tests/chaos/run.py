@@ -24,13 +24,13 @@ from chaos.load.workload import Size
 from chaos.nodes import NodeEnded
 from chaos.records import Run, Verdict, Violation, write_ops
 from chaos.report import document, page, show
-from chaos.scene import Options, play
+from chaos.scenario import Options, play
 from chaos.tools import ToolError
 from quorate_client import LocalError
 
 DEFAULT_OUT = Path("chaos-report")
 FAILED, LOCAL_TROUBLE, INTERRUPTED = 1, 6, 130
-HOPELESS = Size(sealed_patience_s=60.0)  # nodes that break promises may never come to an outcome
+HOPELESS = Size(sealed_timeout_s=60.0)  # nodes that break promises may never come to an outcome
 
 
 def main() -> int:
@@ -92,7 +92,7 @@ def _options() -> tuple[Options, Path, bool]:
     )
     add = parser.add_argument
     add("--seconds", type=float, default=60.0, help="how long faults are made (60)")
-    add("--seed", type=int, help="what replays the schedule; else by dice")
+    add("--seed", type=int, help="what replays the schedule; else by rng")
     add("--nodes", type=int, default=3, choices=(3, 5), help="3 or 5")
     add("--kinds", default="", help="only these faults, comma-separated; `none` for none")
     add("--out", type=Path, default=DEFAULT_OUT, help=f"where the report goes ({DEFAULT_OUT})")
@@ -113,7 +113,7 @@ def _options() -> tuple[Options, Path, bool]:
         broken=given.broken or "",
         size=HOPELESS if given.broken else Size(),
     )
-    if given.seed is None:  # a program that is started again must not throw the dice again
+    if given.seed is None:  # a program that is started again must not draw another seed
         sys.orig_argv += ["--seed", str(options.seed)]
     return options, given.out, given.json
 

@@ -1,7 +1,7 @@
 """What the nemesis will do, decided beforehand by one seed. Pure.
 
 Rule 1: the same arguments give the same schedule, on every machine.
-Rule 2: every kind comes up before any comes up again: all are shuffled, then shuffled anew.
+Rule 2: every kind comes up before any comes up again: all are shuffled, then shuffled again.
 Rule 3: one fault at a time, and in the second half two at once now and then: one that lasts, and
 in the midst of it a sudden one.
 Rule 4: what is done once comes first of all, if its turn comes: the rest befalls what it has made.
@@ -25,14 +25,14 @@ PAIRS = 0.5
 class Planned:
     """One fault to come: after `pause_s` of calm, `kind` to `target` for about `seconds`.
 
-    `dice` seeds its finer choices. `beside`: another one, made `beside.pause_s` after this one.
+    `rng` seeds its finer choices. `beside`: another one, made `beside.pause_s` after this one.
     """
 
     pause_s: float
     kind: str
     target: str
     seconds: float
-    dice: int
+    rng: int
     beside: "Planned | None" = None
 
     @property
@@ -57,15 +57,15 @@ def schedule(
 
 
 def _plan(seed: int, seconds: float, kinds: list[Kind]) -> Iterator[Planned]:
-    dice = random.Random(seed)  # noqa: S311 - it must be predictable
+    rng = random.Random(seed)  # noqa: S311 - it must be predictable
     passed_s = 0.0
     while kinds and passed_s < seconds:
-        for kind in dice.sample(kinds, len(kinds)):
+        for kind in rng.sample(kinds, len(kinds)):
             beside = None
             partners = [other for other in kinds if _go_together(kind, other)]
-            if passed_s >= seconds / 2 and partners and dice.random() < PAIRS:
-                beside = _one(dice.choice(partners), dice, dice.uniform(0.1, 0.8))
-            planned = _one(kind, dice, dice.uniform(*CALM_S), beside)
+            if passed_s >= seconds / 2 and partners and rng.random() < PAIRS:
+                beside = _one(rng.choice(partners), rng, rng.uniform(0.1, 0.8))
+            planned = _one(kind, rng, rng.uniform(*CALM_S), beside)
             yield planned
             passed_s += planned.pause_s + planned.longest_s + RECOVERY_S
             if passed_s >= seconds:
@@ -73,13 +73,13 @@ def _plan(seed: int, seconds: float, kinds: list[Kind]) -> Iterator[Planned]:
         kinds = [kind for kind in kinds if not kind.once]
 
 
-def _one(kind: Kind, dice: random.Random, pause_s: float, beside: Planned | None = None) -> Planned:
+def _one(kind: Kind, rng: random.Random, pause_s: float, beside: Planned | None = None) -> Planned:
     return Planned(
         pause_s=round(pause_s, 3),
         kind=kind.name,
-        target=dice.choice(kind.targets),
-        seconds=round(dice.uniform(*kind.seconds), 3),
-        dice=dice.getrandbits(32),
+        target=rng.choice(kind.targets),
+        seconds=round(rng.uniform(*kind.seconds), 3),
+        rng=rng.getrandbits(32),
         beside=beside,
     )
 

@@ -5,7 +5,7 @@ their clocks bendable; members can come and go. What can't be had here (without 
 named in `left_out`.
 
     namespace.enter()                    # first of all, in the main program
-    async with Stage(folder, nodes=3, dice=random.Random(seed)) as stage:
+    async with Stage(folder, nodes=3, rng=random.Random(seed)) as stage:
         async with Client(stage.profile) as client: ...
         await Nemesis(stage, schedule(seed, 60, stage.kinds), now).run(until)
 """
@@ -21,16 +21,16 @@ from types import TracebackType
 from typing import Self
 
 from chaos import disks
+from chaos.capabilities import left_out
 from chaos.clocks import Clocks
-from chaos.company import Company
+from chaos.cluster_state import Company
 from chaos.disks import Disk
 from chaos.kinds import kinds_for
 from chaos.network import Network
 from chaos.nodes import NodeProcess
-from chaos.origin import Origin
-from chaos.possible import left_out
+from chaos.program import Origin
+from chaos.provisioning import Folder
 from chaos.records import Backup
-from chaos.setting_up import Folder
 from quorate_client import Profile
 
 FORMER_NAMES = 2  # of members that have gone, before one of them comes again
@@ -55,7 +55,7 @@ class Stage(Company):
     Args:
         folder: need not exist.
         nodes: how many.
-        dice: for the network's jitter.
+        rng: for the network's jitter.
         snapshot_entries: log entries between two snapshots of a node.
         origin: what the cluster is made and started with; by default the real program.
     """
@@ -65,13 +65,13 @@ class Stage(Company):
         folder: Path,
         *,
         nodes: int = 3,
-        dice: random.Random,
+        rng: random.Random,
         snapshot_entries: int = SNAPSHOT_ENTRIES,
         origin: Origin | None = None,
     ) -> None:
         self.folder = folder.absolute()
         names = [f"n{number}" for number in range(1, nodes + 1)]
-        self.network = Network(dice)
+        self.network = Network(rng)
         self.cluster = Folder(self.folder / "cluster", self.network, snapshot_entries)
         super().__init__(self.folder, names, self._command_of)
         self._disks_made = 0

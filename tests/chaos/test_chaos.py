@@ -13,7 +13,7 @@ from typing import Any
 
 import pytest
 
-pytestmark = pytest.mark.cluster
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 TESTS = Path(__file__).parents[1]
 SECONDS = float(os.environ.get("QUORATE_CHAOS_SECONDS", "40"))
@@ -43,9 +43,7 @@ def report_of(folder: Path) -> dict[str, Any]:
 
 
 @pytest.mark.timeout(SECONDS + 300)
-@pytest.mark.parametrize(
-    ("seconds", "kinds"), [(A_FEW, QUICK), pytest.param(SECONDS, "", marks=pytest.mark.long)]
-)
+@pytest.mark.parametrize(("seconds", "kinds"), [(A_FEW, QUICK), (SECONDS, "")])
 def test_every_promise_is_kept_under_chaos(tmp_path: Path, seconds: float, kinds: str) -> None:
     status, said = chaos(tmp_path, "--seconds", str(seconds), "--seed", SEED, "--kinds", kinds)
     assert status == ALL_IS_WELL, said
@@ -60,7 +58,6 @@ def test_every_promise_is_kept_under_chaos(tmp_path: Path, seconds: float, kinds
     assert (tmp_path / "history.jsonl").stat().st_size > 0
 
 
-@pytest.mark.long
 @pytest.mark.timeout(400)
 def test_every_promise_is_kept_while_the_cluster_itself_is_changed(tmp_path: Path) -> None:
     """Each kind comes up once before any comes up again; how far it gets is this machine's."""
@@ -71,7 +68,6 @@ def test_every_promise_is_kept_while_the_cluster_itself_is_changed(tmp_path: Pat
     assert {fault["kind"] for fault in report["faults"]["done"]} >= {"upgrade", "backup-restore"}
 
 
-@pytest.mark.long
 @pytest.mark.timeout(300)
 @pytest.mark.parametrize(
     ("broken", "kinds", "rules"),

@@ -2,8 +2,20 @@
 
 import pytest
 
-from chaos.made_runs import CLOSES, Change, ask, cast, create, extend, look, op, spoil, stuck, wall
 from chaos.records import NOT_DONE, UNKNOWN
+from chaos.sample_runs import (
+    CLOSES,
+    Change,
+    ask,
+    cast,
+    create,
+    extend,
+    look,
+    op,
+    spoil,
+    stuck,
+    wall,
+)
 
 DORA = cast("dora", "yes", "COUNTED", 13, 14)
 DORA_UNKNOWN = cast("dora", "yes", UNKNOWN, 11, 12)
@@ -97,7 +109,7 @@ LAWFUL: dict[str, Change] = {
         op("election", "CLOSED", 7, 8, end_us=wall(4), election="old"),
         also={"old": {"yes": 0, "no": 0}},
     ),
-    "a voter registered anew": spoil(
+    "a voter registered again": spoil(
         op("register", "REPLACED", 11, 12, voter="anna", request_id="r2", election=""),
         op("register", "REGISTERED", 13, 14, voter="anna", request_id="r1", election=""),
     ),

@@ -9,8 +9,8 @@ from hypothesis import assume, given, settings
 from hypothesis import strategies as st
 
 from chaos.checker import check
-from chaos.legal_runs import Size, dice, legal_run
 from chaos.records import Op, Run, Verdict
+from chaos.valid_runs import Size, legal_run, rng
 
 sizes = st.builds(
     Size,
@@ -25,14 +25,14 @@ ALL_ANSWERED = Size(elections=1, voters=6, calls=60, unknown=0.0, not_done=0.0)
 
 @given(st.integers(0, 2**32), sizes)
 def test_a_lawful_run_is_never_blamed(seed: int, size: Size) -> None:
-    verdict = check(legal_run(dice(seed), size))
+    verdict = check(legal_run(rng(seed), size))
     assert verdict.violations == ()
     assert verdict.undecided == 0
 
 
 @given(st.integers(0, 2**32))
 def test_the_order_in_which_calls_were_written_down_does_not_matter(seed: int) -> None:
-    run = legal_run(dice(seed), Size())
+    run = legal_run(rng(seed), Size())
     in_order = replace(run, ops=tuple(sorted(run.ops, key=lambda op: op.end_s)))
     assert check(run) == check(in_order)
 
@@ -49,7 +49,7 @@ def _some(random: Random, ops: list[Op]) -> Op:
 
 
 def _with_counts(run: Run, election: str, change: Mapping[str, int]) -> Run:
-    """Let all nodes, and whoever read them, agree on changed counts."""
+    """Let all nodes, and their readers, agree on changed counts."""
 
     def changed(counts: Mapping[str, int]) -> dict[str, int]:
         return {choice: count + change.get(choice, 0) for choice, count in counts.items()}
@@ -162,7 +162,7 @@ def _vanish(run: Run, random: Random) -> Run:
 @FEWER
 @given(seed=st.integers(0, 2**32))
 def test_a_mutant_is_caught(mutate: Mutate, rule: str, seed: int) -> None:
-    random = dice(seed)
+    random = rng(seed)
     run = legal_run(random, ALL_ANSWERED)
     assert rule in _rules(check(mutate(run, random)))
 
@@ -174,7 +174,7 @@ def _rules(verdict: Verdict) -> set[str]:
 @FEWER
 @given(seed=st.integers(0, 2**32))
 def test_a_check_that_says_counted_for_what_is_not_is_caught(seed: int) -> None:
-    random = dice(seed)
+    random = rng(seed)
     run = legal_run(random, ALL_ANSWERED)
     counted = {(op.election, op.request_id) for op in run.ops if op.outcome == "COUNTED"}
     checks = [op for op in run.ops if op.kind == "check"]

@@ -7,21 +7,21 @@ from typing import Any
 import pytest
 
 from chaos import checker
-from chaos.made_runs import (
+from chaos.records import NOT_DONE, UNKNOWN
+from chaos.sample_runs import (
     CLOSES,
     Change,
     ask,
     cast,
     create,
     extend,
-    last_words,
+    final_states,
     look,
     op,
     results,
     spoil,
     stuck,
 )
-from chaos.records import NOT_DONE, UNKNOWN
 
 DORA = cast("dora", "yes", "COUNTED", 13, 14)
 DORA_UNKNOWN = cast("dora", "yes", UNKNOWN, 11, 12)
@@ -32,7 +32,7 @@ DORA_CLOSED = cast("dora", "yes", "ELECTION_CLOSED", 39.5, 39.6)
 
 def _one(**more: Any) -> Change:
     """Change what one node says in the end."""
-    first, second, third = last_words()
+    first, second, third = final_states()
     return spoil(finals=[first, replace(second, **more), third])
 
 
@@ -226,7 +226,7 @@ BROKEN: list[tuple[set[str], Change, str]] = [
     # there, once and for ever
     (
         {"spooky-election", "lost-ballot", "results-changed"},
-        spoil(finals=[replace(final, results={}) for final in last_words()]),
+        spoil(finals=[replace(final, results={}) for final in final_states()]),
         "budget is not there on n1, n2, n3 in the end: create by-carl by carl told CREATED",
     ),
     ({"spooky-election", "not-linearizable"}, spoil(look("NOT_FOUND", 11, 12, 0)), "NOT_FOUND"),
@@ -266,7 +266,7 @@ BROKEN: list[tuple[set[str], Change, str]] = [
     ),
     ({"digests-differ"}, _one(digest="d2"), "at index 7: n1, n3: d1; n2: d2"),
     ({"not-converged"}, _one(applied_index=6), "did not get equally far: n1, n3: 7; n2: 6"),
-    ({"not-converged"}, spoil(finals=last_words()[:2]), "no last word of n3"),
+    ({"not-converged"}, spoil(finals=final_states()[:2]), "no last word of n3"),
     # service
     (
         {"service-not-back"},

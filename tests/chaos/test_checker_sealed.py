@@ -6,13 +6,12 @@ from pathlib import Path
 from typing import Any
 
 from chaos.records import Run, SealedElection
-from chaos.sealed.judging import check_sealed
-from quorate_node.sealed.memory import STATEMENTS, Memory
+from chaos.sealed.checker import check_sealed
+from quorate_node.sealed.signed_log import STATEMENTS, SignedLog
 from quorate_proto.internal import command_pb2 as pb
-from quorate_record.files import names
-from quorate_record.papers import messages
+from quorate_record.formats import archive, signed_messages
 from quorate_record.voters.ballot_file import BallotFile
-from quorate_replication.storage.os_disk import OsDisk
+from quorate_replication.storage.disk import OsDisk
 from support import forging
 from support.sealed.people import public, seed
 
@@ -28,7 +27,7 @@ def file_of(name: str, choice: int = 0, nodes: tuple[int, ...] = (1, 2)) -> byte
     file = BallotFile(d, number, weight, key, answers, seed("ballot", name, answers), b"")
     ballot = file.sealed().cast
     receipt = forging.receipt_for(election, name, ballot, nodes)
-    signature = own.sign(messages.ballot(d.e, key, ballot))
+    signature = own.sign(signed_messages.ballot(d.e, key, ballot))
     return replace(file, signature=signature, receipt=receipt).written
 
 
@@ -80,15 +79,15 @@ def test_an_election_comes_to_its_end_unless_it_is_annulled() -> None:
 
 def test_every_record_that_was_fetched_on_the_way_passes_the_audit() -> None:
     files = closed().files()
-    fewer = files[names.BOARD_ROWS].split(b"\n", 1)[1]
-    told = {"OPENING at 9.0 s": forging.record(files | {names.BOARD_ROWS: fewer}, closed())}
+    fewer = files[archive.BOARD_ROWS].split(b"\n", 1)[1]
+    told = {"OPENING at 9.0 s": forging.record(files | {archive.BOARD_ROWS: fewer}, closed())}
     assert rules(replace(left(), records=told)) == {"audit-found"}
 
 
 def test_who_signed_two_boards_is_found_by_any_record_that_was_fetched_on_the_way() -> None:
     files = closed().files()
-    rows = files[names.BOARD_ROWS].splitlines(keepends=True)
-    fewer = forging.sign_board(closed(), files | {names.BOARD_ROWS: b"".join(rows[1:])})
+    rows = files[archive.BOARD_ROWS].splitlines(keepends=True)
+    fewer = forging.sign_board(closed(), files | {archive.BOARD_ROWS: b"".join(rows[1:])})
     told = {"CLOSED at 9.0 s": forging.record(fewer, closed())}
     assert rules(replace(left(), records=told)) == {"signed-twice"}
 
@@ -98,9 +97,9 @@ def test_a_node_writes_down_one_statement_of_a_kind_before_it_signs(tmp_path: Pa
     for board in (b"a board", b"another"):
         folder = tmp_path / board.decode()
         folder.mkdir()
-        memory = Memory(OsDisk(folder))
+        memory = SignedLog(OsDisk(folder))
         memory.begin([b"e" * 32])
-        memory.state(pb.Attest.KIND_BOARD, b"e" * 32, board)
+        memory.record_statement(pb.Attest.KIND_BOARD, b"e" * 32, board)
         memory.close()
         files.append((folder / STATEMENTS).read_bytes())
     assert rules(statements=dict(zip(NODES, files, strict=False))) == set()

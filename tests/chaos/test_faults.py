@@ -46,8 +46,8 @@ async def stage(tmp_path_factory: pytest.TempPathFactory) -> AsyncIterator[Stage
 
 
 def new_stage(folder: Path, snapshot_entries: int = 200) -> Stage:
-    dice = random.Random(1)  # noqa: S311 - not for secrets
-    return Stage(folder, dice=dice, snapshot_entries=snapshot_entries)
+    rng = random.Random(1)  # noqa: S311 - not for secrets
+    return Stage(folder, rng=rng, snapshot_entries=snapshot_entries)
 
 
 async def register_for_ever(client: AsyncClient) -> None:
@@ -60,7 +60,7 @@ async def register_for_ever(client: AsyncClient) -> None:
 
 
 def planned(kind: str, target: str, seconds: float = 1.0, **more: object) -> Planned:
-    settings: dict[str, object] = {"pause_s": 0.0, "dice": 1, **more}
+    settings: dict[str, object] = {"pause_s": 0.0, "rng": 1, **more}
     return Planned(kind=kind, target=target, seconds=seconds, **settings)  # type: ignore[arg-type]
 
 
@@ -208,8 +208,8 @@ asyncio.run(main())
 
 
 @needs_clocks
-@pytest.mark.parametrize("dice", [1, 2])
-async def test_a_bent_clock_is_seen_and_told_and_is_right_again(stage: Stage, dice: int) -> None:
+@pytest.mark.parametrize("rng", [1, 2])
+async def test_a_bent_clock_is_seen_and_told_and_is_right_again(stage: Stage, rng: int) -> None:
     leader = await stage.leader()
     bent = next(name for name in stage.names if name != leader)
 
@@ -224,7 +224,7 @@ async def test_a_bent_clock_is_seen_and_told_and_is_right_again(stage: Stage, di
         await eventually(is_off, "its clock is off")
         assert abs(await off_s(leader)) < 4
 
-    await suffer(stage, planned("clock-jump", "follower 1", LONG_S, dice=dice), seen)
+    await suffer(stage, planned("clock-jump", "follower 1", LONG_S, rng=rng), seen)
     assert abs(await off_s(bent)) < 4
 
 
@@ -322,9 +322,9 @@ async def test_the_tail_of_a_journal_is_cut_and_its_node_comes_back(stage: Stage
     assert int(lost[1]) > 0
 
 
-@pytest.mark.parametrize("dice", [1, 2])
-async def test_a_kill_finds_a_node_in_the_midst_of_a_snapshot(stage: Stage, dice: int) -> None:
-    plan = planned("kill-in-snapshot", "follower 1", 0.1, dice=dice)
+@pytest.mark.parametrize("rng", [1, 2])
+async def test_a_kill_finds_a_node_in_the_midst_of_a_snapshot(stage: Stage, rng: int) -> None:
+    plan = planned("kill-in-snapshot", "follower 1", 0.1, rng=rng)
     (fault,) = await suffer(stage, plan)
     assert fault.target.endswith(("snapshot written", "snapshot renamed"))
 
@@ -366,7 +366,7 @@ from pathlib import Path
 from chaos.stage import Stage
 
 async def main():
-    async with Stage(Path(sys.argv[1]), dice=random.Random(1)) as stage:
+    async with Stage(Path(sys.argv[1]), rng=random.Random(1)) as stage:
         print(*(stage.pid(name) for name in stage.names), flush=True)
         await stage.disks["n1"].freeze([(2.0, 0.0)]) if stage.disks["n1"].real else None
         await asyncio.sleep(60)

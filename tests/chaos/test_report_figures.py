@@ -5,8 +5,8 @@ import pytest
 from chaos.records import NOT_DONE, UNKNOWN, Op
 from chaos.report.figures import CallFigures, figures
 from chaos.report.hand_made import call, fault, final, run
+from chaos.report.periods import Latency, latency, spells
 from chaos.report.series import MOST_BINS, bins, lanes, nice_step, ticks, without_majority
-from chaos.report.spells import Latency, latency, spells
 
 
 def numbers_of(found: Latency | None) -> tuple[float, ...]:

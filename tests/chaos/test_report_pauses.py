@@ -3,10 +3,10 @@
 import pytest
 
 from chaos.records import NOT_DONE, UNKNOWN, Fault
+from chaos.report.active_faults import FaultKind, Meanwhile
 from chaos.report.hand_made import call, fault, run, steady
-from chaos.report.meanwhile import FaultKind, Meanwhile
 from chaos.report.pauses import REST_S, longest_during, pauses
-from chaos.report.spells import FaultFigures, spells
+from chaos.report.periods import FaultFigures, spells
 
 STANDING_STILL = [*steady(0, 2), call(2, 5), *steady(5, 10)]  # from 2 to 5
 

@@ -2,8 +2,8 @@
 
 import pytest
 
+from chaos.availability import Harm, majority_can_work, to_links, to_nodes
 from chaos.faults import FAULTS
-from chaos.harm import Harm, majority_can_work, to_links, to_nodes
 from chaos.kinds import kinds_for
 from chaos.network import between
 from chaos.schedule import Planned, schedule

@@ -7,9 +7,9 @@ from collections.abc import Callable, Coroutine, Iterable
 from typing import Any, TypeVar
 
 T = TypeVar("T")
-PATIENCE_S = 30.0
+TIMEOUT_S = 30.0
 """How long a condition is awaited before the run is given up; never a measurement."""
-LOOK_S = 0.02
+POLL_S = 0.02
 
 
 class ToolError(Exception):
@@ -55,20 +55,20 @@ async def _run(command: tuple[str, ...], stdin: bytes) -> str:
 
 
 async def eventually(
-    look: Callable[[], Coroutine[Any, Any, T | None]],
+    probe: Callable[[], Coroutine[Any, Any, T | None]],
     what: str,
-    patience_s: float = PATIENCE_S,
-    look_s: float = LOOK_S,
+    timeout_s: float = TIMEOUT_S,
+    poll_s: float = POLL_S,
 ) -> T:
-    """Return the first value that is neither None nor False, looking every `look_s`.
+    """Return the first value that is neither None nor False, looking every `poll_s`.
 
     Raises TimeoutError, naming `what`.
     """
-    deadline = asyncio.get_running_loop().time() + patience_s
+    deadline = asyncio.get_running_loop().time() + timeout_s
     while True:
-        value = await look()
+        value = await probe()
         if value is not None and value is not False:
             return value
         if asyncio.get_running_loop().time() > deadline:
-            raise TimeoutError(f"not within {patience_s:g} s: {what}")
-        await asyncio.sleep(look_s)
+            raise TimeoutError(f"not within {timeout_s:g} s: {what}")
+        await asyncio.sleep(poll_s)

@@ -14,12 +14,12 @@ import pytest
 
 from quorate_cli.main import main
 from quorate_client import Client, LocalError, Profile
-from quorate_client.second_opinion import best_view
-from quorate_operations.certificates.revoking import revoke
-from quorate_operations.members import Members
-from quorate_operations.recovery import survey
+from quorate_client.status_check import cross_check
+from quorate_operations.members.change import Membership
+from quorate_operations.pki.revoke import revoke
+from quorate_operations.recovery.inspect import survey
 from support.cluster import LocalCluster, eventually, free_ports
-from support.growing import GrowingCluster
+from support.membership_changes import GrowingCluster
 from support.monitoring import samples
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
@@ -127,7 +127,7 @@ def test_the_old_disk_of_a_replaced_member_makes_no_majority_for_a_recovery(
     shutil.rmtree(cluster.data("n3"))
     old.rename(cluster.data("n3"))
     found = survey(cluster.folder)
-    assert (found.best.name, found.may_lack) == ("n1", True)
+    assert (found.best.name, found.may_lose_data) == ("n1", True)
 
 
 def test_a_node_that_is_cut_off_is_not_believed_that_all_others_are_down(tmp_path: Path) -> None:
@@ -146,12 +146,12 @@ def test_a_node_that_is_cut_off_is_not_believed_that_all_others_are_down(tmp_pat
         assert first.nodes[0].certificates.warning.endswith("renew DIR n1")
 
         def second() -> list[bool]:
-            best = best_view(profile, first, Client.cluster_status, lambda told: told.nodes)
+            best = cross_check(profile, first, Client.cluster_status, lambda told: told.nodes)
             return [node.reachable for node in best.nodes]
 
         eventually(lambda: second() == [False, True, True], "one of the majority is asked")
         cluster.wait_ready("n2", "n3")
         with Client(replace(profile, nodes=profile.nodes[:1])) as client:
-            members = Members(cluster.folder, profile, client)
+            members = Membership(cluster.folder, profile, client)
             with pytest.raises(LocalError, match="is in use"):
                 members.put("replace", "n1", None)

@@ -1,4 +1,4 @@
-"""A real cluster's bad days: restored elsewhere from a backup, and begun anew from one disk."""
+"""A real cluster's bad days: restored elsewhere from a backup, and begun again from one disk."""
 
 from collections.abc import Iterator
 from dataclasses import dataclass
@@ -10,7 +10,7 @@ import pytest
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 from quorate_client import (
-    ActOutcome,
+    ActionOutcome,
     CastBallotOutcome,
     CheckBallotOutcome,
     Client,
@@ -18,11 +18,12 @@ from quorate_client import (
     Profile,
     VoterKey,
 )
-from quorate_operations.certificates.issuing import issue_officer
-from quorate_operations.recovery import begin_anew, look_into, newer_than, restore, survey
+from quorate_operations.pki.issue import issue_officer
+from quorate_operations.recovery.inspect import summarize_backup, survey
+from quorate_operations.recovery.recover import changes_since, recover_cluster, restore
 from support.cluster import LocalCluster
 
-pytestmark = pytest.mark.cluster
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 COUNTED = CastBallotOutcome.COUNTED
 ALREADY_CAST = CastBallotOutcome.ALREADY_CAST
@@ -51,7 +52,6 @@ def old(tmp_path: Path) -> Iterator[Old]:
         yield Old(cluster, ann, bob, told.receipt.ballot_id)
 
 
-@pytest.mark.long
 def test_a_new_cluster_from_a_backup_has_everything_and_is_another_one(
     old: Old, tmp_path: Path
 ) -> None:
@@ -59,7 +59,7 @@ def test_a_new_cluster_from_a_backup_has_everything_and_is_another_one(
         backup = client.backup(tmp_path / "b")
         assert client.cast_ballot("lunch", "b", by=old.bob).outcome == COUNTED  # too late for it
     running = Profile.load(old.cluster.folder)
-    assert newer_than(backup, look_into(backup), running) == (1, 0, 0, False)
+    assert changes_since(backup, summarize_backup(backup), running) == (1, 0, 0, False)
     new = LocalCluster(tmp_path / "new", make=partial(restore, backup.path))
     with new, Client(new.folder) as client:
         new.same_digest()
@@ -70,7 +70,6 @@ def test_a_new_cluster_from_a_backup_has_everything_and_is_another_one(
         assert client.cast_ballot("lunch", "b", by=old.bob).outcome == COUNTED
 
 
-@pytest.mark.long
 def test_a_new_disk_gets_what_the_cluster_began_with(old: Old, tmp_path: Path) -> None:
     with Client(old.cluster.folder) as client:
         backup = client.backup(tmp_path / "b")
@@ -82,14 +81,13 @@ def test_a_new_disk_gets_what_the_cluster_began_with(old: Old, tmp_path: Path) -
         new.same_digest()
 
 
-@pytest.mark.long
-def test_a_cluster_begins_anew_from_the_disk_that_is_left(old: Old, tmp_path: Path) -> None:
+def test_a_cluster_is_recovered_from_the_disk_that_is_left(old: Old, tmp_path: Path) -> None:
     """And officers go on as before, each with her own folder."""
     cluster = old.cluster
     hers = issue_officer(cluster.folder, "registrar", "Ada Lovelace", datetime.now(UTC))
     with Client(cluster.folder) as client, Client(hers) as ada:
         backup = client.backup(tmp_path / "monday")
-        assert ada.let_create(["staff"]).outcome == ActOutcome.DONE
+        assert ada.set_creator_groups(["staff"]).outcome == ActionOutcome.DONE
     with pytest.raises(LocalError, match=r"n. answers at .*: it is not lost"):
         survey(cluster.folder)
     for name in cluster.names:
@@ -99,8 +97,8 @@ def test_a_cluster_begins_anew_from_the_disk_that_is_left(old: Old, tmp_path: Pa
     for name in ("n1", "n3"):
         cluster.wipe(name)
     found = survey(cluster.folder)
-    assert (found.best.name, found.may_lack) == ("n2", True)
-    done = begin_anew(cluster.folder, found)
+    assert (found.best.name, found.may_lose_data) == ("n2", True)
+    done = recover_cluster(cluster.folder, found)
     assert (done.aside / "n2/data/member.json").exists(), "what was left is gone"
     for name in cluster.names:
         cluster.start(name)
@@ -108,15 +106,15 @@ def test_a_cluster_begins_anew_from_the_disk_that_is_left(old: Old, tmp_path: Pa
     cluster.same_digest()
     with Client(cluster.folder) as client:
         assert client.cluster_status().cluster_id == done.cluster_id
-        newer = newer_than(backup, look_into(backup), Profile.load(cluster.folder))
+        newer = changes_since(backup, summarize_backup(backup), Profile.load(cluster.folder))
         assert newer == (0, 0, 0, True), "who may create elections has changed since"
         assert client.backup(backup.path).header.cluster_id == done.cluster_id
         assert client.cast_ballot("lunch", "b", by=old.ann).outcome == ALREADY_CAST
         assert client.cast_ballot("lunch", "b", by=old.bob).outcome == COUNTED
     with Client(hers) as ada:
-        assert ada.let_create(None).outcome == ActOutcome.DONE
-        log = ada.read_log()
+        assert ada.set_creator_groups(None).outcome == ActionOutcome.DONE
+        log = ada.read_audit_log()
     assert [action.what for action in log.actions if action.by == "Ada Lovelace"] == [
         "creators"
     ] * 2
-    assert not [action.flaw for action in log.actions if action.flaw]
+    assert not [action.error for action in log.actions if action.error]

@@ -26,22 +26,22 @@ from quorate_client import (
     VoterKey,
 )
 from quorate_node.commands import health
-from quorate_operations.certificates.issuing import issue_officer
-from quorate_operations.certificates.listing import list_certificates
-from quorate_operations.certificates.new_authority import change_authority
-from quorate_operations.certificates.places import Places
-from quorate_operations.certificates.renewing import renew
-from quorate_operations.certificates.revoking import revoke
-from quorate_operations.doctor import examine
-from quorate_operations.doctor.findings import Level
+from quorate_operations.doctor import run_checks
+from quorate_operations.doctor.model import Level
+from quorate_operations.pki.ca_rotation import rotate_ca
+from quorate_operations.pki.inventory import list_certificates
+from quorate_operations.pki.issue import issue_officer, renew
+from quorate_operations.pki.revoke import revoke
+from quorate_operations.pki.store import CertificateStore
 from support.cluster import LocalCluster, eventually
 from support.monitoring import get
+from support.pages.web_server import WebServer, vote_on_page
 
-pytestmark = pytest.mark.cluster
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 KEY = Ed25519PrivateKey.generate()
 LEAF_LIFE = dt.timedelta(days=825)
-GUIDE = Path(__file__).parents[2] / "docs" / "OPERATING.md"
+GUIDE = Path(__file__).parents[2] / "docs/operations/certificates.md"
 QUORATE = f"""#!{sys.executable}
 import sys
 from quorate_cli.main import main
@@ -49,6 +49,7 @@ sys.exit(main())
 """
 SCP = """#!/bin/bash -e
 folder=${{*: -1}}
+[[ $folder == */quorate-web/ ]] && exec cp "${{@:1:$#-1}}" "{web}"
 cp "${{@:1:$#-1}}" "{machines}/${{folder##*:/var/lib/quorate/}}"
 """
 
@@ -106,14 +107,14 @@ def test_a_new_ca_cuts_off_nobody_who_has_the_old_one_the_new_one_or_both(
         )
     with Voters(tmp_path) as old, Voters(cluster.folder) as new:
         for number in (1, 2):
-            assert change_authority(cluster.folder, now()).number == number
+            assert rotate_ca(cluster.folder, now()).number == number
             new.profile = Profile.load(cluster.folder)
             for voters in (old, new):
                 voters.go_on()
         cluster.kill("n1")  # it finds its way back with what is there now
         cluster.start("n1")
         cluster.wait_ready("n1")
-    assert change_authority(cluster.folder, now()).number == 3
+    assert rotate_ca(cluster.folder, now()).number == 3
     with Voters(cluster.folder) as last:
         last.go_on()
     told = {*old.outcomes, *new.outcomes, *last.outcomes}
@@ -126,6 +127,21 @@ def test_a_new_ca_cuts_off_nobody_who_has_the_old_one_the_new_one_or_both(
         return True
 
     eventually(is_forgotten, "the old CA leads nowhere")
+
+
+def test_a_web_server_that_missed_a_new_ca_says_so_and_takes_it_without_a_restart(
+    cluster: LocalCluster, tmp_path: Path
+) -> None:
+    web = WebServer(tmp_path / "web", cluster.folder)
+    for _ in range(3):
+        rotate_ca(cluster.folder, now())
+    with web:
+        eventually(lambda: "no node answers" in web.log.read_text(), "it says why")
+        assert re.search(r"no node answers: .*certificate", web.log.read_text())
+        (web.folder / "ca.pem").write_bytes((cluster.folder / "ca.pem").read_bytes()[:100])
+        eventually(lambda: "former files stay in use" in web.log.read_text(), "half is refused")
+        web.copy_files(cluster.folder)
+        vote_on_page(web.address, cluster.folder)
 
 
 def is_cut_off(cluster: LocalCluster, name: str) -> bool:
@@ -162,38 +178,38 @@ def test_an_officer_who_missed_a_new_ca_is_told_so_and_not_that_all_nodes_are_do
 ) -> None:
     with LocalCluster(tmp_path / "cluster", nodes=1) as cluster:
         folder = issue_officer(cluster.folder, "operator", "Ada", now())
-        change_authority(cluster.folder, now())
+        rotate_ca(cluster.folder, now())
         hers = Path(shutil.copytree(folder, tmp_path / "ada"))  # she trusts both
         for _ in range(2):
-            change_authority(cluster.folder, now())
+            rotate_ca(cluster.folder, now())
 
         def is_told() -> bool:
             try:
                 with Client(hers, timeout_s=5) as client:
                     client.list_members()
             except QuorateError as error:
-                return "from before the CA was changed" in str(error)
+                return "if the CA has changed since" in str(error)
             return False
 
         eventually(is_told, "she is told")
-        [finding] = [each for each in examine(hers).findings if each.level == Level.PROBLEM]
-        assert "from before the CA was changed" in finding.what
+        [finding] = [each for each in run_checks(hers).findings if each.level == Level.PROBLEM]
+        assert "if the CA has changed since" in finding.what
 
 
-@pytest.mark.long
-def test_a_new_ca_comes_by_whoever_is_an_officer_still(cluster: LocalCluster) -> None:
+def test_a_new_ca_comes_by_any_remaining_officer(cluster: LocalCluster) -> None:
     """The guide has everybody named, and those without a name revoked."""
     folder = issue_officer(cluster.folder, "operator", "Grace Hopper", now())
     revoke(cluster.folder, ["operator", "registrar"], now())
-    steps = [change_authority(cluster.folder, now()).number for _ in range(3)]
+    steps = [rotate_ca(cluster.folder, now()).number for _ in range(3)]
     assert steps == [1, 2, 3]
     with Client(folder) as hers:
         assert len(hers.list_members()) == len(cluster.names)
-    unnamed = [each for each in list_certificates(Places.of(cluster.folder)) if each.revoked]
+    unnamed = [
+        each for each in list_certificates(CertificateStore.of(cluster.folder)) if each.revoked
+    ]
     assert {"operator", "registrar"} <= {each.name for each in unnamed}
 
 
-@pytest.mark.long
 def test_a_certificate_that_has_expired_is_said_to_have_and_is_renewed_without_a_restart(
     tmp_path: Path, capfd: pytest.CaptureFixture[str]
 ) -> None:
@@ -214,7 +230,7 @@ def test_a_certificate_that_has_expired_is_said_to_have_and_is_renewed_without_a
                 return str(error)
             return None
 
-        said = eventually(complaint, "nobody can connect any more", patience_s=60)
+        said = eventually(complaint, "nobody can connect any more", timeout_s=60)
         assert f"its certificate has expired, on {end:%Y-%m-%d}" in said
         assert "quorate certificate renew" in said
         eventually(lambda: get(cluster, "n1", "/readyz")[0] == 503, "it is not ready")
@@ -228,14 +244,12 @@ def test_a_certificate_that_has_expired_is_said_to_have_and_is_renewed_without_a
 
 
 def chapter() -> list[str]:
-    """Return what the guide's chapter tells to type."""
-    _, _, text = GUIDE.read_text().partition("\n## Certificates\n")
-    text = re.split(r"^## ", text, maxsplit=1, flags=re.MULTILINE)[0]
+    """Return the commands of the guide."""
+    text = GUIDE.read_text()
     blocks: list[str] = re.findall(r"^```\n(.*?)^```$", text, re.MULTILINE | re.DOTALL)
     return "".join(blocks).splitlines()
 
 
-@pytest.mark.long
 def test_the_guides_chapter_works_line_by_line(tmp_path: Path) -> None:
     """The nodes run from folders of their own, which get what `scp` brings them."""
     machines = LocalCluster(tmp_path / "machines")
@@ -243,17 +257,22 @@ def test_the_guides_chapter_works_line_by_line(tmp_path: Path) -> None:
     shutil.copytree(machines.folder, desk / "cluster")
     programs.mkdir()
     (programs / "quorate").write_text(QUORATE)
-    (programs / "scp").write_text(SCP.format(machines=machines.folder / "nodes"))
+    web = WebServer(tmp_path / "web", desk / "cluster")
+    (programs / "scp").write_text(SCP.format(machines=machines.folder / "nodes", web=web.folder))
     for program in programs.iterdir():
         program.chmod(0o755)
     environment = os.environ | {"PATH": f"{programs}:{os.environ['PATH']}"}
     lines = chapter()
     assert len(lines) > 30
-    with machines:
+    with machines, web:
         for line in (*lines, "quorate status --wait"):
             typed = ["bash", "-c", line]
             done = subprocess.run(
                 typed, cwd=desk, env=environment, capture_output=True, text=True, check=False
             )
             assert (done.returncode, done.stderr) == (0, ""), line
+            if line.startswith("scp cluster/ca.pem root@vote3"):  # before and after the last step
+                vote_on_page(web.address, desk / "cluster")
+        assert (web.folder / "ca.pem").read_bytes() == (desk / "cluster/ca.pem").read_bytes()
+    assert "no node answers" not in web.log.read_text()
     assert "stay in use" not in machines.log("n1").read_text()

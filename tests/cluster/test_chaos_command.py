@@ -3,7 +3,6 @@
 import json
 import os
 import signal
-import subprocess
 from collections.abc import Iterator
 from pathlib import Path
 from typing import cast
@@ -13,10 +12,11 @@ import pytest
 from quorate_client import Client
 from quorate_client.profile import Profile
 from quorate_proto.v1.cluster_pb2 import Role
-from support.cluster import PATIENCE_S, eventually
+from support import programs
+from support.cluster import TIMEOUT_S, eventually
 from support.firewall import needs_iptables
 
-from .test_up import QUORATE, Up, alive, make, up
+from .test_up import Up, alive, make, up
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
@@ -39,8 +39,7 @@ def healed(cluster: Up) -> Iterator[None]:
 
 def chaos(cluster: Up, *words: str, status: int = 0) -> dict[str, object]:
     """Run the command and return its document, which it prints whatever happens."""
-    command = [*QUORATE, "chaos", "--cluster", str(cluster.folder), "--json", *words]
-    ran = subprocess.run(command, capture_output=True, text=True, check=False, timeout=60)
+    ran = programs.run("quorate", "chaos", "--cluster", cluster.folder, "--json", *words)
     assert ran.returncode == status, ran
     document: dict[str, object] = json.loads(ran.stdout)
     return document
@@ -55,7 +54,7 @@ def own_view(cluster: Up, name: str) -> tuple[bool, bool]:
     """Ask one node whether it is ready, and whether it leads."""
     profile = Profile.load(cluster.folder)
     only = Profile(nodes=tuple(node for node in profile.nodes if node.name == name), ca=profile.ca)
-    with Client(only, timeout_s=PATIENCE_S) as client:
+    with Client(only, timeout_s=TIMEOUT_S) as client:
         status = client.cluster_status()
     own = next(node for node in status.nodes if node.name == name)
     return own.ready, own.ready and own.role == Role.ROLE_LEADER
@@ -70,7 +69,7 @@ def test_the_leader_is_killed_and_another_one_leads(cluster: Up) -> None:
     pids = cluster.pids()
     killed = chaos(cluster, "kill-leader")
     assert killed["action"] == "kill"
-    (leader,) = cast("list[str]", killed["nodes"])  # whoever led by then
+    (leader,) = cast("list[str]", killed["nodes"])  # the leader at that time
     assert cluster.until("died", name=leader)["how"] == "SIGKILL"
     assert not alive(pids[leader])
     cluster.until("started", name=leader)

@@ -14,10 +14,10 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 from conformance.course_client import CourseClient
 from quorate_client import AsyncClient, LocalError, Profile, VoterKey, new_request_id
-from quorate_client.keys import new_key_files
+from quorate_client.keys import write_key_files
 from quorate_client.profile import Node
 from quorate_client.transport import channels
-from quorate_node.services import server
+from quorate_node.admission.limits import GRPC_OPTIONS
 from quorate_proto.v1.ballot_pb2 import CastBallotOutcome, CheckBallotOutcome
 from quorate_proto.v1.election_pb2 import GetResultsOutcome
 from support.cluster import LocalCluster
@@ -105,7 +105,7 @@ async def test_a_client_finds_a_node_again_that_was_restarted(cluster: LocalClus
 
 def test_keepalive_stays_within_what_the_nodes_allow() -> None:
     """Else they end the connection, for "too many pings"."""
-    ours, theirs = dict(channels.OPTIONS), dict(server.OPTIONS)
+    ours, theirs = dict(channels.OPTIONS), dict(GRPC_OPTIONS)
     least_ms = theirs["grpc.http2.min_ping_interval_without_data_ms"]
     assert ours["grpc.keepalive_time_ms"] > least_ms
     assert theirs["grpc.keepalive_permit_without_calls"] == 1
@@ -158,21 +158,21 @@ async def test_the_nodes_other_ports_are_told_from_that_of_the_voters(
     profile = Profile.load(cluster.folder)
     ca = cluster.folder / "ca.pem"
     ports = {
-        "for officers": [str(node.officer) for node in profile.nodes],
-        "for the nodes among themselves": [node.peer for node in cluster.plan.nodes],
+        "that port is for officers": [str(node.officer) for node in profile.nodes],
+        "that is the peer port": [node.peer for node in cluster.plan.nodes],
     }
     for complaint, endpoints in ports.items():
         wrong = Profile.from_endpoints(endpoints, ca=ca)
         async with AsyncClient(wrong, timeout_s=86400.0) as client:
-            with pytest.raises(LocalError, match=f"that port is {complaint}"):
+            with pytest.raises(LocalError, match=complaint):
                 await client.cluster_status()
 
 
-async def test_the_example_in_the_readme_runs_as_it_stands(cluster: LocalCluster) -> None:
-    section = (ROOT / "README.md").read_text().partition("## In Python")[2]
+async def test_the_manuals_first_python_example_runs_as_it_stands(cluster: LocalCluster) -> None:
+    section = (ROOT / "docs/reference/python-api.md").read_text().partition("## Cast a ballot")[2]
     example = section.partition("```python\n")[2].partition("```")[0]
-    folder = cluster.folder.parent  # the cluster's is called `cluster`, as in the tour
-    key = new_key_files(folder / "ada.pem")
+    folder = cluster.folder.parent  # the cluster's is called `cluster`, as in the quickstart
+    key = write_key_files(folder / "ada.pem")
     async with AsyncClient(Profile.load(cluster.folder)) as client:
         await client.register_voter("ada", group="staff", key=key)
     told: list[str] = []

@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from support.cluster import PATIENCE_S, eventually
+from support.cluster import TIMEOUT_S, eventually
 from support.signals import STOPPING
 
 pytestmark = pytest.mark.cluster
@@ -102,7 +102,7 @@ def test_nothing_is_left_when_it_is_interrupted(tmp_path: Path, number: signal.S
     with demo(tmp_path) as process:
         eventually(lambda: nodes_of(tmp_path) or None, "nodes run")
         process.send_signal(number)
-        process.communicate(timeout=PATIENCE_S)
+        process.communicate(timeout=TIMEOUT_S)
     assert process.returncode == 130
     assert not nodes_of(tmp_path)
     assert not list(tmp_path.iterdir())

@@ -10,11 +10,12 @@ import httpx2
 import pytest
 
 from quorate_client import Client
-from quorate_record.files import archive
-from quorate_record.trustees.case import Case
-from quorate_record.trustees.losing import take
+from quorate_record.formats import archive
+from quorate_record.trustees.decrypt import AuditedRecord
+from quorate_record.trustees.key_recovery import offer_takeover
 from support.cluster import LocalCluster, eventually
 from support.pages.officer import open_desk
+from support.photos import portrait
 from support.sealed.on_nodes import at_desk, await_trustees
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
@@ -50,7 +51,7 @@ def test_an_officer_needs_nothing_but_her_browser(folder: Path, desk: httpx2.Cli
     plan = desk.post("/roll/look", files={"file": ("members.csv", members)}).text
     desk.post("/roll/begin", data={"plan": hidden(plan, "plan")})
     eventually(lambda: desk.get("/roll/progress/now").json()["over"], "the roll is changed")
-    assert "The roll is as your list says" in desk.get("/roll/progress").text
+    assert "Your members are imported" in desk.get("/roll/progress").text
     desk.post("/voter/reissue", data={"name": "Ada Lovelace"})
 
     ends = datetime.now(UTC) + timedelta(days=1)
@@ -104,6 +105,53 @@ def test_an_officer_needs_nothing_but_her_browser(folder: Path, desk: httpx2.Cli
     ]
 
 
+def test_a_meeting_is_decided_by_its_rules(folder: Path, desk: httpx2.Client) -> None:
+    members = "name,group\n" + "".join(f"Member {n},members\n" for n in range(6))
+    plan = desk.post("/roll/look", files={"file": ("members.csv", members)}).text
+    desk.post("/roll/begin", data={"plan": hidden(plan, "plan")})
+    eventually(lambda: desk.get("/roll/progress/now").json()["over"], "the roll is changed")
+    ends = (datetime.now(UTC) + timedelta(days=1)).strftime("%Y-%m-%dT%H:%M")
+    form = {"do": "save", "name": "agm", "title": "Meeting", "groups": "members", "sealed": "no"}
+    form |= {"ends": ends, "zone": "UTC", "close_by_hand": "yes", "quorum": "7"}
+    form |= {"q0.text": "Raise the fee?", "q0.choices": "Yes\nNo"}
+    form |= {"q1.text": "Who shall chair?", "q1.choices": "Ann\nBen\nCyn\nDee"}
+    form |= {"q1.majority": "1/2", "q1.majority_is": "more_than", "q1.c0_choice": "Ann"}
+    draft = desk.post("/draft/write", data=form).text
+    assert "a tie would go by lot" in draft
+    assert "The quorum cannot be reached" in draft
+    form |= {"replaces": hidden(draft, "hash"), "quorum": "2/3"}
+    form |= {"q0.method": "motion", "q0.casting_vote": "yes", "q1.c0_statement": "Long. " * 300}
+    photo = {"q1.c0_upload": ("ann.png", portrait("red"))}
+    draft = desk.post("/draft/write", data=form, files=photo).text
+    assert "Please check" not in draft
+    about = {"name": "agm", "sure": "yes"}
+    page = desk.post("/draft/announce", data=about | {"hash": hidden(draft, "hash")}).text
+    assert ">Not reached yet<" in page
+
+    assert desk.post("/election/withdraw", data={"name": "agm", "candidate": "1.3"}).is_client_error
+    page = desk.post("/election/withdraw", data=about | {"candidate": "1.3"}).text
+    assert re.findall(r'<option value="(1\..)"', page) == ["1.0", "1.1", "1.2"]
+    with (folder / "letters.csv").open(newline="") as letters, Client(folder / "cluster") as client:
+        for row, vote in zip(csv.DictReader(letters), (0, 0, 1, 1), strict=False):
+            voter = client.voter_by_code(row["name"], row["code"])
+            client.cast_vote("agm", [[vote], [vote]], by=voter)
+        assert ">Reached<" in desk.post("/election/close", data=about).text
+        client.wait_results("agm")
+        assert "Record the casting vote" in desk.get("/election", params={"name": "agm"}).text
+        page = desk.post("/election/casting-vote", data=about | {"question": "q1", "vote": "yes"})
+        assert "Record the casting vote" not in page.text
+        assert client.get_results("agm").casting_votes == {"q1": True}
+
+        again = about | {"runoff_name": "again", "runoff_ends": ends, "zone": "UTC"}
+        assert desk.post("/election/runoff", data=again | {"sure": ""}).is_client_error
+        assert desk.post("/election/runoff", data=again | {"runoff_name": "agm"}).is_client_error
+        for _ in range(2):  # pressed twice, announced once
+            assert desk.post("/election/runoff", data=again).url.params["name"] == "again"
+        [question] = client.get_election_details("again").definition.questions
+        assert question.choices == ("Ann", "Ben")
+        assert client.get_attachment(question.details[0].statement_file).startswith(b"Long.")
+
+
 def test_a_trustee_opens_for_another_one_whose_key_an_officer_declares_lost(
     folder: Path, desk: httpx2.Client
 ) -> None:
@@ -112,13 +160,43 @@ def test_a_trustee_opens_for_another_one_whose_key_an_officer_declares_lost(
         desk.post("/sealed/lengthen", data={"name": "Board 2030", "days": "14"})
         record = archive.read(desk.get("/record", params={"name": "Board 2030"}).content)
         tina = at_desk(held.definition, held.trustees[2])
-        takes = take(tina, Case.read(record, held.definition), 1)
+        takes = offer_takeover(tina, AuditedRecord.read(record, held.definition), 1)
         about = {"name": "Board 2030", "owner": "tess", "sure": "yes"}
         told = desk.post("/sealed/lost", data=about, files={"takes": ("tina.json", takes.written)})
         assert "tina" in told.text
         assert desk.post("/sealed/in-spite", data=about).status_code == 200
         record = archive.read(desk.get("/record", params={"name": "Board 2030"}).content)
-        case = Case.read(record, held.definition)
+        case = AuditedRecord.read(record, held.definition)
         loss = case.loss(1)
         assert loss is not None
-        assert (loss.by, case.life.opening_days, len(case.life.go_ons)) == (3, 14, 1)
+        assert (loss.by, case.history.opening_days, len(case.history.overrides)) == (3, 14, 1)
+
+
+def test_a_secret_ballot_can_get_a_new_key_until_it_is_announced(folder, desk) -> None:
+    members = "name,email\n" + "".join(f"{name},{name}@example.org\n" for name in ("A", "B", "C"))
+    plan = desk.post("/roll/look", files={"file": ("members.csv", members)}, data={"group": "g"})
+    desk.post("/roll/begin", data={"plan": hidden(plan.text, "plan")})
+    eventually(lambda: desk.get("/roll/progress/now").json()["over"], "the roll is changed")
+    form = {"do": "save", "groups": "g", "sealed": "officer", "zone": "UTC"}
+    form |= {"ends": "2099-01-01T12:00", "q0.text": "Who?", "q0.choices": "Ann\nBen"}
+    form |= {"q0.method": "plurality"}
+
+    def with_key(page):
+        sent = {field: hidden(page, field) for field in ("file", "seen", "suggested")}
+        assert desk.post("/secret/backup", data=sent).json()["kind"] == "trustee-secret"
+        return sent | {"passphrase": sent["suggested"], "sure": "yes"}
+
+    spare = with_key(desk.post("/draft/write", data=form | {"title": "Spare"}).text)
+    desk.post("/secret/again", data=spare | {"discard": "yes"})
+    assert not [*folder.glob("Spare*"), *folder.glob("keys/*")]
+
+    first = with_key(desk.post("/draft/write", data=form | {"title": "Chair"}).text)
+    second = with_key(desk.post("/secret/again", data=first).text)
+    assert desk.post("/secret/announce", data=first).status_code == 422
+    assert desk.post("/secret/announce", data=second | {"seen": "another"}).status_code == 409
+    for _ in range(2):
+        assert desk.post("/secret/announce", data=second).url.path == "/election"
+    assert desk.post("/secret/again", data=second).status_code == 409
+    [key] = folder.glob("keys/*.secret")
+    assert desk.get("/secret/backup", params={"name": "Chair"}).content == key.read_bytes()
+    assert desk.get("/mail", params={"election": "Chair"}).status_code == 200

@@ -13,15 +13,13 @@ import pytest
 import tomli_w
 
 from quorate_client.transport import diagnosis
-from quorate_operations.certificates.issuing import issue_officer
-from quorate_operations.certificates.renewing import renew
-from quorate_operations.certificates.revoking import revoke
-from quorate_operations.doctor import Finding, Level, examine
-from quorate_operations.doctor.cluster import asking
-from quorate_operations.doctor.cluster.members import check_cluster
-from quorate_operations.doctor.patient import admit
+from quorate_operations.doctor import Finding, Level, cluster_checks, run_checks
+from quorate_operations.doctor.cluster_checks import check_cluster
+from quorate_operations.doctor.model import load_target
+from quorate_operations.pki.issue import issue_officer, renew
+from quorate_operations.pki.revoke import revoke
 from support.cluster import LocalCluster, eventually, free_ports
-from support.growing import GrowingCluster
+from support.membership_changes import GrowingCluster
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
@@ -36,14 +34,14 @@ def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[GrowingCluster
 
 def found(folder: Path) -> dict[tuple[str, str], Finding]:
     """Return what is wrong by the nodes' answers, by code and by whom it is about."""
-    flaws = (each for each in check_cluster(admit(folder)) if each.level != Level.FACT)
+    flaws = (each for each in check_cluster(load_target(folder)) if each.level != Level.FACT)
     return {(flaw.code, flaw.where): flaw for flaw in flaws}
 
 
 @pytest.mark.parametrize("of", ["", "nodes/n2"])
 def test_nothing_is_wrong_with_a_cluster_that_is_well(cluster: LocalCluster, of: str) -> None:
-    report = examine(cluster.folder / of)
-    assert report.well
+    report = run_checks(cluster.folder / of)
+    assert report.ok
     flaws = {each.code for each in report.findings if each.level != Level.FACT}
     assert flaws <= OF_A_BUSY_MACHINE
     assert "cluster" in report.fine
@@ -59,7 +57,7 @@ def test_a_node_that_is_down_is_named_with_the_command_that_starts_it(
         assert set(seen) == {("node-stopped", "n3")}
         assert seen["node-stopped", "n3"].todo.endswith("--name n3")
         assert ("node-silent", "n3") in found(cluster.folder / "nodes/n1")
-        assert not examine(cluster.folder).well
+        assert not run_checks(cluster.folder).ok
     finally:
         cluster.start("n3")
         cluster.wait_ready()
@@ -72,7 +70,7 @@ def test_without_a_majority_that_comes_first_and_a_paused_node_is_named(
         cluster.signal(name, SIGSTOP)
     try:
         eventually(lambda: not cluster.is_ready("n3"), "n3 misses the others")
-        flaws = list(check_cluster(admit(cluster.folder)))
+        flaws = list(check_cluster(load_target(cluster.folder)))
         assert flaws[0].code == "no-majority"
         assert {("node-paused", "n1"), ("node-paused", "n2"), ("not-ready", "n3")} <= {
             (flaw.code, flaw.where) for flaw in flaws
@@ -80,7 +78,7 @@ def test_without_a_majority_that_comes_first_and_a_paused_node_is_named(
         told = found(cluster.folder / "nodes/n3")["not-ready", "n3"]
         assert "leader" in told.what, "the node itself says why, without an officer's certificate"
         cluster.signal("n3", SIGSTOP)
-        assert next(check_cluster(admit(cluster.folder))).code == "no-answer"
+        assert next(check_cluster(load_target(cluster.folder))).code == "no-answer"
     finally:
         for name in ("n1", "n2", "n3"):
             cluster.signal(name, SIGCONT)
@@ -123,7 +121,7 @@ def test_an_officer_who_took_her_folder_away_hears_from_the_nodes_that_she_was_r
     revoke(cluster.folder, ["Ada Lovelace"], now)
     told = {("certificate-revoked", "officer Ada Lovelace")}
     eventually(lambda: set(found(hers)) == told, "she is told")
-    assert examine(cluster.folder).well
+    assert run_checks(cluster.folder).ok
 
 
 def test_a_revoked_member_comes_first_and_no_firewall_is_blamed(
@@ -139,7 +137,7 @@ def test_a_revoked_member_comes_first_and_no_firewall_is_blamed(
         return status is not None and not status.leader_name
 
     def is_blamed_alone(folder: Path) -> bool:
-        flaws = examine(folder).findings  # a node that answers late has a finding of its own
+        flaws = run_checks(folder).findings  # a node that answers late has a finding of its own
         first = [(flaw.code, flaw.where) for flaw in flaws[:1]]
         others = [flaw for flaw in flaws if "firewall" in flaw.todo]
         return first == [("certificate-revoked", victim)] and not others
@@ -158,13 +156,13 @@ def test_a_node_that_was_slow_for_a_moment_is_not_said_to_be_behind_a_firewall(
 ) -> None:
     really, slow = diagnosis.diagnose, {cluster.endpoints["n1"]}
 
-    async def slow_once(endpoint: str, *given: Any, **named: Any) -> diagnosis.Finding:
+    async def slow_once(endpoint: str, *given: Any, **named: Any) -> diagnosis.Diagnosis:
         if endpoint in slow:  # no load makes just that one late
             slow.clear()
-            return diagnosis.TOO_SLOW
+            return diagnosis.TIMED_OUT
         return await really(endpoint, *given, **named)
 
-    monkeypatch.setattr(asking, "diagnose", slow_once)
+    monkeypatch.setattr(cluster_checks, "diagnose", slow_once)
     assert ("address-unreachable", "n1") not in found(cluster.folder)
 
 

@@ -17,7 +17,7 @@ import pytest
 from quorate_cli.main import main
 from support.ballots import CALLERS, Ballots
 from support.cluster import LocalCluster, eventually
-from support.power import PoweredDisk, needs_mount, small_disk
+from support.failing_disks import PoweredDisk, needs_mount, small_disk
 
 pytestmark = pytest.mark.cluster
 
@@ -32,10 +32,10 @@ def voting(cluster: LocalCluster) -> Generator[Ballots]:
 
     All nodes must run at the end of the block.
     """
-    dice = random.Random(1)  # noqa: S311 - not for secrets
+    rng = random.Random(1)  # noqa: S311 - not for secrets
     with (
         ThreadPoolExecutor(CALLERS) as pool,
-        Ballots(cluster, dice, voters=120, voting_s=VOTING_S) as ballots,
+        Ballots(cluster, rng, voters=120, voting_s=VOTING_S) as ballots,
     ):
         ballots.prepare()
         ballots.start(pool)
@@ -100,10 +100,10 @@ def test_nothing_acknowledged_is_lost_in_power_cuts_of_all_nodes(
     powered: tuple[LocalCluster, PoweredDisk],
 ) -> None:
     cluster, disk = powered
-    dice = random.Random(2)  # noqa: S311 - not for secrets
+    rng = random.Random(2)  # noqa: S311 - not for secrets
     with voting(cluster) as ballots:
         for _ in range(4):
-            ballots.wait_for_answers(dice.randint(20, 150))
+            ballots.wait_for_answers(rng.randint(20, 150))
             for name in cluster.names:
                 cluster.signal(name, signal.SIGSTOP)
             disk.cut()

@@ -20,19 +20,19 @@ from quorate_client import (
     VoterKey,
     new_request_id,
 )
-from quorate_client.fields.outcomes import GetResultsOutcome
-from quorate_client.sealed.envelope import Envelope
+from quorate_client.models import GetResultsOutcome
+from quorate_client.sealed.files import Envelope
 from quorate_client.sync import Client
 from quorate_proto.v1 import ballot_pb2 as pb
 from quorate_proto.v1.ballot_pb2_grpc import BallotServiceStub
 from quorate_proto.v1.sealed_pb2 import BatchCastSealedBallotsRequest, CastSealedBallotRequest
 from quorate_proto.v1.sealed_pb2_grpc import SealedBallotServiceStub
-from quorate_record.papers import messages
-from quorate_record.sealing.sealing import seal_ballot
+from quorate_record.crypto.onion import seal_ballot
+from quorate_record.formats import signed_messages
 from support.cluster import LocalCluster
 from support.sealed.on_nodes import announce, enroll
 
-pytestmark = pytest.mark.cluster
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 VOTERS = [f"voter {number}" for number in range(400)]
 CHOICES = ("yes", "no")
@@ -86,7 +86,7 @@ def test_a_leader_that_dies_in_the_middle_loses_and_doubles_none(held: Held) -> 
                 held.cluster.kill(killed[0])
 
         async with AsyncClient(held.cluster.folder) as client:
-            first = await client.cast_ballots(ballots, told=told)
+            first = await client.cast_ballots(ballots, on_result=told)
             held.cluster.start(killed[0])
             again = await client.cast_ballots(ballots)  # as after an answer that was lost
             assert [a.receipt.ballot_id for a in again] == [b.request_id for b in ballots]
@@ -96,6 +96,29 @@ def test_a_leader_that_dies_in_the_middle_loses_and_doubles_none(held: Held) -> 
     results = held.client.wait_results(name)
     assert results.outcome is GetResultsOutcome.AVAILABLE
     assert {count.choice: count.count for count in results.counts} == {"yes": 200, "no": 200}
+
+
+def test_concurrent_calls_of_one_client_count_once_when_the_leader_dies(held):
+    name, waiting, killed = _open(held, "batched"), iter(enumerate(held.tokens)), []
+
+    async def vote(client):
+        for number, token in waiting:
+            if number == len(VOTERS) // 2:
+                killed.append(held.cluster.leader())
+                held.cluster.kill(killed[0])
+            cast = await client.cast_ballot(name, "yes", by=token)
+            assert cast.outcome is CastBallotOutcome.COUNTED
+            mine = await client.list_my_elections(by=token)
+            assert [each.voted for each in mine if each.election.name == name] == [True]
+
+    async def vote_all():
+        async with AsyncClient(held.cluster.folder) as client:
+            await asyncio.gather(*(vote(client) for _ in range(64)))
+
+    asyncio.run(vote_all())
+    held.cluster.start(killed[0])
+    held.cluster.wait_ready()
+    assert held.client.get_election(name, as_officer=True).turnout.voted == len(VOTERS)
 
 
 def test_a_mistake_in_one_ballot_holds_up_no_other(held: Held) -> None:
@@ -158,7 +181,7 @@ def test_sealed_ballots_are_signed_for_by_a_majority_each(held: Held) -> None:
         own, key = voter.ballot_key, voter.public_pair[1]
         assert own is not None
         cast = seal_ballot(said.definition, 1, key, [[0]], bytes(32)).cast
-        signature = own.sign(messages.ballot(said.definition.e, key, cast))
+        signature = own.sign(signed_messages.ballot(said.definition.e, key, cast))
         envelopes.append(Envelope(said.definition, said.numbers[name], key, cast, signature))
     for _ in range(2):  # the second time each has its first answer
         answers = held.client.cast_sealed_ballots(envelopes)

@@ -16,11 +16,12 @@ from quorate_cli.main import main
 from quorate_client import Client, Profile
 from support.ballots import CALLERS, Ballots
 from support.cluster import eventually, free_ports
-from support.growing import GrowingCluster
+from support.membership_changes import GrowingCluster
+from support.pages.web_server import WebServer, vote_on_page, wait_ready
 
-pytestmark = pytest.mark.cluster
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
-GUIDE = Path(__file__).parents[2] / "docs" / "OPERATING.md"
+GUIDE = Path(__file__).parents[2] / "docs/operations/membership.md"
 EXIT_REMOVED = 72
 BETWEEN = 30  # ballots answered before the next change
 
@@ -40,15 +41,27 @@ def test_a_client_outlives_all_the_nodes_that_it_began_with(tmp_path: Path) -> N
         assert [node.name for node in Profile.load(cluster.folder).nodes] == ["n2"]
 
 
-@pytest.mark.long
+def test_a_restarted_web_server_finds_members_that_its_files_do_not_name(tmp_path: Path) -> None:
+    with GrowingCluster(tmp_path / "c", nodes=1) as cluster:
+        web = WebServer(tmp_path / "web", cluster.folder)
+        with web:
+            wait_ready(web.address)
+            cluster.add("n2")
+            eventually((web.folder / "web-members.json").exists, "it has heard of n2")
+        cluster.remove("n1")
+        assert cluster.wait_exit("n1") == EXIT_REMOVED
+        with web:
+            vote_on_page(web.address, cluster.folder)
+
+
 def test_every_acknowledged_ballot_is_counted_once_while_the_cluster_grows_and_shrinks(
     tmp_path: Path,
 ) -> None:
-    dice = random.Random(13)  # noqa: S311 - not for secrets
+    rng = random.Random(13)  # noqa: S311 - not for secrets
     with (
         GrowingCluster(tmp_path / "c", nodes=1, lab=True) as cluster,
         ThreadPoolExecutor(CALLERS) as pool,
-        Ballots(cluster, dice, voting_s=40) as ballots,
+        Ballots(cluster, rng, voting_s=40) as ballots,
     ):
         ballots.prepare()
         ballots.start(pool)
@@ -57,7 +70,7 @@ def test_every_acknowledged_ballot_is_counted_once_while_the_cluster_grows_and_s
             ballots.ask(*cluster.names)
             ballots.wait_for_answers(BETWEEN)
         while len(cluster.names) > 1:
-            leaves = dice.choice([cluster.leader(), dice.choice(cluster.names)])
+            leaves = rng.choice([cluster.leader(), rng.choice(cluster.names)])
             ballots.ask(*(name for name in cluster.names if name != leaves))
             cluster.remove(leaves)
             assert cluster.wait_exit(leaves) == EXIT_REMOVED
@@ -69,13 +82,12 @@ def test_every_acknowledged_ballot_is_counted_once_while_the_cluster_grows_and_s
         assert ballots.wrong == []
 
 
-@pytest.mark.long
 def test_a_dead_machine_is_replaced_and_its_old_disk_never_comes_back(tmp_path: Path) -> None:
-    dice = random.Random(1)  # noqa: S311 - not for secrets
+    rng = random.Random(1)  # noqa: S311 - not for secrets
     with (
         GrowingCluster(tmp_path / "c", nodes=3, lab=True) as cluster,
         ThreadPoolExecutor(CALLERS) as pool,
-        Ballots(cluster, dice, voting_s=40) as ballots,
+        Ballots(cluster, rng, voting_s=40) as ballots,
     ):
         ballots.prepare()
         ballots.start(pool)
@@ -114,7 +126,6 @@ def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[GrowingCluster
         yield cluster
 
 
-@pytest.mark.long
 def test_a_shortened_list_in_the_settings_changes_nothing(cluster: GrowingCluster) -> None:
     for _ in range(2):  # at the first start, and at a later one
         _wait_until_all_count(cluster)
@@ -124,7 +135,6 @@ def test_a_shortened_list_in_the_settings_changes_nothing(cluster: GrowingCluste
         cluster.wait_ready()
 
 
-@pytest.mark.long
 def test_a_member_that_is_down_is_removed_and_disturbs_nobody_later(
     cluster: GrowingCluster,
 ) -> None:
@@ -141,13 +151,11 @@ def test_a_member_that_is_down_is_removed_and_disturbs_nobody_later(
     assert (after.term, after.leader_name) == (before.term, before.leader_name)
 
 
-@pytest.mark.long
 def test_one_that_comes_again_begins_with_a_new_disk(cluster: GrowingCluster) -> None:
     cluster.add("n3")
     _wait_until_all_count(cluster)
 
 
-@pytest.mark.long
 def test_no_member_is_removed_that_the_majority_needs(cluster: GrowingCluster) -> None:
     cluster.kill("n3")
     with cluster.members() as members:
@@ -157,7 +165,6 @@ def test_no_member_is_removed_that_the_majority_needs(cluster: GrowingCluster) -
     cluster.wait_ready()
 
 
-@pytest.mark.long
 def test_a_node_is_found_where_it_has_moved(cluster: GrowingCluster) -> None:
     port = free_ports(3)
     with cluster.members() as members:
@@ -174,7 +181,6 @@ def test_a_node_is_found_where_it_has_moved(cluster: GrowingCluster) -> None:
     assert "if it has moved" not in log
 
 
-@pytest.mark.long
 def test_the_guides_commands_do_what_it_says(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -190,21 +196,27 @@ def test_the_guides_commands_do_what_it_says(
         assert main(re.sub(r"vote\d.example.org", here, typed).split()) == 0
         return capsys.readouterr().out
 
-    with GrowingCluster(tmp_path / "c", nodes=3) as cluster:
-        assert "3 members: one may fail" in follow("## Members")
-        assert "4 members: one may fail; add a fifth" in follow("### One more machine")
+    with (
+        GrowingCluster(tmp_path / "c", nodes=3) as cluster,
+        WebServer(tmp_path / "web", cluster.folder) as web,
+    ):
+        assert "3 members: one may fail" in follow("## List the members")
+        assert "4 members: one may fail; add a fifth" in follow("## Add a node")
         cluster.start("n4")
         eventually(lambda: _members(cluster)["n4"], "n4 votes")
         cluster.kill("n3")
-        assert "replaced: n3" in follow("### A machine is lost")
+        assert "replaced: n3" in follow("## Replace a lost machine")
         cluster.start("n3")
         eventually(lambda: _members(cluster)["n3"], "n3 votes again")
-        assert "node.toml" in follow("### A machine moves")
+        assert "node.toml" in follow("## Move a node")
         cluster.stop("n2")
         cluster.start("n2")
         eventually(lambda: _members(cluster)["n2"], "n2 votes")
-        assert "3 members: one may fail" in follow("### One machine less")
+        assert "3 members: one may fail" in follow("## Remove a node")
         assert cluster.wait_exit("n4") == EXIT_REMOVED
+        web.copy_files(cluster.folder)
+        eventually(lambda: "reloaded" in web.log.read_text(), "the web server has the new members")
+        vote_on_page(web.address, cluster.folder)
 
 
 def _shorten_list(cluster: GrowingCluster, name: str) -> None:

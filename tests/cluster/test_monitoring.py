@@ -24,7 +24,7 @@ from support.monitoring import (
     samples,
 )
 
-pytestmark = pytest.mark.cluster
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
 needs_prometheus = pytest.mark.skipif(not PROGRAMS, reason=NEEDED)
 
 READINESS, SERVING = "quorate.v1.BallotService", 1

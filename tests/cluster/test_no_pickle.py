@@ -65,11 +65,11 @@ def test_the_trap_catches() -> None:
 def test_an_election_with_kills_and_snapshots_and_strangers_unpickles_nothing(
     tmp_path: Path,
 ) -> None:
-    dice = Random(1)  # noqa: S311 - not for secrets
+    rng = Random(1)  # noqa: S311 - not for secrets
     with (
         LocalCluster(tmp_path / "cluster", lab=True) as cluster,
         ThreadPoolExecutor(CALLERS) as pool,
-        Ballots(cluster, dice, voters=60, voting_s=6) as ballots,
+        Ballots(cluster, rng, voters=60, voting_s=6) as ballots,
     ):
         ballots.prepare()
         ballots.start(pool)

@@ -14,7 +14,7 @@ from grpc_reflection.v1alpha import reflection_pb2, reflection_pb2_grpc
 from conformance.course_client import CourseClient, Student
 from support.cluster import LocalCluster, eventually
 
-pytestmark = pytest.mark.cluster
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 LIVENESS, READINESS = "", "quorate.v1.BallotService"
 SERVING = health_pb2.HealthCheckResponse.SERVING
@@ -69,9 +69,12 @@ def test_reflection_lists_the_services_and_describes_the_contract(cluster: Local
     assert {service.name for service in listed.list_services_response.service} == {
         "voting.eVoting",
         "quorate.v1.AuthService",
+        "quorate.v1.AttachmentService",
         "quorate.v1.BackupService",
         "quorate.v1.BallotService",
+        "quorate.v1.BatchService",
         "quorate.v1.ElectionService",
+        "quorate.v1.RelayService",
         "quorate.v1.RollService",
         "quorate.v1.ClusterService",
         "quorate.v1.MemberService",

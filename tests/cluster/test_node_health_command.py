@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from quorate_operations.provision import plan_cluster, plan_hosts, provision
+from quorate_operations.provision import plan_cluster, plan_containers, provision
 from support.cluster import LocalCluster, eventually, free_ports
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
@@ -48,7 +48,7 @@ def test_a_node_that_listens_on_every_address_is_found_and_no_other_is_taken_for
     tmp_path: Path,
 ) -> None:
     first = free_ports(3)
-    provision(tmp_path / "c", plan_hosts(1))
+    provision(tmp_path / "c", plan_containers(1))
     config = tmp_path / "c/nodes/n1/node.toml"
     settings = config.read_text()
     for number, port in enumerate((7400, 7500, 7600)):

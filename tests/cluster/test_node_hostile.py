@@ -14,7 +14,7 @@ from conformance.course_client import CourseClient, Student, message
 from quorate_proto.v1 import election_pb2, election_pb2_grpc
 from support.cluster import LocalCluster, unary
 
-pytestmark = pytest.mark.cluster
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 LIMIT_BYTES = 256 * 1024
 FAR_S = 4e9
@@ -46,17 +46,17 @@ def works(cluster: LocalCluster) -> Iterator[CourseClient]:
 
 def payloads() -> list[bytes]:
     """Return what scanners, fuzzers and enemies send."""
-    dice = random.Random(0)  # noqa: S311 - the same bytes every time
+    rng = random.Random(0)  # noqa: S311 - the same bytes every time
     lengths = [0, 1, -1, -4, -5, 100, 2**31 - 1, -(2**31)]
     return [
         b"",
         b"\0",
         b"GET / HTTP/1.1\r\nHost: x\r\n\r\n",
         b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + bytes(1000),
-        b"\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03" + dice.randbytes(500),
-        *(struct.pack("i", length) + dice.randbytes(200) for length in lengths),
-        *(struct.pack("i", 100) + dice.randbytes(100) for _ in range(5)),
-        *(dice.randbytes(dice.randrange(1, 5000)) for _ in range(5)),
+        b"\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03" + rng.randbytes(500),
+        *(struct.pack("i", length) + rng.randbytes(200) for length in lengths),
+        *(struct.pack("i", 100) + rng.randbytes(100) for _ in range(5)),
+        *(rng.randbytes(rng.randrange(1, 5000)) for _ in range(5)),
         b"gAAAAA" * 5000,
         bytes(3_000_000),
     ]

@@ -6,7 +6,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
-from time import time
+from time import sleep, time
 
 import grpc
 import pytest
@@ -14,15 +14,15 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 from conformance.course_client import CourseClient
 from quorate_client import Client, Profile, Unauthenticated, VoterKey
-from quorate_node.identity.identity import Identity
-from quorate_node.settings.secrets_file import read_secrets
+from quorate_node.auth.secrets import read_secrets
+from quorate_node.auth.tokens import TokenIssuer
 from quorate_operations.provision import plan_cluster, provision
-from quorate_operations.provision.rotation import rotate_secret
+from quorate_operations.secret_rotation import rotate_secret
 from quorate_proto.v1 import auth_pb2, auth_pb2_grpc
 from quorate_proto.v1.ballot_pb2 import CastBallotOutcome
 from support.cluster import LocalCluster, eventually
 
-pytestmark = pytest.mark.cluster
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 COUNTED = CastBallotOutcome.CAST_BALLOT_OUTCOME_COUNTED
 INVALID_TOKEN = CastBallotOutcome.CAST_BALLOT_OUTCOME_INVALID_TOKEN
@@ -162,7 +162,7 @@ def thief(cluster: LocalCluster) -> Callable[[str], bytes]:
     """Read one node's folder, once; return what makes a token for any name."""
     node = cluster.folder / "nodes/n3"
     cluster_id = tomllib.loads((node / "node.toml").read_text())["cluster_id"]
-    stolen = Identity(read_secrets(node / "cluster.secret"), cluster_id, None)
+    stolen = TokenIssuer(read_secrets(node / "cluster.secret"), cluster_id, None)
     return lambda name: stolen.token(name, 1, int(time() * 1e6))[0]
 
 
@@ -181,6 +181,7 @@ def test_a_stolen_secret_is_replaced_while_people_vote(
         for by in (zoe, bob):
             assert client.cast_ballot(name, "yes", by=by).outcome == COUNTED
         ballots += 1
+        sleep(0.05)  # a fast machine would otherwise reach zoe's limit of open elections
     assert ballots > 0
 
     last = election(client, zoe, "after")
@@ -198,6 +199,6 @@ def test_a_node_that_missed_the_new_secret_is_named_by_the_others(cluster: Local
     rotate_secret(cluster.folder, datetime.now(UTC), stolen=True)
     after = missed.read_bytes()
     missed.write_bytes(before)
-    said = "n2 makes tokens with a cluster secret that this node does not take"
+    said = "n2 issues tokens with a cluster secret that this node rejects"
     eventually(lambda: said in cluster.log("n1").read_text(), "n1 says so")
     missed.write_bytes(after)

@@ -21,7 +21,7 @@ from cryptography.x509.oid import ExtendedKeyUsageOID
 
 from conformance.course_client import CourseClient, Student
 from quorate_client import Profile
-from quorate_operations.provision.certificates import Authority, Identity
+from quorate_operations.pki.ca import CertificateAuthority, Identity
 from quorate_proto.v1 import roll_pb2, roll_pb2_grpc
 from quorate_proto.v1.record_pb2 import PutOpeningRequest, PutOpeningResponse
 from quorate_proto.v1.record_pb2_grpc import RecordServiceStub
@@ -135,7 +135,7 @@ def test_plaintext_to_a_tls_port_fails(cluster: LocalCluster) -> None:
 
 
 def test_voters_who_do_not_know_the_clusters_ca_refuse_to_talk(cluster: LocalCluster) -> None:
-    ca = Authority("0" * 32, dt.datetime.now(dt.UTC)).identity.certificate
+    ca = CertificateAuthority("0" * 32, dt.datetime.now(dt.UTC)).identity.certificate
     assert refusals(Caller(cluster.endpoints["n1"], credentials(ca))) == [UNREACHED] * 5
 
 
@@ -199,13 +199,15 @@ def test_a_host_or_a_mail_address_that_looks_like_a_role_is_none(
 
 
 def test_a_registrar_of_a_foreign_authority_is_nobody(cluster: LocalCluster) -> None:
-    foreign = Authority(cluster.folder.name, dt.datetime.now(dt.UTC)).officer("registrar")
+    foreign = CertificateAuthority(cluster.folder.name, dt.datetime.now(dt.UTC)).issue_officer(
+        "registrar"
+    )
     assert refusals(officers_port(cluster, foreign)) == [UNREACHED] * 5
 
 
 def test_a_registrar_whose_certificate_has_expired_is_nobody(cluster: LocalCluster) -> None:
     long_ago = dt.datetime.now(dt.UTC) - dt.timedelta(days=3000)
-    expired = Authority("0" * 32, long_ago).officer("registrar")
+    expired = CertificateAuthority("0" * 32, long_ago).issue_officer("registrar")
     assert refusals(officers_port(cluster, expired)) == [UNREACHED] * 5
 
 

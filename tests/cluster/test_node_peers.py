@@ -19,10 +19,10 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from quorate_cli.main import main
 from quorate_proto.v1 import cluster_pb2, cluster_pb2_grpc, roll_pb2, roll_pb2_grpc
 from quorate_replication.storage.check import inspect_folder
-from quorate_replication.storage.os_disk import OsDisk
+from quorate_replication.storage.disk import OsDisk
 from support.cluster import LocalCluster
 
-pytestmark = pytest.mark.cluster
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 EXIT_UNFIT = 6
 OFTEN = 20  # log entries between snapshots
@@ -202,7 +202,6 @@ def test_a_copy_that_runs_beside_its_node_is_turned_away_and_the_node_goes_on(
     assert cluster.is_ready("n1")
 
 
-@pytest.mark.long
 def test_a_cluster_whose_folders_were_all_copied_while_it_was_stopped_starts_from_them(
     cluster: LocalCluster, tmp_path: Path
 ) -> None:

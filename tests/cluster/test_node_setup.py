@@ -5,7 +5,6 @@ import os
 import shutil
 import socket
 import subprocess
-import sys
 from collections.abc import Callable, Generator
 from contextlib import contextmanager
 from pathlib import Path
@@ -13,7 +12,8 @@ from pathlib import Path
 import pytest
 import tomli_w
 
-from quorate_operations.provision.certificates import Authority
+from quorate_operations.pki.ca import CertificateAuthority
+from support import programs
 from support.cluster import LocalCluster, eventually
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
@@ -35,14 +35,8 @@ def node(made: LocalCluster, tmp_path: Path) -> Path:
 
 def run(node: Path, *flags: str, **environment: str) -> subprocess.CompletedProcess[str]:
     """Run the node in a folder until it exits."""
-    return subprocess.run(
-        [sys.executable, "-m", "quorate_node", "--config", str(node / "node.toml"), *flags],
-        capture_output=True,
-        text=True,
-        timeout=60,
-        check=False,
-        env={**os.environ, **environment},
-    )
+    config = node / "node.toml"
+    return programs.run("quorate-node", "--config", config, *flags, env=os.environ | environment)
 
 
 def complaint(ran: subprocess.CompletedProcess[str], node: Path, status: int = EXIT_SETUP) -> str:
@@ -154,31 +148,37 @@ def _not_a_key(node: Path) -> None:
 
 
 def _key_of_another(node: Path) -> None:
-    other = Authority("0" * 32, dt.datetime.now(dt.UTC)).node("n1", "127.0.0.1")
+    other = CertificateAuthority("0" * 32, dt.datetime.now(dt.UTC)).issue_node("n1", "127.0.0.1")
     (node / "node.key").write_bytes(other.key)
 
 
-def _install(node: Path, authority: Authority, name: str) -> None:
-    own = authority.node(name, "127.0.0.1")
+def _install(node: Path, authority: CertificateAuthority, name: str) -> None:
+    own = authority.issue_node(name, "127.0.0.1")
     (node / "ca.pem").write_bytes(authority.identity.certificate)
     (node / "node.pem").write_bytes(own.certificate)
     (node / "node.key").write_bytes(own.key)
 
 
 def _expired(node: Path) -> None:
-    _install(node, Authority("0" * 32, dt.datetime.now(dt.UTC) - dt.timedelta(days=1000)), "n1")
+    _install(
+        node,
+        CertificateAuthority("0" * 32, dt.datetime.now(dt.UTC) - dt.timedelta(days=1000)),
+        "n1",
+    )
 
 
 def _not_yet_valid(node: Path) -> None:
-    _install(node, Authority("0" * 32, dt.datetime.now(dt.UTC) + dt.timedelta(days=10)), "n1")
+    _install(
+        node, CertificateAuthority("0" * 32, dt.datetime.now(dt.UTC) + dt.timedelta(days=10)), "n1"
+    )
 
 
 def _certificate_of_another_node(node: Path) -> None:
-    _install(node, Authority("0" * 32, dt.datetime.now(dt.UTC)), "n2")
+    _install(node, CertificateAuthority("0" * 32, dt.datetime.now(dt.UTC)), "n2")
 
 
 def _certificate_of_another_authority(node: Path) -> None:
-    authority = Authority("0" * 32, dt.datetime.now(dt.UTC))
+    authority = CertificateAuthority("0" * 32, dt.datetime.now(dt.UTC))
     (node / "ca.pem").write_bytes(authority.identity.certificate)
 
 
@@ -214,7 +214,7 @@ def _data_is_a_file(node: Path) -> None:
         (_bad_address, "heartbeat_s"),
         (_name_not_a_member, "n7"),
         (_no_tls, "tls"),
-        (_lab_with_officers, "take out listen.officer"),
+        (_lab_with_officers, "remove listen.officer"),
         (_no_secret, "cluster.secret"),
         (_bad_secret, "64 hexadecimal"),
         (_short_secret, "64 hexadecimal"),

@@ -2,6 +2,7 @@
 
 import json
 import shutil
+import subprocess
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
@@ -9,15 +10,16 @@ import pytest
 
 from quorate_cli.main import main
 from quorate_client import Client, LocalError, Profile
-from quorate_operations.certificates.issuing import issue_officer
-from quorate_operations.certificates.new_authority import change_authority
-from quorate_operations.certificates.renewing import renew
-from quorate_operations.certificates.revoking import revoke
-from quorate_operations.doctor import examine
-from quorate_operations.recovery import begin_anew, survey
+from quorate_operations.doctor import run_checks
+from quorate_operations.pki.ca_rotation import rotate_ca
+from quorate_operations.pki.issue import issue_node, issue_officer, renew
+from quorate_operations.pki.revoke import revoke
+from quorate_operations.recovery.inspect import survey
+from quorate_operations.recovery.recover import recover_cluster
+from quorate_operations.secret_rotation import rotate_secret
 from quorate_proto.v1.cluster_pb2 import NodeStatus
 from support.cluster import eventually
-from support.growing import GrowingCluster
+from support.membership_changes import GrowingCluster
 from support.sealed.on_nodes import announce
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
@@ -43,7 +45,7 @@ def test_a_recovery_in_an_old_copy_takes_later_members_and_no_removed_ones(tmp_p
     shutil.rmtree(old / "nodes/n4")
     found = survey(old)
     assert (found.best.name, found.left_out) == ("n3", ("n1", "n4"))
-    begin_anew(old, found)
+    recover_cluster(old, found)
     assert [node.name for node in Profile.load(old).nodes] == ["n2", "n3"]
     assert not revoke(old, ["n1"], datetime.now(UTC)).cut_off
 
@@ -96,10 +98,21 @@ def test_an_old_copy_undoes_nothing_while_the_cluster_runs(
         marks = {mark(cluster).secret_fingerprint}
         assert main(["certificate", "revoke", now, "registrar"]) == 0
         eventually(lambda: mark(cluster).certificates.revoked, "it is revoked")
-        is_refused("has revoked what", "certificate", "revoke", old, "operator")
-        is_refused("has revoked what", "--cluster", old, "member", "add", "n9")
+        is_refused("has revoked a certificate", "certificate", "revoke", old, "operator")
+        is_refused("has revoked a certificate", "--cluster", old, "member", "add", "n9")
         eventually(lambda: mark(cluster).secret_fingerprint not in marks, "the secret is in use")
         is_refused("has a secret that", "secret", "rotate", old)
+        stale, moment = Path(old), datetime.now(UTC)
+        for change in (
+            lambda: renew(stale, [], moment),
+            lambda: revoke(stale, ["operator"], moment),
+            lambda: issue_officer(stale, "operator", "Eve", moment),
+            lambda: issue_node(stale, "n1", ["localhost"], moment),
+            lambda: rotate_ca(stale, moment),
+            lambda: rotate_secret(stale, moment, stolen=False),
+        ):
+            with pytest.raises(LocalError, match="old copy"):
+                change()
 
         old = copy("older")
         cluster.add("n2")
@@ -112,8 +125,14 @@ def test_an_old_copy_undoes_nothing_while_the_cluster_runs(
         (cluster.folder / "nodes/n2/revoked.pem").unlink()
         cluster.start("n2")
         eventually(lambda: "revoked-differs" in codes(cluster), "the doctor sees who lacks it")
+        shutil.copy(tmp_path / "old/revoked.pem", cluster.folder / "nodes/n2")  # another entry
+        eventually(lambda: len(advice(cluster)) == 2, "each node lacks what the other has")
+        for command in advice(cluster):
+            subprocess.run(command, shell=True, check=True)  # noqa: S602 - it is for the shell
+        eventually(lambda: "revoked-differs" not in codes(cluster), "the lists agree")
+        assert len(mark(cluster).certificates.revoked) == 2, "no entry was dropped"
         for why in ("has a CA that", "shows a certificate of a CA that"):
-            change_authority(cluster.folder, datetime.now(UTC))
+            rotate_ca(cluster.folder, datetime.now(UTC))
             is_refused(why, "certificate", "renew", old)
 
 
@@ -128,8 +147,13 @@ def mark(cluster: GrowingCluster) -> NodeStatus:
         return client.cluster_status().nodes[0]
 
 
+def advice(cluster: GrowingCluster) -> list[str]:
+    findings = run_checks(cluster.folder).findings
+    return [each.todo for each in findings if each.code == "revoked-differs"]
+
+
 def codes(cluster: GrowingCluster) -> set[str]:
-    return {finding.code for finding in examine(cluster.folder).findings}
+    return {finding.code for finding in run_checks(cluster.folder).findings}
 
 
 def test_an_add_that_broke_off_does_not_keep_the_folder_of_the_one_that_was_removed(

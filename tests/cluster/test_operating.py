@@ -1,4 +1,4 @@
-"""docs/OPERATING.md, typed as it stands: three bare machines become a cluster."""
+"""The commands of docs/operations/, as written: three bare machines become a cluster."""
 
 import re
 import shutil
@@ -21,7 +21,7 @@ pytestmark = [
 ]
 
 ROOT = Path(__file__).parents[2]
-GUIDE = ROOT / "docs" / "OPERATING.md"
+GUIDES = ROOT / "docs" / "operations"
 HOSTS = {f"n{number}": f"vote{number}.example.org" for number in (1, 2, 3)}
 NOT_COPIED = shutil.ignore_patterns(".*", "__pycache__")
 BEGIN = "cd quorate\n. .venv/bin/activate\n"
@@ -48,13 +48,17 @@ systemctl daemon-reload
 userdel quorate
 """
 
+# Plain HTTP, since no public CA certifies these machines.
+WEB_TOML = 'cluster = "cluster.toml"\nlisten = "0.0.0.0:7800"\nbehind_proxy = true\n'
+
 Cluster = tuple[Place, dict[str, Place]]
 
 
 def commands(heading: str) -> str:
-    """Return what the guide says to type below a heading."""
-    _, _, section = GUIDE.read_text().partition(f"\n### {heading}\n")
-    section = re.split(r"^##", section, maxsplit=1, flags=re.MULTILINE)[0]
+    """Return the commands below a heading, which must occur once in the operations guides."""
+    text = "".join(page.read_text() for page in GUIDES.glob("*.md"))
+    sections = re.split(r"^#+ ", text, flags=re.MULTILINE)
+    [section] = [each for each in sections if each.startswith(f"{heading}\n")]
     blocks: list[str] = re.findall(r"^```\n(.*?)^```$", section, re.MULTILINE | re.DOTALL)
     assert blocks, heading
     return "".join(blocks)
@@ -76,9 +80,9 @@ def cluster() -> Generator[Cluster]:
 def _with_venv(desk: Place) -> str:
     """Return the first commands, which take the tests' own environment if it can be seen there.
 
-    `make venv` would take half of the time, and whoever runs this has done it.
+    `make venv` would take half of the time, and has been done already.
     """
-    given = commands("On your own machine")
+    given = commands("Prepare the cluster")
     assert given.startswith("make venv\n. .venv/bin/activate\n")
     same_python = f"{sys.version_info.major}.{sys.version_info.minor}." in desk.run("python3 -V")
     if same_python and (desk.files / sys.prefix[1:] / "bin/activate").exists():
@@ -96,8 +100,8 @@ def _can_copy(desk: Place, hosts: dict[str, Place]) -> None:
 
 
 def _install(name: str, machine: Place) -> None:
-    _do_there(name, machine, "On each of the three machines")
-    machine.run(commands("A firewall on the machines"))
+    _do_there(name, machine, "Install each node")
+    machine.run(commands("Set up a firewall"))
 
 
 def _do_there(name: str, machine: Place, heading: str) -> None:
@@ -111,10 +115,44 @@ def _do_there(name: str, machine: Place, heading: str) -> None:
 def held(cluster: Cluster) -> str:
     """What the guide's first election printed, to its result. Tests that need one ask for this."""
     desk, _ = cluster
-    assert "leader" in desk.run(BEGIN + commands("Is it running?"))
-    election = commands("The first election").replace("--for 5m", "--for 12s")
+    assert "leader" in desk.run(BEGIN + commands("Check the cluster"))
+    election = commands("Hold a test election").replace("--for 5m", "--for 30s")
     vote, chosen = r"^(quorate .* vote .*)$", r"\1 --choice-from - <<<Barbara"
     return desk.run(BEGIN + re.sub(vote, chosen, election, flags=re.MULTILINE))
+
+
+def _block(guide: str, words: str) -> str:
+    """Return the first commands with these words in a guide."""
+    text = (GUIDES / guide).read_text()
+    return next(each for each in text.split("```")[1::2] if words in each)
+
+
+@pytest.fixture(scope="module")
+def web(cluster: Cluster, held: str) -> Place:
+    """The machine of n2, which runs a web server by the guide. The others have its folder."""
+    assert held
+    desk, nodes = cluster
+    for machine in nodes.values():
+        machine.run(_block("web-server.md", "useradd"))
+    desk.run(BEGIN + commands("Update the web servers"))
+    machine = nodes["n2"]
+    (machine.files / "var/lib/quorate-web/web.toml").write_text(WEB_TOML)
+    shutil.copy(ROOT / "deploy/quorate-web.service", machine.files / "root")
+    machine.run(_block("web-server.md", "enable --now quorate-web"))
+    return machine
+
+
+def _vote_on_page(desk: Place) -> None:
+    vote = f"python -m support.pages.web_server http://{HOSTS['n2']}:7800 cluster"
+    desk.run(BEGIN + vote, PYTHONPATH="tests")
+
+
+def test_a_voter_votes_on_the_page_after_its_restart_for_an_update(
+    cluster: Cluster, web: Place
+) -> None:
+    web.run(_block("upgrading.md", "restart quorate-web"))
+    _vote_on_page(cluster[0])
+    web.run("runuser -u quorate-web -- test -w /var/cache/quorate-web")
 
 
 def test_three_bare_machines_hold_an_election_by_the_guide_alone(held: str) -> None:
@@ -124,8 +162,8 @@ def test_three_bare_machines_hold_an_election_by_the_guide_alone(held: str) -> N
 def test_the_doctor_finds_no_problem_on_the_desk_nor_on_a_machine(cluster: Cluster) -> None:
     desk, nodes = cluster
     told = [
-        desk.run(BEGIN + commands("Ask the doctor")),
-        nodes["n1"].run(commands("On the machine of a node")),
+        desk.run(BEGIN + commands("Run the doctor")),
+        nodes["n1"].run(commands("Run the doctor on a node")),
     ]
     for each in told:
         assert re.search(r"^fine: .*\bcluster\b", each, re.MULTILINE), each
@@ -134,7 +172,7 @@ def test_the_doctor_finds_no_problem_on_the_desk_nor_on_a_machine(cluster: Clust
 
 def test_a_new_secret_comes_to_all_machines_without_a_restart(cluster: Cluster) -> None:
     desk, nodes = cluster
-    told = desk.run(BEGIN + commands("From then on"))
+    told = desk.run(BEGIN + commands("Rotate the secret on separate machines"))
     assert "n1, n2, n3 run elsewhere" in told
     for name, machine in nodes.items():
         file = machine.files / "var/lib/quorate" / name / "cluster.secret"
@@ -171,17 +209,31 @@ systemctl start quorate-node@{name}
 @pytest.mark.usefixtures("held")
 def test_a_backup_is_tried_beside_the_cluster_that_runs(cluster: Cluster) -> None:
     desk, _ = cluster
-    told = desk.run(BEGIN + commands("A backup"))
-    assert "monday.backup is whole" in told
-    restored, asked = commands("A new cluster from a backup").split("\n", 1)
+    told = desk.run(BEGIN + commands("Make a backup"))
+    assert "monday.backup is intact" in told
+    restored, asked = commands("Restore a backup").split("\n", 1)
     assert "the old cluster has no ballot, election or voter that came after" in desk.run(
         f"{BEGIN}{restored}"
     )
-    told = desk.run(f"{BEGIN}quorate up trial >up.log 2>&1 &\n{asked}quorate down trial")
+    # A web server of the old cluster is given the files of the new one while it runs.
+    told = desk.run(
+        f"""{BEGIN}mkdir pages
+cp cluster/cluster.toml cluster/ca.pem pages
+echo 'cluster = "cluster.toml"' >pages/web.toml
+quorate-web --config pages/web.toml >web.log 2>&1 &
+trap "kill $!; quorate down trial" EXIT
+quorate up trial >up.log 2>&1 &
+{asked}
+timeout 60 sh -c 'until grep -q "pages at" web.log; do sleep 0.1; done'
+cp trial/cluster.toml trial/ca.pem pages
+timeout 60 sh -c 'until grep -q reloaded web.log; do sleep 0.1; done'
+PYTHONPATH=tests python -m support.pages.web_server http://127.0.0.1:7800 trial
+"""
+    )
     assert "New chair" in told
 
 
-@pytest.mark.usefixtures("held")
+@pytest.mark.usefixtures("web")
 def test_a_cluster_that_lost_two_of_three_disks_goes_on(cluster: Cluster) -> None:
     """One of the lost ones is in a new machine, which knows nothing of Quorate."""
     desk, nodes = cluster
@@ -189,17 +241,21 @@ def test_a_cluster_that_lost_two_of_three_disks_goes_on(cluster: Cluster) -> Non
         machine.run(f"systemctl stop quorate-node@{name}")
     nodes["n1"].run("rm -r /var/lib/quorate/n1/data")
     nodes["n3"].run(BARE)
-    assert "begins anew" in desk.run(BEGIN + commands("When most disks are lost"))
+    assert "recovered as cluster" in desk.run(
+        BEGIN + commands("Recover from the loss of most disks")
+    )
     for name in ("n1", "n2"):
-        _do_there(name, nodes[name], "Each node begins anew")
-    desk.run(BEGIN + commands("A machine that is new"))
-    _do_there("n3", nodes["n3"], "On each of the three machines")
+        _do_there(name, nodes[name], "Restart each remaining machine")
+    desk.run(BEGIN + commands("Set up a new machine"))
+    _do_there("n3", nodes["n3"], "Install each node")
     _all_are_ready(desk)
     told = desk.run(f"{BEGIN}quorate election result 'New chair'")
     assert re.search(r"^Barbara +1\b", told, re.MULTILINE), told
+    desk.run(BEGIN + commands("Update the web servers"))
+    _vote_on_page(desk)
 
 
-def test_systemd_starts_a_node_again_but_not_one_that_somebody_has_to_mend(
+def test_systemd_starts_a_node_again_but_not_one_that_needs_an_operator(
     cluster: Cluster,
 ) -> None:
     desk, nodes = cluster

@@ -8,9 +8,9 @@ from pathlib import Path
 import pytest
 
 from quorate_client import Client, GetResultsOutcome, InvalidRequest, SealedStage
-from quorate_operations.recovery.restoring import restore
+from quorate_operations.recovery.recover import restore
 from quorate_proto.v1 import record_pb2, record_pb2_grpc
-from quorate_record.files import archive, names
+from quorate_record.formats import archive
 from support.cluster import LocalCluster, eventually
 from support.sealed.on_nodes import (
     TRUSTEES,
@@ -19,8 +19,8 @@ from support.sealed.on_nodes import (
     fetch,
     opened,
     publish,
-    reach,
     same_record,
+    set_peers,
 )
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
@@ -48,14 +48,14 @@ def test_a_node_that_was_away_has_the_same_record_and_so_has_a_restored_cluster(
             client.seal_vote(election, [[number % 2]], file, by=held.voters[name])
             assert client.cast_sealed(file).is_cast
         same_record(cluster, held)
-        reach(client, NAME, SealedStage.OPENING)
+        set_peers(client, NAME, SealedStage.OPENING)
         waits = client.get_results(NAME)
         assert waits.outcome == GetResultsOutcome.BEING_OPENED
         assert waits.waits_for.startswith(f"{TRUSTEES[0]} has to open them")
 
         cluster.kill(gone)
         files = opened(held.definition, held.trustees[0], 1, same_record(cluster, held))
-        name = names.list_name(1, 1)
+        name = archive.list_name(1, 1)
         changed = files[name][:-1] + bytes([files[name][-1] ^ 1])
         with pytest.raises(InvalidRequest, match="is not the list that was signed"):
             client.put_opening(held.definition.e, files | {name: changed})
@@ -69,11 +69,13 @@ def test_a_node_that_was_away_has_the_same_record_and_so_has_a_restored_cluster(
             client.put_opening(held.definition.e, files)
 
         publish(client, held)
-        eventually(lambda: names.FINAL in archive.read(fetch(cluster, held, stays)), "it is signed")
+        eventually(
+            lambda: archive.FINAL in archive.read(fetch(cluster, held, stays)), "it is signed"
+        )
         whole = same_record(cluster, held)
         results = client.get_results(NAME)
         assert [each.count for each in results.counts] == [2, 1]
-        outcome = json.loads(archive.read(whole)[names.OUTCOME])
+        outcome = json.loads(archive.read(whole)[archive.OUTCOME])
         assert json.loads(results.result)["questions"] == outcome["questions"]
         check_resuming(cluster, held, whole)
         backup = client.backup(tmp_path / "backup").path
@@ -84,7 +86,7 @@ def test_a_node_that_was_away_has_the_same_record_and_so_has_a_restored_cluster(
 def has_layer(cluster: LocalCluster, held: Announced, node: str, layer: int) -> bytes | None:
     """Return a node's record once it has a layer."""
     record = fetch(cluster, held, node)
-    return record if names.list_name(layer, 1) in archive.read(record) else None
+    return record if archive.list_name(layer, 1) in archive.read(record) else None
 
 
 def check_resuming(cluster: LocalCluster, held: Announced, whole: bytes) -> None:

@@ -15,13 +15,14 @@ import pytest
 from quorate_proto.internal import command_pb2 as pb
 from quorate_replication import Elections, NotCommitted, Outcome, Replica
 from quorate_replication.errors import FailStop
-from quorate_replication.raft.copying import snapshots
-from quorate_replication.raft.running.thread import RaftEngine
-from quorate_replication.runtime.options import RaftOptions
+from quorate_replication.machine import ElectionMachine
+from quorate_replication.raft import compaction
+from quorate_replication.raft.thread import RaftEngine
+from quorate_replication.runtime import RaftOptions
 from quorate_replication.state import snapshot
-from quorate_replication.storage.os_disk import OsDisk
+from quorate_replication.storage.disk import OsDisk
 from quorate_replication.storage.snapshots import SnapshotStore
-from support.cluster import PATIENCE_S, free_ports
+from support.cluster import TIMEOUT_S, free_ports
 from support.peers import CLUSTER_ID, found, peer_certificates, roster_of
 
 pytestmark = pytest.mark.cluster
@@ -84,7 +85,7 @@ class Cluster:
 
         async def register(share: int) -> None:
             for name in names[share :: len(replicas)]:
-                told = await replicas[share].propose(registration(name), PATIENCE_S)
+                told = await replicas[share].propose(registration(name), TIMEOUT_S)
                 assert told is Outcome.ACCEPTED
 
         await asyncio.gather(*(register(share) for share in range(len(replicas))))
@@ -99,7 +100,7 @@ class Cluster:
 
         members = list(self.running.values())
         for replica in members:
-            assert await replica.read_latest(roll, PATIENCE_S) == sorted(self.registered)
+            assert await replica.read_latest(roll, TIMEOUT_S) == sorted(self.registered)
         assert await eventually(same, "equal digests at one index")
 
     def snapshot_index(self, name: str) -> int:
@@ -109,7 +110,7 @@ class Cluster:
 
 
 def _engine_of(options: RaftOptions) -> Callable[[Callable[[], None]], RaftEngine]:
-    return lambda applied: RaftEngine(options, applied, _must_not_end)
+    return lambda applied: RaftEngine(options, ElectionMachine(), applied, _must_not_end)
 
 
 def _must_not_end(flaw: FailStop) -> None:
@@ -132,10 +133,10 @@ def registration(name: str) -> pb.Command:
     )
 
 
-async def eventually(look: Callable[[], Awaitable[T | None]], what: str) -> T:
+async def eventually(probe: Callable[[], Awaitable[T | None]], what: str) -> T:
     """Return the first value that is not None; fail after a while."""
-    deadline = monotonic() + PATIENCE_S
-    while (value := await look()) is None:
+    deadline = monotonic() + TIMEOUT_S
+    while (value := await probe()) is None:
         assert monotonic() < deadline, f"never happened: {what}"
         await asyncio.sleep(0.02)
     return value
@@ -244,7 +245,7 @@ async def test_a_read_behind_a_barrier_shows_what_another_member_acknowledged(
         for number in range(20):
             writer, reader = NAMES[number % 3], NAMES[(number + 1) % 3]
             await cluster.register(1, writer)
-            seen = await cluster.running[reader].read_latest(roll, PATIENCE_S)
+            seen = await cluster.running[reader].read_latest(roll, TIMEOUT_S)
             assert seen == cluster.registered
 
 
@@ -259,12 +260,12 @@ async def test_a_stopped_replica_answers_no_read_and_keeps_nobody_waiting(tmp_pa
 async def test_a_log_of_few_but_large_entries_is_cut_too(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(snapshots, "MAX_LOG_BYTES", 100_000)
+    monkeypatch.setattr(compaction, "MAX_LOG_BYTES", 100_000)
     async with three(tmp_path) as cluster:
         for number in range(SNAPSHOT_ENTRIES // 3):
             wish = registration(f"voter {number}")
             wish.register_voter.public_key = bytes(20_000)  # refused, but in the log
-            told = await cluster.running["n1"].propose(wish, PATIENCE_S)
+            told = await cluster.running["n1"].propose(wish, TIMEOUT_S)
             assert told is Outcome.PUBLIC_KEY_INVALID
 
         async def cut() -> bool | None:

@@ -25,12 +25,12 @@ class Killer:
     """A seeded schedule of SIGKILLs."""
 
     def __init__(self, cluster: LocalCluster, ballots: Ballots, rng: random.Random) -> None:
-        self._cluster, self._ballots, self._dice = cluster, ballots, rng
+        self._cluster, self._ballots, self._rng = cluster, ballots, rng
 
     def run(self) -> None:
         for _ in range(KILLS):
             self._wait_for_answers()
-            kill = self._dice.choice([self._leader, self._follower, self._leader, self._all])
+            kill = self._rng.choice([self._leader, self._follower, self._leader, self._all])
             kill()
 
     def _leader(self) -> None:
@@ -38,41 +38,41 @@ class Killer:
 
     def _follower(self) -> None:
         leader = self._cluster.leader()
-        self._bounce(self._dice.choice([n for n in self._cluster.names if n != leader]))
+        self._bounce(self._rng.choice([n for n in self._cluster.names if n != leader]))
 
     def _bounce(self, name: str) -> None:
         self._cluster.kill(name)
-        if self._dice.random() < 0.7:
+        if self._rng.random() < 0.7:
             self._wait_for_answers()
         self._cluster.start(name)
-        if self._dice.random() < 0.5:
+        if self._rng.random() < 0.5:
             self._cluster.wait_ready(name)
 
     def _all(self) -> None:
-        for name in self._dice.sample(self._cluster.names, k=3):
+        for name in self._rng.sample(self._cluster.names, k=3):
             self._cluster.kill(name)
-        for name in self._dice.sample(self._cluster.names, k=3):
+        for name in self._rng.sample(self._cluster.names, k=3):
             self._cluster.start(name)
 
     def _wait_for_answers(self) -> None:
-        self._ballots.wait_for_answers(self._dice.randint(1, 2 * ANSWERS_BETWEEN))
+        self._ballots.wait_for_answers(self._rng.randint(1, 2 * ANSWERS_BETWEEN))
 
 
 @pytest.mark.long
 @pytest.mark.parametrize("seed", SEEDS)
-def test_every_acknowledged_ballot_is_counted_exactly_once_whoever_is_killed(
+def test_every_acknowledged_ballot_is_counted_exactly_once_whichever_node_is_killed(
     seed: int, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("QUORATE_NODE_RAFT__SNAPSHOT_ENTRIES", str(SNAPSHOT_ENTRIES))
-    dice = random.Random(seed)  # noqa: S311 - not for secrets
+    rng = random.Random(seed)  # noqa: S311 - not for secrets
     with (
         LocalCluster(tmp_path, lab=True) as cluster,
         ThreadPoolExecutor(CALLERS) as pool,
-        Ballots(cluster, dice) as ballots,
+        Ballots(cluster, rng) as ballots,
     ):
         ballots.prepare()
         ballots.start(pool)
-        Killer(cluster, ballots, dice).run()
+        Killer(cluster, ballots, rng).run()
         ballots.finish()
         cluster.wait_ready()
         results = eventually(

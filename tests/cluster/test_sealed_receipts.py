@@ -9,12 +9,12 @@ from typing import NamedTuple
 import pytest
 
 from quorate_client import AsyncClient, Client
-from quorate_client.sealed.hearing import SealedCast
-from quorate_client.sealed.keeping import keep_new
-from quorate_client.sealed.outcomes import CastSealedBallotOutcome
+from quorate_client.models import CastSealedBallotOutcome
+from quorate_client.sealed.files import save_new_ballot
+from quorate_client.sealed.quorum import SealedCast
 from quorate_proto.v1 import sealed_pb2, sealed_pb2_grpc
-from quorate_record.papers import messages
-from quorate_record.papers.receipts import Receipt
+from quorate_record.formats import signed_messages
+from quorate_record.formats.ballots import Receipt
 from quorate_record.voters.ballot_file import BallotFile
 from support.cluster import LocalCluster, eventually
 from support.sealed.on_nodes import Announced, announce
@@ -25,12 +25,12 @@ VOTERS = [f"voter {number}" for number in range(24)]
 AT_ONCE = 4
 HOUR_S = 3600
 NEVER_ASKED = """
-from quorate_node.sealed.gathering import Gathering
+from quorate_node.sealed.receipts import ReceiptCollector
 
 async def answer(self, question):
     raise LookupError("this node signs nothing when it is asked")
 
-Gathering._answer = answer
+ReceiptCollector._answer = answer
 """
 
 
@@ -58,14 +58,14 @@ def _ballot(held: Held, name: str, choice: int) -> BallotFile:
     seed, number = choice.to_bytes(32), held.said.numbers[name]
     own = key.public_key().public_bytes_raw()
     file = BallotFile(held.said.definition, number, 1, own, ([choice],), seed, bytes(64))
-    message = messages.ballot(held.said.definition.e, own, file.sealed().cast)
+    message = signed_messages.ballot(held.said.definition.e, own, file.sealed().cast)
     return replace(file, signature=key.sign(message))
 
 
 def _seal(held: Held, name: str, choice: int, folder: Path) -> Path:
     """Write a voter's ballot file."""
     path = folder / f"{name} {choice}.ballot"
-    keep_new(path, _ballot(held, name, choice))
+    save_new_ballot(path, _ballot(held, name, choice))
     return path
 
 
@@ -115,7 +115,7 @@ def test_who_has_voted_is_told_so_and_nobody_else(held: Held, tmp_path: Path) ->
     another = held.client.cast_sealed(_seal(held, VOTERS[0], 1, tmp_path))
     assert another.outcome == CastSealedBallotOutcome.ALREADY_CAST
     assert another.receipt is not None
-    assert another.receipt.is_voters()
+    assert another.receipt.has_voter_signature()
     with held.cluster.channel("n1") as channel:
         stub = sealed_pb2_grpc.SealedBallotServiceStub(channel)
         told = [

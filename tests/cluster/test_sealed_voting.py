@@ -7,10 +7,9 @@ import pytest
 
 from quorate_client import CastSealedBallotOutcome, Client, SealedStage
 from quorate_record.audit.audit import audit
-from quorate_record.files import archive
+from quorate_record.formats import archive
 from quorate_record.voters.ballot_file import BallotFile
-from quorate_record.voters.telling import nobody_voted, verify
-from quorate_record.voters.verifying import State
+from quorate_record.voters.verify import CheckState, check_abstention, verify
 from support.cluster import LocalCluster, eventually
 from support.sealed.on_nodes import Announced, announce
 
@@ -60,7 +59,7 @@ def test_every_ballot_that_was_cast_while_the_leader_died_is_found_on_the_board(
     assert book is not None
     for name, file in zip(names, files, strict=True):
         found = verify(BallotFile.read(file.read_bytes()), held.numbers[name], book, report)
-        assert [look.state for look in found.looks[:2]] == [State.FOUND, State.FOUND]
+        assert [look.state for look in found.checks[:2]] == [CheckState.FOUND, CheckState.FOUND]
         assert found.is_good
     assert len(book.rows) == len(names)
-    assert nobody_voted(book, held.numbers["absent"]).state == State.FOUND
+    assert check_abstention(book, held.numbers["absent"]).state == CheckState.FOUND

@@ -18,9 +18,9 @@ from quorate_client import (
     Unauthenticated,
     VoterKey,
 )
-from quorate_client.keys import new_key_files
-from quorate_client.roll.letters import Letters
-from quorate_proto.signing import trees
+from quorate_client.keys import write_key_files
+from quorate_office.roll.credentials import CodeList
+from quorate_proto.signing import merkle
 from support.cluster import LocalCluster, eventually
 
 pytestmark = pytest.mark.cluster
@@ -42,7 +42,7 @@ def importing(cluster: LocalCluster, folder: Path) -> "subprocess.Popen[bytes]":
 
 
 def by_letter(client: Client, folder: Path, name: str) -> VoterKey:
-    letter = Letters(folder / "letters.csv").get(name)
+    letter = CodeList(folder / "letters.csv").get(name)
     assert letter is not None
     return client.voter_by_code(name, letter.code)
 
@@ -64,7 +64,7 @@ def test_a_killed_import_goes_on_and_its_codes_vote(cluster: LocalCluster, tmp_p
         assert roll.keys() == set(names)
         assert numbers.items() <= roll.items()
         rows, head = client.get_roll_log(), client.get_roll_head()
-        assert (head.rows, head.root) == (len(rows), trees.root(rows))
+        assert (head.rows, head.root) == (len(rows), merkle.root(rows))
         ada, bob = by_letter(client, tmp_path, names[0]), by_letter(client, tmp_path, names[-1])
         end = datetime.now(UTC) + timedelta(hours=1)
         created = client.create_election(
@@ -73,7 +73,7 @@ def test_a_killed_import_goes_on_and_its_codes_vote(cluster: LocalCluster, tmp_p
         assert created == CreateElectionOutcome.CREATED
         assert client.cast_ballot("lunch", "soup", by=bob).outcome == CastBallotOutcome.COUNTED
 
-        new_key_files(tmp_path / "mine.pem")
+        write_key_files(tmp_path / "mine.pem")
         mine = VoterKey.load(ada.name, tmp_path / "mine.pem")
         for _ in range(2):  # repeated, it is done
             assert client.replace_my_keys(by=ada, new=mine) == ReplaceMyKeysOutcome.REPLACED

@@ -1,4 +1,4 @@
-"""The README's tour, typed line by line by somebody before a terminal."""
+"""The quickstart, typed line by line into a terminal."""
 
 import re
 import sys
@@ -9,9 +9,9 @@ import pytest
 from support.cluster import free_ports
 from support.terminal import Typist
 
-pytestmark = pytest.mark.cluster
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
-README = Path(__file__).parents[2] / "README.md"
+QUICKSTART = Path(__file__).parents[2] / "docs/quickstart.md"
 PROMPTS = [f"[{status}]> " for status in range(256)]
 ANSWERS = {"your choice (1 to 2): ": "1", "cast it? ": "yes"}
 SCRIPT = f"""#!{sys.executable}
@@ -22,16 +22,13 @@ sys.exit(main())
 
 
 def tour() -> list[str]:
-    """Return the lines that the section tells to paste."""
-    [section] = re.findall(r"^## A tour.*?(?=^## )", README.read_text(), re.MULTILINE | re.DOTALL)
-    blocks: list[str] = re.findall(r"^```\n(.*?)^```$", section, re.MULTILINE | re.DOTALL)
+    """Return the lines that the page tells you to paste."""
+    page = QUICKSTART.read_text().partition("## On the command line")[2]
+    blocks: list[str] = re.findall(r"^```\n(.*?)^```$", page, re.MULTILINE | re.DOTALL)
     return "".join(blocks).splitlines()
 
 
-@pytest.mark.long
-def test_the_readmes_tour_works_line_by_line(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_the_quickstart_works_line_by_line(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     program = tmp_path / "bin" / "quorate"
     program.parent.mkdir()
     program.write_text(SCRIPT)

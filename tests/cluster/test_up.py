@@ -14,10 +14,11 @@ import pytest
 
 from quorate_operations.processes.process_table import running_nodes
 from quorate_operations.provision import plan_cluster, provision
-from support.cluster import PATIENCE_S, eventually, free_ports
+from support import programs
+from support.cluster import TIMEOUT_S, eventually, free_ports
 from support.signals import STOPPING
 
-pytestmark = pytest.mark.cluster
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
 QUORATE = [
     sys.executable,
     "-P",
@@ -59,7 +60,7 @@ class Up:
 
     def end(self, number: signal.Signals = signal.SIGTERM) -> int:
         self.process.send_signal(number)
-        return self.process.wait(timeout=PATIENCE_S)
+        return self.process.wait(timeout=TIMEOUT_S)
 
 
 def make(folder: Path) -> Path:
@@ -92,7 +93,7 @@ def up(folder: Path, *options: str) -> Generator[Up]:
             yield Up(folder, process)
         finally:
             process.terminate()
-            process.wait(timeout=PATIENCE_S)
+            process.wait(timeout=TIMEOUT_S)
 
 
 def alive(pid: int) -> bool:
@@ -124,7 +125,6 @@ def test_a_node_that_is_killed_comes_back(tmp_path: Path) -> None:
         assert eventually(lambda: running.pids()[leader] != old, "run.json tells the new process")
 
 
-@pytest.mark.long
 def test_another_node_leads_when_the_leader_is_killed(tmp_path: Path) -> None:
     with up(make(tmp_path / "c")) as running:
         leader = str(running.until("ready")["leader"])
@@ -140,7 +140,7 @@ def lose_disk(folder: Path, name: str) -> None:
     data.mkdir(0o700)
 
 
-def test_a_node_whose_disk_was_lost_stays_down_with_its_reason_while_the_others_serve(
+def test_a_node_whose_disk_was_lost_stays_down_with_its_reason_until_it_is_replaced(
     tmp_path: Path,
 ) -> None:
     folder = make(tmp_path / "c")
@@ -155,20 +155,11 @@ def test_a_node_whose_disk_was_lost_stays_down_with_its_reason_while_the_others_
         assert running.pids()["n2"] is None
         assert seen["ready"]["leader"] in {"n1", "n3"}
         assert running.end() == 0
-
-
-@pytest.mark.long
-def test_a_node_whose_disk_was_lost_comes_back_with_replace(tmp_path: Path) -> None:
-    folder = make(tmp_path / "c")
-    with up(folder) as running:
-        running.until("ready")
-    lose_disk(folder, "n2")
     with up(folder, "--replace", "n2") as running:
         running.until("ready")
-        ask = [*QUORATE, "status", "--cluster", str(folder), "--json"]
 
         def every_node_is_ready() -> bool:
-            status = subprocess.run(ask, capture_output=True, text=True, check=False)
+            status = programs.run("quorate", "status", "--cluster", folder, "--json")
             return status.returncode == 0 and all(
                 n["ready"] for n in json.loads(status.stdout)["nodes"]
             )
@@ -177,32 +168,22 @@ def test_a_node_whose_disk_was_lost_comes_back_with_replace(tmp_path: Path) -> N
         assert running.end() == 0
 
 
-@pytest.mark.long
-def test_a_port_in_use_ends_all_with_a_status_that_may_be_tried_again(tmp_path: Path) -> None:
-    folder = make(tmp_path / "c")
+def test_a_second_up_is_refused_and_one_of_a_copy_finds_its_ports_in_use(tmp_path: Path) -> None:
     copy = tmp_path / "copy"
-    with up(folder) as running:
-        running.until("ready")
-        subprocess.run(["cp", "-a", str(folder), str(copy)], check=True)
-        (copy / "run.json").unlink()
-        second = subprocess.run(
-            [*QUORATE, "up", str(copy)], capture_output=True, text=True, check=False
-        )
-        assert second.returncode == 4
-        assert "did not start" in second.stderr
-        assert second.stderr.count("\n") == 1
-        assert not (copy / "run.json").exists()
-
-
-def test_a_second_up_is_refused(tmp_path: Path) -> None:
     with up(make(tmp_path / "c")) as running:
         running.until("ready")
-        second = subprocess.run(
-            [*QUORATE, "up", str(running.folder)], capture_output=True, text=True, check=False
-        )
+        second = programs.run("quorate", "up", running.folder)
         assert second.returncode == 6
         assert "another `quorate up`" in second.stderr
         assert all(map(alive, running.pids().values()))
+
+        subprocess.run(["cp", "-a", str(running.folder), str(copy)], check=True)
+        (copy / "run.json").unlink()
+        second = programs.run("quorate", "up", copy)
+        assert second.returncode == 4  # it may be tried again
+        assert "did not start" in second.stderr
+        assert second.stderr.count("\n") == 1
+        assert not (copy / "run.json").exists()
 
 
 def test_nodes_that_outlived_a_killed_up_are_named_and_ended_by_down(tmp_path: Path) -> None:
@@ -212,13 +193,11 @@ def test_nodes_that_outlived_a_killed_up_are_named_and_ended_by_down(tmp_path: P
         pids = running.pids()
         assert running.end(signal.SIGKILL) == -signal.SIGKILL
     try:
-        second = subprocess.run(
-            [*QUORATE, "up", str(folder)], capture_output=True, text=True, check=False
-        )
+        second = programs.run("quorate", "up", folder)
         assert second.returncode == 6
         assert f"n1 (pid {pids['n1']})" in second.stderr
         assert second.stderr.endswith(f"end them: quorate down {folder}\n")
     finally:
-        subprocess.run([*QUORATE, "down", str(folder)], check=True)
+        programs.run("quorate", "down", folder).check_returncode()
     assert running_nodes(folder) == {}
     assert not (folder / "run.json").exists()

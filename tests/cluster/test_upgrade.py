@@ -1,6 +1,6 @@
 """Version 0.1, as it is in the repository's history, becomes this one: node by node, under load.
 
-docs/UPGRADING.md promises what is tried here.
+docs/operations/upgrading.md promises what is tried here.
 """
 
 import random
@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 
 from quorate_client import Client, NotDone
-from quorate_replication.roster import FORMAT, UNTOLD
+from quorate_common.data_format import LATEST_FORMAT, DataFormat
 from support.ballots import CALLERS, Ballots
 from support.cluster import LocalCluster, eventually
 from support.former_program import FormerProgram, why_not
@@ -75,10 +75,10 @@ def test_a_cluster_is_updated_node_by_node_under_load_and_loses_no_ballot(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("QUORATE_NODE_RAFT__SNAPSHOT_ENTRIES", str(SNAPSHOT_ENTRIES))
-    dice = random.Random(1)  # noqa: S311 - not for secrets
+    rng = random.Random(1)  # noqa: S311 - not for secrets
     with (
         former_cluster(tmp_path) as (cluster, former),
-        Ballots(cluster, dice, elections=200, voting_s=45, pause_s=0.05) as ballots,
+        Ballots(cluster, rng, elections=200, voting_s=45, pause_s=0.05) as ballots,
     ):
         ballots.prepare()
         upgrade = Upgrade(cluster, former, ballots)
@@ -92,10 +92,10 @@ def test_a_cluster_is_updated_node_by_node_under_load_and_loses_no_ballot(
             eventually(lambda: all(each.counts for each in client.list_members()), "all count")
         upgrade.change("n1", back=True)  # the way back is open
         for name in cluster.names:
-            assert upgrade.formats() <= {0, UNTOLD}
+            assert upgrade.formats() <= {0, DataFormat.QUOTAS}
             upgrade.change(name)
         assert former.version not in upgrade.versions()
-        eventually(lambda: upgrade.formats() == {FORMAT}, "the new format is switched on")
+        eventually(lambda: upgrade.formats() == {LATEST_FORMAT}, "the new format is switched on")
         upgrade.change("n2")
 
         results = eventually(ballots.all_results, "all elections are closed", 90)

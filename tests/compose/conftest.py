@@ -27,10 +27,11 @@ def variables() -> Mapping[str, str]:
     return image.build()
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="package")
 def running(
     variables: Mapping[str, str], tmp_path_factory: pytest.TempPathFactory
 ) -> Iterator[Project]:
+    """The shared cluster. It ends with this folder's tests: its health checks never rest."""
     with Project(tmp_path_factory.mktemp("compose"), variables) as project:
         project.up()
         project.seen_when_up = [project.status(name) for name in project.names]

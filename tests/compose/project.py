@@ -17,14 +17,14 @@ import tomli_w
 
 from compose.engine import ROOT, V2, compose_command, docker, run, thaw
 from quorate_client import Profile
-from quorate_client.transport.credentials import credentials
+from quorate_client.transport.tls import load_tls
 from quorate_operations.compose import override
 from quorate_proto.v1 import cluster_pb2, cluster_pb2_grpc
 from support.cluster import eventually, free_ports
 
 LABEL = "com.docker.compose"
 CALL_S = 2.0
-PATIENCE_S = 180.0  # for a cluster of containers on a busy machine; never a measurement
+TIMEOUT_S = 180.0  # for a cluster of containers on a busy machine; never a measurement
 
 
 class Project:
@@ -88,7 +88,7 @@ class Project:
             return
         self.compose("up", "--detach", *services)
         for name in services:
-            eventually(partial(self.is_healthy, name), f"{name} is healthy", PATIENCE_S)
+            eventually(partial(self.is_healthy, name), f"{name} is healthy", TIMEOUT_S)
 
     def quorate(self, *arguments: str, check: bool = True) -> subprocess.CompletedProcess[str]:
         """Run a command in the officer's container."""
@@ -178,7 +178,7 @@ class Project:
     def _stub(self, name: str) -> Generator["cluster_pb2_grpc.ClusterServiceStub"]:
         [endpoint] = [node.officer for node in self.profile.nodes if node.name == name]
         assert endpoint is not None
-        operator = credentials(self.profile, self.profile.officers["operator"])
+        operator = load_tls(self.profile, self.profile.officers["operator"])
         with grpc.secure_channel(endpoint, operator.credentials) as channel:
             yield cluster_pb2_grpc.ClusterServiceStub(channel)
 
@@ -190,11 +190,11 @@ class Project:
     def wait_ready(self, *names: str) -> None:
         """Wait until these nodes, or all, are ready."""
         for name in names or self.names:
-            eventually(partial(self.is_ready, name), f"{name} is ready", PATIENCE_S)
+            eventually(partial(self.is_ready, name), f"{name} is ready", TIMEOUT_S)
 
     def leader(self) -> str:
         """Return the leader that a majority agrees on, waiting for one."""
-        return eventually(self._agreed_leader, "a majority agrees on a leader", PATIENCE_S)
+        return eventually(self._agreed_leader, "a majority agrees on a leader", TIMEOUT_S)
 
     def _agreed_leader(self) -> str | None:
         views = [status.leader_name for name in self.names if (status := self.status(name))]
@@ -203,7 +203,7 @@ class Project:
 
     def wait_same(self) -> None:
         """Wait until every node has the same state at the same index."""
-        eventually(self._is_same, "every node has the same state", PATIENCE_S)
+        eventually(self._is_same, "every node has the same state", TIMEOUT_S)
 
     def _is_same(self) -> bool:
         seen = [self.status(name, digest=True) for name in self.names]

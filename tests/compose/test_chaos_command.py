@@ -1,24 +1,18 @@
 """`quorate chaos --compose` against real containers."""
 
 import json
-import subprocess
-import sys
 from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 
 from compose.engine import needs_engine
-from compose.project import PATIENCE_S, Project
+from compose.project import TIMEOUT_S, Project
+from support import programs
 from support.cluster import eventually
 from support.firewall import needs_iptables
 
 pytestmark = needs_engine
-QUORATE = [
-    sys.executable,
-    "-c",
-    "import sys; from quorate_cli.main import main; sys.exit(main())",
-]
 BRIDGES = Path("/proc/sys/net/bridge/bridge-nf-call-iptables")
 needs_filtered_bridges = pytest.mark.skipif(
     not BRIDGES.exists() or BRIDGES.read_text().strip() != "1",
@@ -36,8 +30,7 @@ def healed(project: Project) -> Iterator[None]:
 
 def chaos(project: Project, *words: str, status: int = 0) -> dict[str, object]:
     """Run the command and return its document."""
-    command = [*QUORATE, "chaos", "--compose", "--project", project.name, "--json", *words]
-    ran = subprocess.run(command, capture_output=True, text=True, check=False, timeout=120)
+    ran = programs.run("quorate", "chaos", "--compose", "--project", project.name, "--json", *words)
     assert ran.returncode == status, ran
     document: dict[str, object] = json.loads(ran.stdout)
     return document
@@ -50,7 +43,7 @@ def other_leader(project: Project, old: str) -> str | None:
 
 
 def new_leader(project: Project, old: str) -> str:
-    return eventually(lambda: other_leader(project, old), "another one leads", PATIENCE_S)
+    return eventually(lambda: other_leader(project, old), "another one leads", TIMEOUT_S)
 
 
 def test_the_leader_is_killed_and_started_by_heal_only(project: Project) -> None:

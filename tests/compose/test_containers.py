@@ -8,7 +8,7 @@ import pytest
 
 from compose.engine import ROOT, needs_engine, run
 from compose.image import IMAGE
-from compose.project import PATIENCE_S, Project
+from compose.project import TIMEOUT_S, Project
 from support.cluster import eventually
 
 pytestmark = needs_engine
@@ -76,7 +76,7 @@ def test_a_node_that_is_told_to_stop_does_so_in_order_and_its_disk_is_not_replac
     assert project.log("n3").rstrip().endswith("stopped")
     replace = project.compose("run", "--rm", "-T", "init", "--replace", "n3", check=False)
     assert replace.returncode == 6
-    assert "holds what n3 votes with; nothing was changed" in replace.stderr
+    assert "holds the data of n3; nothing was changed" in replace.stderr
 
 
 def test_a_node_that_crashes_is_started_again(project: Project) -> None:
@@ -87,7 +87,7 @@ def test_a_node_that_crashes_is_started_again(project: Project) -> None:
     eventually(
         lambda: project.inspect("n3")["RestartCount"] > state["RestartCount"],
         "n3 is started again",
-        PATIENCE_S,
+        TIMEOUT_S,
     )
     project.wait_ready("n3")
 
@@ -106,14 +106,14 @@ def test_the_scan_finds_what_is_wrong_with_a_base_image(variables: Mapping[str, 
     scan = run(ROOT / "scripts/scan-image", base, check=False)
     assert scan.returncode == 1
     assert "its user is root" in scan.stdout
-    assert "/su: runs as another user than its caller" in scan.stdout
+    assert "/su: is setuid or setgid" in scan.stdout
 
 
 def test_the_pages_are_for_this_machine_may_as_little_and_have_no_secret(project: Project) -> None:
     project.up("w1", "w2", "w3")
     for place, port in enumerate(project.pages):
         name = f"w{place + 1}"
-        eventually(partial(project.is_healthy, name), f"{name} is healthy", PATIENCE_S)
+        eventually(partial(project.is_healthy, name), f"{name} is healthy", TIMEOUT_S)
         known = project.inspect(name)
         host = known["HostConfig"]
         assert (known["Config"]["User"], host["ReadonlyRootfs"]) == (USER, True)
@@ -123,3 +123,4 @@ def test_the_pages_are_for_this_machine_may_as_little_and_have_no_secret(project
         with urlopen(f"http://127.0.0.1:{port}/ready", timeout=10) as answer:
             assert answer.status == 200
     assert set(listed(project, "web", "cluster")) == {"ca.pem", "cluster.toml", "web.toml"}
+    project.compose("stop", "w1", "w2", "w3")  # later tests need none, and health checks cost CPU

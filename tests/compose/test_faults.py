@@ -13,15 +13,27 @@ from dataclasses import dataclass, field
 from chaos.checker import check
 from chaos.load.workload import Size, Workload
 from chaos.records import Fault, Run
-from compose.engine import docker, needs_engine
+from compose.engine import docker, needs_engine, run
 from compose.project import Project
 from quorate_client import AsyncClient
+from support.cluster import eventually
 
 pytestmark = needs_engine
 
 SEED = 20261125
 LOAD = Size(voters=150, more_voters_per_s=2.0, casters=6, pause_s=0.1, readers_pause_s=0.3)
 CALM_S, FAULT_S = 0.5, 2.0  # how long each lasts; nothing is measured by them
+
+
+def _pause(container: str) -> None:
+    """Pause a container. On a busy machine the engine may fail to freeze it at first."""
+
+    def is_paused() -> bool:
+        ran = run("docker", "pause", container, check=False)
+        assert ran.returncode == 0 or "unable to freeze" in ran.stderr, ran.stderr
+        return ran.returncode == 0
+
+    eventually(is_paused, "the container is paused")
 
 
 @dataclass(slots=True)
@@ -53,7 +65,7 @@ class Nemesis:
             await self._docker("start", project.container(leader))
         leader, follower = await self._leader_and_follower()
         async with self.fault("pause-follower", follower):
-            await self._docker("pause", project.container(follower))
+            await asyncio.to_thread(_pause, project.container(follower))
             await asyncio.sleep(FAULT_S)
             await self._docker("unpause", project.container(follower))
         leader, follower = await self._leader_and_follower()
@@ -76,7 +88,7 @@ class Nemesis:
         return leader, next(name for name in self.project.names if name != leader)
 
     async def _connect(self, name: str, *, alias: bool) -> None:
-        """Connect a container again; whoever forgets the alias must not be punished for it."""
+        """Connect a container again; it must work without the alias too."""
         flags = ("--alias", name) if alias else ()
         container = self.project.container(name)
         await self._docker("network", "connect", *flags, self.project.network, container)
@@ -86,10 +98,10 @@ class Nemesis:
 
 
 async def test_no_promise_is_broken_whatever_happens_to_the_containers(project: Project) -> None:
-    dice = random.Random(SEED)  # noqa: S311 - dice, not keys
+    rng = random.Random(SEED)  # noqa: S311 - not for keys
     async with AsyncClient(project.profile) as officer:
-        await officer.let_create(None)
-    async with Workload(lambda: project.profile, dice, LOAD) as load:
+        await officer.set_creator_groups(None)
+    async with Workload(lambda: project.profile, rng, LOAD) as load:
         nemesis = Nemesis(project, load.now)
         await load.prepare()
         async with asyncio.TaskGroup() as tasks:
@@ -102,7 +114,7 @@ async def test_no_promise_is_broken_whatever_happens_to_the_containers(project: 
         await load.wait_until_closed()
         finals = await load.finals()
         await load.read_again()
-    run = Run(
+    history = Run(
         seed=SEED,
         nodes=tuple(project.names),
         seconds=load.now(),
@@ -112,7 +124,7 @@ async def test_no_promise_is_broken_whatever_happens_to_the_containers(project: 
         finals=finals,
         began_us=load.began_us,
     )
-    verdict = check(run)
+    verdict = check(history)
     assert verdict.good, "\n".join(f"{each.rule}: {each.what}" for each in verdict.violations)
     assert not load.unexpected
     assert {fault.kind for fault in nemesis.faults} == {
@@ -124,4 +136,4 @@ async def test_no_promise_is_broken_whatever_happens_to_the_containers(project: 
         "stop-all",
     }
     assert load.counted > 0
-    assert any(op.acknowledged for op in run.ops if op.start_s > nemesis.faults[-1].end_s)
+    assert any(op.acknowledged for op in history.ops if op.start_s > nemesis.faults[-1].end_s)

@@ -11,10 +11,11 @@ from compose.engine import ROOT, V2, compose_command, docker, needs_engine, run
 from compose.project import Project
 from quorate_client import Client, VoterKey
 from quorate_proto.v1.ballot_pb2 import CastBallotOutcome
+from support.pages.web_server import vote_on_page
 
 pytestmark = needs_engine
 
-DOCUMENTS = ("README.md", "docs/COMPOSE.md")
+DOCUMENTS = ("README.md", "docs/operations/docker-compose.md")
 VICTIMS = ("n1", "n5")
 
 
@@ -68,7 +69,7 @@ def test_a_cluster_of_five_goes_on_without_two(
         with Client(project.profile) as client:
             ada = VoterKey("ada", key)
             client.register_voter("ada", group="staff", key=key.public_key())
-            client.let_create(["staff"])
+            client.set_creator_groups(["staff"])
             client.create_election(
                 "chair", groups=["staff"], choices=["Barbara"], end_time=end_time, by=ada
             )
@@ -77,3 +78,22 @@ def test_a_cluster_of_five_goes_on_without_two(
         docker("start", *map(project.container, VICTIMS))
         project.wait_ready()
         project.wait_same()
+
+
+def test_a_voter_votes_on_the_page_after_a_new_ca_and_after_an_update(
+    variables: Mapping[str, str], tmp_path: Path
+) -> None:
+    with Project(tmp_path, variables) as project:
+        project.up(*project.names, "w1")
+        for guide, words in (
+            ("docker-compose.md", "--ca --stopped"),
+            ("upgrading.md", "--wait w1"),
+        ):
+            blocks = (ROOT / "docs/operations" / guide).read_text().split("```")[1::2]
+            [lines] = [block for block in blocks if words in block]
+            lines = lines.replace("git pull\ndocker compose build\n", "")
+            if compose_command() != V2:
+                lines = lines.replace(" --wait", "")
+                lines = lines.replace("docker compose", " ".join(compose_command()))
+            run("bash", "-euc", lines, environment=project.environment)
+            vote_on_page(f"http://127.0.0.1:{project.pages[0]}", project.profile)

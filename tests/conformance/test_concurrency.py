@@ -1,4 +1,4 @@
-"""What happens at the same moment: nothing acknowledged is lost, nothing is counted twice."""
+"""Concurrent calls: nothing acknowledged is lost, and nothing is counted twice."""
 
 import time
 from collections import Counter

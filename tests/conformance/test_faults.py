@@ -1,4 +1,4 @@
-"""What parts III and IV of the course demand when servers die; what others' servers get wrong."""
+"""The course's requirements (parts III and IV) when servers fail."""
 
 import signal
 import time
@@ -224,7 +224,7 @@ def test_without_a_majority_calls_fail_by_name_and_go_on_by_themselves_when_it_r
 # ------------------------------------------------------------------ answers that get lost
 
 
-def test_nobody_is_told_of_a_previous_vote_who_cast_none_while_leaders_die(course: Course) -> None:
+def test_leader_failures_never_cause_a_false_already_voted(course: Course) -> None:
     """Code 4 to the very voter whose first try was counted: the commonest wrong of failovers."""
     tokens = [course.student()[1] for _ in range(60)]
     doomed = course.cluster.leader()
@@ -288,7 +288,7 @@ def test_asked_without_pause_at_the_end_no_node_ever_gives_a_wrong_count(course:
 
 
 def test_an_election_ends_on_time_though_nobody_asks(course: Course) -> None:
-    """Whoever asks first after the end, anywhere, gets the result and never 'still ongoing'."""
+    """The first caller after the end, at any node, gets the result and never 'still ongoing'."""
     _, token = course.student()
     for _ in range(3):
         end_s = time.time() + 1

@@ -1,4 +1,4 @@
-"""What callers may send as tokens and as names, and what becomes of it."""
+"""Invalid and unusual tokens and names."""
 
 import time
 
@@ -135,7 +135,7 @@ def test_awkward_names_work_everywhere_and_are_all_different(course: Course) -> 
         assert [client.result(names[name]) for client in course.clients] == [expected] * 3
 
 
-def test_a_voter_is_not_admitted_by_a_group_that_merely_begins_like_hers(course: Course) -> None:
+def test_a_group_name_does_not_match_by_prefix(course: Course) -> None:
     _, token = course.student(group="ab")
     for group in ("a", "abc", "AB", "ab "):
         assert course.any.vote(token, course.election(token, groups=[group]), "yes") == 3

@@ -1,1 +1,1 @@
-"""Strangers and rude callers against real nodes of 512 MB, and an honest voter beside each."""
+"""Floods and misbehaving clients against real 512 MB nodes, with an honest voter alongside."""

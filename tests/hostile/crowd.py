@@ -60,6 +60,6 @@ async def callers(
 
 
 def say_on() -> None:
-    """Tell whoever started this process that the attack is on."""
+    """Tell the parent process that the attack is on."""
     sys.stdout.write("on\n")
     sys.stdout.flush()

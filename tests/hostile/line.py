@@ -1,4 +1,4 @@
-"""One connection of a stranger: it answers what it must, so that it is kept, and nothing more."""
+"""One misbehaving connection, which sends only what is needed to stay open."""
 
 import asyncio
 import struct

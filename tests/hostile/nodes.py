@@ -12,7 +12,10 @@ from support.cluster import LocalCluster, eventually
 MEMORY_BYTES = 512 << 20
 DESCRIPTORS = 1024  # what Debian and systemd give a process
 
-_V1, _V2 = Path("/sys/fs/cgroup/memory"), Path("/sys/fs/cgroup")
+_LIMIT_FILES = {  # cgroups of version 1 and 2
+    Path("/sys/fs/cgroup/memory"): "memory.limit_in_bytes",
+    Path("/sys/fs/cgroup"): "memory.max",
+}
 _ENTER = 'ulimit -n "$0" && { [ -z "$1" ] || echo $$ > "$1/cgroup.procs"; } && shift && exec "$@"'
 
 
@@ -39,6 +42,14 @@ class SmallNodes(LocalCluster):
         """Return how many descriptors a node has open."""
         return len(os.listdir(f"/proc/{self.processes[name].pid}/fd"))  # noqa: PTH208
 
+    def limit_bytes(self, name: str) -> int | None:
+        """Return the limit of the cgroup that a node's process is in; None if it is not in ours."""
+        group = self._groups[name]
+        pid = str(self.processes[name].pid)
+        if group is None or pid not in (group / "cgroup.procs").read_text().split():
+            return None
+        return int((group / _LIMIT_FILES[group.parent]).read_text())
+
     def peak_bytes(self, name: str) -> int:
         """Return the most memory that a node ever had."""
         status = Path(f"/proc/{self.processes[name].pid}/status").read_text()
@@ -63,11 +74,12 @@ def attacked(folder: Path, attack: str) -> Generator[None]:
 
 def _new_group(name: str) -> Path | None:
     """Return a new cgroup with the limit, of either version; None if that is not allowed here."""
-    for root, limit in ((_V1, "memory.limit_in_bytes"), (_V2, "memory.max")):
+    for root, limit in _LIMIT_FILES.items():
         group = root / name
         with suppress(OSError):
             group.mkdir()
             try:
+                (group / limit).read_text()  # only the kernel's own file limits anything
                 (group / limit).write_text(str(MEMORY_BYTES))
             except OSError:
                 group.rmdir()

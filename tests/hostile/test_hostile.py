@@ -1,4 +1,4 @@
-"""Whatever strangers do at the voters' ports, honest voters vote, and officers don't wait."""
+"""Honest voters and officers are served, whatever anonymous clients do at the voters' ports."""
 
 import subprocess
 import sys
@@ -8,11 +8,11 @@ import pytest
 
 from hostile.attacks import ATTACKS
 from hostile.nodes import MEMORY_BYTES, SmallNodes, attacked
-from hostile.voter import PATIENCE_S, HonestVoter
+from hostile.voter import TIMEOUT_S, HonestVoter
 from quorate_proto.v1 import roll_pb2, roll_pb2_grpc
 from support.cluster import eventually
 
-pytestmark = pytest.mark.cluster
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 BALLOTS = 2  # in each of three ways
 LOG_BYTES = 8000  # that all strangers of one attack together may write
@@ -36,12 +36,21 @@ def voter(cluster: SmallNodes) -> Iterator[HonestVoter]:
     honest.close()
 
 
-def test_the_nodes_live_in_512_mb(cluster: SmallNodes) -> None:
+def test_the_nodes_live_in_512_mb(cluster: SmallNodes, voter: HonestVoter) -> None:
+    voter.cast(BALLOTS)
+    for name in cluster.names:
+        assert cluster.is_ready(name)
+        assert 0 < cluster.peak_bytes(name) < MEMORY_BYTES
+
+
+def test_the_kernel_holds_each_node_to_512_mb(cluster: SmallNodes) -> None:
     if not cluster.is_limited:
         pytest.skip("making a cgroup for a node's memory needs root")
+    for name in cluster.names:
+        assert cluster.limit_bytes(name) == MEMORY_BYTES
 
 
-@pytest.mark.timeout((BALLOTS + 2) * PATIENCE_S)
+@pytest.mark.timeout((BALLOTS + 2) * TIMEOUT_S)
 @pytest.mark.parametrize("attack", ATTACKS)
 def test_an_honest_voter_gets_through(cluster: SmallNodes, voter: HonestVoter, attack: str) -> None:
     pids = {name: process.pid for name, process in cluster.processes.items()}
@@ -61,7 +70,7 @@ def test_an_honest_voter_gets_through(cluster: SmallNodes, voter: HonestVoter, a
 def an_officer_reads_the_roll(cluster: SmallNodes) -> None:
     with cluster.officer_channel("n1", "registrar") as channel:
         stub = roll_pb2_grpc.RollServiceStub(channel)
-        roll = stub.ListVoters(roll_pb2.ListVotersRequest(), timeout=PATIENCE_S)
+        roll = stub.ListVoters(roll_pb2.ListVotersRequest(), timeout=TIMEOUT_S)
     assert [person.name for person in roll.voters] == ["ann"]
 
 

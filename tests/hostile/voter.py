@@ -17,7 +17,7 @@ from quorate_client import AsyncClient, Profile, VoterKey, new_request_id
 from quorate_proto.v1.ballot_pb2 import CAST_BALLOT_OUTCOME_COUNTED
 
 ELECTION, CHOICE, GROUP = "lunch", "soup", "staff"
-PATIENCE_S = 120.0  # never a measurement: how long she waits is benchmarks/under_attack.py's
+TIMEOUT_S = 120.0  # never a measurement: how long she waits is benchmarks/under_attack.py's
 
 
 class HonestVoter:
@@ -55,7 +55,7 @@ class HonestVoter:
                 end_time=datetime.now(UTC) + timedelta(days=1),
                 by=self._key,
             )
-        kept = AsyncClient(self._one, timeout_s=PATIENCE_S)
+        kept = AsyncClient(self._one, timeout_s=TIMEOUT_S)
         await self._cast(kept)
         return kept
 
@@ -70,7 +70,7 @@ class HonestVoter:
         return {way: seconds.result() for way, seconds in casting.items()}
 
     async def _cast_anew(self, profile: Profile) -> None:
-        async with AsyncClient(profile, timeout_s=PATIENCE_S) as client:
+        async with AsyncClient(profile, timeout_s=TIMEOUT_S) as client:
             await self._cast(client)
 
     async def _cast(self, client: AsyncClient) -> None:

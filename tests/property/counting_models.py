@@ -6,6 +6,7 @@ Where a tie would have to be broken by lot they raise `Lot`.
 
 from collections.abc import Sequence
 from dataclasses import dataclass
+from decimal import ROUND_DOWN, ROUND_UP, Decimal
 from fractions import Fraction
 from itertools import permutations
 
@@ -118,3 +119,70 @@ def middle_grades(grades: Sequence[int]) -> list[int]:
     while left:
         taken.append(left.pop((len(left) - 1) // 2))
     return taken
+
+
+NINE_DECIMALS = Decimal("1e-9")
+
+
+def meek_totals(papers: dict[tuple[int, ...], int], keep: list[Decimal]) -> list[Decimal]:
+    """Redistribute every paper by the keep factors."""
+    votes = [Decimal(0)] * len(keep)
+    for ranking, times in papers.items():
+        left = Decimal(1)
+        for choice in ranking:
+            kept = (left * keep[choice]).quantize(NINE_DECIMALS, ROUND_UP)
+            votes[choice] += kept * times
+            left -= kept
+    return votes
+
+
+def meek(
+    papers: dict[tuple[int, ...], int], choices: int, seats: int
+) -> tuple[set[int], list[tuple[list[Decimal], Decimal]]]:
+    """Count by the PR Foundation's rule: who is elected, and each round's votes and quota.
+
+    Of tied candidates, the first on the ballot is excluded.
+    """
+    keep, hopeful, elected = [Decimal(1)] * choices, set(range(choices)), set[int]()
+    rounds: list[tuple[list[Decimal], Decimal]] = []
+    while len(elected) < seats < len(elected) + len(hopeful):
+        before = None
+        while True:
+            votes = meek_totals(papers, keep)
+            quota = (sum(votes, Decimal(0)) / (seats + 1)).quantize(NINE_DECIMALS, ROUND_DOWN)
+            quota += NINE_DECIMALS
+            winners = {choice for choice in hopeful if votes[choice] >= quota}
+            surplus = max(sum((votes[each] - quota for each in elected), Decimal(0)), Decimal(0))
+            if winners or surplus < Decimal("1e-6") or (before is not None and surplus >= before):
+                break
+            before = surplus
+            for each in elected:
+                product = (keep[each] * quota).quantize(NINE_DECIMALS, ROUND_UP)
+                keep[each] = (product / votes[each]).quantize(NINE_DECIMALS, ROUND_UP)
+        rounds.append((votes, quota))
+        elected |= winners
+        hopeful -= winners
+        if not winners:
+            fewest = min(votes[each] for each in hopeful)
+            loser = min(each for each in hopeful if votes[each] <= fewest + surplus)
+            hopeful.remove(loser)
+            keep[loser] = Decimal(0)
+    return elected | (hopeful if len(elected) < seats else set()), rounds
+
+
+def official_star(ballots: Sequence[Sequence[int]]) -> int:
+    """Return the winner of `star/2`. Of two who stay level, the first on the ballot wins."""
+    choices = range(len(ballots[0]))
+    points = [sum(ballot[choice] for ballot in ballots) for choice in choices]
+    fives = [sum(ballot[choice] == 5 for ballot in ballots) for choice in choices]
+
+    def preferred(choice: int, among: Sequence[int]) -> int:
+        return sum(ballot[choice] > ballot[other] for ballot in ballots for other in among)
+
+    def standing(choice: int) -> tuple[int, ...]:
+        level = [other for other in choices if points[other] == points[choice]]
+        duel = preferred(choice, level) if len(level) == 2 else 0
+        return points[choice], duel, fives[choice], -choice
+
+    two = sorted(choices, key=standing)[-2:]
+    return max(two, key=lambda each: (preferred(each, two), points[each], fives[each], -each))

@@ -5,6 +5,7 @@ changed in it or kept beside it; whatever is asked is looked up in the history, 
 It shares nothing with the state machine but the names of the outcomes.
 """
 
+from bisect import bisect_left
 from collections.abc import Iterable
 from dataclasses import dataclass, replace
 
@@ -109,6 +110,7 @@ class Model:
     def __init__(self) -> None:
         self.history: list[Fact] = []
         self._answered_at = 0
+        self._over_at: dict[int, int] = {}  # where in the history each election began, and ended
         self._answers: dict[str, list[Poll]] = {}
 
     # ------------------------------------------------------------------ questions
@@ -199,6 +201,26 @@ class Model:
         now_us = self.clock_us()
         stillborn = called.read_us >= called.end_us or self.why_void(called) != ""
         return stillborn or (now_us is not None and now_us >= self.end_us(called))
+
+    def as_of(self, facts: int) -> "Model":
+        """Return the model as it was after so many facts."""
+        earlier = Model()
+        earlier.history = self.history[:facts]
+        return earlier
+
+    def electorate(self, called: Called) -> set[str]:
+        """Return everybody who was in one of its groups at any time from its call to its end."""
+        start = 1 + max(place for place, fact in enumerate(self.history) if fact is called)
+        if start not in self._over_at and self.is_over(called):
+            self._over_at[start] = bisect_left(
+                range(len(self.history)), True, start, key=lambda at: self.as_of(at).is_over(called)
+            )
+        end = self._over_at.get(start)
+        then = self.as_of(start)
+        known = {f.voter for f in then.history if isinstance(f, Joined)}
+        joined = [f for f in self.history[start:end] if isinstance(f, Joined)]
+        at_first = {voter for voter in known if then.group_of(voter) in called.groups}
+        return at_first | {f.voter for f in joined if f.group in called.groups}
 
     def next_end_us(self) -> int | None:
         ends = [self.end_us(called) for called in self.elections() if not self.is_over(called)]

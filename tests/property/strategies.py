@@ -6,8 +6,8 @@ from typing import TypeVar
 from hypothesis import strategies as st
 from hypothesis.strategies import SearchStrategy
 
+from quorate_common.data_format import LATEST_FORMAT
 from quorate_proto.internal import command_pb2 as pb
-from quorate_replication.state.elections import BATCH_VERSION
 
 T = TypeVar("T")
 
@@ -146,7 +146,7 @@ def beginning(members: int) -> pb.Batch:
         end_us=NOON + SPAN // 2,
     )
     return pb.Batch(
-        version=BATCH_VERSION,
+        version=LATEST_FORMAT,
         proposer=MEMBERS[0],
         clock_us=NOON - 5,
         commands=[

@@ -7,11 +7,20 @@ from hypothesis import strategies as st
 from hypothesis.strategies import DataObject, DrawFn
 
 from quorate_counting import count
-from quorate_counting.files import BallotFileError, Terms, read, refusal, report, write_blt
-from quorate_counting.questions import METHODS
+from quorate_counting.formats import (
+    BallotFileError,
+    CountOptions,
+    error_line,
+    read,
+    report_line,
+    write_blt,
+)
+from quorate_counting.registry import METHODS
 
 TERMS = [
-    Terms(method, grades=("a", "b") if "judgment" in method else (), seats=seats)
+    CountOptions(
+        method, grades=("a", "b", "c") if METHODS[method].scale == "grades" else (), seats=seats
+    )
     for method in METHODS
     for seats in (None, 1, 2)
 ]
@@ -20,12 +29,16 @@ PIECES = [
     *(b'"Ann" "Red"\n', b"Bob (Blue)\n", b'"C ""D"""\n', b"a,b,weight\n", b"1,,2\n", b"x;1\n"),
     *(b"# NUMBER ALTERNATIVES: 2\n", b"# DATA TYPE: soi\n", b"# ALTERNATIVE NAME 1: A\n"),
     *(b"2,1,\n", b"3: 1,{2,3}\n", b'"Candidate 1","A",\n'),
+    *(b"=a:[A]\n", b"2:a/1>b=c\n", b"Option 1-->: A\n", b"V: 1- x\n", b"# DATA TYPE: cat\n"),
+    *(b"Timestamp,Q [A],Q [B]\n", b"Rank 1,Rank 2\n", b"A,B;C\n", b"Total,1\n", b"PK\3\4"),
     *(b"\xef\xbb\xbf", b"\xff\xfe", b"\xe9", b"\0", b'"', b"(", b"#", b"\r", b" ", b"9" * 5000),
 ]
 
 PREFLIB = ["# DATA TYPE: toi", "# NUMBER ALTERNATIVES: 1", "# ALTERNATIVE NAME 1: A", "2: {1}"]
 WARD = ["2,1,", "5,1,2,", '"Candidate 1","A","Red",', '"Candidate 2","B","Blue",', '"Hill",']
-RANKED = Terms("schulze")
+CATEGORIES = ["# DATA TYPE: cat", *PREFLIB[1:3], "2: {1},{}"]
+ABIF = ['{"title": "T"}', "=a:[A]", "2:a/1>[B b]/0", "1:a/1,c"]
+RANKED = CountOptions("schulze")
 TEXTS = st.text(st.sampled_from('Aé ()#",;0-='), max_size=8).map("n{}".format)
 
 
@@ -51,25 +64,38 @@ def quoted(text: str) -> str:
     return f'"{doubled}"'
 
 
-def check(data: bytes, terms: Terms) -> None:
+def check(data: bytes, terms: CountOptions) -> None:
     """Count a file or have it refused; anything else fails."""
     try:
         held = read(data, terms)
     except BallotFileError as error:
-        told, line = error.flaws, refusal("f", error)
+        told, line = error.problems, error_line("f", error)
     else:
-        told, line = (), report("f", held, count(held.question, held.profile, b""))
+        told, line = (), report_line("f", held, held.count(b""))
     assert len(told) <= 10
     assert all(0 <= flaw.line <= len(data.splitlines()) + 1 for flaw in told)
     assert line.endswith(b"}\n")
 
 
 @given(st.lists(st.sampled_from(PIECES) | st.binary(max_size=8)), st.sampled_from(TERMS))
-def test_any_bytes_are_counted_or_refused(pieces: Sequence[bytes], terms: Terms) -> None:
+def test_any_bytes_are_counted_or_refused(pieces: Sequence[bytes], terms: CountOptions) -> None:
     check(b"".join(pieces), terms)
 
 
-@given(files() | st.sampled_from([PREFLIB, WARD]), st.data())
+CELLS = st.sampled_from(
+    [
+        *("", "0", "1", "2", "3.0", "x", "Ann", "Ann;Ben", "Yes", "No opinion", "overvote", "#N/A"),
+        *("1st choice", "Rank 2", "Q [Ann]", "Q [Ben]", "Timestamp", "weight", "ID", "Total", "²"),
+    ]
+)
+
+
+@given(st.lists(st.lists(CELLS, min_size=1, max_size=3), max_size=5), st.sampled_from(TERMS))
+def test_any_table_is_counted_or_refused(rows: list[list[str]], terms: CountOptions) -> None:
+    check("\n".join(map(",".join, rows)).encode(), terms)
+
+
+@given(files() | st.sampled_from([PREFLIB, WARD, CATEGORIES, ABIF]), st.data())
 def test_a_damaged_file_is_counted_or_refused(lines: Sequence[str], data: DataObject) -> None:
     whole = "\n".join(lines).encode()
     start, size = data.draw(st.integers(0, len(whole))), data.draw(st.integers(0, 3))
@@ -88,7 +114,7 @@ def test_what_is_written_counts_as_what_was_read(lines: Sequence[str]) -> None:
 
 
 @given(files())
-def test_the_quick_way_and_the_careful_one_read_alike(lines: Sequence[str]) -> None:
+def test_the_fast_and_general_parsers_agree(lines: Sequence[str]) -> None:
     plain = read("\n".join(lines).encode(), RANKED)
     end = lines.index("0")
     commented = [f"{line} # with care" if at < end else line for at, line in enumerate(lines)]

@@ -8,13 +8,11 @@ from hypothesis import assume, given, settings
 from hypothesis import strategies as st
 
 from quorate_counting import Answer, Question, Result, check, count, pack
+from quorate_counting.registry import METHODS, find_method
 
 from . import counting_models as models
 
 OFTEN = settings(max_examples=2 * settings().max_examples)
-METHODS = (
-    "approval irv majority-judgment plurality schulze score scottish-stv star".split()  # noqa: SIM905
-)
 Election = tuple[Question, list[tuple[Answer, int]]]
 TIES = ("lot", "ballot-order", "none")
 GRADES = ("bad", "fair", "good", "best")
@@ -22,8 +20,9 @@ GRADES = ("bad", "fair", "good", "best")
 
 def ask(method: str, choices: int, seats: int = 1, **members: str) -> Question:
     names = tuple(map(str, range(choices)))
-    grades = GRADES if method == "majority-judgment" else ()
-    seats = 1 if method == "irv" else seats
+    grades = GRADES if find_method(method).scale == "grades" else ()
+    grades = grades[:3] if find_method(method).yes_or_no else grades
+    seats = 1 if find_method(method).single_seat else seats
     return Question("q", "?", names, method, 1, choices, seats, grades=grades, **members)  # type: ignore[arg-type]
 
 
@@ -43,7 +42,11 @@ def rankings(draw: st.DrawFn) -> tuple[int, list[tuple[int, ...]]]:
 def elections(draw: st.DrawFn) -> Election:
     """Give a question by any rule, and answers with weights; ranks may be shared in all of them."""
     choices = draw(st.integers(1, 5))
-    method, ties = draw(st.sampled_from(METHODS)), draw(st.sampled_from(TIES))
+    method, ties = (
+        draw(st.sampled_from([each.short_name for each in METHODS.values()])),
+        draw(st.sampled_from(TIES)),
+    )
+    choices = 3 if find_method(method).is_motion else choices
     asked = ask(method, choices, draw(st.integers(1, choices)), ties=ties)
     one = st.lists(st.integers(-1, asked.best), min_size=choices, max_size=choices)
     numbers = draw(st.lists(one, max_size=8))
@@ -143,7 +146,8 @@ def test_every_profile_has_a_result_that_reads_back_what_it_writes(election: Ele
     result = count(asked, profile, b"seed")
     assert Result.from_json(asked, json.loads(result.canonical(asked))) == result
     assert result.blank + result.valid + result.void == sum(profile.values())
-    assert len(set(result.elected)) == len(result.elected) <= asked.seats
+    assert len(result.elected) <= asked.seats
+    assert asked.counting_method.lists or len(set(result.elected)) == len(result.elected)
     if asked.kind == "ranking" and result.valid and asked.ties != "none":
         assert len(result.elected) == asked.seats
 
@@ -151,9 +155,9 @@ def test_every_profile_has_a_result_that_reads_back_what_it_writes(election: Ele
 @OFTEN
 @given(elections(), st.integers(2, 1_000_000))
 def test_a_weight_is_as_many_ballots(election: Election, weight: int) -> None:
-    """But for the quota of whole votes, which does not grow evenly, and for the lot."""
+    """But for rounded quotas and transfers, which do not grow evenly, and for the lot."""
     asked, _ = election
-    assume(asked.method != "scottish-stv")
+    assume(not asked.counting_method.transfers_surplus)
     once = count(asked, profile_of(election), b"")
     more = count(asked, profile_of(election, times=weight), b"")
     assume(not any(tie.by in TIES for tie in once.ties))
@@ -180,7 +184,7 @@ def test_renumbering_the_choices_renumbers_the_result(election: Election, order:
 
 
 @given(rankings())
-def test_who_beats_everybody_wins_by_schulze_and_who_has_most_by_irv(
+def test_schulze_elects_a_condorcet_winner_and_irv_a_majority_winner(
     papers: tuple[int, list[tuple[int, ...]]],
 ) -> None:
     choices, ballots = papers

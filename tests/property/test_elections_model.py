@@ -6,9 +6,10 @@ from hypothesis import event, settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, rule
 
+from quorate_common.data_format import LATEST_FORMAT
 from quorate_proto.internal import command_pb2 as pb
 from quorate_replication.state.clock import NEVER_US
-from quorate_replication.state.elections import BATCH_VERSION, Elections, FrozenElections
+from quorate_replication.state.machine import Elections, FrozenElections
 from quorate_replication.state.outcome import Outcome
 from quorate_replication.state.snapshot import digest, dump, load
 
@@ -50,7 +51,7 @@ class ElectionsAgainstModel(RuleBasedStateMachine):
     def propose(self, proposer: str, reading_us: int, *wishes: pb.Command) -> list[Outcome]:
         ready = [with_tokens(wish, self.model.key_version_of) for wish in wishes]
         batch = pb.Batch(
-            version=BATCH_VERSION, proposer=proposer, clock_us=reading_us, commands=ready
+            version=LATEST_FORMAT, proposer=proposer, clock_us=reading_us, commands=ready
         )
         outcomes = self.state.apply(batch)
         assert outcomes == self.model.apply(batch)
@@ -199,20 +200,27 @@ class ElectionsAgainstModel(RuleBasedStateMachine):
             (c.election, c.by, self.model.end_us(c)) for c in called
         ]
         for theirs, ours in zip(called, self.state.in_order(), strict=True):
-            assert ours.tally == self.model.counts(theirs)
+            assert ours.box.tally == self.model.counts(theirs)
             assert self.state.is_closed(ours) == self.model.is_over(theirs)
             assert ours.annulled_because == self.model.why_void(theirs)
         assert self.state.next_end_us() == self.model.next_end_us()
 
     @invariant()
+    def the_electorate_is_everybody_who_was_entitled_while_it_was_open(self) -> None:
+        for theirs, ours in zip(self.model.elections(), self.state.in_order(), strict=True):
+            if not ours.annulled_because:  # it has no turnout
+                size = self.state.electorates.size(ours)
+                assert size.voters == len(self.model.electorate(theirs))
+
+    @invariant()
     def every_accepted_ballot_is_counted_exactly_once(self) -> None:
         for election in self.state.in_order():
             if election.annulled_because:
-                assert not sum(election.tally)
+                assert not sum(election.box.tally)
                 assert not election.participation
                 continue
             voters = {voter for name, voter in self.counted if name == election.name}
-            assert sum(election.tally) == len(election.participation) == len(voters)
+            assert sum(election.box.tally) == len(election.participation) == len(voters)
             assert set(election.participation) == voters
         assert {name for name, _ in self.counted} <= self.state.elections.keys()
 
@@ -227,7 +235,9 @@ class ElectionsAgainstModel(RuleBasedStateMachine):
             if election.annulled_because:
                 continue
             if self.state.is_closed(election):
-                assert self.results.setdefault(which, list(election.tally)) == election.tally
+                assert (
+                    self.results.setdefault(which, list(election.box.tally)) == election.box.tally
+                )
             else:
                 assert which not in self.results
 

@@ -10,9 +10,9 @@ from starlette.routing import Route
 from starlette.testclient import TestClient
 
 from quorate_proto.signing.codes import make_code
-from quorate_web.serving.app import make_app
-from quorate_web.site.settings import Settings
-from support.council_stand_in import StandIn
+from quorate_web.app import make_app
+from quorate_web.settings import Settings
+from support.fake_voter_cluster import StandIn
 
 HERE = "http://localhost"
 SITE = make_app(Settings(cluster=Path("cluster.toml")), StandIn(("a", "b", "c"), "?").client)

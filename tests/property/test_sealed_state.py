@@ -6,29 +6,27 @@ And a node that goes on from snapshots, at any time, has the same state after ev
 from collections.abc import Callable, Mapping
 from random import Random
 
-from hypothesis import given, settings
+from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
 from quorate_proto.internal import command_pb2 as pb
-from quorate_proto.signing.canonical import to_json
-from quorate_proto.signing.roll import Act, Add, Change, Reissue, Strike
-from quorate_proto.signing.writing import digest, from_base64, to_base64
+from quorate_proto.signing.encoding import digest, from_base64, to_base64, to_json
+from quorate_proto.signing.roll import Act, Add, Change, Reissue, Remove
 from quorate_record.audit.audit import audit
-from quorate_record.files import archive
-from quorate_record.papers import messages
-from quorate_replication.state.elections import Elections
+from quorate_record.formats import archive, signed_messages
+from quorate_replication.state.machine import Elections
 from quorate_replication.state.outcome import Outcome
 from quorate_replication.state.snapshot import digest as digest_of
 from quorate_replication.state.snapshot import dump, load
 from support import second_reader
 from support.sealed import SealedElection
+from support.sealed.memory_cluster import ENDS
 from support.sealed.people import signing_key
-from support.sealed.town import ENDS
 from support.state_commands import HOUR
 
 
 class Twin:
-    """Another node, which is told the same, and begins anew from a snapshot now and then."""
+    """Another node, which is told the same, and begins again from a snapshot now and then."""
 
     def __init__(self, state: Elections, random: Random) -> None:
         self.state, self._random = load(dump(state)), random
@@ -83,7 +81,7 @@ def _roll(life: Life) -> pb.Command:
     number = random.randint(1, 9)
     login, ballot = digest(random.randbytes(8)), digest(random.randbytes(8))
     acts: list[Act] = [
-        Strike(number),
+        Remove(number),
         Change(number, "members", random.choice([1, 3])),
         Reissue(number, random.choice([2, 2, 3]), login, ballot),
         Add(random.randint(1, 99), "members", random.choice([1, 2, 3]), login, ballot, login),
@@ -97,7 +95,7 @@ def _lost(life: Life) -> pb.Command:
     town, layer, by = life.town, life.random.randint(1, 3), life.random.randint(1, 3)
     step = life.step
     act_id = life.random.randbytes(16)
-    message = messages.lost(town.definition.e, layer, by, from_base64(step), act_id)
+    message = signed_messages.lost(town.definition.e, layer, by, from_base64(step), act_id)
     signature = to_base64(town.trustees[by - 1].signing.sign(message))
     life.losses.append((layer, act_id))
     election = to_base64(town.definition.e)
@@ -108,14 +106,14 @@ def _lost(life: Life) -> pb.Command:
 def _here(life: Life) -> pb.Command:
     layer, lost = life.random.choice(life.losses or [(1, bytes(16))])
     e = life.town.definition.e
-    signature = life.town.trustees[layer - 1].signing.sign(messages.here(e, layer, lost))
+    signature = life.town.trustees[layer - 1].signing.sign(signed_messages.here(e, layer, lost))
     said = {"layer": layer, "lost": to_base64(lost), "signature": to_base64(signature)}
     return note(life, "here", said)
 
 
 def _seen(life: Life) -> pb.Command:
     step, e = life.step, life.town.definition.e
-    message = messages.seen(e, from_base64(step), life.town.now_us)
+    message = signed_messages.seen(e, from_base64(step), life.town.now_us)
     signature = to_base64(signing_key("auditor", 1).sign(message))
     said = {"auditor": 1, "signature": signature, "step": step, "time": life.town.now_us}
     return note(life, "seen", said)
@@ -179,10 +177,11 @@ def head_of(life: Life) -> dict[str, object]:
     return {"count": len(log.rows), "root": to_base64(log.root)}
 
 
-@given(dice=st.integers(0, 2**32))
+@given(rng=st.integers(0, 2**32))
+@example(rng=13746147)  # nothing to open, and a key is lost and found after the board
 @settings(max_examples=max(settings().max_examples // 5, 5), deadline=None)
-def test_what_the_state_lets_happen_no_audit_finds_wrong(dice: int) -> None:
-    life = Life(Random(dice))  # noqa: S311 - a test's
+def test_every_history_that_the_state_accepts_passes_both_audits(rng: int) -> None:
+    life = Life(Random(rng))  # noqa: S311 - a test's
     town = life.town
 
     def acts() -> None:

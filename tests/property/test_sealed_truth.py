@@ -1,6 +1,6 @@
 """Random sealed elections with trustees who cheat: audit, verify and complain say the truth.
 
-Whoever lost her ballot has evidence that names the one who took it, and nobody else has any.
+A voter whose ballot was dropped has evidence that names the culprit. Nobody else has any.
 """
 
 from collections.abc import Callable
@@ -10,11 +10,11 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from quorate_record.audit.audit import audit
-from quorate_record.evidence.judging import judge
-from quorate_record.files import archive
-from quorate_record.sealing.opening import Opened
+from quorate_record.crypto.onion import LayerOutput
+from quorate_record.evidence import verify_evidence
+from quorate_record.formats import archive
 from quorate_record.voters.ballot_file import BallotFile
-from quorate_record.voters.verifying import State, complaint, looks
+from quorate_record.voters.verify import CheckState, check_ballot, complaint
 from support import second_reader
 from support.sealed import SealedElection
 from support.sealed.people import public, seed
@@ -22,10 +22,10 @@ from support.sealed.people import public, seed
 NAMES: list[str] = ["ada", "bob", "cyd", "dan", "eve", "flo", "gil"]
 
 
-def cheat(random: Random, share: float) -> Callable[[Opened], Opened]:
+def cheat(random: Random, share: float) -> Callable[[LayerOutput], LayerOutput]:
     """Put rubbish in the place of some ballots: the numbers stay as they are."""
 
-    def replace(opened: Opened) -> Opened:
+    def replace(opened: LayerOutput) -> LayerOutput:
         entries = (
             random.randbytes(len(entry)) if random.random() < share else entry
             for entry in opened.entries
@@ -47,13 +47,13 @@ def ballot_file(election: SealedElection, name: str, vote: int) -> BallotFile:
     trustees=st.integers(1, 4),
     weights=st.lists(st.integers(1, 2), min_size=1, max_size=len(NAMES)),
     cheats=st.lists(st.sampled_from([0, 0, 0.3, 1]), min_size=4, max_size=4),
-    dice=st.integers(0, 2**32),
+    rng=st.integers(0, 2**32),
 )
 @settings(max_examples=max(settings().max_examples // 5, 5), deadline=None)
-def test_who_lost_her_ballot_can_show_who_took_it(
-    trustees: int, weights: list[int], cheats: list[float], dice: int
+def test_a_voter_can_prove_who_dropped_their_ballot(
+    trustees: int, weights: list[int], cheats: list[float], rng: int
 ) -> None:
-    random = Random(dice)  # noqa: S311 - a test's
+    random = Random(rng)  # noqa: S311 - a test's
     voters: dict[str, int] = dict(zip(NAMES, weights, strict=False))
     election = SealedElection(voters, trustees=trustees, min_cast=1)
     election.begin()
@@ -88,9 +88,9 @@ def test_who_lost_her_ballot_can_show_who_took_it(
     assert report.parties == []
     for name, vote in votes.items():
         file = ballot_file(election, name, vote)
-        found = list(looks(file, election.numbers[name], book))
+        found = list(check_ballot(file, election.numbers[name], book))
         complained = complaint(file, book)
-        assert any(look.state is State.MISSING for look in found) is bool(lost[name])
+        assert any(look.state is CheckState.MISSING for look in found) is bool(lost[name])
         assert (complained is not None) is bool(lost[name])
         if complained is not None:
-            assert judge(complained.evidence, book).parties == (f"trustee t{lost[name]}",)
+            assert verify_evidence(complained.evidence, book).parties == (f"trustee t{lost[name]}",)

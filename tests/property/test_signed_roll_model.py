@@ -7,7 +7,7 @@ from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, invariant, precondition, rule
 
 from quorate_proto.internal import command_pb2 as pb
-from quorate_proto.signing.roll import Act, Add, Change, Reissue, Strike
+from quorate_proto.signing.roll import Act, Add, Change, Reissue, Remove
 from quorate_replication.state.outcome import Outcome
 from quorate_replication.state.snapshot import digest
 from support.registrar import Registrar, enter_signer, public, replace_keys
@@ -41,7 +41,7 @@ def changes(draw: st.DrawFn) -> tuple[Act, str]:
         Add(number, group, weight, login, ballot, bytes(32)),
         Change(number, group, weight),
         Reissue(number, draw(st.integers(1, 4)), login, ballot),
-        Strike(number),
+        Remove(number),
     ]
     return draw(st.sampled_from(acts)), name
 
@@ -61,7 +61,7 @@ class SignedRollAgainstModel(RuleBasedStateMachine):
 
     def stands(self, number: int) -> bool:
         history = self.of(number)
-        return bool(history) and not isinstance(history[-1].act, Strike)
+        return bool(history) and not isinstance(history[-1].act, Remove)
 
     def names(self) -> dict[str, int]:
         return {d.name: d.act.number for d in self.done if self.stands(d.act.number)}

@@ -5,8 +5,8 @@ from hypothesis import settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, rule
 
-from quorate_replication.state.parts import sorted_map
-from quorate_replication.state.parts.sorted_map import SortedMap, SortedView
+from quorate_replication.state import collections
+from quorate_replication.state.collections import SortedMap, SortedView
 
 keys = st.text(alphabet="ab\x00\u00e9\U0001f5f3", max_size=4)
 """Few enough to meet again, and code points of 1, 2 and 4 bytes."""
@@ -27,7 +27,7 @@ class SortedMapAgainstDict(RuleBasedStateMachine):
     @initialize(chunk_keys=st.integers(2, 5))
     def begin(self, chunk_keys: int) -> None:
         """Small chunks split often."""
-        self.patch.setattr(sorted_map, "CHUNK_KEYS", chunk_keys)
+        self.patch.setattr(collections, "CHUNK_KEYS", chunk_keys)
 
     def teardown(self) -> None:
         self.patch.undo()

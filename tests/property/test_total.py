@@ -4,14 +4,16 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from hypothesis.strategies import DrawFn
 
+from quorate_common.data_format import LATEST_FORMAT
 from quorate_proto.internal import command_pb2 as pb
-from quorate_proto.signing.canonical import to_json
-from quorate_proto.signing.roll import Change, Reissue, Strike
-from quorate_replication.state.elections import BATCH_VERSION, Elections, decode_batch
-from quorate_replication.state.limits import is_name
+from quorate_proto.signing.encoding import to_json
+from quorate_proto.signing.roll import Change, Reissue, Remove
+from quorate_replication.state.ballot_box.contest import ContestBox
+from quorate_replication.state.limits import SnapshotError, is_name
+from quorate_replication.state.machine import Elections, decode_batch
 from quorate_replication.state.outcome import Outcome
-from quorate_replication.state.snapshot import SnapshotError, digest, dump, load
-from support.acts import act, announce, define, draft, written
+from quorate_replication.state.snapshot import digest, dump, load
+from support.actions import act, announce, define, draft, written
 from support.registrar import Registrar, Written, add, enter_signer, keys, replace_keys
 
 from .strategies import (
@@ -44,11 +46,11 @@ def inhabited() -> Elections:
         request_id=b"2", bearer=ann, name=ELECTIONS[1], groups=GROUPS, choices=CHOICES, end_us=0
     )
     wishes = [pb.Command(cast_ballot=ballot), pb.Command(create_election=past)]
-    batch = pb.Batch(version=BATCH_VERSION, proposer=MEMBERS[1], clock_us=NOON, commands=wishes)
+    batch = pb.Batch(version=LATEST_FORMAT, proposer=MEMBERS[1], clock_us=NOON, commands=wishes)
     assert set(state.apply(batch)) == {Outcome.ACCEPTED}
     first = Registrar().batch(add("signed", 1), names=["signed"])
     wishes = [enter_signer(), first, replace_keys("signed", 1, 2), draft(BOARD), announce(BOARD)]
-    batch = pb.Batch(version=BATCH_VERSION, proposer=MEMBERS[1], clock_us=NOON, commands=wishes)
+    batch = pb.Batch(version=LATEST_FORMAT, proposer=MEMBERS[1], clock_us=NOON, commands=wishes)
     assert set(state.apply(batch)) == {Outcome.ACCEPTED}
     return state
 
@@ -67,11 +69,11 @@ def check_totality(entry: bytes) -> None:
     assert digest(loaded) == digest(state)
     assert loaded.next_end_us() == state.next_end_us()
     for election in state.page("", 100).records:
-        if election.contest is None:
-            assert sum(election.tally) == len(election.participation)
+        if not isinstance(election.box, ContestBox):
+            assert sum(election.box.tally) == len(election.participation)
         else:
-            for profile in election.contest.profiles:
-                assert sum(profile.values()) == election.contest.weight
+            for profile in election.box.profiles:
+                assert sum(profile.values()) == election.box.weight
         state.is_closed(election)
     state.roll.page("", 100)
 
@@ -199,7 +201,7 @@ def valid_entries(draw: DrawFn) -> bytes:
     wishes = draw(st.lists(st.one_of(commands, memberships), max_size=4))
     ready = [with_tokens(wish, lambda _: 1) for wish in wishes]
     batch = pb.Batch(
-        version=BATCH_VERSION,
+        version=LATEST_FORMAT,
         proposer=draw(st.sampled_from(MEMBERS)),
         clock_us=NOON + draw(st.integers(-5, 5)),
         commands=ready,
@@ -222,7 +224,7 @@ ACTS = [
     add("ann", 2).write(),
     Change(1, "staff", 5).write(),
     Reissue(1, 3, *keys("ann")).write(),
-    Strike(1).write(),
+    Remove(1).write(),
 ]
 
 # ------------------------------------------------------------------ what must not happen
@@ -257,7 +259,7 @@ def test_nothing_that_a_registrar_signs_makes_it_raise(
     first.batch(add("signed", 1))
     first.taken()
     batch = first.batch(*acts, names=names)
-    check_totality(pb.Batch(version=BATCH_VERSION, commands=[batch]).SerializeToString())
+    check_totality(pb.Batch(version=LATEST_FORMAT, commands=[batch]).SerializeToString())
 
 
 @given(entries=st.lists(extreme_batches.map(pb.Batch.SerializeToString), max_size=4).map(b"".join))

@@ -10,13 +10,15 @@ import pytest
 from hypothesis import given, note, settings
 from hypothesis import strategies as st
 
+from quorate_common.data_format import LATEST_FORMAT, DataFormat
 from quorate_proto.internal import command_pb2 as pb
-from quorate_replication.roster import UNTOLD
-from quorate_replication.state.elections import BATCH_VERSION, Elections, decode_batch
+from quorate_replication.state.machine import Elections, decode_batch
 from quorate_replication.state.snapshot import digest, dump
 from support.former_program import FormerProgram, why_not
 
 from .strategies import MEMBERS, NOON, beginning, commands, drifts, memberships, with_tokens
+
+pytestmark = pytest.mark.long
 
 TWIN = Path(__file__).with_name("twin.py")
 
@@ -74,7 +76,7 @@ def live_elsewhere(
 
 @settings(max_examples=max(1, settings().max_examples // 2))
 @given(
-    log=st.lists(batches_up_to(BATCH_VERSION), min_size=1, max_size=20),
+    log=st.lists(batches_up_to(LATEST_FORMAT), min_size=1, max_size=20),
     repeated=st.lists(st.integers(0, 20), max_size=10),
     restarts=st.sets(st.integers(1, 30), max_size=2),
     hash_seed=st.integers(1, 2**32 - 3),
@@ -104,13 +106,13 @@ def former(tmp_path_factory: pytest.TempPathFactory) -> FormerProgram:
 
 
 @settings(max_examples=max(1, settings().max_examples // 5))
-@given(log=st.lists(batches_up_to(UNTOLD), min_size=10, max_size=40))
+@given(log=st.lists(batches_up_to(DataFormat.QUOTAS), min_size=10, max_size=40))
 def test_an_old_log_makes_the_state_that_it_made_in_the_program_that_wrote_it(
     former: FormerProgram, log: list[pb.Batch]
 ) -> None:
     """Nodes of both versions are members of one cluster while it is updated."""
     first = beginning(members=3)
-    first.version = UNTOLD
+    first.version = DataFormat.QUOTAS
     entries, here, last_snapshot = live_here([first, *log])
     there, snapshot = live_elsewhere("", entries, 1, program=former.prefix)
     assert there == here

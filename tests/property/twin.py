@@ -6,17 +6,22 @@ outcomes, then a line with the snapshot at the end.
 """
 
 import sys
+from importlib import import_module
 
-from quorate_replication.state.elections import Elections, decode_batch
 from quorate_replication.state.snapshot import digest, dump, load
+
+try:
+    machine = import_module("quorate_replication.state.machine")
+except ModuleNotFoundError:  # this script also runs with older versions of the package
+    machine = import_module("quorate_replication.state.elections")
 
 
 def live(snapshot: bytes, entries: list[bytes]) -> list[str]:
     """Return the lines that this life writes."""
-    state = load([snapshot]) if snapshot else Elections()
+    state = load([snapshot]) if snapshot else machine.Elections()
     lines: list[str] = []
     for entry in entries:
-        batch = decode_batch(entry)
+        batch = machine.decode_batch(entry)
         outcomes = [] if batch is None else state.apply(batch)
         lines.append(" ".join([digest(state).hex(), *(outcome.name for outcome in outcomes)]))
     return [*lines, b"".join(dump(state)).hex()]

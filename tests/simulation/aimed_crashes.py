@@ -23,21 +23,21 @@ class AimedCrashes:
 
     def __init__(self, injector: Injector, network: NetworkFaults, restarts: Restarts) -> None:
         self._injector, self._network, self._restarts = injector, network, restarts
-        self._cluster, self._dice = injector.cluster, injector.dice
+        self._cluster, self._rng = injector.cluster, injector.rng
 
     def lose_a_copy(self) -> None:
         """A bare majority goes on; one of it crashes as it writes, and then the others of it.
 
         Then those who lag may lead, with the one that crashed. What it had promised must be there.
         """
-        cluster, dice, leader = self._cluster, self._dice, self._cluster.leader
+        cluster, rng, leader = self._cluster, self._rng, self._cluster.leader
         if leader is None or leader.process is None:
             return
         followers = [node for node in cluster.nodes if node is not leader]
-        dice.shuffle(followers)
+        rng.shuffle(followers)
         needed = followers[: cluster.majority - 1]
         lagging = followers[cluster.majority - 1 :]
-        victim = dice.choice((*needed, leader))
+        victim = rng.choice((*needed, leader))
         if victim.process is None:
             return
         rest = [node for node in (leader, *needed) if node is not victim]
@@ -49,7 +49,7 @@ class AimedCrashes:
             self._restarts.crash_for(rest, 4.0)
 
         faults = victim.process.disk.faults
-        faults.crash_in, faults.crash_as = dice.randint(2, 20), Ending.POWER_CUT
+        faults.crash_in, faults.crash_as = rng.randint(2, 20), Ending.POWER_CUT
         faults.crash_with = lambda: self._injector.later((0.005, 0.1), go_on)
         self._restarts.soon_back.add(victim.name)
         self._injector.note(
@@ -58,8 +58,8 @@ class AimedCrashes:
 
     def lose_a_vote(self) -> None:
         """One crashes as it writes its vote; whom it voted for is cut off, and others may stand."""
-        cluster, dice = self._cluster, self._dice
-        victim = dice.choice(cluster.nodes)
+        cluster, rng = self._cluster, self._rng
+        victim = rng.choice(cluster.nodes)
         if victim.process is None:
             return
 

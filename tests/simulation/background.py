@@ -7,7 +7,7 @@ from functools import partial
 from typing import Any, TypeVar
 
 from quorate_replication.errors import DiskFailure, FailStop
-from quorate_replication.runtime.background import Job
+from quorate_replication.runtime import Job
 from simulation.life import Crash, Ending, Life
 from simulation.loop import VirtualLoop
 
@@ -20,7 +20,7 @@ class SimBackground:
     Args:
         loop: virtual time.
         life: the process.
-        dice: how long a step takes.
+        rng: how long a step takes.
         finished: makes the call with a job's result, guarded.
         failed: told of a job that raised.
     """
@@ -29,7 +29,7 @@ class SimBackground:
         self,
         loop: VirtualLoop,
         life: Life,
-        dice: random.Random,
+        rng: random.Random,
         *,
         finished: Callable[[Callable[[], object]], None],
         failed: Callable[[FailStop], None],
@@ -38,7 +38,7 @@ class SimBackground:
         """Crash before so many steps from now."""
         self.crash_as = Ending.KILLED
         self.steps_s = (0.0, 0.02)
-        self._loop, self._life, self._dice = loop, life, dice
+        self._loop, self._life, self._rng = loop, life, rng
         self._finished, self._failed = finished, failed
         self._jobs: deque[tuple[Job[Any], Callable[[Any], None]]] = deque()
 
@@ -54,7 +54,7 @@ class SimBackground:
             self._later()
 
     def _later(self) -> None:
-        delay = self._dice.uniform(*self.steps_s)
+        delay = self._rng.uniform(*self.steps_s)
         self._loop.call_later(delay, self._step, context=self._life.context)
 
     def _step(self) -> None:
@@ -71,11 +71,11 @@ class SimBackground:
             if self._jobs:
                 self._later()
             self._finished(partial(done, end.value))
-        except OSError as flaw:
-            self._failed(DiskFailure(str(flaw)))
-        except FailStop as flaw:
-            self._failed(flaw)
-        except Exception as flaw:  # noqa: BLE001 - as in production
-            self._failed(FailStop(f"a background job raised {flaw!r}"))
+        except OSError as error:
+            self._failed(DiskFailure(str(error)))
+        except FailStop as error:
+            self._failed(error)
+        except Exception as error:  # noqa: BLE001 - as in production
+            self._failed(FailStop(f"a background job raised {error!r}"))
         else:
             self._later()

@@ -21,8 +21,9 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 
 from quorate_proto.internal import command_pb2 as pb
-from quorate_replication.roster import Roster
-from quorate_replication.state.elections import Elections, decode_batch
+from quorate_replication.membership import ClusterConfig
+from quorate_replication.state.ballot_box.contest import ContestBox
+from quorate_replication.state.machine import Elections, decode_batch
 from quorate_replication.state.outcome import Outcome
 from quorate_replication.state.snapshot import digest
 from simulation import facts
@@ -33,18 +34,18 @@ from simulation.history import Call, Fact, Fate, History, Read
 class Applied:
     """The one log, as nodes apply it; contradictions are noted as they come."""
 
-    entries: dict[int, tuple[int, bytes | Roster]] = field(
-        default_factory=dict[int, tuple[int, bytes | Roster]]
+    entries: dict[int, tuple[int, bytes | ClusterConfig]] = field(
+        default_factory=dict[int, tuple[int, bytes | ClusterConfig]]
     )
     """index: term and entry."""
-    flaws: list[str] = field(default_factory=list[str])
+    violations: list[str] = field(default_factory=list[str])
     leaders: dict[int, str] = field(default_factory=dict[int, str])
 
-    def apply(self, node: str, index: int, term: int, entry: bytes | Roster) -> None:
+    def apply(self, node: str, index: int, term: int, entry: bytes | ClusterConfig) -> None:
         """Note that a node applies an entry."""
         known = self.entries.setdefault(index, (term, entry))
         if known != (term, entry):
-            self.flaws.append(
+            self.violations.append(
                 f"{node} applied another entry at {index}: term {term} after term {known[0]}"
             )
 
@@ -52,7 +53,7 @@ class Applied:
         """Note that a node leads in a term."""
         known = self.leaders.setdefault(term, node)
         if known != node:
-            self.flaws.append(f"{node} leads in term {term}, and so does {known}")
+            self.violations.append(f"{node} leads in term {term}, and so does {known}")
 
 
 @dataclass(slots=True)
@@ -69,14 +70,14 @@ def check(history: History, applied: Applied, finals: list[Final]) -> list[str]:
     """Return everything that is wrong."""
     replay = _Replay(applied)
     return [
-        *applied.flaws,
+        *applied.violations,
         *history.expectations,
         *_unconverged(finals),
         *_leaps(applied),
         *_lost(history, finals),
         *_doubled(finals),
         *_replayed_otherwise(replay, finals),
-        *_told_wrongly(history, replay),
+        *_wrong_responses(history, replay),
         *_rejected_and_done(history, finals),
         *_stale_reads(history),
         *_reopened(history.reads, finals),
@@ -99,14 +100,14 @@ def _unconverged(finals: list[Final]) -> Iterator[str]:
 
 
 def _leaps(applied: Applied) -> Iterator[str]:
-    """Each roster may follow the one before."""
-    former: Roster | None = None
+    """Each config may follow the one before."""
+    former: ClusterConfig | None = None
     for index in sorted(applied.entries):
-        roster = applied.entries[index][1]
-        if isinstance(roster, Roster):
-            if former is not None and not roster.may_follow(former):
+        config = applied.entries[index][1]
+        if isinstance(config, ClusterConfig):
+            if former is not None and not config.can_follow(former):
                 yield f"the members at {index} may not follow those before: {former.voters}"
-            former = roster
+            former = config
 
 
 def _lost(history: History, finals: list[Final]) -> Iterator[str]:
@@ -114,7 +115,7 @@ def _lost(history: History, finals: list[Final]) -> Iterator[str]:
         if final.state is None:
             continue
         there = facts.of_all(final.state)
-        for call in history.told():
+        for call in history.acknowledged():
             if facts.lacking({call.fact}, there):
                 yield f"lost on {final.node}: {_words(call.fact)}, acknowledged by {call.node}"
         for read in history.reads:
@@ -129,7 +130,9 @@ def _doubled(finals: list[Final]) -> Iterator[str]:
             continue
         for election in final.state.in_order():
             votes, voters = sum(facts.counts_of(election)), len(election.participation)
-            questions = 1 if election.contest is None else len(election.contest.profiles)
+            questions = (
+                1 if not isinstance(election.box, ContestBox) else len(election.box.profiles)
+            )
             if votes != voters * questions:
                 yield f"{election.name} on {final.node}: {votes} votes of {voters} voters"
 
@@ -142,8 +145,8 @@ class _Replay:
         self.answers: defaultdict[bytes, list[Outcome]] = defaultdict(list)
         for index in sorted(applied.entries):
             entry = applied.entries[index][1]
-            if isinstance(entry, Roster):
-                self.state.take_roster(entry)
+            if isinstance(entry, ClusterConfig):
+                self.state.set_cluster_config(entry)
                 continue
             batch = decode_batch(entry)
             if batch is None:
@@ -152,7 +155,7 @@ class _Replay:
                 self.answers[_id_of(command)].append(outcome)
 
 
-def _id_of(command: pb.Command) -> bytes:
+def _id_of(command: pb.Command) -> bytes:  # noqa: C901, PLR0911 - one for each kind
     """Return by what a client knows its request again: of signed ones it is the signature."""
     match command.WhichOneof("kind"):
         case None:
@@ -163,6 +166,12 @@ def _id_of(command: pb.Command) -> bytes:
             return command.record_result.digest
         case "put_roll_batch":
             return command.put_roll_batch.signature
+        case "put_voter_details":
+            return command.put_voter_details.voters[0].code_lookup
+        case "put_relay":
+            return command.put_relay.election_id
+        case "put_relay_file":
+            return command.put_relay_file.content
         case "replace_keys":
             return command.replace_keys.signatures[0]
         case "cast_sealed":
@@ -182,7 +191,7 @@ def _replayed_otherwise(replay: _Replay, finals: list[Final]) -> Iterator[str]:
             yield f"{final.node} has another state than its log makes"
 
 
-def _told_wrongly(history: History, replay: _Replay) -> Iterator[str]:
+def _wrong_responses(history: History, replay: _Replay) -> Iterator[str]:
     calls: defaultdict[bytes, list[Call]] = defaultdict(list)
     for call in history.calls:
         calls[call.request_id].append(call)
@@ -203,18 +212,18 @@ def _rejected_and_done(history: History, finals: list[Final]) -> Iterator[str]:
         attempts[call.request_id].append(call)
     done = frozenset[Fact]().union(*(facts.of_all(f.state) for f in finals if f.state is not None))
     for calls in attempts.values():
-        told_no = [call for call in calls if call.outcome is not None and not call.accepted]
-        settled = all(call in told_no or call.fate is Fate.DEFINITE for call in calls)
-        if told_no and settled and calls[0].fact in done and calls[0].fact.request_id:
-            yield f"told {told_no[0].outcome}, and done: {_words(calls[0].fact)}"
+        rejected = [call for call in calls if call.outcome is not None and not call.accepted]
+        settled = all(call in rejected or call.fate is Fate.DEFINITE for call in calls)
+        if rejected and settled and calls[0].fact in done and calls[0].fact.request_id:
+            yield f"told {rejected[0].outcome}, and done: {_words(calls[0].fact)}"
 
 
 def _stale_reads(history: History) -> Iterator[str]:
-    reads, told = defaultdict[str, list[Read]](list), defaultdict[str, list[_Told]](list)
+    reads, told = defaultdict[str, list[Read]](list), defaultdict[str, list[_Response]](list)
     for read in history.reads:
         reads[read.scope].append(read)
         told[read.scope].append((read.end, read.facts, f"read from {read.node}"))
-    for call in history.told():
+    for call in history.acknowledged():
         seen = frozenset({call.fact})
         told[call.fact.scope].append((call.end, seen, f"acknowledged by {call.node}"))
     for scope, those in reads.items():
@@ -222,19 +231,19 @@ def _stale_reads(history: History) -> Iterator[str]:
         yield from _unasked(history.calls, those)
 
 
-_Told = tuple[int, frozenset[Fact], str]
+_Response = tuple[int, frozenset[Fact], str]
 """When somebody was told, what, and how."""
 
 
-def _lacking(reads: list[Read], told: list[_Told]) -> Iterator[str]:
+def _lacking(reads: list[Read], told: list[_Response]) -> Iterator[str]:
     """Whatever was told before a read began must be in it."""
-    known, place = set[Fact](), 0
+    known, position = set[Fact](), 0
     for read in sorted(reads, key=lambda read: read.start):
-        while place < len(told) and told[place][0] < read.start:
-            known |= told[place][1]
-            place += 1
+        while position < len(told) and told[position][0] < read.start:
+            known |= told[position][1]
+            position += 1
         for fact in sorted(facts.lacking(known, read.facts)):
-            how = next(how for _, facts_told, how in told if fact in facts_told)
+            how = next(how for _, facts_reported, how in told if fact in facts_reported)
             yield f"stale read from {read.node}: it lacks {_words(fact)}, {how} before"
 
 

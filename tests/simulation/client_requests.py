@@ -11,7 +11,7 @@ from typing import TypeVar
 
 from quorate_proto.internal import command_pb2 as pb
 from quorate_replication.errors import NotCommitted, OutcomeUnknown
-from quorate_replication.state.elections import Elections
+from quorate_replication.state.machine import Elections
 from quorate_replication.state.outcome import Outcome
 from simulation import facts
 from simulation.history import Fact, Fate, History
@@ -28,13 +28,13 @@ class Requests:
         loop: virtual time.
         servers: the nodes.
         history: what is asked and told.
-        dice: every decision.
+        rng: every decision.
     """
 
     def __init__(
-        self, loop: VirtualLoop, servers: Sequence[Server], history: History, dice: random.Random
+        self, loop: VirtualLoop, servers: Sequence[Server], history: History, rng: random.Random
     ) -> None:
-        self._loop, self._servers, self._history, self._dice = loop, servers, history, dice
+        self._loop, self._servers, self._history, self._rng = loop, servers, history, rng
         self._count = 0
         self.until = 0.0
         """When clients ask nothing new any more."""
@@ -49,7 +49,7 @@ class Requests:
             outcome = await self.attempt(command, request_id, fact)
             if outcome is not None:
                 return outcome
-            await asyncio.sleep(self._dice.uniform(0.01, 0.3))
+            await asyncio.sleep(self._rng.uniform(0.01, 0.3))
         return None
 
     async def attempt(
@@ -59,8 +59,8 @@ class Requests:
         server = server or self.any_server()
         if server.serving is None:
             return None
-        timeout_s = self._dice.choice((0.3, 1.0, 3.0))
-        patience_s = timeout_s * self._dice.choice((0.5, 1.5))
+        timeout_s = self._rng.choice((0.3, 1.0, 3.0))
+        patience_s = timeout_s * self._rng.choice((0.5, 1.5))
         history = self._history
         call = history.begin(server.name, request_id, fact)
         try:
@@ -85,7 +85,7 @@ class Requests:
                 self._loop,
                 server,
                 lambda replica: replica.read_latest(lambda state: facts.look(state, scopes), 2.0),
-                self._dice.choice((0.5, 3.0)),
+                self._rng.choice((0.5, 3.0)),
             )
         except (NotCommitted, OutcomeUnknown, Lost):
             return False
@@ -118,7 +118,7 @@ class Requests:
     def any_server(self) -> Server:
         """Choose a node; rather one that answers."""
         up = [server for server in self._servers if server.serving is not None]
-        return self._dice.choice(up or self._servers)
+        return self._rng.choice(up or self._servers)
 
     def serial(self) -> int:
         """Return a number that nobody else was given."""

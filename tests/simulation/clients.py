@@ -35,13 +35,13 @@ class Clients:
         loop: virtual time.
         requests: how they ask.
         history: who was told what can't be.
-        dice: every decision.
+        rng: every decision.
     """
 
     def __init__(
-        self, loop: VirtualLoop, requests: Requests, history: History, dice: random.Random
+        self, loop: VirtualLoop, requests: Requests, history: History, rng: random.Random
     ) -> None:
-        self._loop, self._requests, self._history, self._dice = loop, requests, history, dice
+        self._loop, self._requests, self._history, self._rng = loop, requests, history, rng
         self._elections: list[_Known] = []
 
     @property
@@ -51,67 +51,67 @@ class Clients:
 
     async def officer(self, creator: str) -> None:
         """Create elections, extend some, withdraw some."""
-        dice = self._dice
+        rng = self._rng
         await self._register(creator)
         while not self._requests.over:
             name = f"e{self._requests.serial():03d}"
-            end_us = self._requests.now_us() + int(dice.uniform(3, 15) * 1e6)
+            end_us = self._requests.now_us() + int(rng.uniform(3, 15) * 1e6)
             creation_id = self._requests.fresh_id()
             if not await self._create(creator, name, end_us, creation_id):
                 continue
             self._elections.append(_Known(name, end_us))
-            await asyncio.sleep(dice.uniform(0.5, 3.0))
-            if dice.random() < 0.4:
-                await self._extend(creator, name, end_us + int(dice.uniform(1, 5) * 1e6))
-            if dice.random() < 0.2:
+            await asyncio.sleep(rng.uniform(0.5, 3.0))
+            if rng.random() < 0.4:
+                await self._extend(creator, name, end_us + int(rng.uniform(1, 5) * 1e6))
+            if rng.random() < 0.2:
                 await self._withdraw(name)
                 await self._create(creator, name, end_us, creation_id)  # under way all the time
 
     async def voters(self, number: int) -> None:
         """Register a few voters, then cast their ballots."""
-        dice = self._dice
+        rng = self._rng
         names = [f"v{number}-{serial}" for serial in range(VOTERS_PER_CLIENT)]
         for name in names:
             await self._register(name)
         done = set[tuple[str, str]]()
         while not self._requests.over:
-            await asyncio.sleep(dice.expovariate(3.0))
+            await asyncio.sleep(rng.expovariate(3.0))
             recent = [e for e in self._elections[-6:] if e.end_us > self._requests.now_us()]
             todo = [(e, n) for e in recent for n in names if (e.name, n) not in done]
             if not todo:
                 continue
-            election, voter = dice.choice(todo)
+            election, voter = rng.choice(todo)
             done.add((election.name, voter))
             await self._cast(election, voter)
 
-    def tell(self, name: str, end_us: int) -> None:
+    def notify(self, name: str, end_us: int) -> None:
         """Let voters know of an election of several questions."""
         self._elections.append(_Known(name, end_us, commands.vote))
 
     async def _cast(self, election: _Known, voter: str) -> None:
         """Cast a ballot; sometimes twice at once, as one request or as two."""
-        dice = self._dice
+        rng = self._rng
         request_id = self._requests.fresh_id()
-        choice = dice.choice(commands.CHOICES)
+        choice = rng.choice(commands.CHOICES)
         first = self._requests.insist(
             election.cast(election.name, voter, choice, request_id),
             request_id,
             facts.ballot(election.name, voter, request_id),
-            tries=dice.randint(1, 6),
+            tries=rng.randint(1, 6),
         )
-        how = dice.random()
+        how = rng.random()
         if how < 0.6:
             await first
             return
         if how < 0.8:
             other_id, other_choice = request_id, choice
         else:
-            other_id, other_choice = self._requests.fresh_id(), dice.choice(commands.CHOICES)
+            other_id, other_choice = self._requests.fresh_id(), rng.choice(commands.CHOICES)
         second = self._requests.insist(
             election.cast(election.name, voter, other_choice, other_id),
             other_id,
             facts.ballot(election.name, voter, other_id),
-            tries=dice.randint(1, 4),
+            tries=rng.randint(1, 4),
         )
         tasks = [self._loop.create_task(first), self._loop.create_task(second)]
         for task in tasks:
@@ -129,43 +129,43 @@ class Clients:
             if outcome is None:
                 return
             if outcome is not expected:
-                told = f"{name}'s registration {version} was told {outcome.name}"
-                self._history.expectations.append(f"{told} instead of {expected.name}")
-            await asyncio.sleep(self._dice.expovariate(1.5))
+                reported = f"{name}'s registration {version} was told {outcome.name}"
+                self._history.expectations.append(f"{reported} instead of {expected.name}")
+            await asyncio.sleep(self._rng.expovariate(1.5))
 
     async def early_bird(self, number: int) -> None:
         """Cast before, while, and after the voter is registered: rejected, then not.
 
         Who was told no casts again under a new id; the old request must never count.
         """
-        dice = self._dice
+        rng = self._rng
         while not self._requests.over:
-            await asyncio.sleep(dice.expovariate(0.7))
+            await asyncio.sleep(rng.expovariate(0.7))
             if not self._elections:
                 continue
             election, voter = self._elections[-1], f"early-{number}-{self._requests.serial()}"
             registering = self._loop.create_task(self._register_later(voter))
             outcome = Outcome.INVALID_TOKEN
             while outcome is Outcome.INVALID_TOKEN and not self._requests.over:
-                await asyncio.sleep(dice.uniform(0.0, 0.5))
+                await asyncio.sleep(rng.uniform(0.0, 0.5))
                 request_id = self._requests.fresh_id()
-                choice = dice.choice(commands.CHOICES)
+                choice = rng.choice(commands.CHOICES)
                 command = election.cast(election.name, voter, choice, request_id)
                 fact = facts.ballot(election.name, voter, request_id)
-                told = await self._requests.insist(command, request_id, fact, dice.randint(1, 3))
-                outcome = Outcome.INVALID_TOKEN if told is None else told
+                reported = await self._requests.insist(command, request_id, fact, rng.randint(1, 3))
+                outcome = Outcome.INVALID_TOKEN if reported is None else reported
             await registering
 
     async def _register_later(self, name: str) -> None:
-        await asyncio.sleep(self._dice.uniform(0.0, 1.0))
+        await asyncio.sleep(self._rng.uniform(0.0, 1.0))
         await self._register(name)
 
     async def reader(self) -> None:
         """Read some elections, or the roll, over and over."""
         while not self._requests.over:
-            await asyncio.sleep(self._dice.expovariate(6.0))
+            await asyncio.sleep(self._rng.expovariate(6.0))
             server = self._requests.any_server()
-            scopes = self.scopes[-5:] if self._dice.random() < 0.9 else [facts.ROLL]
+            scopes = self.scopes[-5:] if self._rng.random() < 0.9 else [facts.ROLL]
             await self._requests.read(server, scopes)
 
     async def _register(self, name: str) -> None:

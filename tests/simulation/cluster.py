@@ -5,21 +5,21 @@ from collections import Counter
 from collections.abc import Callable, Sequence
 from typing import overload
 
+from quorate_common.data_format import LATEST_FORMAT
 from quorate_replication import EngineStatus
 from quorate_replication.errors import (
     DiskFailure,
     EngineStartError,
-    NotWelcome,
+    RejectedByCluster,
     Removed,
     RemovedError,
 )
-from quorate_replication.roster import FORMAT
 from simulation.checker import Applied, Final
-from simulation.dice import split
 from simulation.life import Ending, Life
 from simulation.loop import VirtualLoop
 from simulation.node import SimNode
 from simulation.process import World
+from simulation.rng import split
 from simulation.trace import Trace
 from simulation.wires import Wires
 
@@ -40,11 +40,11 @@ class Nodes(Sequence[SimNode]):
         return len(self._now())
 
     @overload
-    def __getitem__(self, place: int) -> SimNode: ...
+    def __getitem__(self, index: int) -> SimNode: ...
     @overload
-    def __getitem__(self, place: slice) -> list[SimNode]: ...
-    def __getitem__(self, place: int | slice) -> SimNode | list[SimNode]:
-        return self._now()[place]
+    def __getitem__(self, index: slice) -> list[SimNode]: ...
+    def __getitem__(self, index: int | slice) -> SimNode | list[SimNode]:
+        return self._now()[index]
 
 
 class Cluster:
@@ -52,11 +52,11 @@ class Cluster:
 
     Args:
         size: how many nodes.
-        dice: for everything that is left to chance.
+        rng: for everything that is left to chance.
         keep_all: keep the whole trace.
     """
 
-    def __init__(self, size: int, dice: random.Random, *, keep_all: bool = False) -> None:
+    def __init__(self, size: int, rng: random.Random, *, keep_all: bool = False) -> None:
         self.loop = VirtualLoop()
         self.trace = Trace(lambda: self.loop.now, keep_all=keep_all)
         self.applied = Applied()
@@ -64,22 +64,22 @@ class Cluster:
         self.incidents: list[str] = []
         self.changing = False
         """Whether an operator is changing the members."""
-        self.restart: Callable[[SimNode, Exception | None], None] = lambda _node, _flaw: None
-        self.wires = Wires(self.loop, split(dice), self.trace)
+        self.restart: Callable[[SimNode, Exception | None], None] = lambda _node, _error: None
+        self.wires = Wires(self.loop, split(rng), self.trace)
         world = World(
             loop=self.loop,
             wires=self.wires,
             trace=self.trace,
             applied=self.applied,
             names=tuple(f"n{number}" for number in range(1, size + 1)),
-            format=dice.choice((None, FORMAT)),
-            old_programs=dice.random() < 0.5,
-            snapshot_entries=dice.choice((20, 40, 80)),
-            segment_bytes=dice.choice((1500, 4000, 20_000)),
+            format=rng.choice((None, LATEST_FORMAT)),
+            old_programs=rng.random() < 0.5,
+            snapshot_entries=rng.choice((20, 40, 80)),
+            segment_bytes=rng.choice((1500, 4000, 20_000)),
         )
         spare = (f"n{size + number}" for number in range(1, SPARE + 1))
         self.machines = [
-            SimNode(world, name, split(dice), self._ended) for name in (*world.names, *spare)
+            SimNode(world, name, split(rng), self._ended) for name in (*world.names, *spare)
         ]
         self.nodes = Nodes(self.machines)
         self._by_name = {node.name: node for node in self.machines}
@@ -104,8 +104,8 @@ class Cluster:
         """Whether all nodes are healthy and equally far, with the newest format switched on."""
         statuses = [node.status for node in self.nodes]
         indexes = {(s.applied_index, s.commit_index) for s in statuses if s is not None}
-        formats = {s.roster.format for s in statuses if s is not None}
-        return self.healthy and len(indexes) == 1 and formats == {FORMAT}
+        formats = {s.configuration.format for s in statuses if s is not None}
+        return self.healthy and len(indexes) == 1 and formats == {LATEST_FORMAT}
 
     @property
     def may_lose_a_disk(self) -> bool:
@@ -196,6 +196,6 @@ def is_excused(node: SimNode, flaw: Exception) -> bool:
         return node.disk_failed or node.damaged
     if isinstance(flaw, EngineStartError):
         return node.disk_failed or node.damaged or node.wiped_unsaid or node.rolled_back
-    if isinstance(flaw, NotWelcome):
+    if isinstance(flaw, RejectedByCluster):
         return node.wiped_unsaid or node.rolled_back
     return False

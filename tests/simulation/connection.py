@@ -9,10 +9,10 @@ from collections import deque
 from dataclasses import dataclass, field
 from typing import Protocol
 
-from quorate_replication.wire.messages import Hello, TurnedAway, Welcome
+from quorate_replication.transport.messages import Hello, Rejected, Welcome
 from simulation.life import Life
 
-Answer = Welcome | TurnedAway
+Answer = Welcome | Rejected
 
 
 class End(Protocol):

@@ -20,7 +20,7 @@ class Crashes:
 
     def __init__(self, injector: Injector) -> None:
         self._injector = injector
-        self._cluster, self._dice, self._loop = injector.cluster, injector.dice, injector.loop
+        self._cluster, self._rng, self._loop = injector.cluster, injector.rng, injector.loop
 
     def crash_one(self) -> None:
         """Crash any node."""
@@ -28,18 +28,18 @@ class Crashes:
 
     def crash_many(self) -> None:
         """Crash a majority at once."""
-        self.crash(self._dice.sample(self._cluster.nodes, self._cluster.majority))
+        self.crash(self._rng.sample(self._cluster.nodes, self._cluster.majority))
 
     def crash_all(self) -> None:
         """Crash all at once, every other time that it is asked to."""
-        if self._dice.random() < 0.5:
+        if self._rng.random() < 0.5:
             self.crash(self._cluster.nodes)
 
     def crash(self, nodes: Iterable[SimNode]) -> None:
         """Crash some in the same way, unless it is calm."""
         if self._injector.calm:
             return
-        ending = self._dice.choice(CRASHES)
+        ending = self._rng.choice(CRASHES)
         for node in nodes:
             node.crash(ending)
 
@@ -47,28 +47,28 @@ class Crashes:
         """Crash a process between two of its callbacks."""
         process = (node := self._injector.any_node()).process
         if process is not None:
-            process.life.crash_at = process.life.callbacks + self._dice.randint(1, 300)
-            process.life.crash_as = self._dice.choice(CRASHES)
+            process.life.crash_at = process.life.callbacks + self._rng.randint(1, 300)
+            process.life.crash_as = self._rng.choice(CRASHES)
             self._injector.note(node, f"will crash at callback {process.life.crash_at}")
 
     def crash_at_disk_operation(self) -> None:
         """Crash a process as it writes, syncs or renames."""
         process = (node := self._injector.any_node()).process
         if process is not None:
-            process.disk.faults.crash_in = self._dice.randint(1, 60)
-            process.disk.faults.crash_as = self._dice.choice(CRASHES)
+            process.disk.faults.crash_in = self._rng.randint(1, 60)
+            process.disk.faults.crash_as = self._rng.choice(CRASHES)
             self._injector.note(
                 node, f"will crash in {process.disk.faults.crash_in} disk operations"
             )
 
     def crash_many_at_disk_operation(self) -> None:
         """Power fails for a majority, or for all, while one is about to write or to sync."""
-        node, cluster, dice = self._injector.any_node(), self._cluster, self._dice
+        node, cluster, rng = self._injector.any_node(), self._cluster, self._rng
         if node.process is None:
             return
         faults = node.process.disk.faults
-        faults.crash_in, faults.crash_as = dice.randint(1, 60), dice.choice(CRASHES)
-        others = dice.sample(cluster.nodes, dice.choice((cluster.majority, len(cluster.nodes))))
+        faults.crash_in, faults.crash_as = rng.randint(1, 60), rng.choice(CRASHES)
+        others = rng.sample(cluster.nodes, rng.choice((cluster.majority, len(cluster.nodes))))
         faults.crash_with = lambda: self._injector.later((0.0, 0.05), self.crash, others)
         self._injector.note(
             node, f"will crash in {faults.crash_in} disk operations, with many others"
@@ -78,8 +78,8 @@ class Crashes:
         """Crash a process in the middle of a background job."""
         process = (node := self._injector.any_node()).process
         if process is not None:
-            process.background.crash_in = self._dice.randint(1, 40)
-            process.background.crash_as = self._dice.choice(CRASHES)
+            process.background.crash_in = self._rng.randint(1, 40)
+            process.background.crash_as = self._rng.choice(CRASHES)
             self._injector.note(
                 node, f"will crash in {process.background.crash_in} background steps"
             )
@@ -88,7 +88,7 @@ class Crashes:
         """Have a process do nothing for a while."""
         node = self._injector.any_node()
         if node.process is not None:
-            seconds = self._dice.choice((0.2, 1.0, 2.5))
+            seconds = self._rng.choice((0.2, 1.0, 2.5))
             self._injector.note(node, f"is paused for {seconds} s")
             node.process.life.spend(seconds)
 

@@ -18,8 +18,8 @@ from simulation.platter import Change, Inode, Platter
 class SimDisk(DiskOperations):
     """The platter in a process's hands; see `storage.disk.Disk`."""
 
-    def __init__(self, platter: Platter, life: Life, dice: random.Random) -> None:
-        super().__init__(platter, life, dice)
+    def __init__(self, platter: Platter, life: Life, rng: random.Random) -> None:
+        super().__init__(platter, life, rng)
         self.renamed: Counter[str] = Counter()
         """How often files came to be under a name by renaming."""
 

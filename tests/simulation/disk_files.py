@@ -1,6 +1,6 @@
 """Open files of a simulated disk: one kind is appended to, and the other one is read.
 
-They hold an inode, not a name: a file that was renamed or removed stays what it is to whoever has
+They hold an inode, not a name: a renamed or removed file stays the same for a process that has
 it open. What an append leaves when it goes wrong is any first part of it.
 """
 
@@ -24,7 +24,7 @@ class SimAppendFile:
         inode = self._inode
 
         def partly() -> None:
-            inode.data.extend(bytes(data)[: self._disk.dice_below(len(data))])
+            inode.data.extend(bytes(data)[: self._disk.random_below(len(data))])
 
         self._disk.operate(lambda: inode.data.extend(data), takes_room=True, partly=partly)
 

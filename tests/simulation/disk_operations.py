@@ -24,7 +24,7 @@ class Faults:
     """Asked at each operation."""
     crash_as: Ending = Ending.POWER_CUT
     crash_with: Callable[[], None] | None = None
-    """Whoever goes down together with it."""
+    """The nodes that go down together with it."""
     fail_in: int | None = None
     """The operation that raises EIO."""
     sync_s: Callable[[], float] = field(default=lambda: 0.0)
@@ -34,14 +34,14 @@ class Faults:
 class DiskOperations:
     """A process's access to a platter."""
 
-    def __init__(self, platter: Platter, life: Life, dice: random.Random) -> None:
+    def __init__(self, platter: Platter, life: Life, rng: random.Random) -> None:
         self.platter = platter
         self.life = life
         self.faults = Faults()
         self.operations = 0
         self.failed = False
         """Whether it has raised an error that a fault ordered."""
-        self._dice = dice
+        self._rng = rng
 
     @property
     def path(self) -> str:
@@ -53,9 +53,9 @@ class DiskOperations:
         if not self.life.alive:
             raise Crash
 
-    def dice_below(self, count: int) -> int:
+    def random_below(self, count: int) -> int:
         """Return a number from 0 to below `count`."""
-        return self._dice.randrange(count) if count else 0
+        return self._rng.randrange(count) if count else 0
 
     def settle(self, inode: Inode) -> None:
         """Make a file's content durable."""
@@ -91,10 +91,10 @@ class DiskOperations:
         work()
 
     def _crash(self, work: Callable[[], None], partly: Callable[[], None] | None) -> None:
-        moment = self._dice.randrange(3)
-        if moment == 1 and partly is not None:
+        instant = self._rng.randrange(3)
+        if instant == 1 and partly is not None:
             partly()
-        elif moment == 2:
+        elif instant == 2:
             work()
         self.life.end(self.faults.crash_as)
         if self.faults.crash_with is not None:
@@ -105,6 +105,6 @@ class DiskOperations:
         self.failed = True
         if broken is not None and self.platter.forgets:
             broken.forgotten.append((broken.synced, len(broken.data)))
-        if partly is not None and self._dice.random() < 0.5:
+        if partly is not None and self._rng.random() < 0.5:
             partly()
         raise OSError(number, os.strerror(number), self.path)

@@ -2,15 +2,20 @@
 
 from collections.abc import Iterable, Iterator, Sequence
 
+from quorate_replication.state.ballot_box.contest import ContestBox
 from quorate_replication.state.election import Election
-from quorate_replication.state.elections import Elections
+from quorate_replication.state.machine import Elections
 from simulation.history import Fact
 
 ROLL = "the roll"
 ACTS = "the log of actions"
 _WITHDRAWN = "withdrawn"
 _LOGGED = tuple(
-    b'"what":"%b"}' % what for what in (b"draft", b"close", b"freeze", b"thaw", b"outcome")
+    b'"what":"%b"}' % what
+    for what in (
+        *b"draft close close-early freeze thaw outcome".split(),
+        *(b"withdraw-candidate", b"casting-vote"),
+    )
 )
 
 Seen = tuple[frozenset[Fact], tuple[int, ...] | None]
@@ -64,6 +69,16 @@ def signer() -> Fact:
     return Fact(ROLL, "a registrar can sign")
 
 
+def relay(election_id: bytes) -> Fact:
+    """Return the fact that an election has a relay."""
+    return Fact(ROLL, "has a relay", election_id)
+
+
+def relayed(content: bytes) -> Fact:
+    """Return the fact that a trustee's file is in a relay."""
+    return Fact(ROLL, "is relayed", content)
+
+
 def acted(act_id: bytes) -> Fact:
     """Return the fact that an officer's act stands in the log of actions."""
     return Fact(ACTS, "done", act_id)
@@ -81,17 +96,17 @@ def counted(election: str) -> Fact:
 
 def counts_of(election: Election) -> tuple[int, ...]:
     """Return how often each answer was given, question by question."""
-    if election.sealed is not None:
+    if election.box.is_sealed:
         return (len(election.participation),)
-    if election.contest is None:
-        return tuple(election.tally)
-    profiles = election.contest.profiles
+    if not isinstance(election.box, ContestBox):
+        return tuple(election.box.tally)
+    profiles = election.box.profiles
     return tuple(weight for profile in profiles for _, weight in profile.in_order())
 
 
 def of_acts(state: Elections) -> frozenset[Fact]:
     """Return what the log of actions alone says: the rest is seen of elections."""
-    rows = state.acts.freeze()
+    rows = state.audit_log.freeze()
     return frozenset(acted(act_id) for act_id, row in rows if act_id and row.endswith(_LOGGED))
 
 
@@ -104,9 +119,9 @@ def of_election(state: Elections, name: str) -> frozenset[Fact]:
     facts.add(created(name, election.request_id))
     facts.update(extended(name, request_id) for request_id in election.extensions)
     facts.update(ballot(name, *cast) for cast in election.participation.items())
-    if election.sealed is not None:
+    if election.box.is_sealed:
         facts.add(sealed(name))
-    if (contest := election.contest) is not None:
+    if isinstance(contest := election.box, ContestBox):
         for voter, replaced in contest.replaced.items():
             facts.update(ballot(name, voter, request_id) for request_id in replaced)
         if contest.result:
@@ -115,8 +130,14 @@ def of_election(state: Elections, name: str) -> frozenset[Fact]:
 
 
 def of_roll(state: Elections) -> frozenset[Fact]:
-    """Return what the state says of the roll."""
-    return frozenset(_keys(state))
+    """Return what the state says of the roll, and of the relays."""
+    return frozenset((*_keys(state), *_relays(state)))
+
+
+def _relays(state: Elections) -> Iterator[Fact]:
+    for each in state.relays.freeze():
+        yield relay(each.election_id)
+        yield from map(relayed, each.files.values())
 
 
 def _keys(state: Elections) -> Iterator[Fact]:

@@ -98,6 +98,6 @@ class History:
         """Note an answered read that began at `start`."""
         self.reads.append(Read(node, scope, start, self.tick(), frozenset(facts), closed))
 
-    def told(self) -> list[Call]:
+    def acknowledged(self) -> list[Call]:
         """Return the calls whose callers were told that they are done."""
         return [call for call in self.calls if call.accepted]

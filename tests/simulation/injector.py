@@ -1,6 +1,6 @@
 """What all faults of a run have in common: whom they hit, when, and that the trace tells of it.
 
-Each kind of fault draws from the same dice, and chooses its victim in the same way. Once it is
+Each kind of fault draws from the same rng, and chooses its victim in the same way. Once it is
 calm no new trouble begins, and what was put off until later must ask.
 """
 
@@ -20,20 +20,20 @@ class Injector:
 
     Args:
         cluster: whose.
-        dice: what, when, to whom.
+        rng: what, when, to whom.
     """
 
-    def __init__(self, cluster: Cluster, dice: random.Random) -> None:
-        self.cluster, self.dice, self.loop = cluster, dice, cluster.loop
+    def __init__(self, cluster: Cluster, rng: random.Random) -> None:
+        self.cluster, self.rng, self.loop = cluster, rng, cluster.loop
         self.calm = False
         """The trouble is over."""
 
     def any_node(self) -> SimNode:
         """Choose a node: often the leader, for it matters most."""
         leader = self.cluster.leader
-        if leader is not None and self.dice.random() < 0.3:
+        if leader is not None and self.rng.random() < 0.3:
             return leader
-        return self.dice.choice(self.cluster.nodes)
+        return self.rng.choice(self.cluster.nodes)
 
     def later(
         self, within_s: tuple[float, float], call: Callable[..., None], *args: object
@@ -42,7 +42,7 @@ class Injector:
 
         It belongs to no process, though one may be running just now: nothing crashes it.
         """
-        delay, context = self.dice.uniform(*within_s), self.loop.outside
+        delay, context = self.rng.uniform(*within_s), self.loop.outside
         self.loop.call_later(delay, call, *args, context=context)
 
     def note(self, node: SimNode, what: str) -> None:

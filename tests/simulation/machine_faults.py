@@ -20,12 +20,12 @@ class MachineFaults:
 
     def __init__(self, injector: Injector, restarts: Restarts) -> None:
         self._injector, self._restarts = injector, restarts
-        self._cluster, self._dice = injector.cluster, injector.dice
+        self._cluster, self._rng = injector.cluster, injector.rng
 
     def slow_disk(self) -> None:
         """Make a disk slower, or fast again."""
         node = self._injector.any_node()
-        node.slow_disk_s = self._dice.choice(((0.0, 0.0), (0.001, 0.02), (0.0, 0.2), (0.0, 0.8)))
+        node.slow_disk_s = self._rng.choice(((0.0, 0.0), (0.001, 0.02), (0.0, 0.2), (0.0, 0.8)))
         self._injector.note(node, f"has a disk that syncs in {node.slow_disk_s} s")
 
     def fill_disk(self) -> None:
@@ -44,14 +44,14 @@ class MachineFaults:
         """Have a disk raise an error soon."""
         process = (node := self._injector.any_node()).process
         if process is not None:
-            process.disk.faults.fail_in = self._dice.randint(1, 40)
+            process.disk.faults.fail_in = self._rng.randint(1, 40)
             self._cluster.counts["disk faults"] += 1
             self._injector.note(node, f"will fail in {process.disk.faults.fail_in} disk operations")
 
     def move_clock(self) -> None:
         """Set a wall clock wrong."""
         node = self._injector.any_node()
-        node.skew_us = int(self._dice.gauss(0, self._dice.choice((1e5, 1e6, 2e7))))
+        node.skew_us = int(self._rng.gauss(0, self._rng.choice((1e5, 1e6, 2e7))))
         self._injector.note(node, f"has a clock that is off by {node.skew_us} us")
 
     def lose_disk(self) -> None:
@@ -60,7 +60,7 @@ class MachineFaults:
             node = self._injector.any_node()
             node.crash(Ending.KILLED)
             self._restarts.wipe(node)
-            if self._dice.random() < 0.3:
+            if self._rng.random() < 0.3:
                 node.replacing, node.wiped_unsaid = False, True
 
     def damage_disk(self) -> None:
@@ -75,8 +75,8 @@ class MachineFaults:
         large = [name for name, size in sizes.items() if size > 600]
         if large:
             node.crash(Ending.KILLED)
-            name = self._dice.choice(large)
-            at = self._dice.randrange(sizes[name] // 3)
+            name = self._rng.choice(large)
+            at = self._rng.randrange(sizes[name] // 3)
             node.platter.flip(name, at)
             node.damaged = True
             self._injector.note(node, f"has a flipped bit in {name} at {at}")

@@ -9,9 +9,10 @@ from collections.abc import Callable, Coroutine
 from dataclasses import replace
 from functools import partial
 
+from quorate_common.data_format import LATEST_FORMAT
 from quorate_replication import Replica
 from quorate_replication.errors import NotCommitted, OutcomeUnknown
-from quorate_replication.roster import FORMAT, Roster, Seat
+from quorate_replication.membership import ClusterConfig, ClusterMember
 from simulation.injector import Injector
 from simulation.life import Ending
 from simulation.network_faults import NetworkFaults
@@ -23,7 +24,7 @@ HASTE_S, GLANCE_S, AGAIN_S = 3.0, 0.002, 0.3
 
 
 class Operator:
-    """Whoever runs the cluster.
+    """The cluster's operator.
 
     Args:
         injector: of the run.
@@ -31,7 +32,7 @@ class Operator:
 
     def __init__(self, injector: Injector) -> None:
         self._injector = injector
-        self._cluster, self._dice, self._loop = injector.cluster, injector.dice, injector.loop
+        self._cluster, self._rng, self._loop = injector.cluster, injector.rng, injector.loop
 
     @property
     def busy(self) -> bool:
@@ -42,7 +43,7 @@ class Operator:
         """Add a machine that is no member, with a new disk."""
         spare = [node for node in self._cluster.machines if not node.belongs]
         if spare and not self.busy:
-            self._begin(self._add(self._dice.choice(spare)))
+            self._begin(self._add(self._rng.choice(spare)))
 
     def remove(self) -> None:
         """Remove a member, whatever state it is in."""
@@ -59,20 +60,20 @@ class Operator:
 
         For a moment it may be called and can't call: the others speak first, knowing no better.
         """
-        old = [node for node in self._cluster.machines if node.reads < FORMAT]
+        old = [node for node in self._cluster.machines if node.reads < LATEST_FORMAT]
         if old:
-            node = self._dice.choice(old)
+            node = self._rng.choice(old)
             self._injector.note(node, "is updated")
-            node.reads = FORMAT
+            node.reads = LATEST_FORMAT
             node.crash(Ending.KILLED)
-            if self._dice.random() < 0.5:
+            if self._rng.random() < 0.5:
                 ways = [(node.name, other.name) for other in self._cluster.nodes]
-                NetworkFaults(self._injector).cut(ways, self._dice.uniform(2.0, 6.0))
+                NetworkFaults(self._injector).cut(ways, self._rng.uniform(2.0, 6.0))
 
     def hurry(self) -> None:
-        """Let a second operator press whoever leads for changes, while the leader is cut off."""
+        """Let a second operator ask the leader for changes, while the leader is cut off."""
         NetworkFaults(self._injector).cut_leader_off()
-        for _ in range(self._dice.choice((0, 20))):
+        for _ in range(self._rng.choice((0, 20))):
             self._cluster.wires.break_one()
         self._loop.create_task(self._press(), context=self._loop.outside)
 
@@ -85,7 +86,7 @@ class Operator:
                 leads = status is not None and status.leader == node.name
                 if process and leads and self._loop.now > asked_at.get(node.name, 0.0) + AGAIN_S:
                     asked_at[node.name] = self._loop.now
-                    for forced in (False, self._dice.random() < 0.5):
+                    for forced in (False, self._rng.random() < 0.5):
                         hurry = partial(process.driver.hurry, forced=forced)
                         self._loop.call_soon(hurry, context=process.life.context)
             await asyncio.sleep(GLANCE_S)
@@ -105,7 +106,7 @@ class Operator:
         self._injector.note(node, "joins, with a new disk")
         node.join([other.name for other in self._cluster.nodes])
         node.boot()
-        await self._insist(lambda roster: _with(roster, Seat(node.name, node.address)))
+        await self._insist(lambda config: _with(config, ClusterMember(node.name, node.address)))
         while not self._votes(node):  # noqa: ASYNC110 - many things may keep it from that
             await asyncio.sleep(0.2)
 
@@ -113,40 +114,40 @@ class Operator:
         self._injector.note(node, "is removed")
         node.belongs = False
         await self._insist(
-            lambda roster: roster if roster.get(node.name) is None else roster.without(node.name)
+            lambda config: config if config.get(node.name) is None else config.without(node.name)
         )
 
     async def _move(self, node: SimNode) -> None:
         node.crash(Ending.KILLED)
         node.move()
         self._injector.note(node, f"has moved to {node.address}")
-        await self._insist(lambda roster: _with(roster, Seat(node.name, node.address)))
+        await self._insist(lambda config: _with(config, ClusterMember(node.name, node.address)))
 
-    async def _insist(self, next_of: Callable[[Roster], Roster]) -> None:
+    async def _insist(self, next_of: Callable[[ClusterConfig], ClusterConfig]) -> None:
         """Ask one node after another until one says that it is so."""
 
-        async def change(replica: Replica) -> Roster:
-            return await replica.change_members(next_of, self._dice.choice((1.0, 4.0)))
+        async def change(replica: Replica) -> ClusterConfig:
+            return await replica.change_members(next_of, self._rng.choice((1.0, 4.0)))
 
         while True:
-            node = self._dice.choice(self._cluster.nodes)
+            node = self._rng.choice(self._cluster.nodes)
             try:
                 await ask(self._loop, node, change, 5.0)
             except (NotCommitted, OutcomeUnknown, Lost):
-                await asyncio.sleep(self._dice.uniform(0.05, 0.5))
+                await asyncio.sleep(self._rng.uniform(0.05, 0.5))
             else:
                 return
 
     def _votes(self, node: SimNode) -> bool:
         """Tell whether others say that it does."""
         statuses = [other.status for other in self._cluster.nodes if other is not node]
-        newest = max((s.roster for s in statuses if s), key=lambda r: r.number, default=None)
+        newest = max((s.configuration for s in statuses if s), key=lambda r: r.number, default=None)
         return newest is not None and node.name in newest.voters
 
 
-def _with(roster: Roster, seat: Seat) -> Roster:
-    """Return the next roster with a member at that address; the same if it is so already."""
-    known = roster.get(seat.name)
-    if known is not None and known.peer == seat.peer:
-        return roster
-    return roster.put(seat if known is None else replace(known, peer=seat.peer))
+def _with(config: ClusterConfig, member: ClusterMember) -> ClusterConfig:
+    """Return the next config with a member at that address; the same if it is so already."""
+    known = config.get(member.name)
+    if known is not None and known.peer == member.peer:
+        return config
+    return config.with_member(member if known is None else replace(known, peer=member.peer))

@@ -7,18 +7,17 @@ from unittest.mock import patch
 
 from quorate_replication.errors import NotCommitted, OutcomeUnknown
 from quorate_replication.proposer import Proposer
-from quorate_replication.raft.copying.snapshots import Snapshots
-from quorate_replication.raft.guards import Guards
-from quorate_replication.raft.leadership import Leadership
-from quorate_replication.raft.members.joining import Joining
-from quorate_replication.raft.members.meeting import Meeting
+from quorate_replication.raft.compaction import Snapshotter
+from quorate_replication.raft.handshake import Handshake
+from quorate_replication.raft.leader_election import LeaderElection
+from quorate_replication.raft.membership import CatchUp
+from quorate_replication.raft.node import Dispatcher
 from quorate_replication.raft.proposals import Proposals
-from quorate_replication.raft.reading.reads import Reads
-from quorate_replication.raft.receiving import Receiving
-from quorate_replication.raft.skeleton.core import RaftCore
-from quorate_replication.raft.skeleton.view import has_entry
-from quorate_replication.storage.member.membership import Membership
-from quorate_replication.wire.messages import AppendEntries, SnapshotChunk, Standing, Vote
+from quorate_replication.raft.pysyncobj.core import RaftCore, has_entry
+from quorate_replication.raft.pysyncobj.fixes import LogFixes
+from quorate_replication.raft.read_index import ReadIndexTracker
+from quorate_replication.storage.identity import NodeIdentity
+from quorate_replication.transport.messages import AppendEntries, SnapshotChunk, Standing, Vote
 from simulation.mutation import always, mutation
 
 # ------------------------------------------------------------------ the log
@@ -31,9 +30,9 @@ def append_truncates() -> Generator[None]:
         if has_entry(self._raft.log, message.previous_index, message.previous_term):
             self._raft.handle(peer, message)
         else:
-            self._refuse(peer, message)
+            self._reject(peer, message)
 
-    with patch.object(Guards, "append", append):
+    with patch.object(LogFixes, "append", append):
         yield
 
 
@@ -42,7 +41,7 @@ def commit_unproven() -> Generator[None]:
     def believe(_self: object, message: AppendEntries, _proven: int) -> int:
         return message.commit_index
 
-    with patch.object(Guards, "commit_only_proven", believe):
+    with patch.object(LogFixes, "commit_only_proven", believe):
         yield
 
 
@@ -51,22 +50,22 @@ def ack_unproven() -> Generator[None]:
     def claim(_self: object, message: Any) -> Any:
         return message
 
-    with patch.object(Guards, "reply", claim):
+    with patch.object(LogFixes, "reply", claim):
         yield
 
 
 @mutation("an acknowledgement counts in its own term only")
 def ack_of_any_term() -> Generator[None]:
     def leads(self: Any, _peer: str, _term: int) -> Any:
-        return self._raft.leads
+        return self._raft.is_leader
 
-    with patch.object(Receiving, "_is_to_leader", leads):
+    with patch.object(Dispatcher, "_check_reply_term", leads):
         yield
 
 
 @mutation("a snapshot is not installed over a newer state")
 def older_snapshot_installed() -> Generator[None]:
-    install: Any = vars(Snapshots)["_install"]
+    install: Any = vars(Snapshotter)["_install"]
 
     def regardless(self: Any, peer: str, message: SnapshotChunk, state: Any) -> None:
         if state is not None and message.index <= self._raft.applied_index:
@@ -76,8 +75,8 @@ def older_snapshot_installed() -> Generator[None]:
             install(self, peer, message, state)
 
     with (
-        patch.object(Snapshots, "_is_past", always(value=False)),
-        patch.object(Snapshots, "_install", regardless),
+        patch.object(Snapshotter, "_is_obsolete", always(value=False)),
+        patch.object(Snapshotter, "_install", regardless),
     ):
         yield
 
@@ -87,39 +86,39 @@ def older_snapshot_installed() -> Generator[None]:
 
 @mutation("a vote counts once")
 def vote_counts_twice() -> Generator[None]:
-    def voted(self: Any, peer: str, message: Vote) -> None:
+    def on_vote(self: Any, peer: str, message: Vote) -> None:
         if message.term == self._raft.term:
             self._raft.handle(peer, message)
             self._raft.handle(peer, message)
 
-    with patch.object(Leadership, "voted", voted):
+    with patch.object(LeaderElection, "on_vote", on_vote):
         yield
 
 
 @mutation("pre-vote and stickiness")
 def no_pre_vote() -> Generator[None]:
-    def gate(self: Any) -> None:
+    def before_tick(self: Any) -> None:
         raft = self._raft
-        due = raft.election_due < raft.now() and not raft.leads
-        raft.may_stand = due and self._counts()
+        due = raft.election_deadline < raft.now() and not raft.is_leader
+        raft.may_campaign = due and self._counts()
         if due and not self._counts():
-            raft.election_due = raft.now() + raft.next_timeout()
+            raft.election_deadline = raft.now() + raft.next_timeout()
 
     with (
-        patch.object(Leadership, "gate", gate),
-        patch.object(Leadership, "has_leader", always(value=False)),
+        patch.object(LeaderElection, "before_tick", before_tick),
+        patch.object(LeaderElection, "has_leader", always(value=False)),
     ):
         yield
 
 
 @mutation("a forwarded proposal is bound to the term that it was sent in")
 def proposal_of_any_term() -> Generator[None]:
-    takes: Any = vars(Proposals)["_takes"]
+    takes: Any = vars(Proposals)["_can_append"]
 
     def any_term(self: Any, message: Any) -> Any:
         return takes(self, replace(message, term=self._raft.term))
 
-    with patch.object(Proposals, "_takes", any_term):
+    with patch.object(Proposals, "_can_append", any_term):
         yield
 
 
@@ -128,19 +127,19 @@ def read_without_confirmation() -> Generator[None]:
     def release(self: Any) -> None:
         rounds, self._rounds = self._rounds, {}
         for index, waiting in rounds.values():
-            for tell in waiting:
-                tell(index)
+            for report in waiting:
+                report(index)
 
-    with patch.object(Reads, "_release", release):
+    with patch.object(ReadIndexTracker, "_release", release):
         yield
 
 
 @mutation("a leader answers reads once an entry of its own term is committed")
 def read_in_unproven_term() -> Generator[None]:
     def leads(self: Any) -> Any:
-        return self.leads
+        return self.is_leader
 
-    with patch.object(RaftCore, "term_is_proven", property(leads)):
+    with patch.object(RaftCore, "has_committed_in_term", property(leads)):
         yield
 
 
@@ -151,8 +150,8 @@ def unknown_called_definite() -> Generator[None]:
     async def sure(self: Proposer, command: Any, timeout_s: float) -> Any:
         try:
             return await propose(self, command, timeout_s)
-        except OutcomeUnknown as flaw:
-            raise NotCommitted("surely not") from flaw
+        except OutcomeUnknown as error:
+            raise NotCommitted("surely not") from error
 
     with patch.object(Proposer, "propose", sure):
         yield
@@ -166,15 +165,15 @@ def replaced_counts_at_once() -> Generator[None]:
     def counts(self: Any) -> bool:
         return self.standing is not Standing.ASKING
 
-    with patch.object(Membership, "counts", property(counts)):
+    with patch.object(NodeIdentity, "counts", property(counts)):
         yield
 
 
 @mutation("an empty disk does not count before all others say that it is new")
 def empty_disk_counts() -> Generator[None]:
     with (
-        patch.object(Membership, "counts", property(always(value=True))),
-        patch.object(Membership, "_accept", always(value=True)),
+        patch.object(NodeIdentity, "counts", property(always(value=True))),
+        patch.object(NodeIdentity, "_accept", always(value=True)),
     ):
         yield
 
@@ -182,25 +181,25 @@ def empty_disk_counts() -> Generator[None]:
 @mutation("of one disk only the latest start may speak")
 def older_copy_accepted() -> Generator[None]:
     with (
-        patch.object(Membership, "_is_latest", always(value=True)),
-        patch.object(Meeting, "acknowledged", always(None)),
+        patch.object(NodeIdentity, "_is_latest", always(value=True)),
+        patch.object(Handshake, "acknowledged", always(None)),
     ):
         yield
 
 
-@mutation("a copy on a former disk is forgotten when the peer connects anew")
+@mutation("a copy on a former disk is forgotten when the peer connects again")
 def match_not_forgotten() -> Generator[None]:
-    with patch.object(RaftCore, "forget_match", always(None)):
+    with patch.object(RaftCore, "reset_match_index", always(None)):
         yield
 
 
-@mutation("a replaced disk counts only after those it may have voted for gave up")
+@mutation("a replaced disk counts only after those it may have on_vote for gave up")
 def replaced_counts_too_early() -> Generator[None]:
-    start = Joining.__init__
+    start = CatchUp.__init__
 
     def at_once(self: Any, *args: Any, **named: Any) -> None:
         start(self, *args, **named)
         self._not_before = 0.0
 
-    with patch.object(Joining, "__init__", at_once):
+    with patch.object(CatchUp, "__init__", at_once):
         yield

@@ -3,7 +3,7 @@
 from collections.abc import Generator
 from unittest.mock import patch
 
-from quorate_replication.state.parts.withdrawals import Withdrawals
+from quorate_replication.state.audit_log import Withdrawals
 from simulation.mutation import always, mutation
 
 

@@ -6,17 +6,16 @@ from itertools import count
 from typing import Any
 from unittest.mock import patch
 
-from quorate_replication.raft.copying.promises import Promises
-from quorate_replication.raft.member import Member
-from quorate_replication.raft.running import opening
-from quorate_replication.raft.skeleton.log import StockLog
-from quorate_replication.storage import journal
+from quorate_replication.raft import bootstrap
+from quorate_replication.raft.log_replication import SyncGate
+from quorate_replication.raft.node import RaftNode
+from quorate_replication.raft.pysyncobj.subclass import JournalAdapter
+from quorate_replication.storage import wal, wal_recovery
 from quorate_replication.storage.disk import Disk
-from quorate_replication.storage.journal import Journal
-from quorate_replication.storage.log import recovery
-from quorate_replication.storage.log.segments import Scan, Verdict, scan
-from quorate_replication.storage.snapshot_format import SnapshotHeader
-from quorate_replication.wire.messages import AppendReply, Message
+from quorate_replication.storage.snapshots import SnapshotHeader
+from quorate_replication.storage.wal import WriteAheadLog
+from quorate_replication.storage.wal_format import SegmentScan, Tail, scan
+from quorate_replication.transport.messages import AppendReply, Message
 from simulation.disk import SimDisk
 from simulation.disk_files import SimAppendFile
 from simulation.mutation import always, mutation
@@ -27,7 +26,7 @@ def ack_before_sync() -> Generator[None]:
     def send(self: Any, peer: str, reply: AppendReply) -> Any:
         return self._network.send(peer, reply)
 
-    with patch.object(Promises, "_send_reply", send):
+    with patch.object(SyncGate, "_send_reply", send):
         yield
 
 
@@ -38,48 +37,34 @@ def vote_before_sync() -> Generator[None]:
             return self._send_reply(peer, replace(message, counts=self._counts()))
         return self._network.send(peer, message)
 
-    with patch.object(Promises, "send", send):
+    with patch.object(SyncGate, "send", send):
         yield
 
 
 @mutation("a leader counts its own copy once it is synced")
 def leader_counts_itself_before_sync() -> Generator[None]:
-    step, steps = Member.step, count()
+    step, steps = RaftNode.step, count()
 
     def seldom_sync(self: Any) -> bool:
-        if not self.raft.leads or next(steps) % 8 == 0:
+        if not self.raft.is_leader or next(steps) % 8 == 0:
             return step(self)
-        with patch.object(Promises, "keep", always(None)):
+        with patch.object(SyncGate, "sync_and_send", always(None)):
             step(self)
         return False  # else it goes on at once, and syncs
 
-    with patch.object(Member, "step", seldom_sync):
+    with patch.object(RaftNode, "step", seldom_sync):
         yield
 
 
 @mutation("term and vote are in the journal")
 def vote_not_persisted() -> Generator[None]:
-    with patch.object(StockLog, "setCurrentTerm", always(None)):
+    with patch.object(JournalAdapter, "setCurrentTerm", always(None)):
         yield
 
 
 @mutation("what was read at start is synced before anything is built on it")
 def no_sync_at_start() -> Generator[None]:
-    append_to = SimDisk.append_to
-
-    def without(self: SimDisk, name: str) -> SimAppendFile:
-        file = append_to(self, name)
-        really_sync, calls = file.sync, list[int]()
-
-        def sync() -> None:
-            calls.append(1)
-            if len(calls) > 1:
-                really_sync()
-
-        file.sync = sync  # type: ignore[method-assign]  # the first time does nothing
-        return file
-
-    with patch.object(SimDisk, "append_to", without):
+    with patch.object(SimDisk, "rewrite", always(None)):
         yield
 
 
@@ -104,34 +89,34 @@ def snapshot_not_synced() -> Generator[None]:
 
 @mutation("a torn tail is cut off")
 def torn_tail_kept() -> Generator[None]:
-    recover = recovery.recover
+    recover = wal_recovery.recover
 
-    def keep(disk: Disk, seed: int) -> recovery.Recovered:
-        found = recover(disk, seed)
+    def keep(disk: Disk, seed: int, min_end: tuple[str, int] | None) -> wal_recovery.Recovered:
+        found = recover(disk, seed, min_end)
         found.torn = None
         return found
 
-    with patch.object(journal, "recover", keep):
+    with patch.object(wal, "recover", keep):
         yield
 
 
 @mutation("damage in the journal is refused")
 def damage_ignored() -> Generator[None]:
-    def blind(disk: Disk, name: str, first: int, seed: int) -> Scan:
+    def blind(disk: Disk, name: str, first: int, seed: int) -> SegmentScan:
         found = scan(disk, name, first, seed)
-        damage = found.verdict is Verdict.DAMAGE
-        return replace(found, verdict=Verdict.TORN) if damage else found
+        damage = found.tail is Tail.DAMAGE
+        return replace(found, tail=Tail.TORN) if damage else found
 
-    with patch.object(recovery, "scan", blind):
+    with patch.object(wal_recovery, "scan", blind):
         yield
 
 
 @mutation("at start, what the journal holds behind the snapshot is kept")
-def journal_reset_at_start() -> Generator[None]:
-    def align(journal: Journal, header: SnapshotHeader | None, _path: str) -> None:
+def wal_reset_at_start() -> Generator[None]:
+    def reconcile(journal: WriteAheadLog, header: SnapshotHeader | None, _path: str) -> None:
         if header is not None:
             journal.reset(header.index, header.term)
             journal.sync()
 
-    with patch.object(opening, "align", align):
+    with patch.object(bootstrap, "reconcile", reconcile):
         yield

@@ -1,4 +1,4 @@
-"""What goes wrong, and when: crashes, cuts, slow and failing disks, mad clocks, lost disks.
+"""What goes wrong, and when: crashes, cuts, slow and failing disks, skewed clocks, lost disks.
 
 Each run draws its own menu: a few kinds of trouble, often or rarely. So some runs are full of
 power cuts, and others of nothing but stalls. After the trouble everything is put right, and the
@@ -30,31 +30,31 @@ class Nemesis:
 
     Args:
         cluster: whose.
-        dice: what, when, to whom.
+        rng: what, when, to whom.
     """
 
-    def __init__(self, cluster: Cluster, dice: random.Random) -> None:
-        self._cluster, self._dice, self._loop = cluster, dice, cluster.loop
-        self._injector = Injector(cluster, dice)
+    def __init__(self, cluster: Cluster, rng: random.Random) -> None:
+        self._cluster, self._rng, self._loop = cluster, rng, cluster.loop
+        self._injector = Injector(cluster, rng)
         restarts = Restarts(self._injector)
         cluster.restart = restarts.restart
         self._operator = Operator(self._injector)
         every_kind = [*kinds(self._injector, restarts), *member_changes(self._operator)]
-        self._menu = dice.sample(every_kind, dice.choice((3, 6, 12)))
-        self._pause_s = dice.choice((0.4, 1.0, 2.5))
+        self._menu = rng.sample(every_kind, rng.choice((3, 6, 12)))
+        self._pause_s = rng.choice((0.4, 1.0, 2.5))
         for node in cluster.machines:
-            node.platter.forgets = dice.random() < 0.5
-            node.rate = dice.uniform(0.97, 1.03)
-            node.skew_us = int(dice.gauss(0, 200_000))
+            node.platter.forgets = rng.random() < 0.5
+            node.rate = rng.uniform(0.97, 1.03)
+            node.skew_us = int(rng.gauss(0, 200_000))
 
     async def run(self) -> None:
         """Make trouble for a while, then none, and put everything right."""
         for node in self._cluster.nodes:
             self._injector.later((0.0, 0.5), node.boot)
-        await asyncio.sleep(self._dice.uniform(1.5, 3.0))
+        await asyncio.sleep(self._rng.uniform(1.5, 3.0))
         while self._loop.now < CHAOS_S:
-            self._dice.choice(self._menu)()
-            await asyncio.sleep(self._dice.expovariate(1 / self._pause_s))
+            self._rng.choice(self._menu)()
+            await asyncio.sleep(self._rng.expovariate(1 / self._pause_s))
         self._put_right()
 
     @property

@@ -2,29 +2,27 @@
 
 Rule 1: of two connections of one dialler, the older one's messages arrive until the first of the
 newer one has: the worst that the contract allows.
-Rule 2: messages, and the greeting too, go through the real codec, and the greeting through the
-node's real `Greeter`.
+Rule 2: messages, and the handshake too, go through the real codec, and the handshake through the
+node's real `HandshakeHandler`.
 """
 
 import asyncio
 from collections.abc import Mapping
 from typing import TypeVar, cast
 
-from quorate_replication.raft.members.rosters import ROSTER
-from quorate_replication.roster import UNTOLD
-from quorate_replication.state.elections import decode_batch
-from quorate_replication.wire.encoding import codec
-from quorate_replication.wire.greeting import Greeter
-from quorate_replication.wire.messages import (
+from quorate_common.data_format import DataFormat
+from quorate_replication.raft.membership import CONFIG_ENTRY
+from quorate_replication.state.machine import decode_batch
+from quorate_replication.transport import codec
+from quorate_replication.transport.interface import HandshakeHandler, NetworkEvents, is_permanent
+from quorate_replication.transport.messages import (
     AppendEntries,
     Hello,
     Message,
-    ProposeRoster,
-    TurnedAway,
+    ProposeConfig,
+    Rejected,
     Welcome,
 )
-from quorate_replication.wire.network import NetworkEvents
-from quorate_replication.wire.refusals import is_for_good
 from simulation.connection import Answer, Connection, End
 from simulation.life import Life
 from simulation.wires import Wires
@@ -47,11 +45,11 @@ class SimNetwork:
     """
 
     def __init__(
-        self, wires: Wires, life: Life, greeter: Greeter, *, address: str, reads: int
+        self, wires: Wires, life: Life, greeter: HandshakeHandler, *, address: str, reads: int
     ) -> None:
         self.life = life
         self.address = address
-        self.up_to_date = reads > UNTOLD
+        self.up_to_date = reads > DataFormat.QUOTAS
         self._wires = wires
         self._wanted: dict[str, tuple[str, ...]] = {}
         self._dialled: set[str] = set()
@@ -66,10 +64,10 @@ class SimNetwork:
         self._events = events
         self._wires.listen(self)
 
-    def reach(self, whom: Mapping[str, tuple[str, ...]]) -> None:
+    def set_peers(self, peers: Mapping[str, tuple[str, ...]]) -> None:
         """Dial these members from now on, and let go of all others."""
-        self._wanted = dict(whom)
-        for peer in sorted(whom.keys() - self._dialled):
+        self._wanted = dict(peers)
+        for peer in sorted(peers.keys() - self._dialled):
             self._dialled.add(peer)
             self._wires.loop.create_task(self._keep_connected(peer))
         self._wires.part(self, self._wanted)
@@ -122,30 +120,30 @@ class SimNetwork:
     # ------------------------------------------------------------------ dialling
 
     async def _keep_connected(self, peer: str) -> None:
-        dice = self._wires.dice
+        rng = self._wires.rng
         while not self._stopped and peer in self._wanted:
             connection = await self._dial(peer)
             if connection is not None:
                 self._to[peer] = connection
                 self._events.connected(peer)
                 await connection.ended
-            await asyncio.sleep(dice.uniform(*REDIAL_S))
+            await asyncio.sleep(rng.uniform(*REDIAL_S))
         self._dialled.discard(peer)
 
     async def _dial(self, peer: str) -> Connection | None:
         wires, own = self._wires, self.life.name
         await asyncio.sleep(wires.delay())
-        answerer = wires.reach(own, peer)
+        answerer = wires.set_peers(own, peer)
         if answerer is None or answerer.address not in self._wanted.get(peer, ()):
-            if (own, peer) not in wires.cuts and wires.dice.random() < 0.5:
+            if (own, peer) not in wires.cuts and wires.rng.random() < 0.5:
                 return None  # the machine is up and refuses
-            await asyncio.sleep(wires.dice.uniform(*DIAL_TIMEOUT_S))
+            await asyncio.sleep(wires.rng.uniform(*DIAL_TIMEOUT_S))
             return None
         hello = _over_the_wire(self._greeter.hello(peer, up_to_date=answerer.up_to_date))
         answered: asyncio.Future[Answer] = wires.loop.create_future()
         wires.loop.call_soon(answerer.answer, self, hello, answered, context=answerer.life.context)
         try:
-            async with asyncio.timeout(wires.dice.uniform(*DIAL_TIMEOUT_S)):
+            async with asyncio.timeout(wires.rng.uniform(*DIAL_TIMEOUT_S)):
                 answer = await answered
         except TimeoutError:
             return None
@@ -153,22 +151,22 @@ class SimNetwork:
 
     def _agree(self, answerer: End, answer: Answer) -> Connection | None:
         peer = answerer.life.name
-        if isinstance(answer, TurnedAway):
-            if is_for_good(answer.refusal):
+        if isinstance(answer, Rejected):
+            if is_permanent(answer.refusal):
                 self._events.refused(peer, answer.refusal)
             return None
-        if not self._greeter.welcomed(peer, answer):
+        if not self._greeter.on_welcome(peer, answer):
             return None
-        if self._wires.reach(self.life.name, peer) is not answerer:
+        if self._wires.set_peers(self.life.name, peer) is not answerer:
             return None
         return self._wires.connect(self, answerer)
 
     def answer(self, dialler: End, hello: Hello, answered: asyncio.Future[Answer]) -> None:
         """Answer a caller, in this process."""
         if self._stopped or (not self.up_to_date and hello.format):
-            return  # an older program hangs up on a greeting that it does not know
-        answer = _over_the_wire(self._greeter.greet(hello))
-        if self._wires.reach(self.life.name, dialler.life.name) is None:
+            return  # an older program hangs up on a handshake that it does not know
+        answer = _over_the_wire(self._greeter.on_hello(hello))
+        if self._wires.set_peers(self.life.name, dialler.life.name) is None:
             return
         self._wires.loop.call_later(
             self._wires.delay(), _settle, answered, answer, context=dialler.life.context
@@ -176,23 +174,23 @@ class SimNetwork:
 
 
 def _too_new(message: Message) -> str:
-    """Return what of a message a program without rosters would not understand."""
-    if isinstance(message, ProposeRoster):
-        return "a roster"
+    """Return what of a message a program without configs would not understand."""
+    if isinstance(message, ProposeConfig):
+        return "a config"
     for entry in message.entries if isinstance(message, AppendEntries) else ():
-        if entry.command[:1] == ROSTER:
-            return "a roster"
+        if entry.command[:1] == CONFIG_ENTRY:
+            return "a config"
         batch = decode_batch(entry.command[1:])
-        if entry.command[:1] == b"\0" and batch is not None and batch.version > UNTOLD:
+        if entry.command[:1] == b"\0" and batch is not None and batch.version > DataFormat.QUOTAS:
             return f"a batch of version {batch.version}"
     return ""
 
 
-G = TypeVar("G", Hello, Welcome | TurnedAway)
+G = TypeVar("G", Hello, Welcome | Rejected)
 
 
-def _over_the_wire(greeting: G) -> G:
-    return cast(G, codec.decode(codec.encode(greeting)))
+def _over_the_wire(handshake: G) -> G:
+    return cast(G, codec.decode(codec.encode(handshake)))
 
 
 def _settle(answered: asyncio.Future[Answer], answer: Answer) -> None:

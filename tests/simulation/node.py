@@ -1,7 +1,7 @@
 """One simulated machine: a disk that outlives processes, and the process that runs, if one does.
 
 A process is booted, crashes or stops, and is buried: then the disk suffers what a power cut does,
-the peers lose their connections, and whoever wants to know is told. Its parts are `process`'s
+the peers lose their connections, and its observers are notified. Its parts are `process`'s
 affair.
 """
 
@@ -11,15 +11,16 @@ from collections import Counter
 from collections.abc import Callable, Sequence
 from typing import NoReturn
 
-from quorate_node.members.own_seat import keep_own_seat
+from quorate_common.data_format import LATEST_FORMAT, DataFormat
+from quorate_node.cluster.bootstrap import publish_own_addresses
 from quorate_replication import EngineStatus, Replica
 from quorate_replication.errors import EngineStartError
-from quorate_replication.roster import FORMAT, UNTOLD, Roster, Seat
-from simulation.dice import split
+from quorate_replication.membership import ClusterConfig, ClusterMember
 from simulation.life import Crash, Ending, Life
 from simulation.loop import EPOCH_US, put_away
 from simulation.platter import Platter
 from simulation.process import CLUSTER, Process, World
+from simulation.rng import split
 
 
 class SimNode:
@@ -28,7 +29,7 @@ class SimNode:
     Args:
         world: what it shares with the others.
         name: the member.
-        dice: its chances.
+        rng: its chances.
         ended: told of each end of a process: how, and what it said, if it ended itself.
     """
 
@@ -36,23 +37,23 @@ class SimNode:
         self,
         world: World,
         name: str,
-        dice: random.Random,
+        rng: random.Random,
         ended: Callable[["SimNode", Ending, Exception | None], None],
     ) -> None:
-        self.world, self.name, self.dice = world, name, dice
-        self.platter = Platter(split(dice))
+        self.world, self.name, self.rng = world, name, rng
+        self.platter = Platter(split(rng))
         self.belongs = name in world.names
         """Whether the operator wants it to be a member."""
-        self.reads = FORMAT
+        self.reads = LATEST_FORMAT
         """What its program reads; an older one is updated at some time."""
-        self._place = 1
+        self._address_number = 1
         self._knows = world.names
         if self.belongs:
             marker: dict[str, object] = {"members": world.names}
             if world.format is not None:
                 marker["format"] = world.format
             elif world.old_programs:
-                self.reads = UNTOLD
+                self.reads = DataFormat.QUOTAS
             self._mark(marker)
         self.rate = 1.0
         self.skew_us = 0
@@ -81,11 +82,11 @@ class SimNode:
     @property
     def address(self) -> str:
         """Where it is."""
-        return f"{self.name}:{self._place}"
+        return f"{self.name}:{self._address_number}"
 
     def move(self) -> None:
         """Be elsewhere from now on."""
-        self._place += 1
+        self._address_number += 1
 
     def join(self, members: Sequence[str]) -> None:
         """Be a machine that joins a cluster, of which it is told these members."""
@@ -96,7 +97,7 @@ class SimNode:
         self._knows = tuple(members)
         self.belongs = True
 
-    def listed(self) -> Roster:
+    def listed(self) -> ClusterConfig:
         """Return the members in its settings: often some are missing, and all may be elsewhere.
 
         Without addresses in their data, as at the first start and with those of an older program,
@@ -105,12 +106,15 @@ class SimNode:
         """
         others = [name for name in self._knows if name != self.name]
         knows = b'"peer"' in self.platter.copy().get("member.json", b"")
-        first = self.name == self._knows[0] and self._place == 1 and not self.replacing
+        first = self.name == self._knows[0] and self._address_number == 1 and not self.replacing
         may_lack = knows or first
-        if may_lack and self.dice.random() < 0.3 and not self.wiped_unsaid:
-            others = self.dice.sample(others, self.dice.randint(0, len(others)))
-        seats = [Seat(self.name, self.address), *(Seat(name, f"{name}:1") for name in others)]
-        return Roster(tuple(sorted(seats, key=lambda seat: seat.name)))
+        if may_lack and self.rng.random() < 0.3 and not self.wiped_unsaid:
+            others = self.rng.sample(others, self.rng.randint(0, len(others)))
+        entries = [
+            ClusterMember(self.name, self.address),
+            *(ClusterMember(name, f"{name}:1") for name in others),
+        ]
+        return ClusterConfig(tuple(sorted(entries, key=lambda member: member.name)))
 
     # ------------------------------------------------------------------ as clients see it
 
@@ -154,7 +158,7 @@ class SimNode:
         if process.life.alive:
             process.replica = replica
             self.note("serves")
-            await keep_own_seat(replica, Seat(self.name, self.address))
+            await publish_own_addresses(replica, ClusterMember(self.name, self.address))
 
     def crash(self, ending: Ending) -> None:
         """End the process from outside."""
@@ -231,7 +235,7 @@ class SimNode:
 
     def sync_s(self) -> float:
         """Return how long the next sync takes."""
-        return self.dice.uniform(*self.slow_disk_s)
+        return self.rng.uniform(*self.slow_disk_s)
 
     def note(self, what: str) -> None:
         """Tell the trace."""

@@ -11,7 +11,7 @@ Rule: only what a cluster must notice is inflicted. An older copy that comes bac
 met a later start looks like a node that crashed.
 """
 
-from quorate_replication.roster import FORMAT
+from quorate_common.data_format import LATEST_FORMAT
 from simulation.injector import Injector
 from simulation.life import Ending
 from simulation.network_faults import NetworkFaults, ways_between
@@ -30,7 +30,7 @@ class OldCopies:
 
     def __init__(self, injector: Injector, network: NetworkFaults, restarts: Restarts) -> None:
         self._injector, self._network, self._restarts = injector, network, restarts
-        self._cluster, self._dice = injector.cluster, injector.dice
+        self._cluster, self._rng = injector.cluster, injector.rng
 
     def roll_back(self) -> None:
         """Copy a disk between two starts; it is put back after a while."""
@@ -45,7 +45,7 @@ class OldCopies:
         if not self._is_met(node) or node.platter.number != number:
             return
         others = [other for other in self._cluster.nodes if other is not node]
-        self._dice.shuffle(others)
+        self._rng.shuffle(others)
         others.sort(key=lambda other: other is not self._cluster.leader)  # who leads goes on
         needed = others[: self._cluster.majority - 1]
         lagging = others[self._cluster.majority - 1 :]
@@ -72,8 +72,8 @@ class OldCopies:
         self._cluster.counts["old copies"] += 1
         self._restarts.crash_for(needed, 4.0)
         self._cluster.wires.heal(ways)
-        if all(each.reads == FORMAT for each in self._cluster.nodes):
-            self._restarts.start_in_vain(node, self._dice.randint(0, 3))
+        if all(each.reads == LATEST_FORMAT for each in self._cluster.nodes):
+            self._restarts.start_in_vain(node, self._rng.randint(0, 3))
 
     def _is_met(self, node: SimNode) -> bool:
         """Tell whether every other member has greeted the process that runs there."""

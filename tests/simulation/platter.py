@@ -6,7 +6,7 @@ Rule 2: a power cut leaves of each file what was synced, and of the rest any sel
 Rule 3: changes of names since the last `sync_names` survive as a prefix: the first ones, or
 none, or all.
 Rule 4: a platter that `forgets` loses, at the next power cut, what a sync that failed should have
-made durable, even if a later sync returns; unless it is written anew. Linux does that with what
+made durable, even if a later sync returns; unless it is written again. Linux does that with what
 it could not write.
 """
 
@@ -46,7 +46,7 @@ class Change:
 class Platter:
     """What is left when a process ends."""
 
-    def __init__(self, dice: random.Random) -> None:
+    def __init__(self, rng: random.Random) -> None:
         self.names: dict[str, Inode] = {}
         self.full = False
         """No room: what would take some raises ENOSPC."""
@@ -54,7 +54,7 @@ class Platter:
         """Counts up with each new disk."""
         self.forgets = False
         """Rule 4."""
-        self._dice = dice
+        self._rng = rng
         self._durable: dict[str, Inode] = {}
         self._changes: list[Change] = []
 
@@ -70,7 +70,7 @@ class Platter:
 
     def power_cut(self) -> None:
         """Keep what is durable, and of the rest what chance leaves."""
-        kept = self._dice.choice((0, len(self._changes), self._dice.randint(0, len(self._changes))))
+        kept = self._rng.choice((0, len(self._changes), self._rng.randint(0, len(self._changes))))
         for change in self._changes[:kept]:
             change.make(self._durable)
         self.names = {name: self._durable[name] for name in sorted(self._durable)}
@@ -95,13 +95,13 @@ class Platter:
 
     def flip(self, name: str, at: int) -> None:
         """Damage one byte of a file for good."""
-        self.names[name].data[at] ^= 1 << self._dice.randrange(8)
+        self.names[name].data[at] ^= 1 << self._rng.randrange(8)
 
     def _tear(self, inode: Inode) -> None:
-        if inode.emptied is not None and self._dice.random() < 0.5:
+        if inode.emptied is not None and self._rng.random() < 0.5:
             inode.data = bytearray(inode.emptied)
         else:
-            _tear_tail(inode, self._dice)
+            _tear_tail(inode, self._rng)
         for start, end in inode.forgotten:
             count = max(0, min(end, len(inode.data)) - start)
             inode.data[start : start + count] = bytes(count)
@@ -109,21 +109,21 @@ class Platter:
         inode.synced, inode.emptied = len(inode.data), None
 
 
-def _tear_tail(inode: Inode, dice: random.Random) -> None:
+def _tear_tail(inode: Inode, rng: random.Random) -> None:
     data, synced = inode.data, inode.synced
-    match dice.randrange(4):
+    match rng.randrange(4):
         case 0:
             del data[synced:]
         case 1:
             pass  # all of it had got there
         case 2:
-            del data[dice.randint(synced, len(data)) :]
+            del data[rng.randint(synced, len(data)) :]
         case _:
-            if dice.random() < 0.5:
-                del data[dice.randint(synced, len(data)) :]
+            if rng.random() < 0.5:
+                del data[rng.randint(synced, len(data)) :]
             start = synced
             while start < len(data):
                 end = min(len(data), (start // SECTOR + 1) * SECTOR)
-                if dice.random() < 0.5:
+                if rng.random() < 0.5:
                     data[start:end] = bytes(end - start)
                 start = end

@@ -13,17 +13,18 @@ from pathlib import Path
 from typing import NoReturn, Protocol
 
 from quorate_replication import Replica
-from quorate_replication.roster import Roster
-from quorate_replication.runtime.options import PeerTls, RaftOptions
-from quorate_replication.wire.greeting import Greeter
+from quorate_replication.machine import ElectionMachine
+from quorate_replication.membership import ClusterConfig
+from quorate_replication.runtime import PeerTls, RaftOptions
+from quorate_replication.transport.interface import HandshakeHandler
 from simulation.background import SimBackground
 from simulation.checker import Applied
-from simulation.dice import split
 from simulation.disk import SimDisk
 from simulation.life import Life
 from simulation.loop import VirtualLoop
 from simulation.network import SimNetwork
 from simulation.platter import Platter
+from simulation.rng import split
 from simulation.trace import Trace
 from simulation.watched import Engine, WatchedDriver
 from simulation.wires import Wires
@@ -49,12 +50,12 @@ class World:
     segment_bytes: int
 
 
-class Machine(Protocol):
+class Host(Protocol):
     """A node, as far as a process needs it."""
 
     world: World
     name: str
-    dice: random.Random
+    rng: random.Random
     platter: Platter
     rate: float
     reads: int
@@ -64,7 +65,7 @@ class Machine(Protocol):
         """Where it is."""
         ...
 
-    def listed(self) -> Roster:
+    def listed(self) -> ClusterConfig:
         """Return the members in its settings."""
         ...
 
@@ -84,25 +85,25 @@ class Machine(Protocol):
 class Process:
     """A life, and the parts that it is made of."""
 
-    def __init__(self, node: Machine, *, replace: bool) -> None:
+    def __init__(self, node: Host, *, replace: bool) -> None:
         world = node.world
         self.life = Life(node.name, lambda: world.loop.now, node.rate)
         self.replica: Replica | None = None
         """Once it has started."""
         self.gone: list[Callable[[], None]] = []
-        dice = split(node.dice)
-        self.disk = SimDisk(node.platter, self.life, dice)
+        rng = split(node.rng)
+        self.disk = SimDisk(node.platter, self.life, rng)
         self.disk.faults.sync_s = node.sync_s
         self.background = SimBackground(
             world.loop,
             self.life,
-            dice,
+            rng,
             finished=self._finished,
             failed=node.failed,
         )
         self.network: SimNetwork | None = None
 
-        def network(greeter: Greeter) -> SimNetwork:
+        def network(greeter: HandshakeHandler) -> SimNetwork:
             self.network = SimNetwork(
                 world.wires, self.life, greeter, address=node.address, reads=node.reads
             )
@@ -111,19 +112,20 @@ class Process:
         self._make_driver = partial(
             WatchedDriver,
             _options(node, replace=replace),
+            ElectionMachine(),
             disk=self.disk,
             network=network,
             background=self.background,
-            dice=dice,
+            rng=rng,
             on_failure=node.failed,
             segment_bytes=world.segment_bytes,
         )
         self.driver: WatchedDriver
 
     def _finished(self, call: Callable[[], object]) -> None:
-        self.driver.guard_job(call)
+        self.driver.run_callback(call)
 
-    def build(self, node: Machine) -> Replica:
+    def build(self, node: Host) -> Replica:
         """Put the parts together, inside the process."""
 
         def engine(on_applied: Callable[[], None]) -> Engine:
@@ -134,7 +136,7 @@ class Process:
         return Replica(engine, node.name, node.clock_us)
 
 
-def _options(node: Machine, *, replace: bool) -> RaftOptions:
+def _options(node: Host, *, replace: bool) -> RaftOptions:
     return RaftOptions(
         cluster_id=CLUSTER,
         name=node.name,
@@ -144,5 +146,5 @@ def _options(node: Machine, *, replace: bool) -> RaftOptions:
         tls=NO_TLS,
         replace=replace,
         snapshot_entries=node.world.snapshot_entries,
-        reads=node.reads,
+        max_format=node.reads,
     )

@@ -7,7 +7,7 @@ after it was started once more with the old.
 
 from collections.abc import Iterable
 
-from quorate_replication.errors import NotWelcome, Removed, RemovedError
+from quorate_replication.errors import RejectedByCluster, Removed, RemovedError
 from simulation.injector import CRASHES, Injector
 from simulation.life import Ending
 from simulation.node import SimNode
@@ -22,18 +22,18 @@ class Restarts:
 
     def __init__(self, injector: Injector) -> None:
         self._injector = injector
-        self._cluster, self._dice, self._loop = injector.cluster, injector.dice, injector.loop
+        self._cluster, self._rng, self._loop = injector.cluster, injector.rng, injector.loop
         self.soon_back = set[str]()
         """The names of those that start at once after their next end."""
         self._late_back: dict[str, float] = {}
 
     def restart(self, node: SimNode, flaw: Exception | None) -> None:
         """Start a node again, sooner or later."""
-        dice = self._dice
+        rng = self._rng
         if isinstance(flaw, Removed | RemovedError):
             return
         if flaw is not None and (node.damaged or node.wiped_unsaid or node.rolled_back):
-            tried_again = isinstance(flaw, NotWelcome) and dice.random() < 0.5
+            tried_again = isinstance(flaw, RejectedByCluster) and rng.random() < 0.5
             if not tried_again:
                 self.wipe(node)  # it refuses to go on with that disk, and says what to do
         if self._injector.calm:
@@ -48,7 +48,7 @@ class Restarts:
             self._injector.later((0.01, 0.05), node.boot)
             return
         self._injector.later(
-            dice.choice(((0.05, 0.5), (0.5, 4.0), (0.5, 4.0), (3.0, 10.0))), node.boot
+            rng.choice(((0.05, 0.5), (0.5, 4.0), (0.5, 4.0), (3.0, 10.0))), node.boot
         )
 
     def crash_for(self, nodes: Iterable[SimNode], seconds: float) -> None:
@@ -56,7 +56,7 @@ class Restarts:
         for node in nodes:
             if node.process is not None:
                 self._late_back[node.name] = self._loop.now + seconds
-                node.crash(self._dice.choice(CRASHES))
+                node.crash(self._rng.choice(CRASHES))
 
     def start_in_vain(self, node: SimNode, times: int) -> None:
         """Start a node so often, and end it each time before it has said much."""

@@ -1,7 +1,7 @@
 """A client's call to a node, as over a network.
 
 The question runs in the node's process, and the answer comes back to a caller outside of it: or it
-never does, for the process ends, or the caller loses patience first. A caller that gives up says
+never does, for the process ends, or the caller times out first. A caller that gives up says
 so to the node.
 """
 
@@ -36,18 +36,18 @@ class Server(Protocol):
 
 
 class Lost(Exception):  # noqa: N818 - what a client sees
-    """The connection broke, or the caller lost patience."""
+    """The connection broke, or the caller timed out."""
 
 
 async def ask(
     loop: VirtualLoop,
     server: Server,
     question: Callable[[Replica], Coroutine[Any, Any, T]],
-    patience_s: float,
+    timeout_s: float,
 ) -> T:
     """Call a node as over a network: it runs in the node's process, and may never answer.
 
-    Raises what the node raises; Lost if it died, or patience ended (then the node is told).
+    Raises what the node raises; Lost if it died, or the call timed out (then the node is told).
     """
     serving = server.serving
     if serving is None:
@@ -56,7 +56,7 @@ async def ask(
     answer: asyncio.Future[T] = loop.create_future()
     task = loop.create_task(_serve(question, replica, answer), context=life.context)
     server.when_gone(life, lambda: _fail(answer, Lost()))
-    timer = loop.call_later(patience_s, lambda: _fail(answer, Lost()))
+    timer = loop.call_later(timeout_s, lambda: _fail(answer, Lost()))
     try:
         return await answer
     except Lost:

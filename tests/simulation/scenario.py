@@ -13,20 +13,19 @@ from unittest.mock import patch
 
 import pysyncobj.syncobj
 
+from quorate_common.data_format import LATEST_FORMAT
 from quorate_replication import replica
 from quorate_replication.errors import FailStop
-from quorate_replication.raft import proposals
-from quorate_replication.raft.copying import replicator, streams
-from quorate_replication.roster import FORMAT
+from quorate_replication.raft import compaction, log_replication, proposals
 from quorate_replication.state import snapshot
-from quorate_replication.storage import snapshot_format
+from quorate_replication.storage import snapshots
 from simulation.checker import check
 from simulation.cluster import Cluster
-from simulation.dice import dice_of, split
 from simulation.history import Fate, History
 from simulation.life import own_monotonic
 from simulation.loop import StuckError, VirtualLoop
 from simulation.nemesis import CALM_S, CHAOS_S, Nemesis
+from simulation.rng import seeded_rng, split
 from simulation.workload import Workload
 
 LOOK_S = 0.1
@@ -64,11 +63,11 @@ def run_seed(seed: int, size: int, *, keep_trace: bool = False) -> Verdict:
 
 
 def _run(seed: int, size: int, began: float, *, keep_trace: bool) -> Verdict:
-    dice = dice_of(f"{seed}/{size}")
-    cluster = Cluster(size, dice, keep_all=keep_trace)
+    rng = seeded_rng(f"{seed}/{size}")
+    cluster = Cluster(size, rng, keep_all=keep_trace)
     history = History()
-    workload = Workload(cluster.loop, cluster.nodes, history, split(dice))
-    nemesis = Nemesis(cluster, split(dice))
+    workload = Workload(cluster.loop, cluster.nodes, history, split(rng))
+    nemesis = Nemesis(cluster, split(rng))
     violations = list[str]()
     try:
         cluster.loop.run_until_complete(_live(cluster, workload, nemesis))
@@ -96,9 +95,9 @@ def _run(seed: int, size: int, began: float, *, keep_trace: bool) -> Verdict:
 def _update_stalled(cluster: Cluster) -> list[str]:
     """In the calm all programs are updated: then the newest format is switched on by itself."""
     return [
-        f"{node.name} writes format {status.roster.format}, though all read {FORMAT}"
+        f"{node.name} writes format {status.configuration.format}, though all read {LATEST_FORMAT}"
         for node in cluster.nodes
-        if (status := node.status) is not None and status.roster.format < FORMAT
+        if (status := node.status) is not None and status.configuration.format < LATEST_FORMAT
     ]
 
 
@@ -133,7 +132,7 @@ def _counts(cluster: Cluster, history: History) -> dict[str, int]:
     for node in cluster.machines:
         counts["snapshots written"] += node.renamed["snapshot.partial to snapshot"]
         counts["snapshots installed"] += node.renamed["snapshot.incoming to snapshot"]
-    counts["acknowledged"] = len(history.told())
+    counts["acknowledged"] = len(history.acknowledged())
     counts["unknown"] = sum(call.fate is Fate.UNKNOWN for call in history.calls)
     counts["reads"] = len(history.reads)
     counts["messages"] = cluster.wires.delivered
@@ -158,11 +157,16 @@ def _simulated() -> Generator[None]:
     try:
         with (
             patch.object(pysyncobj.syncobj, "monotonicTime", clock),
-            patch.object(replica, "end_process", _end_process),
-            patch.multiple(streams, CHUNK_BYTES=2000),
-            patch.multiple(snapshot_format, BLOCK_BYTES=3000),
+            patch.object(replica, "fail_stop", _end_process),
+            patch.multiple(compaction, CHUNK_BYTES=2000),
+            patch.multiple(snapshots, BLOCK_BYTES=3000),
             patch.multiple(snapshot, STEP_BYTES=1000, PARTICIPANTS_PER_RECORD=10),
-            patch.multiple(replicator, MESSAGE_BYTES=3000, MESSAGE_ENTRIES=20, WINDOW_BYTES=12_000),
+            patch.multiple(
+                log_replication,
+                MAX_MESSAGE_BYTES=3000,
+                MAX_MESSAGE_ENTRIES=20,
+                MAX_INFLIGHT_BYTES=12_000,
+            ),
             patch.multiple(proposals, MAX_UNCOMMITTED=40),
         ):
             yield

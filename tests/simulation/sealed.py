@@ -12,22 +12,20 @@ from typing import TypeVar
 from cryptography.hazmat.primitives.asymmetric.ec import ECDSA
 from cryptography.hazmat.primitives.hashes import SHA256
 
-from quorate_counting import Question
+from quorate_counting import Question, Quorum, Threshold
 from quorate_proto.internal import command_pb2 as pb
-from quorate_proto.signing.acts import act_message
-from quorate_proto.signing.canonical import from_json, to_json
+from quorate_proto.signing.actions import action_message
+from quorate_proto.signing.encoding import digest, from_json, to_base64, to_json, u64
 from quorate_proto.signing.roll import signer_of
-from quorate_proto.signing.writing import digest, to_base64, u64
-from quorate_record.papers import messages, signatures
-from quorate_record.papers.announcement import Accept, written_accepts
-from quorate_record.papers.board import head_json
-from quorate_record.papers.definition import Definition, Signer, WeightClass
-from quorate_record.papers.messages import Head
-from quorate_record.papers.signatures import Signed
-from quorate_record.sealing.sealing import seal_ballot
-from quorate_record.sealing.trustee_keys import keys_of
+from quorate_record.crypto.onion import seal_ballot
+from quorate_record.crypto.trustee_keys import derive_keys
+from quorate_record.formats import signed_messages
+from quorate_record.formats.ballots import head_json
+from quorate_record.formats.definition import Definition, WeightClass
+from quorate_record.formats.setup import Accept, encode_accepts
+from quorate_record.formats.signed_messages import Head, Signed, Signer, signatures_json
 from quorate_replication.errors import NotCommitted, OutcomeUnknown
-from quorate_replication.state.elections import Elections
+from quorate_replication.state.machine import Elections
 from quorate_replication.state.outcome import Outcome
 from simulation import commands, facts
 from simulation.client_requests import Requests
@@ -35,7 +33,7 @@ from simulation.history import History
 from simulation.rpc import Lost
 from support.registrar import CLUSTER, certificate, officer_key, private, public
 
-QUESTION = Question("1", "Shall we?", commands.CHOICES, "plurality")
+QUESTION = Question("1", "Shall we?", commands.CHOICES, "plurality", quorum=Quorum(Threshold(1, 2)))
 NODES = ("n1", "n2", "n3")
 Seen = TypeVar("Seen")
 
@@ -46,11 +44,11 @@ class SealedElections:
     Args:
         requests: how clients ask.
         history: who was told what can't be.
-        dice: every decision.
+        rng: every decision.
     """
 
-    def __init__(self, requests: Requests, history: History, dice: random.Random) -> None:
-        self._requests, self._history, self._dice = requests, history, dice
+    def __init__(self, requests: Requests, history: History, rng: random.Random) -> None:
+        self._requests, self._history, self._rng = requests, history, rng
 
     async def hold(self, voters: Mapping[str, tuple[int, int]]) -> None:
         """Hold one with these voters: their numbers, and how many pairs of keys each has had."""
@@ -68,8 +66,15 @@ class SealedElections:
             return
         await self._attest(definition, pb.Attest.KIND_ANNOUNCED)
         voting = (self._vote(definition, voter, *known) for voter, known in voters.items())
-        await asyncio.gather(*voting)
-        await self._finish(definition)
+        leaving = self._act(name, "withdraw-candidate", election=e, question="1", withdrawn="no")
+        _, _, *accepted = await asyncio.gather(leaving, self._close_early(definition), *voting)
+        await self._finish(definition, {ballot for ballot in accepted if ballot})
+
+    async def _close_early(self, definition: Definition) -> None:
+        """End the voting while ballots are on their way, if the definition allows it."""
+        if definition.close_by_hand:
+            await asyncio.sleep(self._rng.uniform(0, 4))
+            await self._act(definition.title, "close-early", election=to_base64(definition.e))
 
     def _define(self, name: str, roll: Head, voters: int) -> Definition:
         election_id = digest(name.encode())[:16]
@@ -77,10 +82,11 @@ class SealedElections:
             auditors=(),
             ca=bytes(32),
             classes=(WeightClass(1, voters),),
+            close_by_hand=self._rng.choice((False, True)),
             cluster=CLUSTER,
             complaints_s=0,
             election_id=election_id,
-            ends_us=self._requests.now_us() + int(self._dice.uniform(3, 8) * 1e6),
+            ends_us=self._requests.now_us() + int(self._rng.uniform(3, 8) * 1e6),
             groups=(commands.GROUP,),
             late_roll=True,
             min_cast=1,
@@ -96,19 +102,19 @@ class SealedElections:
             salt=bytes(16),
             small="accept",
             title=name,
-            trustees=(keys_of(digest(election_id), election_id).public("tess"),),
+            trustees=(derive_keys(digest(election_id), election_id).public("tess"),),
             wait_board_s=0,
             wait_last_s=0,
         )
 
-    async def _vote(self, definition: Definition, voter: str, number: int, version: int) -> None:
-        """Cast a ballot, and sometimes another one, which must not count."""
+    async def _vote(self, definition: Definition, voter: str, number: int, version: int) -> bytes:
+        """Cast a ballot, and sometimes another, which must not count. Return the accepted one."""
         seed, before = f"{voter} {version} ballot", Outcome.ELECTION_NOT_OPEN
-        key = public(seed)
-        for choice in range(self._dice.choice((1, 1, 2))):
+        key, accepted = public(seed), b""
+        for choice in range(self._rng.choice((1, 1, 2))):
             own = digest(definition.e + voter.encode() + bytes([choice]))
             ballot = seal_ballot(definition, 1, key, [[choice]], own)
-            message = messages.ballot(definition.e, key, ballot.cast)
+            message = signed_messages.ballot(definition.e, key, ballot.cast)
             cast = pb.CastSealed(
                 election=definition.e,
                 number=number,
@@ -119,18 +125,20 @@ class SealedElections:
             request_id = cast.signature + cast.ballot
             fact = facts.ballot(definition.title, voter, request_id)
             command = pb.Command(cast_sealed=cast)
-            await asyncio.sleep(self._dice.uniform(0, 3))
+            await asyncio.sleep(self._rng.uniform(0, 3))
             outcome = await self._requests.insist(command, request_id, fact, tries=30)
             if outcome is Outcome.ACCEPTED and before is Outcome.ACCEPTED:
                 self._history.expectations.append(f"{voter} has two ballots in {definition.title}")
             before = outcome or before
+            accepted = request_id if outcome is Outcome.ACCEPTED else accepted
+        return accepted
 
-    async def _finish(self, definition: Definition) -> None:
+    async def _finish(self, definition: Definition, accepted: set[bytes]) -> None:
         """Sign the board when it is over, let the trustee open it, and count."""
 
         def rows(state: Elections) -> list[bytes] | None:
             election = state.sealed(definition.e)
-            if election is None or election.sealed is None or not election.sealed.closed:
+            if election is None or not election.box.closed:
                 return None
             return [cast for _, cast in election.participation.in_order()]
 
@@ -138,6 +146,8 @@ class SealedElections:
             if self._requests.over:
                 return
             await asyncio.sleep(0.3)
+        if not accepted.issubset(cast):
+            self._history.expectations.append(f"{definition.title} closed without a ballot")
         ballots = Head.of(cast)  # as good as rows: nobody audits this one
         await self._attest(definition, pb.Attest.KIND_BOARD, u64(ballots.count) + ballots.root)
         files = [pb.StepFile(weight=1, list=bytes(32), account=bytes(32))] if cast else []
@@ -154,42 +164,43 @@ class SealedElections:
 
     async def _attest(self, definition: Definition, kind: int, subject: bytes = b"") -> None:
         """Let two of the three nodes sign."""
-        for number in self._dice.sample((1, 2, 3), 2):
+        for number in self._rng.sample((1, 2, 3), 2):
 
             def message(state: Elections) -> bytes | None:
                 election = state.sealed(definition.e)
-                held = None if election is None else election.sealed
+                held = None if election is None else election.box
                 return None if held is None else held.message(kind, subject)
 
             if (signed := await self._see(message)) is None:
                 return
-            wish = pb.Attest(
+            change = pb.Attest(
                 election=definition.e,
                 kind=pb.Attest.Kind.ValueType(kind),
                 node=number,
                 subject=subject,
                 signature=private(NODES[number - 1]).sign(signed),
             )
-            await self._ask(pb.Command(attest=wish), wish.signature, definition.title)
+            await self._ask(pb.Command(attest=change), change.signature, definition.title)
 
-    async def _act(self, name: str, what: str, attachment: bytes = b"", **said: object) -> bool:
+    async def _act(self, name: str, what: str, attachment: bytes = b"", **output: object) -> bool:
         """Do what an officer signs."""
         act_id = b"act-%012d" % self._requests.serial()
-        message = act_message(CLUSTER, act_id, what, to_json(said))
+        message = action_message(CLUSTER, act_id, what, to_json(output))
         signature = officer_key().sign(message, ECDSA(SHA256(), deterministic_signing=True))
-        wish = pb.Act(
+        change = pb.Act(
             id=act_id,
             what=what,
-            object=to_json(said),
+            object=to_json(output),
             attachment=attachment,
             signature=signature,
             by=signer_of(certificate()),
         )
         fact = facts.created(name, act_id) if what == "announce" else facts.acted(act_id)
-        outcome = await self._requests.insist(pb.Command(act=wish), act_id, fact, tries=1000)
-        if outcome and outcome not in (Outcome.ACCEPTED, Outcome.END_TIME_PASSED):
-            told = f"the act {what} about {name} was told {outcome.name}"
-            self._history.expectations.append(told)
+        outcome = await self._requests.insist(pb.Command(act=change), act_id, fact, tries=1000)
+        too_late = Outcome.END_TIME_PASSED if what == "announce" else Outcome.ELECTION_CLOSED
+        if outcome and outcome not in (Outcome.ACCEPTED, too_late):
+            reported = f"the act {what} about {name} was told {outcome.name}"
+            self._history.expectations.append(reported)
         return outcome is Outcome.ACCEPTED
 
     async def _ask(self, command: pb.Command, request_id: bytes, name: str) -> bool:
@@ -197,8 +208,8 @@ class SealedElections:
         fact = facts.sealed(name)
         outcome = await self._requests.insist(command, request_id, fact, tries=1000)
         if outcome and outcome is not Outcome.ACCEPTED:
-            told = f"what a node put down about {name} was told {outcome.name}"
-            self._history.expectations.append(told)
+            reported = f"what a node put down about {name} was told {outcome.name}"
+            self._history.expectations.append(reported)
         return outcome is Outcome.ACCEPTED
 
     async def _see(self, look: Callable[[Elections], Seen]) -> Seen | None:
@@ -217,14 +228,14 @@ def _roll_of(state: Elections) -> Head:
 
 
 def _announcement(definition: Definition) -> bytes:
-    keys = keys_of(digest(definition.election_id), definition.election_id)
+    keys = derive_keys(digest(definition.election_id), definition.election_id)
     bare = Accept(1, b"")
     accepts = [Accept(1, keys.signing.sign(bare.message(definition)))]
-    checked = messages.checked(definition.e, 1, written_accepts(accepts))
+    checked = signed_messages.checked(definition.e, 1, encode_accepts(accepts))
     return to_json(
         {
             "accepts": [each.as_json() for each in accepts],
-            "checked": signatures.as_json([Signed(1, keys.signing.sign(checked))], "trustee"),
+            "checked": signatures_json([Signed(1, keys.signing.sign(checked))], "trustee"),
             "definition": from_json(definition.written),
         }
     )

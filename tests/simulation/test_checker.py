@@ -5,7 +5,7 @@ from collections.abc import Callable
 import pytest
 
 from quorate_proto.internal import command_pb2 as pb
-from quorate_replication.state.elections import Elections
+from quorate_replication.state.machine import Elections
 from quorate_replication.state.outcome import Outcome
 from simulation import facts
 from simulation.checker import Applied, Final, check
@@ -91,7 +91,7 @@ def _lose(run: Run) -> None:
 def _double(run: Run) -> None:
     state = run.finals[0].state
     assert state is not None
-    state.elections["budget"].tally[0] += 1
+    state.elections["budget"].box.tally[0] += 1
 
 
 def _call_definite(run: Run) -> None:

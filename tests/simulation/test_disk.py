@@ -4,17 +4,17 @@ import errno
 
 import pytest
 
-from simulation.dice import dice_of
 from simulation.disk import SimDisk
 from simulation.life import Crash, Ending, Life
 from simulation.platter import SECTOR, Platter
+from simulation.rng import seeded_rng
 
 TRIES = 60
 """Of each power cut: chance decides what is left."""
 
 
 def _mounted(platter: Platter, seed: int = 0) -> SimDisk:
-    return SimDisk(platter, Life("n1", lambda: 0.0), dice_of(f"disk {seed}"))
+    return SimDisk(platter, Life("n1", lambda: 0.0), seeded_rng(f"disk {seed}"))
 
 
 def _content(platter: Platter, name: str) -> bytes | None:
@@ -26,7 +26,7 @@ def _after_power_cuts(prepare: object, name: str = "file") -> set[bytes | None]:
     """Return everything that a file was found to be after power cuts."""
     found = set[bytes | None]()
     for seed in range(TRIES):
-        platter = Platter(dice_of(f"platter {seed}"))
+        platter = Platter(seeded_rng(f"platter {seed}"))
         assert callable(prepare)
         prepare(_mounted(platter, seed))
         platter.power_cut()
@@ -85,14 +85,14 @@ def test_names_change_in_order() -> None:
         disk.create("two").sync()
 
     for seed in range(TRIES):
-        platter = Platter(dice_of(f"order {seed}"))
+        platter = Platter(seeded_rng(f"order {seed}"))
         prepare(_mounted(platter))
         platter.power_cut()
         assert sorted(platter.names) in ([], ["one"], ["one", "two"])
 
 
 def test_a_killed_process_leaves_all_that_it_wrote() -> None:
-    platter = Platter(dice_of("killed"))
+    platter = Platter(seeded_rng("killed"))
     disk = _mounted(platter)
     disk.create("file").append(b"written")
     disk.life.end(Ending.KILLED)
@@ -100,7 +100,7 @@ def test_a_killed_process_leaves_all_that_it_wrote() -> None:
 
 
 def test_the_dead_write_nothing() -> None:
-    disk = _mounted(Platter(dice_of("dead")))
+    disk = _mounted(Platter(seeded_rng("dead")))
     file = disk.create("file")
     disk.life.end(Ending.KILLED)
     with pytest.raises(Crash):
@@ -108,7 +108,7 @@ def test_the_dead_write_nothing() -> None:
 
 
 def test_a_reader_keeps_its_file_when_the_name_is_renamed_over() -> None:
-    disk = _mounted(Platter(dice_of("reader")))
+    disk = _mounted(Platter(seeded_rng("reader")))
     disk.create("file").append(b"old")
     disk.create("partial").append(b"new")
     reader = disk.open("file")
@@ -118,7 +118,7 @@ def test_a_reader_keeps_its_file_when_the_name_is_renamed_over() -> None:
 
 
 def test_a_full_disk_takes_nothing() -> None:
-    platter = Platter(dice_of("full"))
+    platter = Platter(seeded_rng("full"))
     disk = _mounted(platter)
     file = disk.create("file")
     platter.full = True
@@ -130,7 +130,7 @@ def test_a_full_disk_takes_nothing() -> None:
 
 
 def test_a_process_crashes_at_the_ordered_operation() -> None:
-    disk = _mounted(Platter(dice_of("ordered")))
+    disk = _mounted(Platter(seeded_rng("ordered")))
     disk.faults.crash_in = 2
     file = disk.create("file")
     with pytest.raises(Crash):
@@ -139,7 +139,7 @@ def test_a_process_crashes_at_the_ordered_operation() -> None:
 
 
 def test_a_platter_that_forgets_loses_what_a_failed_sync_should_have_kept() -> None:
-    platter = Platter(dice_of("forgets"))
+    platter = Platter(seeded_rng("forgets"))
     platter.forgets = True
     disk = _mounted(platter)
     file = disk.create("file")
@@ -156,7 +156,7 @@ def test_a_platter_that_forgets_loses_what_a_failed_sync_should_have_kept() -> N
 
 
 def test_a_slow_sync_keeps_its_process_busy() -> None:
-    disk = _mounted(Platter(dice_of("slow")))
+    disk = _mounted(Platter(seeded_rng("slow")))
     disk.faults.sync_s = lambda: 1.5
     disk.create("file").sync()
     assert disk.life.now() == pytest.approx(1.5)

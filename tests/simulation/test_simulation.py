@@ -10,10 +10,10 @@ from pathlib import Path
 import pytest
 
 from simulation import nemesis
+from simulation.crashes import Crashes
 from simulation.injector import Injector
 from simulation.members import Operator
 from simulation.mutation import always
-from simulation.mutations import MUTATIONS
 from simulation.network_faults import NetworkFaults
 from simulation.old_copies import OldCopies
 from simulation.restarts import Restarts
@@ -136,32 +136,40 @@ def test_an_older_copy_of_a_disk_does_harm_without_its_guard() -> None:
 @pytest.mark.long
 @pytest.mark.usefixtures("updates")
 @pytest.mark.parametrize("seed", WITH_OLD_PROGRAMS)
-def test_an_update_node_by_node_ends_in_the_new_format_whoever_calls_first(seed: int) -> None:
+def test_an_update_node_by_node_ends_in_the_new_format_whichever_node_dials_first(
+    seed: int,
+) -> None:
     assert list(_violations([seed])) == []
 
 
 @pytest.mark.long
 @pytest.mark.usefixtures("updates")
 def test_an_update_stalls_without_its_guard() -> None:
-    found = _violations(WITH_OLD_PROGRAMS, "greeted-as-last-heard")
-    assert any("though all read" in flaw for flaw in found)
+    found = _violations(WITH_OLD_PROGRAMS, "stale-handshake")
+    assert any("though all read" in error for error in found)
+
+
+def _bad_network(injector: Injector, _: Restarts) -> list[Callable[[], None]]:
+    network = NetworkFaults(injector)
+    return [network.change_weather, network.break_connections, network.flap] * 4
+
+
+def _all_crash(injector: Injector, _: Restarts) -> list[Callable[[], None]]:
+    return [Crashes(injector).crash_all] * 12
 
 
 @pytest.mark.long
 @pytest.mark.timeout(600)
 @pytest.mark.parametrize(
-    ("mutation", "within_seeds"),
+    ("mutation", "kinds", "symptom"),
     [
-        ("unknown-called-definite", 20),
-        ("append-truncates", 20),
-        ("journal-reset-at-start", 40),
+        ("unknown-called-definite", nemesis.kinds, "definitely not done"),
+        ("append-truncates", _bad_network, "was to be dropped"),
+        ("wal-reset-at-start", _all_crash, "applied another entry"),
     ],
 )
-def test_a_missing_guard_is_found(mutation: str, within_seeds: int) -> None:
-    """Three of them; `python -m simulation.mutations` tries all."""
-    assert mutation in MUTATIONS
-    for first in range(1, within_seeds + 1, WORKERS):
-        jobs = [(seed, (3, 5)[seed % 2]) for seed in range(first, first + WORKERS)]
-        if any(not verdict.ok for verdict in verdicts(jobs, WORKERS, mutation, keep=False)):
-            return
-    pytest.fail("no seed finds it")
+def test_a_missing_guard_is_found(monkeypatch, mutation, kinds, symptom) -> None:
+    """Three, each under faults that expose it soon; `python -m simulation.mutations` tries all."""
+    monkeypatch.setattr(nemesis, "kinds", kinds)
+    monkeypatch.setattr(nemesis, "member_changes", always([]))
+    assert any(symptom in violation for violation in _violations(range(1, 21), mutation))

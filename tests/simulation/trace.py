@@ -9,7 +9,7 @@ from collections import deque
 from collections.abc import Callable
 from struct import Struct
 
-_MOMENT = Struct("<d")
+_INSTANT = Struct("<d")
 LAST = 400
 """Events that are kept unless all are."""
 
@@ -35,7 +35,7 @@ class Trace:
 
     def note_bytes(self, way: tuple[str, str], data: bytes) -> None:
         """Note a message that arrives; only in the hash."""
-        self._hash.update(_MOMENT.pack(self._now()))
+        self._hash.update(_INSTANT.pack(self._now()))
         self._hash.update("".join(way).encode())
         self._hash.update(len(data).to_bytes(4, "little") + data[:1])
 

@@ -9,20 +9,20 @@ from dataclasses import replace
 from functools import partial
 
 from quorate_replication import EngineStatus
-from quorate_replication.engine import Settled
-from quorate_replication.raft.members.rosters import ROSTER
-from quorate_replication.raft.running.driver import Driver
-from quorate_replication.roster import Roster, unpack
-from quorate_replication.state.elections import Elections
+from quorate_replication.engine import ProposalResult
+from quorate_replication.membership import ClusterConfig, decode_config
+from quorate_replication.raft.driver import Driver
+from quorate_replication.raft.membership import CONFIG_ENTRY
+from quorate_replication.state.machine import Elections
 from quorate_replication.state.outcome import Outcome
-from quorate_replication.wire.messages import Entry, Hello, TurnedAway, Welcome
+from quorate_replication.transport.messages import Entry, Hello, Rejected, Welcome
 from simulation.checker import Applied
+from simulation.config_rules import against_appending, against_following
 from simulation.loop import VirtualLoop
-from simulation.roster_rules import against_appending, against_following
 from simulation.trace import Trace
 
 
-class WatchedDriver(Driver):
+class WatchedDriver(Driver[Elections]):
     """The real driver; the checker hears what it applies, and where it leads."""
 
     def watch(self, name: str, applied: Applied, trace: Trace) -> None:
@@ -32,7 +32,7 @@ class WatchedDriver(Driver):
 
     def _open(self) -> None:
         super()._open()
-        machine, raft = self._machine, self._member.raft
+        machine, raft = self._machine, self._node.raft
         really_apply = machine.apply
 
         def apply(entry: bytes) -> list[Outcome]:
@@ -42,47 +42,54 @@ class WatchedDriver(Driver):
             return really_apply(entry)
 
         machine.apply = apply  # type: ignore[method-assign]  # to look on, not to change it
-        really_seat = machine.take_roster
+        real_member = machine.apply_config
 
-        def take_roster(roster: Roster) -> None:
+        def set_cluster_config(configuration: ClusterConfig) -> None:
             index = raft.applied_index + 1
             term = raft.log[index - raft.log[0].index].term
-            self._applied.apply(self._owner, index, term, roster)
-            really_seat(roster)
+            self._applied.apply(self._owner, index, term, configuration)
+            real_member(configuration)
 
-        machine.take_roster = take_roster  # type: ignore[method-assign]
+        machine.apply_config = set_cluster_config  # type: ignore[method-assign]
         really_append = raft.append
 
         def append(command: bytes) -> Entry:
-            if command.startswith(ROSTER):
-                roster = unpack(command[1:])
-                needs = not self._forces and roster.seats != self._member.status.roster.seats
-                self._note(against_appending(raft, roster, needs_majority=needs))
+            if command.startswith(CONFIG_ENTRY):
+                configuration = decode_config(command[1:])
+                needs = (
+                    not self._forces
+                    and configuration.members != self._node.status.configuration.members
+                )
+                self._note(against_appending(raft, configuration, needs_majority=needs))
             return really_append(command)
 
         raft.append = append  # type: ignore[method-assign]
 
     def hurry(self, *, forced: bool) -> None:
         """As leader, be asked for a harmless change by somebody who waits for no other."""
-        roster = self._member.status.roster
-        if self._member.raft.leads:
-            seat = replace(roster.seats[0], client=f"{self._owner}:{roster.number}")
+        configuration = self._node.status.configuration
+        if self._node.raft.is_leader:
+            member = replace(
+                configuration.members[0], client=f"{self._owner}:{configuration.number}"
+            )
             self._forces = forced
-            self.propose_roster(roster.put(seat), lambda _: None, forced=forced)
+            self.propose_config(configuration.with_member(member), lambda _: None, forced=forced)
             self._forces = False
 
-    def greet(self, hello: Hello) -> Welcome | TurnedAway:
-        """Answer a caller; who has no seat, and knows no newer roster, must not get in."""
-        answer, roster = super().greet(hello), self._member.status.roster
-        is_out = roster.get(hello.name) is None and hello.roster <= roster.number
-        if is_out and roster == self.state.roster and isinstance(answer, Welcome):
+    def on_hello(self, hello: Hello) -> Welcome | Rejected:
+        """Answer a caller; a non-member that knows no newer config is refused."""
+        answer, configuration = super().on_hello(hello), self._node.status.configuration
+        is_out = (
+            configuration.get(hello.name) is None and hello.config_number <= configuration.number
+        )
+        if is_out and configuration == self.state.cluster_config and isinstance(answer, Welcome):
             self._note([f"let {hello.name} in, who is no member"])
         return answer
 
-    def _note(self, flaws: Iterable[str]) -> None:
-        for flaw in flaws:
-            if f"{self._owner} {flaw}" not in self._applied.flaws:
-                self._applied.flaws.append(f"{self._owner} {flaw}")
+    def _note(self, errors: Iterable[str]) -> None:
+        for error in errors:
+            if f"{self._owner} {error}" not in self._applied.violations:
+                self._applied.violations.append(f"{self._owner} {error}")
 
     @property
     def state(self) -> Elections:
@@ -91,10 +98,10 @@ class WatchedDriver(Driver):
 
     def _publish(self) -> None:
         super()._publish()
-        if self.status.roster is not self.state.roster:
-            self._note(against_following(self._member.raft, self.status.roster, self._applied))
-        if self._member.raft.leads:
-            self._applied.leads(self._owner, self._member.raft.term)
+        if self.status.configuration is not self.state.cluster_config:
+            self._note(against_following(self._node.raft, self.status.configuration, self._applied))
+        if self._node.raft.is_leader:
+            self._applied.leads(self._owner, self._node.raft.term)
 
 
 class Engine:
@@ -117,15 +124,15 @@ class Engine:
         """Open what is on disk, and take part."""
         await self._driver.start()
 
-    def submit(self, entry: bytes, done: Callable[[Settled], None]) -> None:
+    def submit(self, entry: bytes, done: Callable[[ProposalResult], None]) -> None:
         """Propose an entry."""
         self._loop.call_soon(self._driver.submit, entry, done)
 
-    def propose_roster(
-        self, roster: Roster, done: Callable[[Settled], None], *, forced: bool
+    def propose_config(
+        self, config: ClusterConfig, done: Callable[[ProposalResult], None], *, forced: bool
     ) -> None:
         """Propose who the members are next."""
-        propose = partial(self._driver.propose_roster, roster, done, forced=forced)
+        propose = partial(self._driver.propose_config, config, done, forced=forced)
         self._loop.call_soon(propose)
 
     def read_index(self, ready: Callable[[bool], None]) -> None:

@@ -31,9 +31,9 @@ class Weather:
 class Wires:
     """Every cable of the cluster."""
 
-    def __init__(self, loop: VirtualLoop, dice: random.Random, trace: Trace) -> None:
+    def __init__(self, loop: VirtualLoop, rng: random.Random, trace: Trace) -> None:
         self.loop = loop
-        self.dice = dice
+        self.rng = rng
         self.trace = trace
         self.weather = Weather()
         self.delivered = 0
@@ -53,9 +53,13 @@ class Wires:
             self.cuts[way] = self._serial
             for connection in list(self._connections):
                 if way in (connection.way, connection.way_back):
-                    patience = self.dice.uniform(*CUT_TIMEOUT_S)
+                    timeout_s = self.rng.uniform(*CUT_TIMEOUT_S)
                     self.loop.call_later(
-                        patience, self._give_up, connection, self._serial, context=self.loop.outside
+                        timeout_s,
+                        self._give_up,
+                        connection,
+                        self._serial,
+                        context=self.loop.outside,
                     )
 
     def heal(self, ways: Iterable[tuple[str, str]] | None = None) -> None:
@@ -75,7 +79,7 @@ class Wires:
         """End a connection by chance; return which."""
         if not self._connections:
             return None
-        connection = self.dice.choice(self._connections)
+        connection = self.rng.choice(self._connections)
         self.end(connection)
         return "->".join(connection.way)
 
@@ -85,9 +89,9 @@ class Wires:
             del self._listening[network.life.name]
         for connection in list(self._connections):
             if connection.answerer is network:
-                delay = self.dice.uniform(0.05, 2.0) if silently else self.delay()
+                delay = self.rng.uniform(0.05, 2.0) if silently else self.delay()
                 self.loop.call_later(delay, self.end, connection, context=self.loop.outside)
-            elif connection.dialler is network and self.dice.random() < 0.5:
+            elif connection.dialler is network and self.rng.random() < 0.5:
                 self.end(connection)  # else what it had sent arrives
 
     def reached_by(self, life: Life) -> set[str]:
@@ -107,7 +111,7 @@ class Wires:
         """Let others reach it."""
         self._listening[network.life.name] = network
 
-    def reach(self, one: str, other: str) -> End | None:
+    def set_peers(self, one: str, other: str) -> End | None:
         """Return who listens there, if a packet gets there now."""
         if (one, other) in self.cuts:
             return None
@@ -116,8 +120,8 @@ class Wires:
 
     def delay(self) -> float:
         """Return how long the next thing takes."""
-        slow = self.dice.random() < self.weather.slow_share
-        return self.dice.uniform(*(self.weather.slow_s if slow else self.weather.delay_s))
+        slow = self.rng.random() < self.weather.slow_share
+        return self.rng.uniform(*(self.weather.slow_s if slow else self.weather.delay_s))
 
     def connect(self, dialler: End, answerer: End) -> Connection:
         """Make a connection that was agreed upon."""

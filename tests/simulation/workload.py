@@ -14,7 +14,7 @@ from simulation.client_requests import Requests
 from simulation.clients import Clients
 from simulation.history import History
 from simulation.loop import VirtualLoop
-from simulation.office import Office
+from simulation.officer import SimOfficer
 from simulation.rpc import Lost, Server, ask
 from simulation.signed_roll import SignedRoll
 
@@ -26,16 +26,16 @@ class Workload:
         loop: virtual time.
         servers: the nodes.
         history: what is asked and told.
-        dice: every decision.
+        rng: every decision.
     """
 
     def __init__(
-        self, loop: VirtualLoop, servers: Sequence[Server], history: History, dice: random.Random
+        self, loop: VirtualLoop, servers: Sequence[Server], history: History, rng: random.Random
     ) -> None:
         self._loop, self._servers = loop, servers
-        self._history, self._dice = history, dice
-        self._requests = Requests(loop, servers, history, dice)
-        self._clients = Clients(loop, self._requests, history, dice)
+        self._history, self._rng = history, rng
+        self._requests = Requests(loop, servers, history, rng)
+        self._clients = Clients(loop, self._requests, history, rng)
 
     async def run(self, until: float) -> None:
         """Work until then, and until all is answered or given up."""
@@ -47,9 +47,9 @@ class Workload:
         clients += [kinds.reader() for _ in range(4)]
         clients += [kinds.key_changer("changer-0"), kinds.key_changer("changer-1")]
         clients += [kinds.early_bird(0), kinds.early_bird(1)]
-        clients.append(SignedRoll(self._requests, self._history, self._dice).keep())
-        office = Office(self._requests, self._history, self._dice, kinds.tell)
-        clients += [office.work(), office.work()]
+        clients.append(SignedRoll(self._requests, self._history, self._rng).keep())
+        officer = SimOfficer(self._requests, self._history, self._rng, kinds.notify)
+        clients += [officer.work(), officer.work()]
         tasks = [self._loop.create_task(client) for client in clients]
         for task in tasks:
             await task

@@ -78,7 +78,7 @@ class Ballots:
         self._known: dict[str, grpc.Channel] = {}
         self._channels: list[grpc.Channel] = []
         self.ask(*cluster.names)
-        self._dice = rng
+        self._rng = rng
         self._tokens: list[bytes] = []
         self._todo: queue.SimpleQueue[Ballot] = queue.SimpleQueue()
         self._stopping = threading.Event()
@@ -110,10 +110,10 @@ class Ballots:
             end_s = int(time()) + self.voting_s
             list(pool.map(self._create, names, itertools.repeat(end_s)))
         ballots = [
-            Ballot(self._dice.randbytes(16), voter, name, self._dice.choice(CHOICES))
+            Ballot(self._rng.randbytes(16), voter, name, self._rng.choice(CHOICES))
             for voter, name in itertools.product(range(self.voters), names)
         ]
-        self._dice.shuffle(ballots)
+        self._rng.shuffle(ballots)
         for ballot in ballots:
             self._todo.put(ballot)
 
@@ -164,7 +164,7 @@ class Ballots:
         """Cast in the background; again, too, after `finish`."""
         self._stopping.clear()
         self._callers = [
-            pool.submit(self._cast_all, number, random.Random(self._dice.random()))  # noqa: S311 - dice
+            pool.submit(self._cast_all, number, random.Random(self._rng.random()))  # noqa: S311 - not for keys
             for number in range(CALLERS)
         ]
 
@@ -174,16 +174,16 @@ class Ballots:
         for caller in self._callers:
             caller.result()
 
-    def _cast_all(self, number: int, dice: random.Random) -> None:
+    def _cast_all(self, number: int, rng: random.Random) -> None:
         nodes = itertools.count(number)
         while not self._stopping.wait(self._pause_s):
             ballot = self._todo.get_nowait()
             self.answers[ballot] = self._cast(ballot, nodes)
-            whim = dice.random()
+            whim = rng.random()
             if whim < 0.1:
                 self._expect(self.answers[ballot], ballot, nodes)
             elif whim < 0.2 and self.answers[ballot] == COUNTED:
-                other = Ballot(dice.randbytes(16), ballot.voter, ballot.election, "no")
+                other = Ballot(rng.randbytes(16), ballot.voter, ballot.election, "no")
                 self._expect(ALREADY_CAST, other, nodes)
 
     def _expect(self, outcome: int, ballot: Ballot, nodes: "itertools.count[int]") -> None:

@@ -4,19 +4,23 @@ import json
 from collections.abc import Generator, Mapping
 from contextlib import contextmanager
 from functools import partial
-from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from mimetypes import guess_type
 from pathlib import Path
 from threading import Thread
 from typing import Any, cast
 
 from playwright.sync_api import Page
 
+from quorate_record.formats.booth_manifest import read_folder
 from support.firefox import Firefox
 
 MODULES = (
-    *("bytes", "canonical", "flaw", "codes", "login", "definition", "announcement", "sealing"),
-    *("ballot", "receipts", "checking", "crypto/boxes", "crypto/signatures", "crypto/writing"),
-    *("papers/trees", "papers/questions", "record/archive"),
+    *("errors", "formats/bytes", "formats/canonical_json", "formats/definition"),
+    *("formats/announcement", "formats/questions", "formats/archive", "audit/record"),
+    *("crypto/hpke", "crypto/ed25519", "crypto/encoding", "crypto/merkle", "crypto/onion"),
+    *("voter/codes", "voter/login_message", "voter/ballot_file", "voter/quorum"),
+    *("audit/election", "audit/worker_client", "counting/count"),
 )
 _POLICY = (
     "default-src 'none'; script-src 'self'; worker-src 'self'; connect-src 'self'; "
@@ -32,22 +36,22 @@ _RUN = """async (given) => {
   const read = (value) =>
     !isObject(value) ? value : "$bytes" in value ? t.fromHex(value.$bytes) : each(value, read);
   const written = (value) =>
-    value instanceof Uint8Array ? { $bytes: t.hex(value) }
+    value instanceof Uint8Array ? { $bytes: t.toHex(value) }
     : isObject(value) ? each(value, written)
     : typeof value === "function" ? "a function" : value;
-  const modules = %s.map((name) => import(`/trust/${name}.js`));
+  const modules = %s.map((name) => import(`/${name}.js`));
   const t = Object.assign({}, ...(await Promise.all(modules)));
   const kept = (globalThis.kept ??= {});
   try {
     return { made: written(await (async (given) => { %s })(read(given))) };
   } catch (error) {
-    if (error instanceof t.Flaw) return { flaw: [error.code, error.message] };
+    if (error instanceof t.CodedError) return { flaw: [error.code, error.message] };
     throw error;
   }
 }"""
 
 
-class Flawed(Exception):  # noqa: N818 - as its class there
+class BoothError(Exception):
     """What a module threw: `code` is for translators."""
 
     def __init__(self, code: str, sentence: str) -> None:
@@ -67,7 +71,7 @@ class Booth:
         self._page = page
 
     def run(self, body: str, **given: object) -> Any:
-        """Return what a function returns. Raises Flawed for what it throws.
+        """Return what a function returns. Raises BoothError for what it throws.
 
         Args:
             body: of the function. It has `t`, all exports of all modules; `given`; and `kept`, an
@@ -77,14 +81,14 @@ class Booth:
         script = _RUN % (json.dumps(MODULES), body)
         answer: dict[str, Any] = self._page.evaluate(script, _written(given))
         if "flaw" in answer:
-            raise Flawed(*answer["flaw"])
+            raise BoothError(*answer["flaw"])
         return _read(answer.get("made"))
 
 
 @contextmanager
 def serving(folder: Path) -> Generator[str]:
     """Serve a folder as strictly as the real page is, and say where."""
-    server = ThreadingHTTPServer(("127.0.0.1", 0), partial(_Handler, directory=str(folder)))
+    server = ThreadingHTTPServer(("127.0.0.1", 0), partial(_Handler, read_folder(folder)))
     thread = Thread(target=server.serve_forever, args=(0.05,))
     thread.start()
     try:
@@ -95,16 +99,21 @@ def serving(folder: Path) -> Generator[str]:
         server.server_close()
 
 
-class _Handler(SimpleHTTPRequestHandler):
+class _Handler(BaseHTTPRequestHandler):
+    def __init__(self, files: Mapping[str, bytes], *request: Any) -> None:
+        self._files = files
+        super().__init__(*request)
+
     def do_GET(self) -> None:
-        if self.path != "/blank":
-            super().do_GET()
+        content = _BLANK if self.path == "/blank" else self._files.get(self.path[1:])
+        if content is None:
+            self.send_error(404)
             return
         self.send_response(200)
-        self.send_header("Content-Type", "text/html")
-        self.send_header("Content-Length", str(len(_BLANK)))
+        self.send_header("Content-Type", guess_type(self.path)[0] or "text/html")
+        self.send_header("Content-Length", str(len(content)))
         self.end_headers()
-        self.wfile.write(_BLANK)
+        self.wfile.write(content)
 
     def end_headers(self) -> None:
         self.send_header("Content-Security-Policy", _POLICY)

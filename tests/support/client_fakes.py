@@ -14,7 +14,7 @@ from typing import Never, Self, TypeVar, cast
 import grpc
 
 from quorate_client.profile import Node, Profile
-from quorate_operations.provision.certificates import Authority
+from quorate_operations.pki.ca import CertificateAuthority
 from quorate_proto.v1 import (
     auth_pb2,
     auth_pb2_grpc,
@@ -108,7 +108,9 @@ class FakeNode(
 ):
     """One node. `faults` are its next behaviours, in order; `seen` is what it was asked."""
 
-    def __init__(self, name: str, state: State, authority: Authority | None = None) -> None:
+    def __init__(
+        self, name: str, state: State, authority: CertificateAuthority | None = None
+    ) -> None:
         self.name = name
         self.peers: list[str] = []  # the connection of each request in `seen`
         self.callers: set[bytes] = set()  # the names in the certificates of those who called
@@ -412,8 +414,8 @@ def _receipt(election: str, ballot_id: bytes) -> ballot_pb2.Receipt:
     return receipt
 
 
-def _credentials(authority: Authority, *, officers: bool) -> grpc.ServerCredentials:
-    node = authority.node("n1", "127.0.0.1")
+def _credentials(authority: CertificateAuthority, *, officers: bool) -> grpc.ServerCredentials:
+    node = authority.issue_node("n1", "127.0.0.1")
     return grpc.ssl_server_credentials(
         [(node.key, node.certificate)],
         root_certificates=authority.identity.certificate if officers else None,

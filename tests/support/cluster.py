@@ -1,6 +1,7 @@
 """A real cluster on this machine: real processes, disks, ports, TLS and signals."""
 
 import os
+import secrets
 import shutil
 import signal
 import socket
@@ -11,6 +12,7 @@ from collections.abc import Callable, Generator
 from contextlib import contextmanager, suppress
 from dataclasses import replace
 from functools import partial
+from itertools import cycle, islice
 from pathlib import Path
 from signal import SIGTERM
 from types import TracebackType
@@ -21,45 +23,61 @@ from grpc_health.v1 import health_pb2
 
 from quorate_operations.provision import Plan, plan_cluster, provision
 from quorate_proto.v1 import cluster_pb2, cluster_pb2_grpc
+from support import programs
+from support.waiting import NeverHappenedError
 
 T = TypeVar("T")
-PATIENCE_S = 30.0  # how long a condition is awaited before the test fails; never a measurement
+TIMEOUT_S = 30.0  # how long a condition is awaited before the test fails; never a measurement
+MIN_POLL_S, MAX_POLL_S = 0.02, 0.25
 LAST_LINES = 15
+
+
+def _port_range() -> range:
+    """Return this process's ports. Workers that test side by side have ranges of their own."""
+    worker = int(os.environ.get("PYTEST_XDIST_WORKER", "gw-1").removeprefix("gw"))
+    begin = 20000 + 1500 * (worker % 7 + 1 if worker >= 0 else 0)
+    return range(begin, begin + 1500)
+
+
+_PORTS = _port_range()
+_candidates = islice(cycle(_PORTS), secrets.randbelow(len(_PORTS)), None)
 
 
 def free_ports(count: int) -> int:
     """Return the first of `count` consecutive ports that nobody listens on.
 
-    Workers that test side by side look in ranges of their own.
+    Ports are handed out in turn, so those of a node that is down are not given to another.
     """
-    worker = int(os.environ.get("PYTEST_XDIST_WORKER", "gw0").removeprefix("gw")) % 4
-    begin = 20000 + 3000 * worker
-    for first in range(begin + (time.time_ns() // 1000) % 2500, begin + 3000, count):
-        sockets: list[socket.socket] = []
-        try:
-            for port in range(first, first + count):
-                listener = socket.socket()
-                sockets.append(listener)
-                listener.bind(("", port))  # on every address: members have some of their own
-        except OSError:
-            continue
-        else:
-            return first
-        finally:
-            for listener in sockets:
-                listener.close()
+    found: list[int] = []
+    for port in islice(_candidates, 2 * len(_PORTS)):
+        if found and port != found[-1] + 1:
+            found = []
+        found = [*found, port] if _is_free(port) else []
+        if len(found) == count:
+            return found[0]
     raise RuntimeError("no free ports")
 
 
-def eventually(look: Callable[[], T | None], what: str, patience_s: float = PATIENCE_S) -> T:
-    """Return the first value that is true: not None, 0 or empty. Fail after `patience_s`."""
-    deadline = time.monotonic() + patience_s
+def _is_free(port: int) -> bool:
+    with socket.socket() as listener, suppress(OSError):
+        listener.bind(("", port))  # on every address: members have some of their own
+        return True
+    return False
+
+
+def eventually(probe: Callable[[], T | None], what: str, timeout_s: float = TIMEOUT_S) -> T:
+    """Return the first value that is true: not None, 0 or empty. Fail after `timeout_s`.
+
+    The longer it waits, the less often it probes: most probes cost a TLS handshake.
+    """
+    began = time.monotonic()
     while True:
-        if value := look():
+        if value := probe():
             return value
-        if time.monotonic() > deadline:
-            raise AssertionError(f"never happened: {what}")
-        time.sleep(0.02)
+        waited_s = time.monotonic() - began
+        if waited_s > timeout_s:
+            raise NeverHappenedError(f"never happened: {what}")
+        time.sleep(min(MIN_POLL_S + waited_s / 5, MAX_POLL_S))
 
 
 def unary(channel: grpc.Channel, method: str) -> "grpc.UnaryUnaryMultiCallable[bytes, bytes]":
@@ -105,7 +123,7 @@ class LocalCluster:
         self.names = [node.name for node in self.plan.nodes]
         self.endpoints = {node.name: node.client for node in self.plan.nodes}
         self.officers = {node.name: node.officer for node in self.plan.nodes}
-        self.processes: dict[str, subprocess.Popen[bytes]] = {}
+        self.processes: dict[str, programs.Process] = {}
 
     def __enter__(self) -> Self:
         try:
@@ -127,9 +145,15 @@ class LocalCluster:
             self.kill(name)
 
     def start(self, name: str, *flags: str, prefix: tuple[str, ...] = ()) -> None:
-        """Start one node, with more flags; its output goes to NAME.log in the folder."""
-        config = self.folder / "nodes" / name / "node.toml"
-        command = [*prefix, sys.executable, "-m", "quorate_node", "--config", str(config), *flags]
+        """Start one node, with more flags; its output goes to NAME.log in the folder.
+
+        `prefix` is a command that runs the node's command, such as `faketime`.
+        """
+        arguments = ("--config", str(self.folder / "nodes" / name / "node.toml"), *flags)
+        if not prefix:
+            self.processes[name] = programs.start("quorate-node", *arguments, log=self.log(name))
+            return
+        command = [*prefix, sys.executable, "-m", "quorate_node", *arguments]
         with self.log(name).open("ab") as log:
             self.processes[name] = subprocess.Popen(
                 command, stdout=log, stderr=log, start_new_session=True
@@ -139,7 +163,7 @@ class LocalCluster:
         """Return where a node's output goes."""
         return self.folder / f"{name}.log"
 
-    def last_words(self) -> list[tuple[str, str]]:
+    def log_tails(self) -> list[tuple[str, str]]:
         """Return the name of each node's log, and its last lines."""
         logs = [self.log(name) for name in self.names if self.log(name).exists()]
         said = ((log.name, log.read_text(errors="replace").splitlines()) for log in logs)
@@ -163,7 +187,7 @@ class LocalCluster:
 
     def wait_exit(self, name: str) -> int:
         """Wait until a node ends by itself; return its exit status."""
-        status = self.processes[name].wait(timeout=PATIENCE_S)
+        status = self.processes[name].wait(timeout=TIMEOUT_S)
         del self.processes[name]
         return status
 

@@ -23,12 +23,12 @@ class Inode:
     lost: int = NEVER
     """From here on, a sync that failed lets later ones lie."""
 
-    def cut_power(self, dice: Random) -> "Inode":
+    def cut_power(self, rng: Random) -> "Inode":
         """Return what is left of it."""
-        length = min(dice.randint(self.synced, len(self.data)), self.lost)
+        length = min(rng.randint(self.synced, len(self.data)), self.lost)
         left = self.data[:length]
         for start in range(self.synced, length, PAGE_BYTES):
-            if dice.random() < 0.4:
+            if rng.random() < 0.4:
                 end = min(start + PAGE_BYTES, length)
                 left[start:end] = bytes(end - start)
         return Inode(left, length)
@@ -101,22 +101,22 @@ class CrashingDisk:
         return deepcopy(self).without_faults()
 
     def without_faults(self) -> "CrashingDisk":
-        """Count anew, and crash no more."""
+        """Count again, and crash no more."""
         self.operations, self.crash_at, self.error, self.error_in = [], None, None, None
         return self
 
-    def after_power_cut(self, dice: Random) -> "CrashingDisk":
+    def after_power_cut(self, rng: Random) -> "CrashingDisk":
         """Return the disk that the next process finds: what wasn't synced may be lost, or torn."""
         names = dict(self._safe)
         for old, new, inode in self._since:
-            if dice.random() < 0.5:
+            if rng.random() < 0.5:
                 continue
             if old is not None:
                 names.pop(old, None)
             if inode is not None:
                 names[new] = inode
         disk = CrashingDisk()
-        disk.files = {name: inode.cut_power(dice) for name, inode in names.items()}
+        disk.files = {name: inode.cut_power(rng) for name, inode in names.items()}
         disk._safe = dict(disk.files)
         return disk
 

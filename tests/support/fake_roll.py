@@ -11,11 +11,12 @@ import grpc
 from cryptography import x509
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 
-from quorate_node.services.roll import BATCH_OUTCOMES, shown
+from quorate_common.data_format import LATEST_FORMAT
+from quorate_node.services.roll import BATCH_OUTCOMES, details_command, voter_message
 from quorate_proto.internal import command_pb2 as commands
 from quorate_proto.signing.roll import signer_of
 from quorate_proto.v1 import roll_pb2, roll_pb2_grpc
-from quorate_replication.state.elections import BATCH_VERSION, Elections
+from quorate_replication.state.machine import Elections
 from quorate_replication.state.outcome import Outcome
 
 A = TypeVar("A")
@@ -29,14 +30,15 @@ class RollState:
     voters: dict[str, roll_pb2.Voter] = field(default_factory=dict[str, roll_pb2.Voter])
     state: Elections = field(default_factory=Elections)
     cluster: bytes = CLUSTER
+    takes_details: bool = True
 
     def do(self, command: commands.Command) -> Outcome:
         """Apply a command of the log."""
-        return self.state.apply(commands.Batch(version=BATCH_VERSION, commands=[command]))[0]
+        return self.state.apply(commands.Batch(version=LATEST_FORMAT, commands=[command]))[0]
 
     def everybody(self) -> dict[str, roll_pb2.Voter]:
         """Return all by name, in order."""
-        signed = {v.name: shown(v) for v in self.state.roll if v.registered}
+        signed = {v.name: voter_message(v) for v in self.state.roll if v.registered}
         return dict(sorted((self.voters | signed).items()))
 
 
@@ -97,7 +99,10 @@ class FakeRoll(roll_pb2_grpc.RollServiceServicer):
     ) -> roll_pb2.GetRollHeadResponse:
         log = self.roll.state.signed.log
         reply = roll_pb2.GetRollHeadResponse(
-            cluster=self.roll.cluster, seq=log.seq, before=log.before
+            cluster=self.roll.cluster,
+            seq=log.seq,
+            before=log.before,
+            takes_details=self.roll.takes_details,
         )
         return self._answer(request, context, lambda: reply)
 
@@ -121,8 +126,19 @@ class FakeRoll(roll_pb2_grpc.RollServiceServicer):
                 signature=request.signature,
             )
             outcome = self.roll.do(commands.Command(put_roll_batch=batch))
-            place = self.roll.state.signed.judge(batch).place
+            place = self.roll.state.signed.check(batch).position
             return roll_pb2.PutRollBatchResponse(outcome=BATCH_OUTCOMES[outcome], act=place)
+
+        return self._answer(request, context, do)
+
+    def PutVoterDetails(
+        self, request: roll_pb2.PutVoterDetailsRequest, context: grpc.ServicerContext
+    ) -> roll_pb2.PutVoterDetailsResponse:
+        def do() -> roll_pb2.PutVoterDetailsResponse:
+            command = commands.Command(put_voter_details=details_command(request))
+            assert self.roll.takes_details
+            assert self.roll.do(command) is Outcome.ACCEPTED
+            return roll_pb2.PutVoterDetailsResponse()
 
         return self._answer(request, context, do)
 

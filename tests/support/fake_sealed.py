@@ -2,6 +2,7 @@
 
 # ruff: noqa: N802 - gRPC dictates these names
 
+import time
 from abc import abstractmethod
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
@@ -12,17 +13,18 @@ import grpc
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 from quorate_client import VoterKey
-from quorate_proto.signing.writing import digest
+from quorate_proto.signing.encoding import digest
 from quorate_proto.v1 import record_pb2, record_pb2_grpc, sealed_pb2, sealed_pb2_grpc
 from quorate_proto.v1.auth_pb2 import GetMyEntryResponse
-from quorate_record.papers import messages
-from quorate_record.papers.definition import Definition
-from quorate_record.papers.receipts import Proof, Receipt, tree
-from quorate_record.papers.signatures import Signed
+from quorate_record.formats import signed_messages
+from quorate_record.formats.ballots import Proof, Receipt, receipt_tree
+from quorate_record.formats.definition import Definition
+from quorate_record.formats.signed_messages import Signed
 from support import trust
 
 A = TypeVar("A")
 PIECE_BYTES = 10_000
+DAY_S = 86_400
 
 
 def definition() -> Definition:
@@ -54,9 +56,9 @@ def entry(name: str) -> GetMyEntryResponse:
 def receipt_for(asked: sealed_pb2.CastSealedBallotRequest, *nodes: str) -> Receipt:
     """Return a receipt that these nodes have signed."""
     ballot = digest(asked.ballot)
-    leaf = messages.receipt_leaf(asked.election, asked.key, ballot, asked.signature)
-    head, [path] = tree([leaf])
-    message = messages.receipts(definition().cluster, head)
+    leaf = signed_messages.receipt_leaf(asked.election, asked.key, ballot, asked.signature)
+    head, [path] = receipt_tree([leaf])
+    message = signed_messages.receipts(definition().cluster, head)
     signed = [
         Signed(number, _receipt_key(number).sign(message))
         for number, node in enumerate(definition().nodes, 1)
@@ -70,7 +72,7 @@ def another_ballot() -> sealed_pb2.CastSealedBallotResponse:
     """Say that ada has cast another one, with her signature."""
     e, by, ballot = definition().e, voter("ada"), digest(b"another")
     assert by.ballot_key is not None
-    message = messages.ballot_by_hash(e, by.public_pair[1], ballot)
+    message = signed_messages.ballot_by_hash(e, by.public_pair[1], ballot)
     return sealed_pb2.CastSealedBallotResponse(
         outcome=sealed_pb2.CAST_SEALED_BALLOT_OUTCOME_ALREADY_CAST,
         ballot=ballot,
@@ -105,14 +107,14 @@ class SealedState:
     hides: dict[str, int] = field(default_factory=dict[str, int])
 
     def announce(self) -> None:
-        """Let there be the election, open."""
+        """Let there be the election, extended until tomorrow."""
         found = definition()
         self.announced[found.title] = record_pb2.GetSealedElectionResponse(
             definition=found.written,
             announcement=trust.member("announcement.json"),
             certificates=trust.member("certificates.json"),
             stage=record_pb2.SEALED_STAGE_OPEN,
-            ends_us=found.ends_us,
+            ends_us=int((time.time() + DAY_S) * 1e6),
         )
         self.record = trust.record()
 

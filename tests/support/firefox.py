@@ -17,7 +17,7 @@ from websockets.sync.client import ClientConnection, connect
 
 from support.cluster import eventually
 
-PATIENCE_S = 120.0
+TIMEOUT_S = 120.0
 
 
 class Firefox:
@@ -47,7 +47,7 @@ class Firefox:
 
     def _ask(self, method: str, **params: object) -> Any:
         self._line.send(json.dumps({"id": 1, "method": method, "params": params}))
-        answer = json.loads(self._line.recv(PATIENCE_S))
+        answer = json.loads(self._line.recv(TIMEOUT_S))
         assert answer["type"] == "success", answer
         return answer["result"]
 
@@ -64,10 +64,10 @@ def firefox(program: str, profile: Path) -> Generator[Firefox]:
         start_new_session=True,
     ) as process:
         try:
-            eventually(lambda: told.exists() and "}" in told.read_text(), "it listens", PATIENCE_S)
+            eventually(lambda: told.exists() and "}" in told.read_text(), "it listens", TIMEOUT_S)
             address = "ws://{ws_host}:{ws_port}/session".format(**json.loads(told.read_text()))
             with connect(
-                address, proxy=None, max_size=None, open_timeout=PATIENCE_S, ping_interval=None
+                address, proxy=None, max_size=None, open_timeout=TIMEOUT_S, ping_interval=None
             ) as line:
                 yield Firefox(line)
         finally:

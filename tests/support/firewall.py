@@ -5,7 +5,7 @@ import subprocess
 import pytest
 
 from quorate_client.errors import LocalError
-from quorate_operations.chaos.firewall import Chain
+from quorate_operations.chaos.iptables import Chain
 
 
 def usable() -> bool:

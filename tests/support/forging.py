@@ -5,21 +5,17 @@ from dataclasses import replace
 from typing import Any
 
 from quorate_proto.internal import command_pb2 as pb
-from quorate_proto.signing import acts
-from quorate_proto.signing.canonical import to_json
-from quorate_proto.signing.writing import digest, to_base64
+from quorate_proto.signing import actions
+from quorate_proto.signing.encoding import digest, to_base64, to_json
 from quorate_record.audit.audit import audit
 from quorate_record.audit.report import Report
-from quorate_record.files import archive, names
-from quorate_record.papers import messages
-from quorate_record.papers.board import Board, BoardRow
-from quorate_record.papers.messages import Head
-from quorate_record.papers.receipts import Proof, Receipt, tree
-from quorate_record.papers.signatures import Signed
+from quorate_record.formats import archive, signed_messages
+from quorate_record.formats.ballots import Board, BoardRow, Proof, Receipt, receipt_tree
+from quorate_record.formats.signed_messages import Head, Signed
 from support import second_reader
 from support.sealed import SealedElection
+from support.sealed.memory_cluster import OPENS
 from support.sealed.people import public
-from support.sealed.town import OPENS
 from support.tampering import packed
 
 Files = dict[str, bytes]
@@ -36,7 +32,7 @@ def closed_election() -> SealedElection:
 
 def record(files: Files, election: SealedElection) -> bytes:
     e = election.definition.e
-    return packed({name: files[name] for name in names.in_order(files)}, e)
+    return packed({name: files[name] for name in archive.sort_names(files)}, e)
 
 
 def judged(files: Files, election: SealedElection) -> Report:
@@ -53,12 +49,13 @@ def signed(election: SealedElection, message: bytes, nodes: Sequence[int]) -> tu
 def sign_board(election: SealedElection, files: Files, nodes: Sequence[int] = (1, 2)) -> Files:
     """Let nodes sign a board for whatever is there."""
     rows, roll, actions = (
-        Head.of(files[name].splitlines()) for name in (names.BOARD_ROWS, names.ROLL, names.ACTIONS)
+        Head.of(files[name].splitlines())
+        for name in (archive.BOARD_ROWS, archive.ROLL, archive.ACTIONS)
     )
     board = Board(actions, rows, roll)
     message = board.message(election.definition.e)
     board = replace(board, signatures=signed(election, message, nodes))
-    return files | {names.BOARD: board.written}
+    return files | {archive.BOARD: board.written}
 
 
 def lines(rows: Any) -> bytes:
@@ -69,7 +66,7 @@ def row_of(election: SealedElection, name: str, **changes: Any) -> BoardRow:
     """Return a voter's row, changed, and signed again by her."""
     row = next(row for row in election.board_rows if row.number == election.numbers[name])
     row = row._replace(**changes)
-    message = messages.ballot(election.definition.e, row.key, row.ballot)
+    message = signed_messages.ballot(election.definition.e, row.key, row.ballot)
     return row._replace(signature=election.ballot_key(name).sign(message))
 
 
@@ -83,11 +80,11 @@ def receipt_for(
 ) -> Receipt:
     own, d = election.ballot_key(name), election.definition
     key, c_0 = public(own), digest(ballot)
-    signature = own.sign(messages.ballot(d.e, key, ballot))
-    leaves = [messages.receipt_leaf(d.e, key, c_0, signature), b"another"]
-    head, paths = tree(leaves)
+    signature = own.sign(signed_messages.ballot(d.e, key, ballot))
+    leaves = [signed_messages.receipt_leaf(d.e, key, c_0, signature), b"another"]
+    head, paths = receipt_tree(leaves)
     proof = Proof(
-        0, paths[0], signed(election, messages.receipts(d.cluster, head), nodes), len(leaves)
+        0, paths[0], signed(election, signed_messages.receipts(d.cluster, head), nodes), len(leaves)
     )
     return Receipt(c_0, d.e, key, (proof,), signature)
 
@@ -99,7 +96,7 @@ def act(town: SealedElection, what: str, at_us: int = OPENS, **said: object) -> 
 
 def row_for(done: pb.Act, at_us: int = OPENS) -> bytes:
     """Return the row that an act leaves."""
-    return acts.row_of(
+    return actions.encode_row(
         at_us=at_us,
         by=done.by,
         act_id=done.id,
@@ -117,6 +114,6 @@ def own(election: SealedElection, what: str, at_us: int = OPENS, **said: object)
     """Return a row as the cluster itself writes them."""
     said["election"] = to_base64(election.definition.e)
     written = to_json(said)
-    return acts.row_of(
+    return actions.encode_row(
         at_us=at_us, by=b"", act_id=b"", act_object=written, signature=b"", what=what
     )

@@ -15,7 +15,7 @@ from quorate_operations.provision import Plan
 REPOSITORY = Path(__file__).parents[2]
 BEFORE_ROSTERS = "1430a251789300e7ccdfda09a2c8e41b045c91e2"
 """The last one whose settings said who the members are: version 0.1.0."""
-_ROOMS = ("proto", "replication", "node", "client", "operations", "cli")
+_NOT_PROGRAM = (":!tests", ":!docs", ":!benchmarks")
 _GIT = ("git", "-C", str(REPOSITORY))
 
 
@@ -33,21 +33,28 @@ class FormerProgram:
     """An earlier version, unpacked into `folder`; see `why_not`."""
 
     def __init__(self, folder: Path, commit: str = BEFORE_ROSTERS) -> None:
-        archive = [*_GIT, "archive", commit, *_ROOMS, "pyproject.toml"]
+        archive = [*_GIT, "archive", commit, "--", *_NOT_PROGRAM]
         packed = subprocess.run(archive, capture_output=True, check=True)
         folder.mkdir()
         subprocess.run(["tar", "x", "-C", str(folder)], input=packed.stdout, check=True)
-        self.version = _say_version(folder)
-        paths = [folder, *(folder / room for room in _ROOMS)]
+        settings = tomllib.loads((folder / "pyproject.toml").read_text())
+        self.version: str = settings["project"]["version"]
+        _write_metadata(folder, self.version)
+        roots = settings["tool"]["hatch"]["build"]["dev-mode-dirs"]
+        paths = [folder, *(folder / root for root in roots)]
         self._path = os.pathsep.join(map(str, paths))
         self.prefix = ("env", f"PYTHONPATH={self._path}")
         """Before a command that begins with this Python: it then runs the earlier program."""
+        self.python = (*self.prefix, sys.executable)
+        """The command that starts a Python with the earlier packages."""
+        module, function = settings["project"]["scripts"]["quorate"].split(":")
+        self.main = f"from {module} import {function}; raise SystemExit({function}())"
+        """The Python code of the earlier `quorate` command."""
+        self.quorate = (*self.python, "-c", self.main)
 
     def run(self, *arguments: str) -> None:
         """Run `quorate` with these arguments."""
-        program = "from quorate_cli.main import main; raise SystemExit(main())"
-        command = [*self.prefix, sys.executable, "-c", program, *arguments]
-        subprocess.run(command, check=True, stdout=subprocess.DEVNULL)
+        subprocess.run([*self.quorate, *arguments], check=True, stdout=subprocess.DEVNULL)
 
     def make_cluster(self, folder: Path, plan: Plan) -> None:
         """Lay out a cluster's folder as that version did."""
@@ -57,11 +64,8 @@ class FormerProgram:
         self.run("init", str(folder), f"--nodes={len(plan.nodes)}", *flags)
 
 
-def _say_version(folder: Path) -> str:
+def _write_metadata(folder: Path, version: str) -> None:
     """Lay the package's metadata beside it: without, it would say today's version."""
-    with (folder / "pyproject.toml").open("rb") as settings:
-        version: str = tomllib.load(settings)["project"]["version"]
     metadata = folder / f"quorate-{version}.dist-info" / "METADATA"
     metadata.parent.mkdir()
     metadata.write_text(f"Metadata-Version: 2.1\nName: quorate\nVersion: {version}\n")
-    return version

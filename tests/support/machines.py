@@ -2,7 +2,7 @@
 
 The files are this machine's with a layer in memory on top: whatever is installed or deleted there
 is seen by nobody outside, and gone in the end. A switch connects the machines, and nothing else
-does. Whoever sits at it has the `Desk`, from which the internet can be reached as well.
+does. Its user has the `Desk`, from which the internet can be reached as well.
 """
 
 import os

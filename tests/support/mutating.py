@@ -7,11 +7,10 @@ from collections.abc import Callable, Iterator, Mapping
 from random import Random
 from typing import Any, cast
 
-from quorate_proto.signing.acts import row_of
-from quorate_proto.signing.canonical import from_json, to_json
-from quorate_proto.signing.writing import to_base64
-from quorate_record.files import names
-from quorate_record.papers.definition import Definition
+from quorate_proto.signing.actions import encode_row
+from quorate_proto.signing.encoding import from_json, to_base64, to_json
+from quorate_record.formats import archive
+from quorate_record.formats.definition import Definition
 from support.tampering import Altered
 
 Files = dict[str, bytes]
@@ -22,12 +21,12 @@ _NOTES = ("close", "here", "restored", "seen")
 
 
 class Mutator:
-    """Alters one record in many ways. `dice`: the same ones alter it the same way."""
+    """Alters one record in many ways. The same `rng` alters it the same way."""
 
-    def __init__(self, files: Mapping[str, bytes], dice: Random) -> None:
-        self._files = {name: data for name, data in files.items() if name != names.CONTENTS}
-        self._dice = dice
-        self._e = Definition.read(files[names.DEFINITION]).e
+    def __init__(self, files: Mapping[str, bytes], rng: Random) -> None:
+        self._files = {name: data for name, data in files.items() if name != archive.CONTENTS}
+        self._rng = rng
+        self._e = Definition.read(files[archive.DEFINITION]).e
         objects = [each for name in self._files for each in self._objects(self._files, name)]
         self._values = [leaf for each in objects for leaf in _leaves(from_json(each))]
 
@@ -35,60 +34,60 @@ class Mutator:
         """Return the record with one thing altered, or a few."""
         files, told = dict(self._files), list[str]()
         ways = (self._drop, self._copy, self._note, *[self._rows, self._object] * 3)
-        while files == self._files or self._dice.randrange(_MOST):
-            way: Callable[[Files], str] = self._dice.choice(ways)
+        while files == self._files or self._rng.randrange(_MOST):
+            way: Callable[[Files], str] = self._rng.choice(ways)
             told.append(way(files))
-        return Altered("; ".join(told), {name: files[name] for name in names.in_order(files)})
+        return Altered("; ".join(told), {name: files[name] for name in archive.sort_names(files)})
 
     def _drop(self, files: Files) -> str:
         """Take a file out. Without a definition there is nothing to judge."""
-        name = self._dice.choice([name for name in files if name != names.DEFINITION])
+        name = self._rng.choice([name for name in files if name != archive.DEFINITION])
         del files[name]
         return f"{name} is gone"
 
     def _copy(self, files: Files) -> str:
         """Put a layer's files where others belong, or none; they say that they belong there."""
-        accounts = [names.account_name(*place) for place in names.layers_in(files)]
+        accounts = [archive.account_name(*place) for place in archive.layers_in(files)]
         if not accounts:
             return "no layer"
-        name = self._dice.choice(accounts)
-        layer, weight = self._dice.choice(_LAYERS), self._dice.choice(_WEIGHTS)
+        name = self._rng.choice(accounts)
+        layer, weight = self._rng.choice(_LAYERS), self._rng.choice(_WEIGHTS)
         said: Any = from_json(files[name])
-        said |= {"by": self._dice.choice(_LAYERS), "layer": layer, "weight": weight}
-        files[names.account_name(layer, weight)] = to_json(said)
+        said |= {"by": self._rng.choice(_LAYERS), "layer": layer, "weight": weight}
+        files[archive.account_name(layer, weight)] = to_json(said)
         listed = files.get(name.replace(".json", ".list"), b"")
-        files[names.list_name(layer, weight)] = self._dice.choice((listed, b""))
+        files[archive.list_name(layer, weight)] = self._rng.choice((listed, b""))
         return f"{name} as that of layer {layer}, weight {weight}, by {said['by']}"
 
     def _note(self, files: Files) -> str:
         """Put a row of the cluster's own somewhere: these have no signature."""
-        what, rows = self._dice.choice(_NOTES), files.get(names.ACTIONS, b"").splitlines()
-        said = to_json({"election": to_base64(self._e), "node": self._dice.randrange(1, 4)})
-        row = row_of(at_us=2**50, by=b"", act_id=b"", act_object=said, signature=b"", what=what)
-        place = self._dice.randrange(len(rows) + 1)
-        files[names.ACTIONS] = _lines([*rows[:place], row, *rows[place:]])
+        what, rows = self._rng.choice(_NOTES), files.get(archive.ACTIONS, b"").splitlines()
+        said = to_json({"election": to_base64(self._e), "node": self._rng.randrange(1, 4)})
+        row = encode_row(at_us=2**50, by=b"", act_id=b"", act_object=said, signature=b"", what=what)
+        place = self._rng.randrange(len(rows) + 1)
+        files[archive.ACTIONS] = _lines([*rows[:place], row, *rows[place:]])
         return f"a row {what!r} at {place}"
 
     def _rows(self, files: Files) -> str:
         """Drop, double or move a row."""
-        name = self._dice.choice([name for name in files if name.endswith(".jsonl")] or [""])
+        name = self._rng.choice([name for name in files if name.endswith(".jsonl")] or [""])
         rows = files.get(name, b"").splitlines()
         if not rows:
             return "no rows"
-        at, to = self._dice.randrange(len(rows)), self._dice.randrange(len(rows))
-        row = rows[at] if self._dice.randrange(2) else rows.pop(at)
-        if self._dice.randrange(2):
+        at, to = self._rng.randrange(len(rows)), self._rng.randrange(len(rows))
+        row = rows[at] if self._rng.randrange(2) else rows.pop(at)
+        if self._rng.randrange(2):
             rows.insert(to, row)
         files[name] = _lines(rows)
         return f"{name}: row {at} dropped, doubled or moved to {to}"
 
     def _object(self, files: Files) -> str:
         """Alter something in an object."""
-        name = self._dice.choice([name for name in files if not name.endswith(".list")])
+        name = self._rng.choice([name for name in files if not name.endswith(".list")])
         objects = self._objects(files, name)
         if not objects:
             return "no object"
-        at = self._dice.randrange(len(objects))
+        at = self._rng.randrange(len(objects))
         objects[at] = to_json(self._other(from_json(objects[at])))
         files[name] = _lines(objects) if name.endswith(".jsonl") else objects[0]
         return f"{name}: something in object {at}"
@@ -97,12 +96,12 @@ class Mutator:
         """Return a value with one thing in it altered."""
         if isinstance(value, dict) and value:
             said = cast("dict[str, Any]", value)
-            name = self._dice.choice(sorted(said))
+            name = self._rng.choice(sorted(said))
             return said | {name: self._other(said[name])}
         if isinstance(value, list) and value:
             listed = list(cast("list[object]", value))
-            at = self._dice.randrange(len(listed))
-            way = self._dice.randrange(4)
+            at = self._rng.randrange(len(listed))
+            way = self._rng.randrange(4)
             if way == 0:
                 del listed[at]
             elif way == 1:
@@ -117,7 +116,7 @@ class Mutator:
         alike = [each for each in self._values if type(each) is type(value)]
         if isinstance(value, str):
             alike = [each for each in alike if len(str(each)) == len(value)]
-        return self._dice.choice(alike or [value])
+        return self._rng.choice(alike or [value])
 
     @staticmethod
     def _objects(files: Mapping[str, bytes], name: str) -> list[bytes]:

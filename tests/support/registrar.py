@@ -17,16 +17,16 @@ from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 
 from quorate_proto.internal import command_pb2 as pb
+from quorate_proto.signing.encoding import digest
 from quorate_proto.signing.roll import (
-    NOTHING,
+    EMPTY_HASH,
     Act,
     Add,
     NewKeys,
     batch_message,
-    hash_of,
+    hash_name,
     signer_of,
 )
-from quorate_proto.signing.writing import digest
 
 CLUSTER = bytes(range(16))
 SALT = b"salt" * 4
@@ -64,7 +64,7 @@ def keys(name: str, version: int = 1) -> tuple[bytes, bytes]:
 
 
 def add(name: str, number: int, group: str = "staff", weight: int = 1) -> Add:
-    return Add(number, group, weight, *keys(name), hash_of(name, number, SALT))
+    return Add(number, group, weight, *keys(name), hash_name(name, number, SALT))
 
 
 def enter_signer(*roles: str) -> pb.Command:
@@ -87,7 +87,7 @@ class Registrar:
 
     def __init__(self, cluster: bytes = CLUSTER) -> None:
         self.cluster = cluster
-        self.seq, self.before = 1, NOTHING
+        self.seq, self.before = 1, EMPTY_HASH
 
     def batch(self, *acts: Act | Written, names: Iterable[str] = ()) -> pb.Command:
         """Return the next batch, if the one before was taken (`taken`)."""

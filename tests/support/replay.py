@@ -7,14 +7,13 @@ import json
 from collections.abc import Callable, Iterator
 from typing import Any
 
+from quorate_common.data_format import LATEST_FORMAT
 from quorate_proto.internal import command_pb2 as pb
-from quorate_proto.signing.canonical import to_json
-from quorate_proto.signing.writing import digest, from_base64
+from quorate_proto.signing.encoding import digest, from_base64, to_json
 from quorate_record.audit import officers
-from quorate_record.files import names
-from quorate_record.papers import messages
-from quorate_record.papers.definition import Definition
-from quorate_replication.state.elections import BATCH_VERSION, Elections
+from quorate_record.formats import archive, signed_messages
+from quorate_record.formats.definition import Definition
+from quorate_replication.state.machine import Elections
 from quorate_replication.state.outcome import Outcome
 from support import trust
 
@@ -27,7 +26,7 @@ class Replay:
 
     def __init__(self) -> None:
         self.state = Elections()
-        self.definition = Definition.read(trust.member(names.DEFINITION))
+        self.definition = Definition.read(trust.member(archive.DEFINITION))
         self.e = self.definition.e
         self.now_us = 1
         self._layer = 0
@@ -42,10 +41,10 @@ class Replay:
 
     def stages(self) -> Iterator[str]:
         """Go on, and stop after each stage of the election's life."""
-        roll, acts = trust.lines(names.ROLL), list(map(json.loads, trust.lines(names.ACTIONS)))
+        roll, acts = trust.lines(archive.ROLL), list(map(json.loads, trust.lines(archive.ACTIONS)))
         for row in roll[: self.definition.roll.count]:
             self._do(_of_roll(self.definition.cluster, row))
-        announcement = json.loads(trust.member(names.ANNOUNCEMENT))
+        announcement = json.loads(trust.member(archive.ANNOUNCEMENT))
         self._act(acts.pop(0))
         self._act(acts.pop(0), _attachment(announcement, self.definition))
         yield "announced"
@@ -54,13 +53,13 @@ class Replay:
             self._do(_of_roll(self.definition.cluster, row))
         yield "ready"
         self.now_us = self.definition.opens_us
-        for row in map(json.loads, trust.lines(names.BOARD_ROWS)):
+        for row in map(json.loads, trust.lines(archive.BOARD_ROWS)):
             self._do(_cast(self.e, row))
         yield "open"
         self.now_us = acts.pop(0)["at"]
         self._do()
         yield "closed"
-        board = json.loads(trust.member(names.BOARD))
+        board = json.loads(trust.member(archive.BOARD))
         rows = board["ballots"]["count"].to_bytes(8) + from_base64(board["ballots"]["root"])
         self._attest(pb.Attest.KIND_BOARD, rows, board["signatures"])
         yield "board"
@@ -73,33 +72,33 @@ class Replay:
         while self._layer < LAYERS:
             self._put_step()
             yield f"layer {self._layer}"
-        signed = json.loads(trust.member(names.OUTCOME_SIGNED))["nodes"]
-        self._attest(pb.Attest.KIND_OUTCOME, digest(trust.member(names.OUTCOME)), signed)
+        signed = json.loads(trust.member(archive.OUTCOME_SIGNED))["nodes"]
+        self._attest(pb.Attest.KIND_OUTCOME, digest(trust.member(archive.OUTCOME)), signed)
         yield "counted"
         self._act(acts.pop(0))
         yield "provisional"
         self._act(acts.pop(0))
-        final = json.loads(trust.member(names.FINAL))["nodes"]
+        final = json.loads(trust.member(archive.FINAL))["nodes"]
         self._attest(pb.Attest.KIND_FINAL, b"", final)
         yield "final"
 
     def propose(self, command: pb.Command) -> Outcome:
         """Do what a node asks for now."""
         batch = pb.Batch(
-            version=BATCH_VERSION, proposer="n1", clock_us=self.now_us, commands=[command]
+            version=LATEST_FORMAT, proposer="n1", clock_us=self.now_us, commands=[command]
         )
         return self.state.apply(batch)[0]
 
     def _do(self, *commands: pb.Command) -> list[Outcome]:
         batch = pb.Batch(
-            version=BATCH_VERSION, proposer="n1", clock_us=self.now_us, commands=commands
+            version=LATEST_FORMAT, proposer="n1", clock_us=self.now_us, commands=commands
         )
         outcomes = self.state.apply(batch)
         assert all(outcome.is_acceptance for outcome in outcomes), outcomes
         return outcomes
 
     def _enter_officers(self) -> None:
-        written = trust.member(names.CERTIFICATES)
+        written = trust.member(archive.CERTIFICATES)
         known = officers.read(written).known
         for der in map(from_base64, json.loads(written)["officers"]):
             one = known[digest(der)[:16]]
@@ -145,8 +144,8 @@ class Replay:
         self._layer += 1
         weights, files, accounts = [1, 3], list[pb.StepFile](), list[bytes]()
         for weight in weights:
-            entries = trust.member(names.list_name(self._layer, weight))
-            account = trust.member(names.account_name(self._layer, weight))
+            entries = trust.member(archive.list_name(self._layer, weight))
+            account = trust.member(archive.account_name(self._layer, weight))
             accounts.append(account)
             files.append(
                 pb.StepFile(
@@ -159,8 +158,7 @@ class Replay:
             )
         election = self.state.sealed(self.e)
         assert election is not None
-        assert election.sealed is not None
-        step = messages.next_step(election.sealed.step_hashes()[-1], accounts)
+        step = signed_messages.next_step(election.box.step_hashes()[-1], accounts)
         put = pb.PutStep(election=self.e, layer=self._layer, files=files, step=step)
         self._do(pb.Command(put_step=put))
 

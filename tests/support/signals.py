@@ -1,6 +1,6 @@
 """Signals as a child expects them, however the test suite itself was started.
 
-`nohup` ignores SIGHUP, and `make test &` in a script ignores SIGINT; whoever is started by
+`nohup` ignores SIGHUP, and `make test &` in a script ignores SIGINT; a process started by
 a process that ignores a signal ignores it, too. What is *handled*, though, has its default in every
 program that is started: so a handler that does nothing goes on ignoring it, here alone.
 """

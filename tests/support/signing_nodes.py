@@ -6,18 +6,16 @@ from typing import Any, TypeVar, cast
 
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
-from quorate_node.members.asking import Questions
-from quorate_node.sealed.comparing import Comparing
-from quorate_node.sealed.gathering import Gathering
-from quorate_node.sealed.memory import Memory
-from quorate_node.sealed.notary import Notary
-from quorate_node.sealed.receipts import Receipts
+from quorate_common.data_format import LATEST_FORMAT
+from quorate_node.cluster.peer_rpc import PeerRpc
+from quorate_node.sealed.comparison import BoardComparer
+from quorate_node.sealed.receipts import EagerSigner, ReceiptCollector, ReceiptSigner
+from quorate_node.sealed.signed_log import SignedLog
 from quorate_proto.internal import command_pb2 as pb
 from quorate_replication import Elections, EngineStatus, Outcome, Replica
-from quorate_replication.raft.running.inquiries import Hear, Reply
-from quorate_replication.roster import FORMAT, Roster
-from quorate_replication.state.elections import BATCH_VERSION
-from quorate_replication.state.sealed.cast import Brought, Cast
+from quorate_replication.membership import ClusterConfig
+from quorate_replication.raft.peer_rpc import OnNotification, Reply
+from quorate_replication.state.ballot_box.sealed import AcceptedBallot, CastBatch
 from support import trust
 from support.crashing_disk import CrashingDisk
 
@@ -32,40 +30,40 @@ def key_of(number: int) -> Ed25519PrivateKey:
     return Ed25519PrivateKey.from_private_bytes(bytes.fromhex(seed))
 
 
-def ballots() -> list[Cast]:
+def ballots() -> list[AcceptedBallot]:
     """Return what was cast, in the order of the vectors' receipt."""
     by_name = {each["name"]: each for each in VECTORS["ballots"]}
     return [_cast(by_name[name]) for name in VECTORS["receipts"]["order"]]
 
 
-def _cast(told: dict[str, Any]) -> Cast:
+def _cast(told: dict[str, Any]) -> AcceptedBallot:
     parts = (bytes.fromhex(each) for each in (told["key"], told["c"][0], told["signature"]))
-    return Cast(E, told["number"], *parts)
+    return AcceptedBallot(E, told["number"], *parts)
 
 
 class OneState:
     """A replica whose state is set by hand."""
 
-    def __init__(self, state: Elections, hear: "Callable[[list[Cast]], None]") -> None:
+    def __init__(self, state: Elections, hear: "Callable[[list[AcceptedBallot]], None]") -> None:
         self.state, self._hear = state, hear
         self._changed = asyncio.Event()
-        self.status = EngineStatus(roster=Roster(format=FORMAT))
+        self.status = EngineStatus(configuration=ClusterConfig(format=LATEST_FORMAT))
 
     async def barrier(self, _: float) -> None:
         """Be current."""
 
-    async def read_latest(self, look: Callable[[Elections], T], _: float) -> T:
-        return look(self.state)
+    async def read_latest(self, query: Callable[[Elections], T], _: float) -> T:
+        return query(self.state)
 
-    async def read(self, look: Callable[[Elections], T]) -> T:
-        return look(self.state)
+    async def read(self, query: Callable[[Elections], T]) -> T:
+        return query(self.state)
 
-    def glance(self, look: Callable[[Elections], bool]) -> bool:
-        return look(self.state)
+    def peek(self, query: Callable[[Elections], bool]) -> bool:
+        return query(self.state)
 
     changes = 0
 
-    async def change(self, _: int | None = None) -> None:
+    async def wait_for_change(self, _: int | None = None) -> None:
         await self._changed.wait()
 
     def announce(self) -> None:
@@ -76,7 +74,7 @@ class OneState:
     async def propose(self, command: pb.Command, _: float) -> Outcome:
         """Have it applied at once."""
         now_us = self.state.clock.now_us
-        batch = pb.Batch(version=BATCH_VERSION, proposer="n1", clock_us=now_us, commands=[command])
+        batch = pb.Batch(version=LATEST_FORMAT, proposer="n1", clock_us=now_us, commands=[command])
         [outcome] = self.state.apply(batch)
         if self.state.cast:
             self._hear(self.state.cast.copy())
@@ -91,41 +89,43 @@ class Node:
     ) -> None:
         self.name = f"n{number}"
         self.reply: Reply | None = None
-        self.hear: Hear = lambda _peer, _content: None
+        self.on_notification: OnNotification = lambda _peer, _content: None
         self.nodes = nodes
         self.gone = False
         self.asked = 0
         self.was_asked = asyncio.Event()
         self.disk = CrashingDisk()
         self.replica = OneState(state, self._tell_all)
-        self.questions = Questions(self, _status)
+        self.questions = PeerRpc(self, _status)
         replica = cast(Replica, self.replica)
-        self.receipts = Receipts(replica)
-        self.receipts.open(key, Memory(self.disk))
-        self.notary = Notary(self.name, self.receipts, self.questions)
-        self.gathering = Gathering(
+        self.receipts = ReceiptSigner(replica)
+        self.receipts.open(key, SignedLog(self.disk))
+        self.notary = EagerSigner(self.name, self.receipts, self.questions)
+        self.gathering = ReceiptCollector(
             self.receipts, self.notary, self.questions.ask, self.questions.on
         )
-        self.comparing = Comparing(self.receipts, self.questions.ask, self.questions.on)
+        self.comparing = BoardComparer(self.receipts, self.questions.ask, self.questions.on)
 
-    def _tell_all(self, ballots: list[Cast]) -> None:
+    def _tell_all(self, ballots: list[AcceptedBallot]) -> None:
         for node in self.nodes.values():
             node.apply(ballots, self.name)
 
-    def apply(self, ballots: list[Cast], proposer: str = "n1", later: int = 0) -> Sequence[str]:
+    def apply(
+        self, ballots: list[AcceptedBallot], proposer: str = "n1", later: int = 0
+    ) -> Sequence[str]:
         """Be told of ballots by the log; return who signs for them."""
         asyncio.get_running_loop().call_soon(self.replica.announce)
-        return self.notary.applied(Brought(proposer, ballots), later)
+        return self.notary.applied(CastBatch(proposer, ballots), later)
 
     async def get_ready(self) -> None:
         """Be as after the first ballot of the election, but remember none."""
         await self.receipts.definition(E)
-        self.receipts.memory.count(E)
+        self.receipts.signed_log.count(E)
 
-    def tell(self, peer: str, content: bytes) -> None:
+    def notify(self, peer: str, content: bytes) -> None:
         """Be the line to the others."""
         if not self.gone:
-            self.nodes[peer].hear(self.name, content)
+            self.nodes[peer].on_notification(self.name, content)
 
     async def ask(self, peer: str, question: bytes, timeout_s: float) -> bytes | None:
         """Be the line to the others."""

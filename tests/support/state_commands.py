@@ -3,9 +3,10 @@
 from collections.abc import Iterable
 from itertools import count
 
+from quorate_common.data_format import LATEST_FORMAT
 from quorate_proto.internal import command_pb2 as pb
 from quorate_replication.state.election import Election
-from quorate_replication.state.elections import BATCH_VERSION, Elections
+from quorate_replication.state.machine import Elections
 from quorate_replication.state.outcome import Outcome
 from quorate_replication.state.snapshot import digest, dump, load
 
@@ -128,7 +129,7 @@ class Machine:
         *commands: pb.Command,
         at_us: int = NOON,
         by: str = "n1",
-        version: int = BATCH_VERSION,
+        version: int = LATEST_FORMAT,
     ) -> list[Outcome]:
         batch = pb.Batch(version=version, proposer=by, clock_us=at_us, commands=commands)
         return self.state.apply(batch)

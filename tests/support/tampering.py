@@ -1,14 +1,14 @@
 """Everything that can be done to one copy of a record without anybody's key.
 
-Whoever alters a copy is no fool: the list of contents is made anew, so that only what is signed
+A forger is careful: the list of contents is made again, so that only what is signed
 stands in the way.
 """
 
 from collections.abc import Iterator, Mapping
 from typing import Any, NamedTuple, cast
 
-from quorate_proto.signing.canonical import from_json, to_json
-from quorate_record.files import archive, names
+from quorate_proto.signing.encoding import from_json, to_json
+from quorate_record.formats import archive
 
 LETTERS = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
 
@@ -23,14 +23,14 @@ class Altered(NamedTuple):
 def packed(files: Mapping[str, bytes], e: bytes) -> bytes:
     """Return the archive, with a list of contents that fits."""
     return b"".join(
-        archive.write(e, {name: files[name] for name in files if name != names.CONTENTS})
+        archive.write(e, {name: files[name] for name in files if name != archive.CONTENTS})
     )
 
 
 def every_field(files: Mapping[str, bytes], *, rows: int = 10**9) -> Iterator[Altered]:
     """Change every member of every object. `rows`: of each file, from the first on."""
     for name, written in files.items():
-        if name == names.CONTENTS or name.endswith(".list"):
+        if name == archive.CONTENTS or name.endswith(".list"):
             continue
         lined = name.endswith(".jsonl")
         objects = written.splitlines() if lined else [written]

@@ -1,17 +1,21 @@
 """The alerts that we ship: valid, tried out, and explained."""
 
+import configparser
 import re
 import subprocess
+from importlib import resources
 from pathlib import Path
 
 import pytest
 
-from quorate_node.settings.config import load_config
+from quorate_client.transport import channels
+from quorate_node.admission import limits
+from quorate_node.config import load_config
 from quorate_operations.provision import plan_cluster, provision
-from support.monitoring import DEPLOY, NEEDED, PROGRAMS
+from support.monitoring import DEPLOY, NEEDED, PROGRAMS, dashboard_expressions
 
 RULES = DEPLOY / "prometheus/quorate.rules.yml"
-GUIDE = Path(__file__).parents[2] / "docs/OPERATING.md"
+GUIDE = Path(__file__).parents[2] / "docs/operations/monitoring.md"
 
 
 @pytest.mark.skipif(not PROGRAMS, reason=NEEDED)
@@ -52,3 +56,33 @@ def test_a_node_takes_the_settings_that_the_guide_shows(tmp_path: Path) -> None:
         config = load_config(file, {})
         assert f'metrics = "{config.listen.metrics}"' in listen
         assert config.log_format == "json"
+
+
+def test_prometheus_sends_its_alerts_to_an_alertmanager():
+    settings = (DEPLOY / "prometheus/prometheus.yml").read_text()
+    assert re.search(r"^alerting:\n +alertmanagers:\n.*\n.*:9093", settings, re.MULTILINE)
+
+
+def test_the_dashboard_times_plain_and_sealed_ballots():
+    timed = [each for each in dashboard_expressions() if "quorate_call_seconds" in each]
+    patterns = re.findall(r'method=~"(.*?)"', "".join(timed))
+    assert patterns
+    for pattern in patterns:
+        assert re.fullmatch(pattern, "/quorate.v1.BallotService/CastBallot")
+        assert re.fullmatch(pattern, "/quorate.v1.SealedBallotService/CastSealedBallot")
+
+
+def test_a_node_waits_for_the_clock_and_outlives_a_child_killed_for_memory():
+    file = resources.files("quorate_operations.provision") / "quorate-node@.service"
+    unit = configparser.ConfigParser(strict=False, interpolation=None)
+    unit.read_string(file.read_text())
+    assert "systemd-time-wait-sync.service" in unit["Unit"]["Wants"].split()
+    assert "time-sync.target" in unit["Unit"]["After"].split()
+    assert unit["Service"]["OOMPolicy"] == "continue"
+
+
+@pytest.mark.parametrize("options", [channels.OPTIONS, limits.GRPC_OPTIONS], ids=["client", "node"])
+def test_grpc_gives_up_a_frozen_peer_after_the_keepalive_timeout(options):
+    given = dict(options)
+    assert given["grpc.http2.ping_timeout_ms"] == given["grpc.keepalive_timeout_ms"]
+    assert given["grpc.http2.bdp_probe"] == 0  # else that timeout ends downloads on slow lines

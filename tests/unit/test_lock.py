@@ -41,3 +41,19 @@ def test_the_image_is_made_of_every_room() -> None:
     rooms = PROJECT["tool"]["hatch"]["build"]["targets"]["wheel"]["packages"]
     kept = (ROOT / ".dockerignore").read_text().splitlines()
     assert {f"!{room.partition('/')[0]}" for room in rooms} <= set(kept)
+
+
+@pytest.mark.parametrize("name", ["typer", "uvicorn"])
+def test_a_library_whose_internals_are_used_is_held_to_one_minor_version(name):
+    [wanted] = (r for r in map(Requirement, PROJECT["project"]["dependencies"]) if r.name == name)
+    major, minor, *_ = locked(LOCKS[0])[name].split(".")
+    assert not wanted.specifier.contains(f"{major}.{int(minor) + 1}.0")
+
+
+def test_the_guides_install_the_locked_versions():
+    """`pip install --upgrade quorate` would keep every library that is new enough."""
+    guides = ROOT.glob("docs/operations/*.md")
+    lines = re.findall(r"^ *\S*pip install .*", "".join(map(Path.read_text, guides)), re.MULTILINE)
+    pinned = ("--force-reinstall wheels/*.whl", "--requirement requirements.lock", "--no-deps")
+    assert lines
+    assert [line for line in lines if not any(way in line for way in pinned)] == []

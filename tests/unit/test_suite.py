@@ -1,4 +1,4 @@
-"""The suite itself: what it promises to whoever starts it."""
+"""The suite itself: it passes however it is started."""
 
 import signal
 import subprocess
@@ -6,6 +6,8 @@ import sys
 from pathlib import Path
 
 import pytest
+
+pytestmark = pytest.mark.long
 
 TESTS = Path(__file__).parents[1]
 

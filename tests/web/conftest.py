@@ -1,3 +1,3 @@
-from support.pages.sharing import council
+from support.pages.fixtures import council
 
 __all__ = ["council"]  # a fixture

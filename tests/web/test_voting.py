@@ -5,9 +5,11 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
-from quorate_client import ActOutcome
+from quorate_client import ActionOutcome
 from quorate_counting import Question
-from quorate_proto.signing.writing import from_base64, to_base64
+from quorate_proto.signing.encoding import from_base64, to_base64
+from quorate_web.election_cache import MAX_AGE_S
+from support.cluster import eventually
 from support.pages import CAST, CHECK, Council, Shown, Visitor
 
 pytestmark = pytest.mark.cluster
@@ -39,7 +41,7 @@ def test_every_kind_of_question_is_answered_shown_once_more_and_counted(council:
     assert voter.follow(receipt, "My elections").text.count("You have voted.")
 
     stranger = council.someone(at=2)  # who has the receipt needs no login
-    asked = stranger.look("/check")
+    asked = stranger.get("/check")
     name = voter.name.replace(" ", "  ")  # a blank too many does no harm
     told = stranger.press(asked, "Check", {"election": election, "voter": name, "ballot": number})
     assert told.title == COUNTED
@@ -62,7 +64,7 @@ def test_a_button_pressed_twice_casts_one_ballot_and_gives_the_first_answer(
     election = council.announce(CHAIR)
     voter = council.someone()
     review = voter.review(election, {"q0": "0"})
-    numbers = {number_of(voter.press(review, CAST, at=each)) for each in council.entrances}
+    numbers = {number_of(voter.press(review, CAST, at=each)) for each in council.site_urls}
     assert len(numbers) == 1
     assert council.cast(election) == 1
 
@@ -76,7 +78,7 @@ def test_who_goes_back_and_changes_her_mind_is_not_told_that_the_change_counts(
     number_of(voter.press(voter.press(ballot, CHECK, {"q0": "0"}), CAST))
     changed = voter.press(voter.press(ballot, CHECK, {"q0": "1"}), CAST)
     assert (changed.title, changed.status) == (VOTED, 409)
-    assert voter.look(f"/ballot?name={election.replace(' ', '+')}").title == VOTED
+    assert voter.get(f"/ballot?name={election.replace(' ', '+')}").title == VOTED
 
 
 def test_where_ballots_may_be_replaced_the_last_counts_also_from_an_older_page(
@@ -84,10 +86,10 @@ def test_where_ballots_may_be_replaced_the_last_counts_also_from_an_older_page(
 ) -> None:
     election = council.announce(CHAIR, revote=True, close_by_hand=True)
     voter = council.someone()
-    first, second = voter.log_in(election), voter.look(f"/ballot?name={election.replace(' ', '+')}")
+    first, second = voter.log_in(election), voter.get(f"/ballot?name={election.replace(' ', '+')}")
     number_of(voter.press(voter.press(first, CHECK, {"q0": "0"}), CAST))
     number_of(voter.press(voter.press(second, CHECK, {"q0": "1"}), CAST))
-    assert "have voted already" in voter.look(second.at).text
+    assert "have voted already" in voter.get(second.at).text
     number_of(voter.press(voter.press(first, CHECK, {"q0": "0"}), CAST))
     council.close(election)
     assert council.results(election)[0].counts == (1, 0)
@@ -164,14 +166,14 @@ def test_an_election_may_end_before_or_after_a_ballot_is_shown_once_more(council
     number_of(council.someone().cast(annulled, {"q0": "1"}))  # else it would be withdrawn
     assert council.office(lambda client: client.annul_election(annulled, reason="a slip")).outcome
     later = datetime.now(UTC) + timedelta(days=2)
-    moved = council.office(lambda client: client.move_end(extended, end_time=later))
-    assert moved.outcome == ActOutcome.DONE
+    moved = council.office(lambda client: client.extend_as_officer(extended, end_time=later))
+    assert moved.outcome == ActionOutcome.DONE
     for name, told in ((over, "This election is over"), (annulled, "This election was annulled")):
         late = voter.press(reviews[name], CAST)
         assert (late.title, late.status) == (told, 409)
         assert voter.press(reviews[name], "Change it").title == told
     number_of(voter.press(reviews[extended], CAST))
-    elections = voter.look("/elections")
+    elections = voter.get("/elections")
     assert f"Result: The {over}" in elections.page.links
     assert f"Result: The {annulled}" not in elections.page.links
 
@@ -180,22 +182,22 @@ def test_who_is_wrong_here_is_told_why(council: Council) -> None:
     for_others = council.announce(CHAIR, groups=("guests",))
     voter = council.someone()
     assert voter.log_in(for_others).title.startswith("You can't vote in this election")
-    assert voter.look("/ballot?name=none").title.startswith("You can't vote in this election")
+    assert voter.get("/ballot?name=none").title.startswith("You can't vote in this election")
     wrong = council.someone()
-    strange = Visitor(wrong.entrance, "nobody", wrong.code)
-    mixed = Visitor(wrong.entrance, wrong.name, voter.code)
+    strange = Visitor(wrong.site_url, "nobody", wrong.code)
+    mixed = Visitor(wrong.site_url, wrong.name, voter.code)
     for one in (strange, mixed):
         told = one.log_in()
-        assert (told.status, "do not belong together" in told.text) == (403, True)
+        assert (told.status, "do not match" in told.text) == (403, True)
         assert told.form("/login").fields["name"] == [one.name]  # typed once
-    short = Visitor(wrong.entrance, wrong.name, wrong.code[:-1]).log_in()
-    assert (short.status, "a slip in this code" in short.text) == (422, True)
+    short = Visitor(wrong.site_url, wrong.name, wrong.code[:-1]).log_in()
+    assert (short.status, "a typo in this code" in short.text) == (422, True)
 
 
 def test_names_and_codes_are_forgiven_how_they_are_written(council: Council) -> None:
     voter = council.someone()
     code = " ".join(voter.code.lower()).replace("0", "o").replace("1", "l")
-    assert Visitor(voter.entrance, f" {voter.name} ", code).log_in().title == "My elections"
+    assert Visitor(voter.site_url, f" {voter.name} ", code).log_in().title == "My elections"
 
 
 def test_a_receipt_of_a_ballot_that_does_not_count_says_so(council: Council) -> None:
@@ -203,7 +205,7 @@ def test_a_receipt_of_a_ballot_that_does_not_count_says_so(council: Council) -> 
     voter = council.someone()
     first = number_of(voter.cast(election, {"q0": "0"}))
     number_of(voter.cast(election, {"q0": "1"}))
-    asked = voter.look("/check")
+    asked = voter.get("/check")
     for number, told in ((first, "was replaced"), ("0" * 32, "is not counted yet")):
         said = voter.press(
             asked, "Check", {"election": election, "voter": voter.name, "ballot": number}
@@ -213,3 +215,16 @@ def test_a_receipt_of_a_ballot_that_does_not_count_says_so(council: Council) -> 
         asked, "Check", {"election": election, "voter": voter.name, "ballot": "12"}
     )
     assert flawed.form("/check").fields["ballot"] == ["12"]
+
+
+def test_the_feed_tells_a_web_server_that_a_cached_election_has_ended(council: Council) -> None:
+    election = council.announce(CHAIR, close_by_hand=True)
+    voter = council.someone()
+    ballot = voter.log_in(election)
+    assert voter.press(ballot, CHECK, {"q0": "0"}).status == 200
+    council.close(election)
+    eventually(
+        lambda: voter.press(ballot, CHECK, {"q0": "0"}).title == "This election is over",
+        "the review is refused",
+        MAX_AGE_S / 2,
+    )

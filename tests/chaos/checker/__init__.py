@@ -4,7 +4,7 @@ What it holds a cluster to, and the rules by which a violation goes:
 
 1. An acknowledged ballot is counted exactly once, on every node: `lost-ballot`, `doubled-ballot`,
    `two-ballots-of-one-voter`; and nothing else is: `ballot-from-nowhere` (`counts`).
-2. Whoever repeats a request gets the true first answer: `first-answer`, `rejected-then-counted`,
+2. A repeated request gets the true first answer: `first-answer`, `rejected-then-counted`,
    `stale-check`, `check-contradicted`; and asking again ends in an answer: `unresolved`
    (`answers`).
 3. An election closes once, not before its end, and takes nothing after: `cast-after-close`,
@@ -17,7 +17,7 @@ What it holds a cluster to, and the rules by which a violation goes:
 7. Changes and reads are linearizable: `not-linearizable` (`orders`).
 8. Of a sealed election every ballot with a majority's receipt is on the board, once, and nothing
    else is; every node has the same record, no auditor finds a flaw in it, and nobody has signed
-   two things that exclude one another (`chaos.sealed.judging` has the rules' names).
+   two things that exclude one another (`chaos.sealed.checker` has the rules' names).
 9. All but 6 and 8 is true of a cluster, too, that was restored from a backup: of what was promised
    before (`copies`).
 
@@ -25,18 +25,18 @@ A NOT_DONE is taken at its word: what was only ever told so is not counted. So i
 Elections must be created, and everything asked again, within the record.
 """
 
+from chaos.checker.annulment import check_withdrawn
 from chaos.checker.answers import check_answers, unresolved
 from chaos.checker.closing import check_closing
-from chaos.checker.copies import as_run
 from chaos.checker.counts import check_counts
 from chaos.checker.existence import check_existence
 from chaos.checker.finals import check_finals
 from chaos.checker.history import History
 from chaos.checker.orders import check_orders
+from chaos.checker.restores import as_run
 from chaos.checker.service import check_service
-from chaos.checker.withdrawing import check_withdrawn
 from chaos.records import Run, Verdict, Violation
-from chaos.sealed.judging import check_sealed
+from chaos.sealed.checker import check_sealed
 
 __all__ = ["check"]
 

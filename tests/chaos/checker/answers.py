@@ -1,6 +1,6 @@
-"""Whoever repeats a request gets the true first answer, and a ballot has one fate.
+"""A repeated request gets the true first answer, and a ballot has one fate.
 
-What is left free: a request that was rejected is judged anew, so ELECTION_NOT_FOUND,
+What is left free: a request that was rejected is judged again, so ELECTION_NOT_FOUND,
 GROUP_NOT_ALLOWED and INVALID_TOKEN may be followed by an acceptance, and sometimes ELECTION_CLOSED
 (see `requests`). A node whose clock is bent may take any token for one that has ended.
 """
@@ -8,9 +8,9 @@ GROUP_NOT_ALLOWED and INVALID_TOKEN may be followed by an acceptance, and someti
 from collections import Counter
 from collections.abc import Iterator
 
+from chaos.checker.describe import name, say
 from chaos.checker.history import History
 from chaos.checker.requests import Ballot, Fate, Request, first
-from chaos.checker.words import name, say
 from chaos.records import Op, Violation
 
 ANSWERS_REMEMBERED = 16

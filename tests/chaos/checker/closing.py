@@ -8,10 +8,10 @@ election closes is not judged: with no majority nothing can close.
 
 from collections.abc import Iterator
 
+from chaos.checker.describe import name, say
 from chaos.checker.history import CLOCKS_DIFFER_S, ElectionHistory, History
+from chaos.checker.observations import Sight
 from chaos.checker.requests import Ballot, first
-from chaos.checker.sights import Sight
-from chaos.checker.words import name, say
 from chaos.records import Op, Violation
 
 _US = 1e6

@@ -9,9 +9,9 @@ from collections import Counter
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 
+from chaos.checker.describe import name, say
 from chaos.checker.history import ElectionHistory, History
 from chaos.checker.requests import Ballot, Fate, first
-from chaos.checker.words import name, say
 from chaos.records import Violation
 
 

@@ -6,10 +6,10 @@ may be shown; one that nobody had asked for by then may not.
 
 from collections.abc import Iterator
 
+from chaos.checker.describe import say
 from chaos.checker.history import ElectionHistory, History
+from chaos.checker.observations import Sight
 from chaos.checker.requests import first
-from chaos.checker.sights import Sight
-from chaos.checker.words import say
 from chaos.records import Op, Violation
 
 _RULE = "spooky-election"

@@ -5,9 +5,9 @@ The finals are taken in calm, when every node has applied all there is.
 
 from collections.abc import Hashable, Iterator, Mapping
 
+from chaos.checker.describe import say
 from chaos.checker.history import ElectionHistory, History
-from chaos.checker.sights import Sight
-from chaos.checker.words import say
+from chaos.checker.observations import Sight
 from chaos.records import NodeFinal, Op, Violation
 
 

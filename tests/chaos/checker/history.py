@@ -7,8 +7,8 @@ import math
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 
+from chaos.checker.observations import Sight, sight_of
 from chaos.checker.requests import Ballot, Request
-from chaos.checker.sights import Sight, sight_of
 from chaos.records import UNKNOWN, Op, Run
 
 CLOCKS_DIFFER_S = 2.0

@@ -20,10 +20,10 @@ from collections.abc import Hashable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from typing import TypeVar
 
-from chaos.checker import life, register
+from chaos.checker import lifecycle, register
 from chaos.checker.history import ElectionHistory, History
+from chaos.checker.observations import Sight, sight_of
 from chaos.checker.requests import Ballot, Request, first
-from chaos.checker.sights import Sight, sight_of
 from chaos.linearizability import Call, Judgement, judge
 from chaos.records import Op, Violation
 
@@ -44,7 +44,7 @@ def check_orders(history: History) -> Orders:
     orders = Orders()
     for election in history.elections.values():
         calls = list(_life(election))
-        _note(orders, f"the life of {election.name}", calls, judge(calls, life.LIFE))
+        _note(orders, f"the life of {election.name}", calls, judge(calls, lifecycle.LIFE))
         frame = _frame(election)
         for voter, ballots in election.by_voter().items():
             told = [*frame, *_register(ballots)]
@@ -56,8 +56,8 @@ def check_orders(history: History) -> Orders:
 def _note(
     orders: Orders,
     about: str,
-    calls: Sequence[Call[life.Step]] | Sequence[Call[register.Step]],
-    judgement: Judgement[life.Step] | Judgement[register.Step],
+    calls: Sequence[Call[lifecycle.Step]] | Sequence[Call[register.Step]],
+    judgement: Judgement[lifecycle.Step] | Judgement[register.Step],
 ) -> None:
     if not judgement.decided:
         orders.undecided += 1
@@ -73,25 +73,25 @@ def _note(
 # ---------------------------------------------------------------------- an election
 
 
-def _life(election: ElectionHistory) -> Iterator[Call[life.Step]]:
+def _life(election: ElectionHistory) -> Iterator[Call[lifecycle.Step]]:
     for request in (*election.creations.values(), *election.extensions.values()):
         who = request.voter, request.request_id
-        make = life.Create if request.kind == "create" else life.Extend
+        make = lifecycle.Create if request.kind == "create" else lifecycle.Extend
         if request.attempts:
             change = make(who, request.attempts[0].end_us)
             yield from _change(request, request.done, change)
         for op in request.calls:
             if op.answered and not op.acknowledged and op.outcome != "INVALID_TOKEN":
-                refused = life.Refused(who, op.end_us, op.outcome)
+                refused = lifecycle.Refused(who, op.end_us, op.outcome)
                 yield Call(op.start_s, op.end_s, refused, reads=True)
     for sight, op in election.sights:
         if op.kind not in {"create", "extend"}:
             shown = op.end_us if op.kind == "election" else 0
-            yield Call(op.start_s, op.end_s, life.Look(sight, shown), reads=True)
+            yield Call(op.start_s, op.end_s, lifecycle.Look(sight, shown), reads=True)
     for ballot in election.ballots.values():
         proof = first(ballot.proofs)
         if proof is not None and ballot.began_s <= proof.end_s:
-            yield Call(ballot.began_s, proof.end_s, life.Look(Sight.OPEN), reads=True)
+            yield Call(ballot.began_s, proof.end_s, lifecycle.Look(Sight.OPEN), reads=True)
 
 
 def _change(request: Request, proofs: Iterable[Op], change: What) -> Iterator[Call[What]]:

@@ -7,7 +7,7 @@ counted. Left free, besides what `life` leaves free: when GROUP_NOT_ALLOWED is s
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
-from chaos.checker.sights import Sight
+from chaos.checker.observations import Sight
 from chaos.linearizability import Model
 
 

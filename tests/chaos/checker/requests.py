@@ -1,6 +1,6 @@
 """Everything that was asked for under one request id, and what became of it.
 
-Most rejections change nothing and are not remembered: a repeated request is judged anew. So some
+Most rejections change nothing and are not remembered: a repeated request is judged again. So some
 may be followed by an acceptance (the election is created later, the voter gets another group or
 token), and some never: a ballot that was told ALREADY_CAST can't be counted any more.
 

@@ -2,7 +2,7 @@
 
 from collections.abc import Mapping
 
-from chaos.deed import Fault
+from chaos.active_fault import Fault
 from chaos.faults import (
     backups,
     certificates,

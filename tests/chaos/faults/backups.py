@@ -5,12 +5,12 @@ What the second one may and must know, the checker tells at the end (`checker/co
 
 from functools import partial
 
-from chaos.deed import Deed
-from chaos.origin import Origin
+from chaos.active_fault import Deed
+from chaos.program import Origin
 from chaos.records import Backup
 from chaos.stage import Second, Stage
 from quorate_client import AsyncClient
-from quorate_operations.recovery import restore
+from quorate_operations.recovery.recover import restore
 
 
 async def copy(deed: Deed) -> None:
@@ -24,7 +24,7 @@ async def copy(deed: Deed) -> None:
     backup = Backup(began_s=began_s, ended_s=deed.now())
     folder = stage.folder / "logs" / name  # what is left of it is logs
     second = Stage(
-        folder, nodes=len(stage.names), dice=deed.dice, origin=Origin(make=partial(restore, file))
+        folder, nodes=len(stage.names), rng=deed.rng, origin=Origin(make=partial(restore, file))
     )
     await second.__aenter__()
     stage.seconds.append(Second(name, backup, second))

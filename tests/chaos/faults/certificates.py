@@ -1,18 +1,18 @@
 """New certificates while the nodes run: one node's own, or a new CA in its three steps.
 
-A connection keeps the certificate that it began with. So some are broken after each step: whoever
-connects anew meets what there is now.
+A connection keeps the certificate that it began with. So some are broken after each step: a new
+connection meets the current certificates.
 """
 
 import asyncio
 import datetime as dt
 from functools import partial
 
-from chaos.deed import Deed
+from chaos.active_fault import Deed
 from chaos.tools import eventually, finish
 from quorate_client import NotDone
-from quorate_operations.certificates.new_authority import STEPS, Step, change_authority
-from quorate_operations.certificates.renewing import renew as renew_certificates
+from quorate_operations.pki.ca_rotation import STEPS, RotationStep, rotate_ca
+from quorate_operations.pki.issue import renew as renew_certificates
 
 AUTHORITY = "CA"
 SEALED_S = 150.0
@@ -57,14 +57,14 @@ async def _renew_authority(deed: Deed) -> None:
         assert done.number == number, f"step {done.number} came after {number - 1}"
         if number >= TRUSTED_BY_ALL:
             stage.follow()
-        stage.network.reset(stage.network.of(deed.dice.choice(stage.names)))
+        stage.network.reset(stage.network.of(deed.rng.choice(stage.names)))
         await deed.hold()
 
 
-async def _next_step(deed: Deed) -> Step | None:
+async def _next_step(deed: Deed) -> RotationStep | None:
     """Do a step as an operator does: again, if the nodes are not there yet."""
     now = dt.datetime.now(dt.UTC)
     try:
-        return await finish(asyncio.to_thread(change_authority, deed.stage.cluster.path, now))
+        return await finish(asyncio.to_thread(rotate_ca, deed.stage.cluster.path, now))
     except NotDone:
         return None

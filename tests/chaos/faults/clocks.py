@@ -2,7 +2,7 @@
 
 import asyncio
 
-from chaos.deed import Deed
+from chaos.active_fault import Deed
 
 _TICK_S = 0.05
 
@@ -10,7 +10,7 @@ _TICK_S = 0.05
 async def jump(deed: Deed) -> None:
     """Set it 5 to 120 s forward or back, and right again."""
     name = await deed.node()
-    offset_s = deed.dice.choice((-1, 1)) * deed.dice.uniform(5, 120)
+    offset_s = deed.rng.choice((-1, 1)) * deed.rng.uniform(5, 120)
     deed.target += f" {offset_s:+.0f} s"
     try:
         deed.stage.clocks.set(name, offset_s)
@@ -22,7 +22,7 @@ async def jump(deed: Deed) -> None:
 async def skew(deed: Deed) -> None:
     """Let it run 20 % too fast or too slow, and set it right."""
     name = await deed.node()
-    rate = deed.dice.choice((-0.2, 0.2))
+    rate = deed.rng.choice((-0.2, 0.2))
     deed.target += f" x{1 + rate:g}"
     loop = asyncio.get_running_loop()
     begun = loop.time()

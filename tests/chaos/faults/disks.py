@@ -3,7 +3,7 @@
 import asyncio
 from contextlib import suppress
 
-from chaos.deed import Deed
+from chaos.active_fault import Deed
 from chaos.nodes import NodeEnded
 
 EXIT_DISK = 74
@@ -14,7 +14,7 @@ async def slow(deed: Deed) -> None:
     name = await deed.node()
     rhythm: list[tuple[float, float]] = []
     while sum(map(sum, rhythm)) < deed.planned.seconds:
-        rhythm.append((deed.dice.uniform(0.05, 0.3), 0.02))
+        rhythm.append((deed.rng.uniform(0.05, 0.3), 0.02))
     await deed.stage.disks[name].freeze(rhythm)
 
 

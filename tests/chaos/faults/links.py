@@ -2,15 +2,15 @@
 
 import asyncio
 
-from chaos.deed import Deed
-from chaos.harm import Harm
+from chaos.active_fault import Deed
+from chaos.availability import Harm
 from chaos.network import Link
 
 
 async def latency(deed: Deed) -> None:
     """Let everything take 5 to 60 ms more each way, and up to twice that by chance."""
     links, network = await _links(deed), deed.stage.network
-    delay_s = deed.dice.uniform(0.005, 0.06)
+    delay_s = deed.rng.uniform(0.005, 0.06)
     network.delay(links, delay_s, delay_s)
     try:
         await deed.hold()
@@ -23,7 +23,7 @@ async def loss(deed: Deed) -> None:
     links, network = await _links(deed), deed.stage.network
     deed.harms.append(Harm(all_links=deed.planned.target == "links"))
     try:
-        await network.drop(links, deed.dice.uniform(0.02, 0.2))
+        await network.drop(links, deed.rng.uniform(0.02, 0.2))
         await deed.hold()
     finally:
         await network.heal(links)
@@ -45,7 +45,7 @@ async def resets(deed: Deed) -> None:
     end = loop.time() + deed.planned.seconds
     while loop.time() < end:
         deed.stage.network.reset(links)
-        await asyncio.sleep(deed.dice.uniform(0.05, 0.5))
+        await asyncio.sleep(deed.rng.uniform(0.05, 0.5))
 
 
 async def _links(deed: Deed) -> list[Link]:
@@ -57,6 +57,6 @@ async def _links(deed: Deed) -> list[Link]:
     if deed.planned.target == "leader":
         name = leads
     else:
-        name = deed.dice.choice([each for each in deed.stage.names if each != leads])
+        name = deed.rng.choice([each for each in deed.stage.names if each != leads])
     deed.target = f"links of {name} ({deed.planned.target.split()[0]})"
     return network.of(name)

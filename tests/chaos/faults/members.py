@@ -1,20 +1,20 @@
 """Members that come, go and are replaced while the crowd votes; there are as many again afterwards.
 
-Whoever is removed ends with a status of its own, and does so again when it is started: then it has
+A removed node ends with a status of its own, and does so again when it is started: then it has
 disturbed nobody, which the crowd and the checker tell.
 """
 
-from chaos.deed import Deed
+from chaos.active_fault import Deed
 from chaos.nodes import NodeEnded
 from chaos.stage import Stage
-from quorate_operations.processes import EXIT_REMOVED
+from quorate_operations.processes.spawn import EXIT_REMOVED
 
 
 async def add(deed: Deed) -> None:
     """Let a new node join, catch up and vote; then somebody has to go."""
     new = await _join(deed)
     await deed.hold()
-    gone = deed.dice.choice([name for name in deed.stage.names if name != new])
+    gone = deed.rng.choice([name for name in deed.stage.names if name != new])
     deed.target = f"{new}, then without {gone}"
     await _leave(deed.stage, gone)
 
@@ -24,7 +24,7 @@ async def remove(deed: Deed) -> None:
     leader = await deed.leader()
     others = [name for name in deed.stage.names if name != leader]
     is_leader = deed.planned.target == "leader"
-    gone = leader if is_leader else deed.dice.choice(others)
+    gone = leader if is_leader else deed.rng.choice(others)
     deed.target = f"{gone} ({'leader' if is_leader else 'follower'})"
     await _leave(deed.stage, gone)
     await deed.hold()

@@ -7,8 +7,8 @@ the kernels on both sides find out for themselves.
 import asyncio
 from collections.abc import Awaitable, Callable
 
-from chaos.deed import Deed, Fault
-from chaos.harm import to_links
+from chaos.active_fault import Deed, Fault
+from chaos.availability import to_links
 from chaos.network import Link, between
 
 Shape = Callable[[Deed], Awaitable[list[Link]]]
@@ -58,9 +58,9 @@ def flapping(*, by_packets: bool) -> Fault:
                     await network.drop(links)
                 else:
                     network.cut(links)
-                await asyncio.sleep(deed.dice.uniform(0.1, 0.8))
+                await asyncio.sleep(deed.rng.uniform(0.1, 0.8))
                 await network.heal(links)
-                await asyncio.sleep(deed.dice.uniform(0.1, 0.8))
+                await asyncio.sleep(deed.rng.uniform(0.1, 0.8))
         finally:
             await network.heal(links)
 
@@ -124,7 +124,7 @@ async def _one(deed: Deed) -> str:
 async def _leader_and_others(deed: Deed) -> tuple[str, list[str]]:
     leads = await deed.leader()
     others = [name for name in deed.stage.names if name != leads]
-    return leads, deed.dice.sample(others, len(others))
+    return leads, deed.rng.sample(others, len(others))
 
 
 def _said(names: list[str]) -> str:

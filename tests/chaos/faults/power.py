@@ -2,7 +2,7 @@
 
 from collections.abc import Sequence
 
-from chaos.deed import Deed
+from chaos.active_fault import Deed
 from chaos.stage import Stage
 
 

@@ -2,8 +2,8 @@
 
 import asyncio
 
-from chaos.deed import Deed
-from chaos.harm import to_nodes
+from chaos.active_fault import Deed
+from chaos.availability import to_nodes
 
 
 async def kill(deed: Deed) -> None:
@@ -11,7 +11,7 @@ async def kill(deed: Deed) -> None:
     names = await deed.nodes()
     await deed.stage.each(deed.stage.kill, names)
     await deed.hold()
-    await deed.start_again(*deed.dice.sample(names, len(names)))
+    await deed.start_again(*deed.rng.sample(names, len(names)))
 
 
 async def pause(deed: Deed) -> None:
@@ -32,7 +32,7 @@ async def restart_storm(deed: Deed) -> None:
     while loop.time() < end:
         await deed.stage.each(deed.stage.kill, names)
         await deed.start_again(*names)
-        await asyncio.sleep(deed.dice.uniform(0.05, 0.5))
+        await asyncio.sleep(deed.rng.uniform(0.05, 0.5))
 
 
 async def rolling_restart(deed: Deed) -> None:
@@ -40,7 +40,7 @@ async def rolling_restart(deed: Deed) -> None:
     names = deed.stage.names
     deed.claim(*names)
     deed.harms += [to_nodes(name) for name in names]
-    for name in deed.dice.sample(names, len(names)):
+    for name in deed.rng.sample(names, len(names)):
         await deed.stage.stop(name)
         await deed.hold()
         await deed.stage.start(name)

@@ -3,13 +3,13 @@
 from collections.abc import Callable, Iterable
 from pathlib import Path
 
-from chaos.deed import Deed
+from chaos.active_fault import Deed
 from chaos.faults.power import cut_power
 from chaos.tools import eventually
 
 WAIT_S = 3.0
 """For a snapshot to be made; when there is none in this time, it happens all the same."""
-_LOOK_S = 0.001
+_POLL_S = 0.001
 _UNDER_WAY = ("snapshot.partial", "snapshot.incoming")
 
 
@@ -34,7 +34,7 @@ async def kill(deed: Deed) -> None:
 async def _moment(deed: Deed, names: Iterable[str]) -> None:
     """Stop the nodes (SIGSTOP) at a phase of a snapshot: being written, or just renamed."""
     folders = [deed.stage.data(name) for name in names]
-    being_written = deed.dice.random() < 0.6
+    being_written = deed.rng.random() < 0.6
     look = _written(folders) if being_written else _renamed(folders)
     phase = "written" if being_written else "renamed"
 
@@ -42,7 +42,7 @@ async def _moment(deed: Deed, names: Iterable[str]) -> None:
         return look()
 
     try:
-        await eventually(came, "a snapshot", WAIT_S, _LOOK_S)
+        await eventually(came, "a snapshot", WAIT_S, _POLL_S)
     except TimeoutError:
         phase = "did not come"
     for name in names:

@@ -1,6 +1,6 @@
 """The end of a journal, cut off while its node is down.
 
-What docs/REPLICATION.md promises to survive is an unfinished write, and one lost copy of what is
+Replication promises to survive an unfinished write, and one lost copy of what is
 on a majority. So before the cut every other node has all that was committed when this one died,
 and has its term: nothing acknowledged was on it alone, and no election can want its lost vote.
 The newest segment keeps its header and first record; a node refuses to start without them.
@@ -10,11 +10,11 @@ import asyncio
 import os
 from pathlib import Path
 
-from chaos.deed import Deed
+from chaos.active_fault import Deed
 from chaos.nodes import NodeEnded
 from chaos.stage import Stage
 from chaos.tools import eventually
-from quorate_operations.processes import EXIT_UNFIT
+from quorate_operations.processes.spawn import EXIT_CONFIG
 
 MOST_BYTES = 4096
 KEPT_BYTES = 512
@@ -31,7 +31,7 @@ async def truncate(deed: Deed) -> None:
     await stage.kill(name)
     await _others_have_all(stage, name, 0 if before is None else before.term)
     newest = max(stage.data(name).glob("journal-*"))
-    lost = min(deed.dice.randint(1, MOST_BYTES), newest.stat().st_size - KEPT_BYTES)
+    lost = min(deed.rng.randint(1, MOST_BYTES), newest.stat().st_size - KEPT_BYTES)
     if lost > 0:
         await asyncio.to_thread(_cut, newest, lost)
     deed.target += f", {max(0, lost)} bytes"
@@ -40,7 +40,7 @@ async def truncate(deed: Deed) -> None:
     try:
         await stage.wait_ready(name)
     except NodeEnded:
-        if stage.running(name) or await stage.wait_exit(name) != EXIT_UNFIT:
+        if stage.running(name) or await stage.wait_exit(name) != EXIT_CONFIG:
             raise
         deed.target += ", turned away and replaced"
         await stage.replace(name)

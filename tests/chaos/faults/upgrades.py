@@ -1,9 +1,9 @@
-"""The nodes of an earlier version become those of the present one, as docs/UPGRADING.md has it."""
+"""The nodes of an earlier version become those of the present one, as in the upgrade guide."""
 
-from chaos.deed import Deed
-from chaos.harm import to_nodes
+from chaos.active_fault import Deed
+from chaos.availability import to_nodes
 from chaos.tools import eventually
-from quorate_replication.roster import FORMAT
+from quorate_common.data_format import LATEST_FORMAT
 
 
 async def upgrade(deed: Deed) -> None:
@@ -11,7 +11,7 @@ async def upgrade(deed: Deed) -> None:
     stage, names = deed.stage, deed.stage.names
     deed.claim(*names)
     deed.harms += [to_nodes(name) for name in names]
-    for name in deed.dice.sample(names, len(names)):
+    for name in deed.rng.sample(names, len(names)):
         await stage.stop(name)
         await deed.hold()
         stage.upgrade(name)
@@ -20,6 +20,6 @@ async def upgrade(deed: Deed) -> None:
 
     async def switched_on() -> bool:
         seen = [await stage.status(name) for name in names]
-        return all(status is not None and status.format == FORMAT for status in seen)
+        return all(status is not None and status.format == LATEST_FORMAT for status in seen)
 
     await eventually(switched_on, "the new format is switched on")

@@ -1,7 +1,7 @@
 """The load's own clients: they live as long as the run, whatever becomes of the cluster.
 
-A program reads its certificates when it begins. So a client goes on as one that was begun anew,
-once the cluster has another CA. Of new members it hears by itself, unless it asks one node only.
+A program reads its certificates when it starts, so a client acts like a restarted one once the
+cluster has another CA. It discovers new members by itself, unless it is fixed to one node.
 """
 
 from collections.abc import Callable, Mapping
@@ -9,10 +9,8 @@ from dataclasses import replace
 
 from quorate_client import AsyncClient, Profile
 from quorate_client.profile import OfficerRole
-from quorate_client.tokens import Tokens
-from quorate_client.transport.calls import Route
-from quorate_client.transport.routes import Routes
-from quorate_client.transport.whereabouts import Whereabouts
+from quorate_client.tokens import TokenCache
+from quorate_client.transport.routes import Discovery, Route, Routes
 
 
 class LoadClient(AsyncClient):
@@ -27,14 +25,14 @@ class LoadClient(AsyncClient):
     ) -> None:
         super().__init__(profile(), timeout_s=timeout_s)
         self._routes = _RenewedRoutes(profile, routes)
-        self._tokens = Tokens(self._routes.logins)
+        self._tokens = TokenCache(self._routes.logins)
 
 
 def one_node_client(profile: Callable[[], Profile], name: str, *, timeout_s: float) -> LoadClient:
     """Return a client that asks the node `name`, and never another."""
     [node] = [node for node in profile().nodes if node.name == name]
     return LoadClient(
-        lambda: replace(profile(), nodes=(node,)), timeout_s=timeout_s, routes=_DeafRoutes
+        lambda: replace(profile(), nodes=(node,)), timeout_s=timeout_s, routes=_FixedRoutes
     )
 
 
@@ -67,18 +65,18 @@ class _RenewedRoutes(Routes):
             await routes.close()
 
 
-class _DeafRoutes(Routes):
+class _FixedRoutes(Routes):
     def clients(self) -> Route:
-        return _deaf(super().clients())
+        return _fixed(super().clients())
 
     def officers(self, *roles: OfficerRole) -> Route:
-        return _deaf(super().officers(*roles))
+        return _fixed(super().officers(*roles))
 
 
-def _deaf(route: Route) -> Route:
-    return replace(route, whereabouts=_Deaf({}, route.memory))
+def _fixed(route: Route) -> Route:
+    return replace(route, discovery=_NoDiscovery({}, route.health))
 
 
-class _Deaf(Whereabouts):
-    def hear(self, told: str) -> None:
-        """Hear nothing."""
+class _NoDiscovery(Discovery):
+    def update(self, advertised: str) -> None:
+        """Ignore the advertised members."""

@@ -6,8 +6,8 @@ import time
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
 
-from chaos.load.people import GROUP, People, Voter
 from chaos.load.recorder import Asked, Recorder, Said, named, pause, until_known
+from chaos.load.voters import GROUP, People, Voter
 from quorate_client import AsyncClient, new_request_id
 from quorate_proto.v1.election_pb2 import CreateElectionOutcome, ExtendElectionOutcome
 
@@ -34,12 +34,12 @@ class Poll:
 class Elections:
     """Everything that was created. `open_now` are those that voters may still cast in."""
 
-    def __init__(self, recorder: Recorder, people: People, dice: random.Random) -> None:
+    def __init__(self, recorder: Recorder, people: People, rng: random.Random) -> None:
         self.polls: list[Poll] = []
         self.last_end = 0.0  # on the wall clock
         self._recorder = recorder
         self._people = people
-        self._dice = dice
+        self._rng = rng
         self._made = 0
 
     def open_now(self) -> list[Poll]:
@@ -56,23 +56,23 @@ class Elections:
                 if await self._create(client, "creator", poll) != "CREATED":
                     continue  # somebody else has the name, or it is unknown: not voted in
                 self.polls.append(poll)
-                if self._dice.random() < EXTENDED:
+                if self._rng.random() < EXTENDED:
                     extending.create_task(self._extend(client, poll, stopping))
 
     def _new(self) -> Poll:
         self._made += 1
-        dice, everyone = self._dice, self._people.everyone
-        count = min(len(everyone), dice.randint(*VOTERS))
+        rng, everyone = self._rng, self._people.everyone
+        count = min(len(everyone), rng.randint(*VOTERS))
         return Poll(
             name=f"election-{self._made:05}",
-            creator=dice.choice(everyone),
-            ends_at=time.time() + dice.uniform(*OPEN_S),
-            waiting=dice.sample(everyone, count),
+            creator=rng.choice(everyone),
+            ends_at=time.time() + rng.uniform(*OPEN_S),
+            waiting=rng.sample(everyone, count),
         )
 
     async def _create(self, client: AsyncClient, process: str, poll: Poll) -> str:
-        if self._dice.random() < TWO_CREATORS:
-            rival = Poll(poll.name, self._dice.choice(self._people.everyone), poll.ends_at, [])
+        if self._rng.random() < TWO_CREATORS:
+            rival = Poll(poll.name, self._rng.choice(self._people.everyone), poll.ends_at, [])
             told, _ = await asyncio.gather(
                 self._create_once(client, process, poll),
                 self._create_once(client, f"{process}'s rival", rival),
@@ -109,10 +109,10 @@ class Elections:
         return await until_known(lambda: self._recorder.call(asked, answer()))
 
     async def _extend(self, client: AsyncClient, poll: Poll, stopping: asyncio.Event) -> None:
-        dice, number = self._dice, 0
-        while dice.random() < EXTENDED ** min(number, 1):
+        rng, number = self._rng, 0
+        while rng.random() < EXTENDED ** min(number, 1):
             number += 1
-            if not await pause(dice.uniform(0.0, 1.2) * (poll.ends_at - time.time()), stopping):
+            if not await pause(rng.uniform(0.0, 1.2) * (poll.ends_at - time.time()), stopping):
                 return
             await self._extend_once(client, poll, f"extender of {poll.name}")
 
@@ -120,7 +120,7 @@ class Elections:
         token = await self._people.token_of(poll.creator, client)
         if token is None:
             return
-        end_time = datetime.fromtimestamp(poll.ends_at + self._dice.uniform(*LONGER_S), UTC)
+        end_time = datetime.fromtimestamp(poll.ends_at + self._rng.uniform(*LONGER_S), UTC)
         self.last_end = max(self.last_end, end_time.timestamp())
         request_id = new_request_id()
         asked = Asked(

@@ -8,8 +8,8 @@ import random
 
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
-from chaos.load.people import GROUP, People, Voter
 from chaos.load.recorder import Asked, Recorder, Said, pause, until_known
+from chaos.load.voters import GROUP, People, Voter
 from chaos.records import NOT_DONE
 from quorate_client import (
     AsyncClient,
@@ -20,7 +20,7 @@ from quorate_client import (
     VoterKey,
     new_request_id,
 )
-from quorate_proto.signing.roll import Add, hash_of
+from quorate_proto.signing.roll import Add, hash_name
 
 AT_ONCE = 20
 PAUSE_S = 1.0
@@ -30,20 +30,20 @@ OWN_KEYS = 0.5  # how often a voter of a batch makes some
 class Importer:
     """The signed part of the roll."""
 
-    def __init__(self, recorder: Recorder, people: People, dice: random.Random) -> None:
-        self._recorder, self._people, self._dice = recorder, people, dice
+    def __init__(self, recorder: Recorder, people: People, rng: random.Random) -> None:
+        self._recorder, self._people, self._rng = recorder, people, rng
         self._made = 0
 
     async def keep_importing(self, client: AsyncClient, stopping: asyncio.Event) -> None:
         """Import more and more voters until it is time to stop."""
-        while await pause(self._dice.expovariate(1 / PAUSE_S), stopping):
+        while await pause(self._rng.expovariate(1 / PAUSE_S), stopping):
             await self._import(client)
 
     async def _import(self, client: AsyncClient) -> None:
         new = [self._new() for _ in range(AT_ONCE)]
         told = await enroll(self._recorder, client, new, GROUP)
         if told == "REGISTERED":
-            if self._dice.random() < OWN_KEYS:
+            if self._rng.random() < OWN_KEYS:
                 await self._replace_keys(client, new)
             self._people.everyone += [Voter(voter.name, voter.key) for voter in new]
         elif told != NOT_DONE:
@@ -85,7 +85,7 @@ async def _add(client: AsyncClient, voters: list[VoterKey], group: str) -> Said:
     """Add voters by one batch. After an unknown outcome the first try may have been done."""
     changes = [
         RollChange(
-            Add(number, group, 1, *voter.public_pair, hash_of(voter.name, number, bytes(16))),
+            Add(number, group, 1, *voter.public_pair, hash_name(voter.name, number, bytes(16))),
             voter.name,
         )
         for voter in voters

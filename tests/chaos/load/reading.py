@@ -24,18 +24,18 @@ class Reader:
         self,
         elections: Elections,
         voting: Voting,
-        dice: random.Random,
+        rng: random.Random,
         pause_s: float,
         stopping: asyncio.Event,
     ) -> None:
         """Ask until it is time to stop, mostly for what has changed a moment ago."""
-        while await pause(dice.expovariate(1 / pause_s), stopping):
-            whim = dice.random()
+        while await pause(rng.expovariate(1 / pause_s), stopping):
+            whim = rng.random()
             if voting.counted and whim < 0.4:
-                ballot = dice.choice(voting.counted[-20:])
+                ballot = rng.choice(voting.counted[-20:])
                 await self.check(ballot.election, ballot.voter.name, ballot.request_id)
             elif elections.polls:
-                poll = dice.choice(elections.polls[-10:])
+                poll = rng.choice(elections.polls[-10:])
                 await (self.results if whim < 0.7 else self.election)(poll.name)
 
     async def check(self, election: str, voter: str, ballot_id: bytes) -> str:

@@ -6,8 +6,8 @@ from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import dataclass
 
 from chaos.records import NOT_DONE, UNKNOWN, Kind, Op
-from quorate_cli.showing.outcomes import Outcomes, name_of
 from quorate_client import NotDone, NotFound, QuorateError, Unknown
+from support.outcome_names import Outcomes, outcome_name
 
 AGAIN_S = 0.2
 
@@ -94,7 +94,7 @@ class Recorder:
 
 def named(outcomes: Outcomes, value: int) -> Said:
     """Return an outcome of a proto enum by its name."""
-    return Said(name_of(outcomes, value))
+    return Said(outcome_name(outcomes, value))
 
 
 async def until_known(call: Callable[[], Awaitable[str]]) -> str:

@@ -1,7 +1,7 @@
 """Casting: once as a rule, and in every other way that voters, shops and attackers cast.
 
 Rule 1. A ballot has one id, made before the first try; every repetition uses it.
-Rule 2. Whoever is told that the outcome is unknown asks again, under the same id, until it is not.
+Rule 2. A voter whose outcome is unknown asks again, under the same id, until it is not.
 """
 
 import asyncio
@@ -10,8 +10,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from chaos.load.elections import CHOICES, Elections, Poll
-from chaos.load.people import People, Voter
 from chaos.load.recorder import Asked, Recorder, Said, named, pause
+from chaos.load.voters import People, Voter
 from chaos.records import NOT_DONE, UNKNOWN
 from quorate_client import AsyncClient, new_request_id
 from quorate_client import Ballot as Many
@@ -39,7 +39,7 @@ class Voting:
     """The ballots that were cast. `open_questions` are those whose outcome is unknown so far."""
 
     def __init__(
-        self, recorder: Recorder, people: People, elections: Elections, dice: random.Random
+        self, recorder: Recorder, people: People, elections: Elections, rng: random.Random
     ) -> None:
         self.open_questions: list[Ballot] = []
         self.counted: list[Ballot] = []
@@ -47,7 +47,7 @@ class Voting:
         self._recorder = recorder
         self._people = people
         self._elections = elections
-        self._dice = dice
+        self._rng = rng
 
     async def keep_casting(
         self,
@@ -60,34 +60,34 @@ class Voting:
 
         `pause_s`: the mean time between two voters.
         """
-        dice = self._dice
-        while await pause(dice.expovariate(1 / pause_s), stopping):
+        rng = self._rng
+        while await pause(rng.expovariate(1 / pause_s), stopping):
             poll = self._choose_poll()
             if poll is None:
                 continue
             voter = poll.waiting.pop()
             ballot = self._ballot(poll, voter)
-            whim = dice.random()
+            whim = rng.random()
             if whim < SAME_TWICE:
                 await self._at_once(process, clients, (ballot, ballot))
             elif whim < SAME_TWICE + TWO_BALLOTS:
                 await self._at_once(process, clients, (ballot, self._ballot(poll, voter)))
             else:
                 await self.cast(process, clients[0], ballot)
-            if dice.random() < AGAIN_LATER:
-                await self.cast(process, dice.choice(clients), ballot)
-            if dice.random() < CHECKED:
-                await self.check(process, dice.choice(clients), ballot)
+            if rng.random() < AGAIN_LATER:
+                await self.cast(process, rng.choice(clients), ballot)
+            if rng.random() < CHECKED:
+                await self.check(process, rng.choice(clients), ballot)
 
     def _choose_poll(self) -> Poll | None:
-        dice, polls = self._dice, self._elections.open_now()
-        if dice.random() < LATE:
+        rng, polls = self._rng, self._elections.open_now()
+        if rng.random() < LATE:
             polls = self._elections.polls[-20:]
         polls = [poll for poll in polls if poll.waiting]
-        return dice.choice(polls) if polls else None
+        return rng.choice(polls) if polls else None
 
     def _ballot(self, poll: Poll, voter: Voter) -> Ballot:
-        return Ballot(poll.name, voter, self._dice.choice(CHOICES), new_request_id())
+        return Ballot(poll.name, voter, self._rng.choice(CHOICES), new_request_id())
 
     async def _at_once(
         self, process: str, clients: Sequence[AsyncClient], ballots: Sequence[Ballot]
@@ -113,7 +113,7 @@ class Voting:
         self._tried.add(ballot.request_id)
 
         async def answer() -> Said:
-            if self._dice.random() < STREAMED:
+            if self._rng.random() < STREAMED:
                 one = Many(ballot.election, token, ballot.choice, request_id=ballot.request_id)
                 (told,) = await client.cast_ballots([one], repeated=repeated)
             else:

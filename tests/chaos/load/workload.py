@@ -12,27 +12,27 @@ from tempfile import TemporaryDirectory
 from types import TracebackType
 from typing import Self
 
+from chaos.load.annulment import Slips
 from chaos.load.clients import LoadClient, one_node_client
-from chaos.load.copies import ask_copy
 from chaos.load.elections import Elections
-from chaos.load.finale import finals_of
-from chaos.load.holding import Holding
+from chaos.load.final_reads import finals_of
 from chaos.load.importing import Importer
-from chaos.load.people import People
+from chaos.load.officer import Holding
 from chaos.load.reading import Reader
 from chaos.load.recorder import Recorder, pause
-from chaos.load.slips import Slips
+from chaos.load.restores import ask_copy
+from chaos.load.voters import People
 from chaos.load.voting import Voting
 from chaos.records import Backup, Copy, NodeFinal, Op, SealedElection
 from chaos.sealed.finals import finals_of as sealed_finals_of
-from chaos.sealed.holding import SealedHolding
+from chaos.sealed.workload import SealedHolding
 from quorate_client import AsyncClient, Profile
 from quorate_client.profile import Node
 
 CALL_S = 20.0  # longer than any fault lasts
 IMPATIENT_S = 0.8  # every third voter gives up so soon, and is left with a question
 ONE_NODE_S = 5.0  # a reader's node may be down
-LOOK_S = 0.3  # between two looks at who the members are
+POLL_S = 0.3  # between two queries of the members
 CLOSE_S = 30.0  # for the last elections to be closed everywhere
 
 
@@ -40,7 +40,7 @@ CLOSE_S = 30.0  # for the last elections to be closed everywhere
 class Size:
     """How much load: voters at first and per second, casters and their mean pause in seconds.
 
-    `sealed_patience_s`: how long after the end of a sealed election its outcome is waited for.
+    `sealed_timeout_s`: how long after the end of a sealed election its outcome is waited for.
     """
 
     voters: int = 1000
@@ -48,7 +48,7 @@ class Size:
     casters: int = 12
     pause_s: float = 0.05
     readers_pause_s: float = 0.15
-    sealed_patience_s: float = 150.0  # nodes wait a minute for one that has gone
+    sealed_timeout_s: float = 150.0  # nodes wait a minute for one that has gone
 
 
 class Workload:
@@ -56,27 +56,27 @@ class Workload:
 
     Args:
         profile: the cluster as it is now: its members may change.
-        dice: decide who does what when.
+        rng: decide who does what when.
         size: how much.
     """
 
-    def __init__(self, profile: Callable[[], Profile], dice: random.Random, size: Size) -> None:
+    def __init__(self, profile: Callable[[], Profile], rng: random.Random, size: Size) -> None:
         self._profile = profile
-        self._dice = dice
+        self._rng = rng
         self._size = size
         self._stack = AsyncExitStack()
         self._stopping = asyncio.Event()
         self._recorder = Recorder()
-        self._people = People(self._recorder, dice)
-        self._elections = Elections(self._recorder, self._people, dice)
-        self._voting = Voting(self._recorder, self._people, self._elections, dice)
-        self._importer = Importer(self._recorder, self._people, dice)
-        self._holding = Holding(self._recorder, self._people, dice)
-        self._slips = Slips(self._recorder, self._people, self._voting, dice)
+        self._people = People(self._recorder, rng)
+        self._elections = Elections(self._recorder, self._people, rng)
+        self._voting = Voting(self._recorder, self._people, self._elections, rng)
+        self._importer = Importer(self._recorder, self._people, rng)
+        self._holding = Holding(self._recorder, self._people, rng)
+        self._slips = Slips(self._recorder, self._people, self._voting, rng)
         self._folder = Path(self._stack.enter_context(TemporaryDirectory(prefix="quorate-chaos-")))
         connect = partial(LoadClient, profile, timeout_s=CALL_S)
         self._sealed = SealedHolding(
-            self._recorder, connect, self._folder, dice, size.sealed_patience_s
+            self._recorder, connect, self._folder, rng, size.sealed_timeout_s
         )
 
     async def __aenter__(self) -> Self:
@@ -137,14 +137,16 @@ class Workload:
             begin(self._slips.keep_withdrawing(officer, stopping))
             begin(self._sealed.keep_holding(stopping))
             for number in range(size.casters):
-                patience_s = CALL_S if number % 3 else IMPATIENT_S
-                clients = [await self._client(patience_s) for _ in range(2)]
+                timeout_s = CALL_S if number % 3 else IMPATIENT_S
+                is_shared = number % 3 == 1  # as a web server's client, which batches their calls
+                own = resolver if is_shared else await self._client(timeout_s)
+                clients = [own, await self._client(timeout_s)]
                 process = f"caster-{number}"
                 begin(self._voting.keep_casting(process, clients, size.pause_s, stopping))
             begin(self._keep_readers())
 
     async def _keep_readers(self) -> None:
-        """Have one at each member, whoever that is now."""
+        """Have one at each current member."""
         readers: dict[Node, asyncio.Task[None]] = {}
         async with asyncio.TaskGroup() as tasks:
             while not self._stopping.is_set():
@@ -154,13 +156,13 @@ class Workload:
                         readers[node] = tasks.create_task(await self._reading(node.name))
                 for gone in readers.keys() - set(members):
                     readers.pop(gone).cancel()
-                await pause(LOOK_S, self._stopping)
+                await pause(POLL_S, self._stopping)
 
     async def _reading(self, name: str) -> Coroutine[None, None, None]:
         reader = Reader(self._recorder, name, await self._one_node(name))
-        dice = random.Random(self._dice.random())  # noqa: S311 - dice, not keys
+        rng = random.Random(self._rng.random())  # noqa: S311 - not for keys
         return reader.keep_reading(
-            self._elections, self._voting, dice, self._size.readers_pause_s, self._stopping
+            self._elections, self._voting, rng, self._size.readers_pause_s, self._stopping
         )
 
     async def resolve(self) -> None:

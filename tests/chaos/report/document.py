@@ -4,7 +4,7 @@ from dataclasses import asdict
 
 from chaos.records import Run, Verdict
 from chaos.report.figures import Figures, figures
-from chaos.report.spells import FaultFigures, Latency, Spell
+from chaos.report.periods import FaultFigures, Latency, Spell
 
 VERSION = 1
 MOST_VIOLATIONS = 50  # that are shown one by one; the others are only counted

@@ -6,7 +6,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
 from chaos.records import CHANGES, NOT_DONE, UNKNOWN, Kind, Op, Run
-from chaos.report.spells import Spells, spells
+from chaos.report.periods import Spells, spells
 
 
 @dataclass(frozen=True, slots=True)

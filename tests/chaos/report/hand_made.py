@@ -15,7 +15,7 @@ def call(
     kind: Kind = "cast",
     request_id: str = "",
 ) -> Op:
-    """Make a call; whoever calls at one time is one voter."""
+    """Make a call; calls at the same time are one voter's."""
     return Op(
         process="p",
         kind=kind,

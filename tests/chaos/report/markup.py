@@ -2,7 +2,7 @@
 
 from xml.etree.ElementTree import Element, tostring
 
-from quorate_cli.showing.output import printable
+from quorate_counting.display import visible
 
 
 def tag(name: str, /, *content: Element | str, **attributes: str | float) -> Element:
@@ -16,7 +16,7 @@ def tag(name: str, /, *content: Element | str, **attributes: str | float) -> Ele
         if isinstance(part, Element):
             element.append(part)
         else:
-            _write(element, printable(part))
+            _write(element, visible(part))
     return element
 
 

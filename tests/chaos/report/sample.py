@@ -34,7 +34,7 @@ ANSWERS: Mapping[Kind, str] = {
     "register": "REGISTERED",
 }
 PROCESSES = 24
-PATIENCE_S = 10.0
+TIMEOUT_S = 10.0
 VERDICT = Verdict(lost=0, doubled=0, unresolved=0, histories=312, undecided=0, violations=())
 
 
@@ -42,13 +42,13 @@ def made_up_run(
     *, seed: int = 7, seconds: float = 600, faults: int = 100, ops: int = 20_000
 ) -> Run:
     """Make a run in which every promise was kept."""
-    dice = random.Random(seed)  # noqa: S311 - the same each time
-    done = _faults(dice, seconds, faults)
-    outages = _outages(dice, done)
+    rng = random.Random(seed)  # noqa: S311 - the same each time
+    done = _faults(rng, seconds, faults)
+    outages = _outages(rng, done)
     calls: list[Op] = []
     think_s = PROCESSES * seconds / ops
     for number in range(PROCESSES):
-        calls += _process(dice, f"p{number}", seconds, think_s, outages)
+        calls += _process(rng, f"p{number}", seconds, think_s, outages)
     calls.sort(key=lambda op: op.end_s)
     return Run(
         seed=seed,
@@ -63,16 +63,16 @@ def made_up_run(
     )
 
 
-def _faults(dice: random.Random, seconds: float, count: int) -> list[Fault]:
+def _faults(rng: random.Random, seconds: float, count: int) -> list[Fault]:
     done: list[Fault] = []
     for number in range(count):
-        harsh = dice.random() < 0.2
+        harsh = rng.random() < 0.2
         start_s = seconds * (number + 0.3) / count
-        lasts_s = dice.uniform(0.05, 1.3) * min(6.0, seconds / count)
+        lasts_s = rng.uniform(0.05, 1.3) * min(6.0, seconds / count)
         done.append(
             Fault(
-                kind=dice.choice(HARSH if harsh else GENTLE),
-                target=dice.choice(NODES),
+                kind=rng.choice(HARSH if harsh else GENTLE),
+                target=rng.choice(NODES),
                 start_s=start_s,
                 end_s=start_s + lasts_s,
                 majority=not harsh,
@@ -81,41 +81,41 @@ def _faults(dice: random.Random, seconds: float, count: int) -> list[Fault]:
     return done
 
 
-def _outages(dice: random.Random, faults: list[Fault]) -> list[tuple[float, float]]:
+def _outages(rng: random.Random, faults: list[Fault]) -> list[tuple[float, float]]:
     """Tell when nothing works: after a leader is lost, and until a majority is back."""
     outages: list[tuple[float, float]] = []
     for fault in faults:
         if not fault.majority:
-            outages.append((fault.start_s, fault.end_s + dice.uniform(0.5, 1.5)))
+            outages.append((fault.start_s, fault.end_s + rng.uniform(0.5, 1.5)))
         elif "leader" in fault.kind:
-            outages.append((fault.start_s, fault.start_s + dice.uniform(0.3, 1.2)))
+            outages.append((fault.start_s, fault.start_s + rng.uniform(0.3, 1.2)))
     return outages
 
 
 def _process(
-    dice: random.Random,
+    rng: random.Random,
     process: str,
     seconds: float,
     think_s: float,
     outages: list[tuple[float, float]],
 ) -> list[Op]:
     calls: list[Op] = []
-    now = dice.random() * think_s
+    now = rng.random() * think_s
     again: Op | None = None
     while now < seconds:
-        wanted = again or _wanted(dice, process, len(calls))
-        op = _call(dice, wanted, now, outages)
+        wanted = again or _wanted(rng, process, len(calls))
+        op = _call(rng, wanted, now, outages)
         calls.append(op)
         again = op if op.outcome == UNKNOWN and op.request_id else None
-        now = op.end_s + dice.expovariate(1 / think_s)
+        now = op.end_s + rng.expovariate(1 / think_s)
     return calls
 
 
-def _wanted(dice: random.Random, process: str, number: int) -> Op:
-    kind = dice.choices(tuple(ANSWERS), (80, 5, 4, 4, 2, 2, 3))[0]
+def _wanted(rng: random.Random, process: str, number: int) -> Op:
+    kind = rng.choices(tuple(ANSWERS), (80, 5, 4, 4, 2, 2, 3))[0]
     outcome = ANSWERS[kind]
     if kind == "cast":
-        outcome = dice.choices(("COUNTED", "ALREADY_CAST", "ELECTION_CLOSED"), (94, 4, 2))[0]
+        outcome = rng.choices(("COUNTED", "ALREADY_CAST", "ELECTION_CLOSED"), (94, 4, 2))[0]
     return Op(
         process=process,
         kind=kind,
@@ -124,19 +124,19 @@ def _wanted(dice: random.Random, process: str, number: int) -> Op:
         outcome=outcome,
         election=f"e{number // 50}",
         voter=f"{process}-v{number}",
-        request_id=f"{dice.getrandbits(128):032x}" if kind in {"cast", "create", "extend"} else "",
-        choice=dice.choice(("yes", "no")) if kind == "cast" else "",
+        request_id=f"{rng.getrandbits(128):032x}" if kind in {"cast", "create", "extend"} else "",
+        choice=rng.choice(("yes", "no")) if kind == "cast" else "",
     )
 
 
-def _call(dice: random.Random, wanted: Op, now: float, outages: list[tuple[float, float]]) -> Op:
+def _call(rng: random.Random, wanted: Op, now: float, outages: list[tuple[float, float]]) -> Op:
     after = bisect_right(outages, (now, 1e9))
     back_s = max((end_s for _, end_s in outages[max(0, after - 3) : after]), default=0.0)
-    waits_s = max(0.0, back_s - now) + dice.lognormvariate(-4.5, 0.5)
+    waits_s = max(0.0, back_s - now) + rng.lognormvariate(-4.5, 0.5)
     outcome = "COUNTED" if wanted.outcome == UNKNOWN else wanted.outcome
-    if waits_s > PATIENCE_S or (back_s > now and dice.random() < 0.2):
-        waits_s = min(waits_s, PATIENCE_S)
-        outcome = UNKNOWN if dice.random() < 0.5 else NOT_DONE
+    if waits_s > TIMEOUT_S or (back_s > now and rng.random() < 0.2):
+        waits_s = min(waits_s, TIMEOUT_S)
+        outcome = UNKNOWN if rng.random() < 0.5 else NOT_DONE
     return replace(wanted, start_s=now, end_s=now + waits_s, outcome=outcome)
 
 

@@ -1,4 +1,4 @@
-"""The tables of the report for people, whoever shows them: what they say and in which order."""
+"""The tables of the report for people, in any output format: their contents and order."""
 
 from collections.abc import Iterator
 from dataclasses import dataclass
@@ -7,7 +7,7 @@ from typing import Literal
 from chaos.records import CHANGES, Kind, Run, Verdict
 from chaos.report.document import MOST_VIOLATIONS
 from chaos.report.figures import CallFigures, Figures
-from chaos.report.spells import FaultFigures, Spell
+from chaos.report.periods import FaultFigures, Spell
 
 LONGEST_CELL = 400  # characters: a violation may quote a whole history
 SHORT_DIGEST = 16  # hex digits

@@ -9,7 +9,7 @@ from rich.text import Text
 from chaos.records import Run, Verdict
 from chaos.report.figures import figures
 from chaos.report.tables import Table, headline, notes, tables, violations
-from quorate_cli.showing.output import printable
+from quorate_counting.display import visible
 
 CROWDED = 8  # columns: every space counts
 STYLES = {"": "", "heading": "italic", "broken": "bold red"}
@@ -24,7 +24,7 @@ def show(run: Run, verdict: Verdict, console: Console) -> None:
             console.print(Text(table.note, "dim"))
         console.print()
     for note in notes(run, verdict, numbers):
-        console.print(Text(f"! {printable(note)}", "bold yellow"))
+        console.print(Text(f"! {visible(note)}", "bold yellow"))
     word, sentence = headline(verdict)
     style = "bold green" if verdict.good else "bold red"
     verdict_text = Text.assemble((word, f"{style} reverse"), f"  {sentence}")
@@ -48,5 +48,5 @@ def _table(table: Table) -> RichTable:
         shown.add_column(name, justify="left" if words else "right", overflow="fold")
     for row in table.rows:
         style = STYLES[row.look]
-        shown.add_row(*(Text(printable(cell), style) for cell in row.cells))
+        shown.add_row(*(Text(visible(cell), style) for cell in row.cells))
     return shown

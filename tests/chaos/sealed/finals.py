@@ -6,12 +6,12 @@ from collections.abc import Awaitable, Callable, Mapping
 from pathlib import Path
 
 from chaos.records import SealedElection
-from chaos.sealed.holding import LOOK_S, Held
+from chaos.sealed.workload import POLL_S, Held
 from quorate_client import AsyncClient, QuorateError
 
 
 async def finals_of(
-    held: Held, nodes: Mapping[str, Callable[[], AsyncClient]], folder: Path, patience_s: float
+    held: Held, nodes: Mapping[str, Callable[[], AsyncClient]], folder: Path, timeout_s: float
 ) -> SealedElection:
     """Fetch the record from every node, until all have the same or patience is at an end."""
 
@@ -24,11 +24,11 @@ async def finals_of(
             return b""
         return file.read_bytes()
 
-    until = time.monotonic() + patience_s
+    until = time.monotonic() + timeout_s
     while True:
         asked: list[Awaitable[bytes]] = [one(name, connect) for name, connect in nodes.items()]
         records = dict(zip(nodes, await asyncio.gather(*asked), strict=True))
         alike = len(set(records.values())) == 1 and all(records.values())
         if alike or time.monotonic() > until:
             return held.left(records)
-        await asyncio.sleep(LOOK_S)
+        await asyncio.sleep(POLL_S)

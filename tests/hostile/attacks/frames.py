@@ -1,4 +1,4 @@
-"""Frames that HTTP/2 allows, in numbers that nobody needs; and a message that swells."""
+"""Floods of valid HTTP/2 frames, and a message that expands when decompressed."""
 
 import asyncio
 import struct

@@ -1,4 +1,4 @@
-"""More connections than a node has descriptors for: silent, half greeted, or idle."""
+"""More connections than a node has descriptors: silent, mid-handshake or idle."""
 
 import asyncio
 from collections.abc import Sequence

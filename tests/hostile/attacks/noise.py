@@ -1,4 +1,4 @@
-"""What might make a node write a line: garbage to every method, and methods that are none."""
+"""Attempts to fill the log: garbage to every method, and calls to unknown methods."""
 
 import random
 from collections.abc import Sequence
@@ -28,15 +28,15 @@ async def attack(targets: Sequence[Target]) -> None:
         for service in file.DESCRIPTOR.services_by_name.values()
         for method in service.methods
     ]
-    dice = random.Random(5)  # noqa: S311 - the same every time
+    rng = random.Random(5)  # noqa: S311 - the same every time
 
     async def babble(line: Line) -> None:
         line.begun.set()
         while True:
             await line.room(CALLS)
-            path = dice.choice((*ours, *OTHERS))
-            await line.call(path, dice.randbytes(dice.choice((0, 1, 3, 20, 200, 3000))))
-            if dice.random() < 0.01:
+            path = rng.choice((*ours, *OTHERS))
+            await line.call(path, rng.randbytes(rng.choice((0, 1, 3, 20, 200, 3000))))
+            if rng.random() < 0.01:
                 return
 
     await callers(targets, CONNECTIONS, babble)

@@ -1,4 +1,4 @@
-"""Questions that anyone may ask, as fast as they are answered."""
+"""Unauthenticated reads, as fast as they are answered."""
 
 from collections.abc import Sequence
 from itertools import cycle

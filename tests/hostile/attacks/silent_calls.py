@@ -1,4 +1,4 @@
-"""Calls that never send their message: 140 bytes each, and a node's place."""
+"""Calls that never send their message: 140 bytes each, to occupy a slot."""
 
 from collections.abc import Sequence
 from itertools import cycle

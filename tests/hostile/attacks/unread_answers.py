@@ -1,4 +1,4 @@
-"""Calls whose answer is never taken: the caller's window is shut."""
+"""Calls whose response is never read, because the client's flow-control window is closed."""
 
 from collections.abc import Sequence
 from functools import partial

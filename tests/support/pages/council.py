@@ -1,30 +1,33 @@
-"""A council that votes: three real nodes, an entrance beside each, voters with codes on letters."""
+"""A council that votes: three real nodes, three web servers, voters with codes on letters."""
 
 import json
 import secrets
 import signal
-import subprocess
-import sys
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
 from functools import partial
 from http.client import HTTPException
 from itertools import cycle
 from pathlib import Path
 from types import TracebackType
 from typing import Any, Self, TypeVar
-from urllib.request import urlopen
+from urllib.parse import urlsplit
 
-from quorate_client import ActOutcome, Client, VoterKey
+from quorate_client import ActionOutcome, Client, VoterKey
 from quorate_counting import Question, Result
 from quorate_counting.definition import Definition
-from quorate_proto.signing.codes import RANDOM_BYTES, make_code
+from quorate_proto.signing.codes import RANDOM_BYTES, derive_lookup, make_code
+from quorate_proto.v1.roll_pb2 import VoterDetails
+from support import programs
 from support.cluster import LocalCluster, eventually, free_ports
-from support.pages.visitor import Visitor
+from support.pages.https import connect, write_certificate
+from support.pages.scriptless_voter import Visitor
 from support.sealed.on_nodes import enroll
 
 T = TypeVar("T")
+_START_S = 120.0  # three web servers start at once, on what may be a busy machine
 KINDS = (
     Question(
         "chair", "Who shall chair the club?", ("Ann Archer", "Ben Bold"), "plurality", blank=False
@@ -46,36 +49,60 @@ KINDS = (
 _OURS = """\
 cluster = "cluster/cluster.toml"
 listen = "{listen}"
-entrances = {entrances}
+site_urls = {site_urls}
 organisation = "Rowing Club Rheintal"
 contact = "Ask Ann: 0123 456 789"
+"""
+_HTTPS = """\
+certificate = "web.pem"
+key = "web.key"
+cookie_domain = "{cookie_domain}"
 """
 
 
 class Council:
-    """See above. `entrances`: the addresses; `codes`: what is on the letters, by name."""
+    """See above. `site_urls`: the addresses; `codes`: what is on the letters, by name.
 
-    def __init__(self, folder: Path, voters: int) -> None:
-        self._folder = folder
+    With three `hosts` (see `support.pages.https`) the web servers use HTTPS under these names.
+    A change of `cookie_domain` applies to the web servers that are started after it.
+    `names` are enrolled besides the numbered `voters`; their codes need the name, as old ones do.
+    """
+
+    def __init__(
+        self,
+        folder: Path,
+        voters: int,
+        *,
+        hosts: Sequence[str] = (),
+        cookie_domain: str = "",
+        names: Sequence[str] = (),
+    ) -> None:
+        self._hosts, self.cookie_domain = hosts, cookie_domain
+        self._folder, self._with_old_letters = folder, names
         self.cluster = LocalCluster(folder / "cluster")
-        names = [f"Zoë Ünsal {number}" for number in range(voters)]
-        self.codes = {name: make_code(secrets.token_bytes(RANDOM_BYTES)) for name in names}
-        self.entrances: list[str] = []
-        self._next = cycle(names)  # who logs in too often in a minute has to wait
+        usual = [f"Zoë Ünsal {number}" for number in range(voters)]
+        self.codes = {
+            name: make_code(secrets.token_bytes(RANDOM_BYTES)) for name in (*usual, *names)
+        }
+        self.site_urls: list[str] = []
+        self._next = cycle(usual)  # who logs in too often in a minute has to wait
         self._thread = ThreadPoolExecutor(1)  # a test with a browser has an event loop in its own
-        self._processes: dict[str, subprocess.Popen[bytes]] = {}
+        self._processes: dict[str, programs.Process] = {}
 
     def __enter__(self) -> Self:
         self.cluster.__enter__()
         try:
             first = free_ports(3)
-            self.entrances = [f"http://127.0.0.1:{first + number}" for number in range(3)]
-            for entrance in self.entrances:
-                self.open(entrance)
+            origins = [f"https://{host}" for host in self._hosts] or ["http://127.0.0.1"] * 3
+            self.site_urls = [f"{origin}:{port}" for port, origin in enumerate(origins, first)]
+            if self._hosts:
+                write_certificate(self._folder, self._hosts)
+            for site_url in self.site_urls:
+                self.open(site_url)
             self._officer = self._thread.submit(Client, self.cluster.folder).result()
             self._enroll()
-            for entrance in self.entrances:
-                self.wait_open(entrance)
+            for site_url in self.site_urls:
+                self.wait_open(site_url)
         except BaseException:
             self.__exit__(None, None, None)
             raise
@@ -90,8 +117,8 @@ class Council:
         if hasattr(self, "_officer"):
             self._thread.submit(self._officer.close).result()
         self._thread.shutdown()
-        for entrance in list(self._processes):
-            self.kill(entrance)
+        for site_url in list(self._processes):
+            self.kill(site_url)
         self.cluster.__exit__(kind, error, trace)
 
     def office(self, task: Callable[[Client], T]) -> T:
@@ -105,6 +132,12 @@ class Council:
         }
         numbers = {name: number for number, name in enumerate(voters, 1)}
         self.office(lambda client: enroll(client, voters, numbers))
+        details = [
+            VoterDetails(number=numbers[name], key_pairs=1, code_lookup=derive_lookup(code))
+            for name, code in self.codes.items()
+            if name not in self._with_old_letters
+        ]
+        self.office(lambda client: client.put_voter_details(details))
 
     def announce(
         self,
@@ -123,7 +156,7 @@ class Council:
     def close(self, election: str) -> None:
         """End an election that officers may end."""
         closed = self.office(lambda client: client.close_election(election))
-        assert closed.outcome == ActOutcome.DONE
+        assert closed.outcome == ActionOutcome.DONE
 
     def cast(self, election: str) -> int:
         """Return how many have voted."""
@@ -133,55 +166,67 @@ class Council:
 
     def results(self, election: str) -> list[Result]:
         """Return what was counted, question by question, once the election is over."""
-        asked = self.office(lambda client: client.look_at(election)).definition.questions
+        asked = self.office(
+            lambda client: client.get_election_details(election)
+        ).definition.questions
         told = json.loads(self.office(lambda client: client.wait_results(election)).result)
         return list(map(Result.from_json, asked, told["questions"]))
 
     def someone(self, at: int = 0) -> Visitor:
-        """Return the next voter, before that entrance."""
+        """Return the next voter, before that web server."""
         name = next(self._next)
-        return Visitor(self.entrances[at], name, self.codes[name])
+        return Visitor(self.site_urls[at], name, self.codes[name])
 
-    def open(self, entrance: str) -> None:
-        """Start the process of an entrance."""
-        address = entrance.removeprefix("http://")
-        name = address.rpartition(":")[2]
-        config = self._folder / f"{name}.toml"
-        config.write_text(_OURS.format(listen=address, entrances=self.entrances))
-        with self.log(entrance).open("ab") as log:
-            self._processes[entrance] = subprocess.Popen(
-                [sys.executable, "-m", "quorate_web", "--config", str(config)],
-                stdout=log,
-                stderr=log,
-            )
+    def open(self, site_url: str) -> None:
+        """Start the process of a web server."""
+        port = urlsplit(site_url).port
+        config = self._folder / f"{port}.toml"
+        settings = _OURS.format(listen=f"127.0.0.1:{port}", site_urls=self.site_urls)
+        if self._hosts:
+            settings += _HTTPS.format(cookie_domain=self.cookie_domain)
+        config.write_text(settings)
+        log = self.log(site_url)
+        self._processes[site_url] = programs.start("quorate-web", "--config", config, log=log)
 
-    def log(self, entrance: str) -> Path:
-        """Return where an entrance's output goes."""
-        return self._folder / f"{entrance.rpartition(':')[2]}.log"
+    @property
+    def pids(self) -> dict[str, int]:
+        """The process ids of the nodes and the web servers: `node 1`, `web 1` and so on."""
+        kinds = {"node": self.cluster.processes, "web": self._processes}
+        return {
+            f"{kind} {number}": process.pid
+            for kind, processes in kinds.items()
+            for number, process in enumerate(processes.values(), 1)
+        }
 
-    def wait_open(self, entrance: str) -> None:
+    def log(self, site_url: str) -> Path:
+        """Return where a web server's output goes."""
+        return self._folder / f"{site_url.rpartition(':')[2]}.log"
+
+    def wait_open(self, site_url: str) -> None:
         """Wait until ballots can be cast there."""
-        eventually(partial(self._is_open, entrance), f"{entrance} is open")
+        eventually(partial(self._is_open, site_url), f"{site_url} is open", _START_S)
 
-    def _is_open(self, entrance: str) -> bool:
-        assert self._processes[entrance].poll() is None, self.log(entrance).read_text()
+    def _is_open(self, site_url: str) -> bool:
+        assert self._processes[site_url].poll() is None, self.log(site_url).read_text()
         try:
-            with urlopen(f"{entrance}/ready", timeout=5) as answer:  # noqa: S310 - http, ours
-                return bool(answer.status == 200)
+            with closing(connect(site_url, 5)) as connection:
+                connection.request("GET", "/ready", headers={"Host": urlsplit(site_url).netloc})
+                with connection.getresponse() as answer:
+                    return answer.status == 200
         except (OSError, HTTPException):  # who finds no place is hung up on
             return False
 
-    def kill(self, entrance: str) -> None:
-        """Let an entrance die."""
-        process = self._processes.pop(entrance)
+    def kill(self, site_url: str) -> None:
+        """Let a web server die."""
+        process = self._processes.pop(site_url)
         process.kill()
         process.wait()
 
-    def signal(self, entrance: str, number: signal.Signals) -> None:
-        """Send an entrance's process a signal."""
-        self._processes[entrance].send_signal(number)
+    def signal(self, site_url: str, number: signal.Signals) -> None:
+        """Send a web server's process a signal."""
+        self._processes[site_url].send_signal(number)
 
 
 def _announce(client: Client, name: str, definition: Definition) -> None:
-    assert client.put_draft(name, definition).outcome == ActOutcome.DONE
-    assert client.announce_election(name, definition).outcome == ActOutcome.DONE
+    assert client.put_draft(name, definition).outcome == ActionOutcome.DONE
+    assert client.announce_election(name, definition).outcome == ActionOutcome.DONE

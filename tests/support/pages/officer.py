@@ -7,7 +7,6 @@ import subprocess
 import sys
 from collections.abc import Generator, Iterator
 from contextlib import contextmanager
-from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 from support.pages.tour import Elections
@@ -15,7 +14,8 @@ from support.pages.window import Window
 
 QUORATE = "from quorate_cli.main import main; main()"
 SEALED = "The sealed one"
-_MISTAKES = "name,group\nAda,\nJo,staff\nJo,staff\n"
+_MISTAKES = "name,group\nSøren,\nJo,staff\nJo,staff\n"
+_HOLD_STILL = "Object.defineProperty(document, 'hidden', { value: true }) && null"  # no refresh
 _OPEN_ALL = "for (const each of document.querySelectorAll('details')) each.open = true"
 
 
@@ -28,8 +28,10 @@ def open_desk(folder: Path) -> Generator[str]:
     command = [sys.executable, "-P", "-c", QUORATE, "desk", "--no-browser", "--json"]
     with subprocess.Popen(command, cwd=folder, stdout=subprocess.PIPE) as process:
         assert process.stdout is not None
-        yield json.loads(process.stdout.readline())["link"]
-        process.send_signal(signal.SIGINT)
+        try:
+            yield json.loads(process.stdout.readline())["link"]
+        finally:
+            process.send_signal(signal.SIGINT)
         assert process.wait(30) == 0
 
 
@@ -41,6 +43,7 @@ def tour_of_desk(window: Window, secret: str, held: Elections) -> Iterator[str]:
     page.fill("#secret", secret)
     window.press("#door button")
     yield "elections"
+    yield from _setting_up(window)
     yield from _drafting(window, name)
     for path, what in {
         f"/election?name={held.open}": "election, open",
@@ -48,11 +51,15 @@ def tour_of_desk(window: Window, secret: str, held: Elections) -> Iterator[str]:
         f"/election?name={held.over}": "election, over",
         f"/election?name={held.annulled}": "election, annulled",
         f"/election?name={SEALED}": "election, opened by trustees",
+        f"/result?name={held.over}": "result",
+        f"/certificate?name={held.over}": "certificate",
         "/turnout": "turnout",
         "/log": "log",
+        "/going-public": "going public",
         "/nothing": "no such page",
     }.items():
         window.open(path)
+        page.evaluate(_HOLD_STILL)
         page.evaluate(_OPEN_ALL)
         yield what
     window.open(f"/election?name={SEALED}")
@@ -62,62 +69,91 @@ def tour_of_desk(window: Window, secret: str, held: Elections) -> Iterator[str]:
     yield from _keeping_the_roll(window, name)
 
 
-def _drafting(window: Window, name: str) -> Iterator[str]:
+def _setting_up(window: Window) -> Iterator[str]:
     page = window.page
-    window.open("/draft/new")
-    page.evaluate(_OPEN_ALL)
-    yield "new election"
-    save = "#election .buttons button"
-    page.check("[name=sealed][value=no]")
-    window.press(save)
-    yield "new election, wrong"
-    ends = datetime.now(UTC) + timedelta(days=1)
-    texts = {"title": name, "name": name, "groups": "staff", "ends": f"{ends:%Y-%m-%dT%H:%M}"}
-    for field, text in (texts | {"q0.text": "Who?", "q0.choices": "Ann\nBen"}).items():
+    window.open("/settings")
+    page.fill("#name", "Hill Rowing Club")
+    page.fill("#site", "ftp://example.org")
+    window.press("form[action='/settings'] button")
+    yield "settings, wrong"
+    page.fill("#site", "")
+    window.press("form[action='/settings'] button")
+
+
+def _drafting(window: Window, name: str) -> Iterator[str]:
+    page, save = window.page, "#election .save button"
+    window.open("/draft/templates")
+    yield "templates"
+    window.press("a[href$='template=ranked']")
+    texts = {"title": name, "q0.text": "Who?", "q0.choices": "Ann\nBen\nCyn", "q0.seats": "2"}
+    for field, text in texts.items():
         page.fill(f"[name='{field}']", text)
+    page.wait_for_selector("#paper .hint >> text=/\\b2 (seats|Sitze|Plätze)/")  # as she types
+    window.press("button[value=add-motion]")
+    page.wait_for_selector("[name='q1.text']:focus")  # she keeps her place
+    page.fill("[name='q1.text']", "Raise the fee?")
+    page.check("[name=sealed][value=no]")
     page.evaluate(_OPEN_ALL)
-    page.fill("[name='q0.seats']", "3")
+    page.fill("#name", name)
+    page.fill("#quorum", "4/3")
     window.press(save)
-    yield "new election, wrong further down"
-    page.fill("[name='q0.seats']", "")
+    page.evaluate(_OPEN_ALL)
+    yield "new election, wrong"
+    page.fill("#quorum", "1/3")
     window.press(save)
+    page.evaluate(_OPEN_ALL)
     yield "draft"
     window.press("a[href^='/ballot']")
     yield "preview"
     window.open(f"/draft/edit?name={name}")
     page.evaluate(_OPEN_ALL)
+    page.check("[name=sealed][value=officer]")
+    window.press(save)
+    page.evaluate(_OPEN_ALL)
+    yield "secret ballot"
+    window.press("a[href^='/sealed/edit']")
     page.check("[name=sealed][value=yes]")
     page.fill("#trustees", "Ada\nBea\nCyn")
     window.press(save)
+    page.evaluate(_OPEN_ALL)
     yield "sealed election"
-    window.press("main form button")
+    window.press("form[action='/sealed/go-on'] button")
     yield "sealed election, waiting for trustees"
 
 
 def _keeping_the_roll(window: Window, name: str) -> Iterator[str]:
     page = window.page
 
-    def look_at(content: str) -> None:
-        window.open("/roll")
+    def upload(content: str) -> None:
+        window.open("/roll/import")
         file = {"name": "list.csv", "mimeType": "text/csv", "buffer": content.encode("cp1252")}
         page.set_input_files("#file", file)  # type: ignore[arg-type] # a dict is one, too
-        window.press("form[action='/roll/look'] button")
+        window.press("form[action='/roll/upload'] button")
 
-    window.open("/roll?q=a")
-    page.evaluate(_OPEN_ALL)
-    yield "roll"
-    look_at("name,group\nZoë,staff\n")
-    yield "list, unreadable"
-    look_at(_MISTAKES)
+    upload(_MISTAKES)
+    yield "list, unclear letters"
+    window.press("form[action='/roll/columns'] button")
+    window.press("#columns button")
     yield "list, with mistakes"
-    look_at(f"name,group\n{name},staff\n")
+    upload(f"name,group,paid\n{name},staff,yes\nLapsed,staff,no\n")
+    page.uncheck("#filters label:has-text('no') input")
+    yield "list, columns"
+    window.press("#columns button")
     yield "list"
     window.press("form[action='/roll/begin'] button")
     page.wait_for_selector("main a[href='/roll']")
-    yield "list, done"
+    window.open("/roll?q=a")
+    yield "members"
     window.open(f"/voter?name={name}")
-    yield "voter"
+    page.evaluate(_OPEN_ALL)
+    yield "member"
+    window.open("/settings/mail")
+    page.check("[name=provider][value=other]")
+    page.evaluate(_OPEN_ALL)
+    yield "mail account"
     window.open("/letters")
+    page.evaluate(_OPEN_ALL)
+    page.select_option("#election", "")
     for field, text in {"organisation": "Club", "contact": "Ida", "entrances": "ftp:x"}.items():
         page.fill(f"#{field}", text)
     window.press("form[action='/letters'] button")
@@ -125,3 +161,6 @@ def _keeping_the_roll(window: Window, name: str) -> Iterator[str]:
     page.fill("#entrances", "https://vote.example.org")
     window.press("form[action='/letters'] button")
     yield "letters"
+    window.open("/mail")
+    window.press("main a[href^='/mail?election=']")
+    yield "mail"

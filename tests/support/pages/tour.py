@@ -50,7 +50,6 @@ def tour(council: Council, window: Window, held: Elections) -> Iterator[str]:
     voter, page = council.someone(), window.page
     window.open("/")
     yield "entrance"
-    page.fill("#name", voter.name)
     page.fill("#code", "ABC")
     page.click("#entrance button")
     page.wait_for_selector(".problem:focus")
@@ -75,8 +74,10 @@ def tour(council: Council, window: Window, held: Elections) -> Iterator[str]:
         f"/ballot?name={held.coming}": "not open yet",
         f"/ballot?name={held.annulled}": "annulled",
         f"/result?name={held.over}": "result",
+        f"/certificate?name={held.over}": "certificate",
         f"/result?name={held.open}": "result, too early",
         "/about": "about",
+        f"/small-print?name={held.open}": "small print",
         "/nothing": "no such page",
         "/check": "check",
     }.items():

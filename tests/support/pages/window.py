@@ -1,12 +1,12 @@
-"""A real browser's window before one of the entrances, and somebody who looks closely at it."""
+"""A real browser's window before one of the web servers, and somebody who looks closely at it."""
 
 from typing import Any
 
 from playwright.sync_api import Browser, Page, Request, ViewportSize
 
-from support.pages.visitor import Visitor
+from support.pages.scriptless_voter import Visitor
 
-PATIENCE_MS = 30_000
+TIMEOUT_MS = 30_000
 PHONE, DESKTOP = ViewportSize(width=390, height=800), ViewportSize(width=1280, height=900)
 _STATUS = "Failed to load resource: the server responded with a status of 4"
 """What Chromium writes when an answer says what is wrong: no mistake of the page."""
@@ -15,11 +15,11 @@ _STATUS = "Failed to load resource: the server responded with a status of 4"
 class Window:
     """See above. `complaints`: what the browser wrote into its console; `sent`: all requests."""
 
-    def __init__(self, browser: Browser, entrance: str, **shape: Any) -> None:
-        self.entrance = entrance
-        usual: dict[str, Any] = {"viewport": PHONE, "locale": "en-GB"}
+    def __init__(self, browser: Browser, site_url: str, **shape: Any) -> None:
+        self.site_url = site_url
+        usual: dict[str, Any] = {"viewport": PHONE, "locale": "en-GB", "ignore_https_errors": True}
         self.context = browser.new_context(**usual | shape)
-        self.context.set_default_timeout(PATIENCE_MS)
+        self.context.set_default_timeout(TIMEOUT_MS)
         self.page = self.context.new_page()
         self.complaints: list[str] = []
         self.sent: list[Request] = []
@@ -32,12 +32,14 @@ class Window:
             self.complaints.append(complaint)
 
     def open(self, path: str) -> Page:
-        """Open a page of the entrance."""
-        self.page.goto(self.entrance + path)
+        """Open a page of the web server."""
+        self.page.goto(self.site_url + path)
         return self.page
 
     def log_in(self, voter: Visitor) -> None:
         """Type what is on a letter, and go where the form leads."""
+        if not self.page.is_visible("#name"):
+            self.page.click("#older-letter summary")
         self.page.fill("#name", voter.name)
         self.page.fill("#code", voter.code)
         self.press("form[action='/login'] button")

@@ -4,27 +4,35 @@ from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
+from quorate_counting import Headcount
 from quorate_proto.internal import command_pb2 as pb
-from quorate_proto.signing import trees
-from quorate_proto.signing.writing import digest, to_base64, u64
+from quorate_proto.signing import merkle
+from quorate_proto.signing.encoding import digest, to_base64, u64
 from quorate_record.audit import officers as certificates
-from quorate_record.files import names
-from quorate_record.papers import actions, messages, outcomes
-from quorate_record.papers.announcement import Announcement
-from quorate_record.papers.board import Board, BoardRow
-from quorate_record.papers.messages import Head
-from quorate_record.papers.openings import Copies, Opening, cut
-from quorate_record.papers.signatures import Signed
-from quorate_record.sealing.opening import Opened, Sealed, open_layer
-from quorate_record.sealing.sealing import SealedBallot, seal_ballot
+from quorate_record.crypto.onion import (
+    LayerInput,
+    LayerOutput,
+    SealedBallot,
+    open_layer,
+    seal_ballot,
+)
+from quorate_record.formats import archive, audit_log, signed_messages, tally
+from quorate_record.formats.ballots import Board, BoardRow
+from quorate_record.formats.setup import Announcement
+from quorate_record.formats.signed_messages import Head, Signed
+from quorate_record.formats.tally import Copies, Opening, split_entries
+from quorate_replication.state.ballot_box.sealed import (
+    SIGNATURE_BYTES,
+    Attested,
+    is_signed_by_voter,
+)
+from quorate_replication.state.commands.sealed import history_of
 from quorate_replication.state.outcome import Outcome
-from quorate_replication.state.sealed.cast import is_good
-from quorate_replication.state.sealed.sealed import SIGNATURE_BYTES, Attested
+from support.sealed.memory_cluster import ENDS, VOTERS, Town
 from support.sealed.people import authority, officer, public, seed
-from support.sealed.town import ENDS, VOTERS, Town
 from support.state_commands import SECOND
 
-Cheat = Callable[[Opened], Opened]
+Cheat = Callable[[LayerOutput], LayerOutput]
 
 
 class SealedElection(Town):
@@ -35,7 +43,7 @@ class SealedElection(Town):
         self.ballots: dict[str, SealedBallot] = {}
         self.lists: dict[tuple[int, int], tuple[bytes, ...]] = {}
         self.accounts: dict[tuple[int, int], bytes] = {}
-        self.counted: outcomes.Outcome | None = None
+        self.counted: tally.Outcome | None = None
 
     def begin(self) -> None:
         """Do everything that comes before the first ballot."""
@@ -68,7 +76,7 @@ class SealedElection(Town):
     def casting(self, name: str, ballot: bytes, signature: bytes | None = None) -> pb.Command:
         """Return a ballot on its way into the log, signed by its voter unless it is said."""
         key = self.ballot_key(name)
-        message = messages.ballot(self.definition.e, public(key), ballot)
+        message = signed_messages.ballot(self.definition.e, public(key), ballot)
         cast = pb.CastSealed(
             election=self.definition.e,
             number=self.numbers[name],
@@ -95,7 +103,7 @@ class SealedElection(Town):
         for name, cast in election.participation.in_order():
             voter = self.state.roll.get(name)
             assert voter is not None
-            if not is_good(self.definition.e, voter.ballot_key, cast):
+            if not is_signed_by_voter(self.definition.e, voter.ballot_key, cast):
                 continue
             signature, ballot = cast[:SIGNATURE_BYTES], cast[SIGNATURE_BYTES:]
             found.append(BoardRow(voter.number, voter.ballot_key, ballot, signature, voter.weight))
@@ -126,11 +134,11 @@ class SealedElection(Town):
         shut = shut if self.definition.small == "withhold" else set[int]()
         return sorted(shut if withheld else cast.keys() - shut)
 
-    def sealed_for(self, layer: int, weight: int) -> list[Sealed]:
+    def sealed_for(self, layer: int, weight: int) -> list[LayerInput]:
         """Return what a trustee has to open."""
         if layer > 1:
-            return [Sealed(entry) for entry in self.lists[layer - 1, weight]]
-        return [Sealed(row.ballot, row.key) for row in self.board_rows if row.weight == weight]
+            return [LayerInput(entry) for entry in self.lists[layer - 1, weight]]
+        return [LayerInput(row.ballot, row.key) for row in self.board_rows if row.weight == weight]
 
     def open(self, layer: int, cheat: Cheat = lambda opened: opened) -> None:
         """Take a layer off; `cheat` may change what came of it."""
@@ -139,18 +147,18 @@ class SealedElection(Town):
             given = self.sealed_for(layer, weight)
             opened = cheat(open_layer(self.definition, layer, weight, keys.opening, given))
             account = self.account(layer, weight, given, opened)
-            files[names.list_name(layer, weight)] = b"".join(opened.entries)
-            files[names.account_name(layer, weight)] = account.written
+            files[archive.list_name(layer, weight)] = b"".join(opened.entries)
+            files[archive.account_name(layer, weight)] = account.written
         self.hand_in(layer, files)
 
     def hand_in(self, layer: int, files: Mapping[str, bytes]) -> None:
         """Take a trustee's files into the log."""
         step = pb.PutStep(election=self.definition.e, layer=layer)
-        for _, weight in names.layers_in(files):
-            entries = files[names.list_name(layer, weight)]
-            account = files[names.account_name(layer, weight)]
+        for _, weight in archive.layers_in(files):
+            entries = files[archive.list_name(layer, weight)]
+            account = files[archive.account_name(layer, weight)]
             length = self.definition.entry_bytes(layer)
-            self.lists[layer, weight] = tuple(cut(entries, length))
+            self.lists[layer, weight] = tuple(split_entries(entries, length))
             self.accounts[layer, weight] = account
             step.files.add(
                 weight=weight,
@@ -159,17 +167,19 @@ class SealedElection(Town):
                 account=digest(account),
                 account_size=len(account),
             )
-        accounts = [self.accounts[place] for place in names.layers_in(files)]
-        step.step = messages.next_step(self.held.step_hashes()[-1], accounts)
+        accounts = [self.accounts[place] for place in archive.layers_in(files)]
+        step.step = signed_messages.next_step(self.held.step_hashes()[-1], accounts)
         self.give(pb.Command(put_step=step))
 
-    def account(self, layer: int, weight: int, given: Sequence[Sealed], opened: Opened) -> Opening:
+    def account(
+        self, layer: int, weight: int, given: Sequence[LayerInput], opened: LayerOutput
+    ) -> Opening:
         """Return what a trustee signs about a list."""
         account = Opening(
             layer=layer,
             weight=weight,
-            before=trees.root(each.box for each in given),
-            after=trees.root(opened.entries),
+            before=merkle.root(each.box for each in given),
+            after=merkle.root(opened.entries),
             taken=len(given),
             kept=len(opened.entries),
             surplus=opened.surplus,
@@ -183,14 +193,24 @@ class SealedElection(Town):
 
     # ------------------------------------------------------------------ the outcome
 
+    def circumstances(self) -> tally.Circumstances:
+        """Return what honest nodes count with, besides the ballots."""
+        election = self.state.sealed(self.definition.e)
+        assert election is not None
+        return tally.Circumstances(
+            self.state.electorates.size(election),
+            Headcount(len(self.board_rows), sum(row.weight for row in self.board_rows)),
+            history_of(self.state, self.held).withdrawn,
+            self.weights(withheld=True),
+        )
+
     def count(self) -> None:
         """Count the votes, let a majority sign, and an officer publish."""
         last, held = len(self.trustees), self.held
         assert held.counted_actions is not None
         lists = {weight: found for (layer, weight), found in self.lists.items() if layer == last}
         standing = (held.counted_actions, held.step_hashes()[-1])
-        withheld = self.weights(withheld=True)
-        self.counted = outcomes.tally(self.definition, lists, withheld, standing)
+        self.counted = tally.tally(self.definition, lists, self.circumstances(), standing)
         self.attest(pb.Attest.KIND_OUTCOME, self.counted.hash)
         self.give(self.about("outcome", hash=to_base64(self.counted.hash)))
 
@@ -206,36 +226,36 @@ class SealedElection(Town):
     def files(self) -> dict[str, bytes]:
         """Return the record's files, but for its list of contents."""
         held = self.held
-        rows = self.state.acts.after(0, len(self.state.acts))
+        rows = self.state.audit_log.after(0, len(self.state.audit_log))
         announced = _signed(held.attested[pb.Attest.KIND_ANNOUNCED])
         announcement = Announcement(
-            tuple(self.accepts), actions.read(held.act), tuple(self.checked), announced
+            tuple(self.accepts), audit_log.read(held.act), tuple(self.checked), announced
         )
         roll = self.state.signed.log.rows[: (held.roll or self.definition.roll).count]
         files = {
-            names.DEFINITION: self.definition.written,
-            names.CERTIFICATES: certificates.write(authority()[1], [officer()[1]]),
-            names.ANNOUNCEMENT: announcement.written,
-            names.ROLL: _lines(roll),
-            names.ACTIONS: _lines(rows),
+            archive.DEFINITION: self.definition.written,
+            archive.CERTIFICATES: certificates.write(authority()[1], [officer()[1]]),
+            archive.ANNOUNCEMENT: announcement.written,
+            archive.ROLL: _lines(roll),
+            archive.ACTIONS: _lines(rows),
         }
         if held.ballots is not None:
-            files[names.BOARD_ROWS] = _lines([row.written for row in self.board_rows])
-            files[names.BOARD] = self.board.written
+            files[archive.BOARD_ROWS] = _lines([row.written for row in self.board_rows])
+            files[archive.BOARD] = self.board.written
         for place, account in self.accounts.items():
-            files[names.list_name(*place)] = b"".join(self.lists[place])
-            files[names.account_name(*place)] = account
+            files[archive.list_name(*place)] = b"".join(self.lists[place])
+            files[archive.account_name(*place)] = account
         if self.counted is not None:
-            files[names.OUTCOME] = self.counted.written
-            files[names.OUTCOME_SIGNED] = self._attested(pb.Attest.KIND_OUTCOME, "outcome")
+            files[archive.OUTCOME] = self.counted.written
+            files[archive.OUTCOME_SIGNED] = self._attested(pb.Attest.KIND_OUTCOME, "outcome")
         if held.last_actions is not None:
-            files[names.FINAL] = self._attested(pb.Attest.KIND_FINAL, "confirm", "annul")
+            files[archive.FINAL] = self._attested(pb.Attest.KIND_FINAL, "confirm", "annul")
         return files
 
     def _attested(self, kind: int, *what: str) -> bytes:
-        rows = map(actions.read, self.state.acts.after(0, len(self.state.acts)))
+        rows = map(audit_log.read, self.state.audit_log.after(0, len(self.state.audit_log)))
         act = next(row for row in rows if row.what in what)
-        return outcomes.Attested(act, _signed(self.held.attested[kind])).written
+        return tally.Attestation(act, _signed(self.held.attested[kind])).written
 
 
 def _signed(attested: Attested) -> tuple[Signed, ...]:

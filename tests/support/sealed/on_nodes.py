@@ -9,29 +9,36 @@ from pathlib import Path
 
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
-from quorate_client import Client, PutRollBatchOutcome, RollChange, SealedStage, VoterKey
-from quorate_client.fields import arguments
-from quorate_client.fields.outcomes import ActOutcome
-from quorate_client.files.definition_file import WrittenElection
-from quorate_client.files.sealed_terms import SealedTerms
-from quorate_client.sealed.office.ending import confirmation, publication
+from quorate_client import (
+    Client,
+    PutRollBatchOutcome,
+    RollChange,
+    SealedStage,
+    VoterKey,
+    validation,
+)
+from quorate_client.models import ActionOutcome, SealedTerms, WrittenElection
 from quorate_counting import Question
 from quorate_counting.definition import Definition as Asked
-from quorate_proto.signing.roll import Add, hash_of
+from quorate_office.sealed.actions import confirmation, publication
+from quorate_proto.signing.roll import Add, hash_name
 from quorate_proto.v1 import record_pb2, record_pb2_grpc
 from quorate_record.audit.audit import audit
-from quorate_record.files import archive
-from quorate_record.papers import messages
-from quorate_record.papers.announcement import Accept, written_accepts
-from quorate_record.papers.definition import Definition
-from quorate_record.papers.signatures import Signed
-from quorate_record.sealing import deposits
-from quorate_record.sealing.trustee_keys import TrusteeKeys, keys_of
-from quorate_record.trustees.case import Case
-from quorate_record.trustees.conditions import Visit, require
-from quorate_record.trustees.desk import DEFINITION, Desk
-from quorate_record.trustees.memory import MADE, Memory
-from quorate_record.trustees.opening import Means, begin, open_ballots
+from quorate_record.crypto import trustee_keys
+from quorate_record.crypto.trustee_keys import TrusteeKeys, derive_keys
+from quorate_record.formats import archive, signed_messages
+from quorate_record.formats.definition import Definition
+from quorate_record.formats.setup import Accept, encode_accepts
+from quorate_record.formats.signed_messages import Signed
+from quorate_record.trustees.decrypt import (
+    AuditedRecord,
+    DecryptionContext,
+    LayerKey,
+    begin,
+    open_ballots,
+    require_ready,
+)
+from quorate_record.trustees.session import DEFINITION, MADE, SigningLog, TrusteeSession
 from support.cluster import LocalCluster, eventually
 
 CHAIR = Question("chair", "Who shall chair?", ("Ann", "Ben"), "plurality")
@@ -75,21 +82,21 @@ def hold(  # noqa: PLR0913 - an election has that many sides
     *,
     seconds: float,
     questions: Sequence[Question] = (CHAIR,),
+    description: str = "",
 ) -> Announced:
     """Let voters who are on the roll vote for so long."""
     ends = client.cluster_clock() + timedelta(seconds=seconds)
-    ends_us = arguments.moment(ends, "ends").ToMicroseconds()
+    ends_us = validation.timestamp(ends, "ends").ToMicroseconds()
     terms = SealedTerms(TRUSTEES, min_cast=1, min_class=1, wait_board=0, wait_last=0, complaints=0)
-    written = WrittenElection(
-        title, Asked(title, tuple(questions), ("staff",), ends_us=ends_us), terms
-    )
+    asked = Asked(title, tuple(questions), ("staff",), ends_us, description=description)
+    written = WrittenElection(title, asked, terms)
     election_id = secrets.token_bytes(16)
-    trustees = tuple(keys_of(secrets.token_bytes(32), election_id) for _ in TRUSTEES)
+    trustees = tuple(derive_keys(secrets.token_bytes(32), election_id) for _ in TRUSTEES)
     public = {name: keys.public(name) for name, keys in zip(TRUSTEES, trustees, strict=True)}
     definition = client.define_sealed(written, election_id, public)
-    assert client.freeze_roll(definition).outcome == ActOutcome.DONE
+    assert client.freeze_roll(definition).outcome == ActionOutcome.DONE
     accepts, checked = accepted(definition, trustees)
-    assert client.announce_sealed(definition, accepts, checked).outcome == ActOutcome.DONE
+    assert client.announce_sealed(definition, accepts, checked).outcome == ActionOutcome.DONE
     eventually(
         lambda: client.get_sealed_election(title).stage == SealedStage.OPEN,
         "most nodes sign that they hold the election",
@@ -100,7 +107,7 @@ def hold(  # noqa: PLR0913 - an election has that many sides
 def enroll(client: Client, voters: dict[str, VoterKey], numbers: dict[str, int]) -> None:
     """Put voters with such keys and numbers on the roll, as staff."""
     added = [
-        Add(numbers[name], "staff", 1, *by.public_pair, hash_of(name, numbers[name], bytes(16)))
+        Add(numbers[name], "staff", 1, *by.public_pair, hash_name(name, numbers[name], bytes(16)))
         for name, by in voters.items()
     ]
     changes = [RollChange(act, name) for act, name in zip(added, voters, strict=True)]
@@ -113,11 +120,11 @@ def accepted(
     """Return what every trustee signs: that she accepts, and that she has checked it all."""
     accepts: list[Accept] = []
     for number, keys in enumerate(trustees, 1):
-        bare = Accept(number, b"", deposits.make(definition, number, keys))
+        bare = Accept(number, b"", trustee_keys.make_deposit(definition, number, keys))
         accepts.append(Accept(number, keys.signing.sign(bare.message(definition)), bare.deposit))
-    everything = written_accepts(accepts)
+    everything = encode_accepts(accepts)
     checked = [
-        Signed(number, keys.signing.sign(messages.checked(definition.e, number, everything)))
+        Signed(number, keys.signing.sign(signed_messages.checked(definition.e, number, everything)))
         for number, keys in enumerate(trustees, 1)
     ]
     return accepts, checked
@@ -140,11 +147,11 @@ def await_trustees(client: Client, title: str, folder: Path) -> Announced:
     return held
 
 
-def at_desk(definition: Definition, keys: TrusteeKeys) -> Desk:
+def at_desk(definition: Definition, keys: TrusteeKeys) -> TrusteeSession:
     """Return a trustee with her keys, who remembers what she has accepted."""
-    desk = Desk(keys, definition.election_id, Memory())
-    desk.memory.keep(MADE, b"")
-    desk.memory.keep(DEFINITION, definition.written)
+    desk = TrusteeSession(keys, definition.election_id, SigningLog())
+    desk.signing_log.record_once(MADE, b"")
+    desk.signing_log.record_once(DEFINITION, definition.written)
     return desk
 
 
@@ -153,10 +160,12 @@ def opened(
 ) -> dict[str, bytes]:
     """Let a trustee open her layer."""
     desk = at_desk(definition, keys)
-    visit = Visit(desk, Case.read(archive.read(record), definition), time.time_ns() // 1000)
-    require(visit, layer)
+    visit = DecryptionContext(
+        desk, AuditedRecord.read(archive.read(record), definition), time.time_ns() // 1000
+    )
+    require_ready(visit, layer)
     begin(visit, layer)
-    return open_ballots(visit, Means(layer, desk.keys.opening))
+    return open_ballots(visit, LayerKey(layer, desk.keys.opening))
 
 
 def fetch(cluster: LocalCluster, held: Announced, node: str) -> bytes:
@@ -182,14 +191,17 @@ def same_record(cluster: LocalCluster, held: Announced) -> bytes:
     return whole
 
 
-def reach(client: Client, title: str, stage: SealedStage) -> None:
+def set_peers(client: Client, title: str, stage: SealedStage) -> None:
     eventually(lambda: client.get_sealed_election(title).stage == stage, f"it is {stage.name}", 90)
 
 
 def publish(client: Client, held: Announced) -> None:
     """Let an officer publish what the nodes have counted, and confirm it."""
     title = held.definition.title
-    reach(client, title, SealedStage.COUNTED)
+    set_peers(client, title, SealedStage.COUNTED)
     for said in (publication, confirmation):
-        assert client.act_once(*said(client.get_sealed_election(title))).outcome == ActOutcome.DONE
-    reach(client, title, SealedStage.FINAL)
+        assert (
+            client.submit_action_once(*said(client.get_sealed_election(title))).outcome
+            == ActionOutcome.DONE
+        )
+    set_peers(client, title, SealedStage.FINAL)

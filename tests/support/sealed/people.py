@@ -13,7 +13,7 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.serialization import Encoding
 
-from quorate_proto.signing.writing import digest
+from quorate_proto.signing.encoding import digest
 
 
 def seed(*of: object) -> bytes:

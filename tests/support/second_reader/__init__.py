@@ -1,11 +1,11 @@
 """A second reader of records, for differential tests: short, and sharing no code with ours.
 
-It was written from the protocol's two pages (docs/TRUST-BYTES.md), and stops at the first thing
+It was written from docs/security/sealed-format.md, and stops at the first thing
 that is wrong. It counts only questions where voters choose; of others it looks at the ballots'
-signatures and lists, not at the result.
+signatures and lists, the quorum and the withdrawals, not at the count.
 
 Read it as a record is made: `beginning.py` has definition and roll, `ballots.py` the board and the
-layers, `deeds.py` the log of actions, `ending.py` what all sign.
+layers, `deeds.py` the log of actions, `ending.py` what all sign. `rules.py` decides a question.
 """
 
 from support.second_reader.basis import root

@@ -28,6 +28,7 @@ from support.second_reader.basis import (
     tag,
     u,
 )
+from support.second_reader.rules import is_new
 from support.second_reader.shapes import DEFINITION
 
 
@@ -82,7 +83,13 @@ class Beginning:
     def definition(self) -> None:
         d = self.d
         must(jcs(d["suite"]) == b"[32,1,1]", "another suite")
-        must(d["version"] == 1 + ("other_cas" in d) and d.get("other_cas") != [], "another version")
+        new = d.keys() & {"close_by_hand", "description", "key_holder"}
+        new = new or any(map(is_new, d["questions"]))
+        must(d.get("close_by_hand", True), "close_by_hand is false")
+        if "key_holder" in d:
+            must(d["key_holder"] == "officer" and len(d["trustees"]) == 1, "the key holder")
+        must(d["version"] == (3 if new else 1 + ("other_cas" in d)), "another version")
+        must(d.get("other_cas") != [] and d.get("description") != "", "an empty field")
         must(d["small"] in ("accept", "withhold") and d["opens"] < d["ends"], "small, opens")
         must(d["padded"] % 64 == 0 and 64 <= d["padded"] <= 4096, "padded")
         weights = [each["weight"] for each in d["classes"]]

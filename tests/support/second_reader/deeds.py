@@ -3,7 +3,21 @@
 from typing import Any
 
 from support.second_reader.ballots import Ballots
-from support.second_reader.basis import b64, fits, jcs, must, nth, raw, reached, sha, signed, tag, u
+from support.second_reader.basis import (
+    b64,
+    fits,
+    jcs,
+    must,
+    nth,
+    parse,
+    raw,
+    reached,
+    sha,
+    signed,
+    tag,
+    u,
+)
+from support.second_reader.rules import candidates
 from support.second_reader.shapes import ACTS, BY_NODE, CALLS, CLUSTERS, ROW
 
 
@@ -17,8 +31,16 @@ class Deeds(Ballots):
         self.outcome_row: Any = None
         self.go_ons: list[dict[str, Any]] = []
         self.differs: list[str] = []
+        self.questions = {question["id"]: question for question in self.d["questions"]}
+        self.withdrawn: dict[str, list[int]] = {name: [] for name in self.questions}
+        self.decided: set[str] = set()  # by a casting vote
         self.days = self.d["opening_days"]
-        for row in self.rows:
+        self.complete = 0  # the last step that is known to be complete
+        outcome = self.files.get("outcome.json")
+        opened = outcome is not None and any(name.startswith("layer") for name in self.files)
+        counted = len(self.rows) if not opened else parse(outcome)["actions"]["count"]
+        for place, row in enumerate(self.rows):
+            self.complete = self.n if place >= counted else self.complete
             fits(row, ROW, "row")
             must(len(raw(row["by"])) in (0, 16) and len(raw(row["id"])) in (0, 16), "by, id")
             must(not row["id"] or row["id"] not in ids, "an id twice")
@@ -37,6 +59,8 @@ class Deeds(Ballots):
                 ours = not (row["by"] or row["id"] or row["signature"])
                 must(ours if row["what"] in CLUSTERS else row["signature"], "whose row it is")
                 getattr(self, f"on_{row['what'].replace('-', '_')}")(row, row["object"])
+                if "step" in row["object"]:
+                    self.complete = max(self.complete, self.steps.index(raw(row["object"]["step"])))
         self.check_helpers()
         self.check_losses()
 
@@ -54,8 +78,31 @@ class Deeds(Ballots):
         self.announced = row
 
     def on_extend(self, row: Any, said: Any) -> None:
-        must(said["ends"] > self.ends > row["at"] and not self.closed, "an extension")
+        must(said["ends"] > self.ends and self.is_voting(row), "an extension")
         self.ends = said["ends"]
+
+    def on_withdraw_candidate(self, row: Any, said: Any) -> None:
+        must("announce" in self.state and self.is_voting(row), "a withdrawal")
+        question, gone = self.questions[said["question"]], self.withdrawn[said["question"]]
+        must(said["withdrawn"] in candidates(question), "no candidate")
+        choice = question["choices"].index(said["withdrawn"])
+        must(choice not in gone, "a second withdrawal")
+        gone.append(choice)
+
+    def on_casting_vote(self, _: Any, said: Any) -> None:
+        must(self.outcome_row and self.final is None, "a casting vote at another time")
+        must(self.questions[said["question"]].get("casting_vote"), "no casting vote in the rules")
+        must(said["vote"] in ("yes", "no") and said["question"] not in self.decided, "which vote")
+        self.decided.add(said["question"])
+
+    def is_voting(self, row: Any) -> bool:
+        return not self.closed and "close-early" not in self.state and row["at"] < self.ends
+
+    def on_close_early(self, row: Any, _: Any) -> None:
+        must(self.d.get("close_by_hand") and "announce" in self.state, "an early close")
+        must(self.is_voting(row) and row["at"] >= self.d["opens"], "the time of an early close")
+        self.state.add("close-early")
+        self.ends = row["at"]
 
     def on_close(self, row: Any, _: Any) -> None:
         must(not self.closed and row["at"] >= self.ends, "a close")
@@ -79,6 +126,7 @@ class Deeds(Ballots):
         must(signed(key, message, raw(said["signature"])), "an auditor's signature")
 
     def on_differs(self, _: Any, said: Any) -> None:
+        must(self.closed, "differs before the close")
         last = {who["ballot_key"] for who in self.people.values()}
         cast = {(row["key"], row["ballot"]) for row in self.ballots}
         must(said["key"] in last and (said["key"], said["ballot"]) not in cast, "differs")
@@ -101,7 +149,9 @@ class Deeds(Ballots):
     def on_lost(self, row: Any, said: Any) -> None:
         j, r = said["layer"], said["by"]
         must(self.t and j != r and max(j, r) <= self.n, "a loss")
-        must(raw(said["step"]) in self.steps[:j], "a loss at another step")
+        must(
+            raw(said["step"]) in self.steps[min(self.complete, j - 1) : j], "a loss at another step"
+        )
         message = tag("lost") + self.e + u(8, j) + u(8, r) + raw(said["step"]) + raw(row["id"])
         must(signed(nth(self.trustees, r), message, raw(said["signature"])), "who shall open")
         must(all(self.standing(each["by"]) for each in self.standing(j)), "a second loss")
@@ -114,6 +164,7 @@ class Deeds(Ballots):
 
     def on_here(self, _: Any, said: Any) -> None:
         j = said["layer"]
+        must(j > self.complete, "here when the layer is complete")
         found = [of for of in self.losses if of["id"] == said["lost"] and of["layer"] == j]
         message = tag("here") + self.e + u(8, j) + raw(said["lost"])
         must(found and signed(nth(self.trustees, j), message, raw(said["signature"])), "here")
@@ -141,7 +192,7 @@ class Deeds(Ballots):
         self.final = self.final or row
 
     def check_helpers(self) -> None:
-        """Whoever opened for another needs a loss that stands, and exactly t helpers."""
+        """Opening for another trustee needs a loss that stands, and exactly t helpers."""
         if self.board is None:
             return
         by = {j: said["by"] for (j, _), said in self.accounts.items()}

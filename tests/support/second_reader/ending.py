@@ -22,6 +22,7 @@ from support.second_reader.basis import (
     u,
 )
 from support.second_reader.deeds import Deeds
+from support.second_reader.rules import COUNTED_HERE, People, quorum_of, result_of
 from support.second_reader.shapes import BY_NODE, BY_TRUSTEE, HEAD, ROW
 
 
@@ -119,12 +120,15 @@ class Record(Deeds):
     def outcome(self) -> None:
         said = parse(self.files["outcome.json"])
         shape = {"actions": HEAD, "duplicates": ["s"], "invalid": ["b"], "questions": ["any"]}
-        fits(said, {**shape, "step": 32, "withheld": ["p"]}, "outcome")
+        people = {"voters": "n", "weight": "n"}
+        turnout = {"electorate?": people, "voted?": people}
+        fits(said, {**shape, **turnout, "step": 32, "withheld": ["p"]}, "outcome")
         must(len(self.steps) == self.n + 1 and raw(said["step"]) == self.steps[-1], "the step")
         rows = [jcs(row) for row in self.rows[: said["actions"]["count"]]]
         must(head(rows) == said["actions"] and said["withheld"] == self.withheld, "the head")
         must(len(rows) >= self.board["actions"]["count"], "a head from before the close")
-        if all(question["method"] in ("plurality", "approval") for question in self.d["questions"]):
+        self.rules(said)
+        if all(question["method"] in COUNTED_HERE for question in self.d["questions"]):
             self.count(said)
         if self.outcome_row is not None:
             signatures = parse(self.files["outcome-signatures.json"])
@@ -139,32 +143,49 @@ class Record(Deeds):
             signatures["nodes"], tag("outcome") + self.e + sha(self.files["outcome.json"])
         )
 
+    def turnout(self) -> tuple[People, People]:
+        """Return who voted, by the board, and who was entitled, by the roll."""
+        classes = {each["weight"] for each in self.d["classes"]}
+        entitled = [
+            who["weight"]
+            for who in self.people.values()
+            if who["group"] in self.d["groups"] and who["weight"] in classes and not who["gone"]
+            if self.d["late_roll"] or not who["late"]
+        ]
+        voted = [row["weight"] for row in self.ballots]
+        return People(len(voted), sum(voted)), People(len(entitled), sum(entitled))
+
+    def rules(self, said: Any) -> None:
+        """Check what needs no count: turnout, quorums, withdrawals, and that ties were ties."""
+        voted, entitled = self.turnout()
+        stated = [voted._asdict(), entitled._asdict()] if self.d["version"] == 3 else [None, None]
+        must(jcs([said.get("voted"), said.get("electorate")]) == jcs(stated), "the turnout")
+        for found, question in zip(said["questions"], self.d["questions"], strict=True):
+            quorum, gone = quorum_of(question, voted, entitled), self.withdrawn[question["id"]]
+            must(jcs(found.get("quorum")) == jcs(quorum), "a quorum")
+            missed = quorum is not None and not quorum["met"]
+            must((found.get("decision") == "no-quorum") == missed, "the decision on a quorum")
+            must(jcs(found.get("withdrawn", [])) == jcs(sorted(gone)), "the withdrawn")
+            must(not set(gone) & set(found.get("elected", ())), "elected after a withdrawal")
+            must("casting_vote" not in found, "a casting vote in the outcome")
+            must(question["id"] not in self.decided or found["decision"] == "tied", "no tie")
+
     def count(self, said: Any) -> None:
-        questions = self.d["questions"]
-        counts = [[0] * len(question["choices"]) for question in questions]
-        blank, trackers, invalid = [0] * len(questions), Counter[str](), list[str]()
+        votes, invalid = list[tuple[Any, int]](), list[str]()
         for weight in self.weights:
             for entry in self.lists[weight]:
-                vote = self.vote(entry)
-                if vote is None:
+                if (vote := self.vote(entry)) is None:
                     invalid.append(b64(entry))
-                    continue
-                trackers[vote["tracker"]] += 1
-                for place, answer in enumerate(vote["vote"]):
-                    blank[place] += 0 if answer else weight
-                    for choice in answer:
-                        counts[place][choice] += weight
+                else:
+                    votes.append((vote, weight))
+        trackers = Counter(vote["tracker"] for vote, _ in votes)
         must(said["invalid"] == invalid, "the invalid ones")
         must(said["duplicates"] == sorted(t for t in trackers if trackers[t] > 1), "duplicates")
-        must(len(said["questions"]) == len(questions), "the questions")
-        for found, question, votes, of in zip(
-            said["questions"], questions, counts, blank, strict=True
-        ):
-            given = found.get("counts", [0] * len(votes))
-            must(
-                jcs([found["id"], found["blank"], given]) == jcs([question["id"], of, votes]),
-                "counts",
-            )
+        for place, question in enumerate(self.d["questions"]):
+            answers = [(vote["vote"][place], weight) for vote, weight in votes]
+            mine = result_of(question, answers, self.withdrawn[question["id"]], *self.turnout())
+            for name, value in mine.items():
+                must(jcs(said["questions"][place].get(name)) == jcs(value), f"the count: {name}")
 
     def vote(self, entry: bytes) -> Any:
         try:

@@ -8,10 +8,11 @@ DEFINITION = {
     "cluster": 16, "complaints": "n", "election": 16, "ends": "n", "groups": ["s"],
     "late_roll": "f", "min_cast": "p", "min_class": "p",
     "nodes": [{"name": "s", "receipt_key": 32}], "opening_days": "n", "opens": "n",
-    "other_cas?": ["b"], "padded": "p", "page?": 32, "questions": "any",
+    "description?": "s", "other_cas?": ["b"], "padded": "p", "page?": 32, "questions": "any",
     "reissues": "n", "roll": HEAD, "salt": 16, "small": "s", "suite": "any", "title": "s",
     "trustees": [{"deposit_key": 32, "name": "s", "opening_key": 32, "signing_key": 32}],
-    "version": "n", "wait_board": "n", "wait_last": "n",
+    "version": "n", "wait_board": "n", "wait_last": "n", "close_by_hand?": "f",
+    "key_holder?": "s",
 }  # fmt: skip
 ACCOUNT = {
     "after": 32, "before": 32, "by": "p", "copies": [{"count": "p", "entry": "b"}],
@@ -21,6 +22,7 @@ ACCOUNT = {
 ACTS = {
     "freeze": {"id": 16, "roll": HEAD}, "thaw": {"id": 16}, "announce": {"election": 32},
     "extend": {"election": 32, "ends": "n"}, "close": {"election": 32},
+    "close-early": {"election": 32},
     "restored": {"election": 32, "node": "p"}, "lengthen": {"election": 32, "opening_days": "n"},
     "differs": {"ballot": "b", "election": 32, "key": 32, "node": "p", "proof": "any",
                 "signature": 64},
@@ -30,6 +32,8 @@ ACTS = {
     "go-on": {"election": 32, "evidence": [32], "layer": "p", "step": 32},
     "page": {"election": 32, "hash": 32}, "outcome": {"election": 32, "hash": 32},
     "confirm": {"election": 32, "hash": 32}, "annul": {"election": 32, "reason": "s"},
+    "withdraw-candidate": {"election": 32, "question": "s", "withdrawn": "s"},
+    "casting-vote": {"election": 32, "question": "s", "vote": "s"},
 }  # fmt: skip
 CALLS = {"annul", "creators", "register", "roll", "unregister"}
 CLUSTERS = {"close", "restored", "differs", "seen", "here"}

@@ -8,18 +8,16 @@ from typing import Any
 from cryptography.hazmat.primitives.asymmetric.ec import ECDSA, SECP256R1, derive_private_key
 from cryptography.hazmat.primitives.hashes import SHA256
 
-from quorate_proto.signing.acts import act_message, row_of
-from quorate_proto.signing.canonical import to_json
-from quorate_proto.signing.writing import from_base64, to_base64
-from quorate_record.files import archive, names
-from quorate_record.papers.definition import Definition
-from quorate_record.sealing.trustee_keys import keys_of
-from quorate_record.trustees.desk import DEFINITION, Desk
-from quorate_record.trustees.memory import MADE, Memory
+from quorate_proto.signing.actions import action_message, encode_row
+from quorate_proto.signing.encoding import from_base64, to_base64, to_json
+from quorate_record.crypto.trustee_keys import derive_keys
+from quorate_record.formats import archive
+from quorate_record.formats.definition import Definition
+from quorate_record.trustees.session import DEFINITION, MADE, SigningLog, TrusteeSession
 from support.trust import member, vectors
 
 VECTORS: dict[str, Any] = vectors()
-DEFINITION_READ = Definition.read(member(names.DEFINITION))
+DEFINITION_READ = Definition.read(member(archive.DEFINITION))
 E = DEFINITION_READ.e
 BOARD_ROWS = 3
 """Of the log of actions: with the election's close."""
@@ -30,14 +28,14 @@ _officer = VECTORS["officers"][1]
 _KEY = derive_private_key(int(_officer["private"], 16), SECP256R1())
 _serial = count(1)
 _FILES = (
-    names.DEFINITION,
-    names.CERTIFICATES,
-    names.ANNOUNCEMENT,
-    names.ROLL,
-    names.BOARD_ROWS,
-    names.BOARD,
+    archive.DEFINITION,
+    archive.CERTIFICATES,
+    archive.ANNOUNCEMENT,
+    archive.ROLL,
+    archive.BOARD_ROWS,
+    archive.BOARD,
     *(f"layer-{j}/weight-{w}.{end}" for j in (1, 2, 3) for w in (1, 3) for end in ("list", "json")),
-    names.ACTIONS,
+    archive.ACTIONS,
 )
 """What trustees need of the record, and make."""
 
@@ -45,16 +43,16 @@ _FILES = (
 def stage(layers: int, rows: int = BOARD_ROWS) -> dict[str, bytes]:
     """Return the record when so many layers were off, and the log had so many rows."""
     files = {name: member(name) for name in _FILES if not _is_later(name, layers)}
-    files[names.ACTIONS] = b"".join(member(names.ACTIONS).splitlines(keepends=True)[:rows])
+    files[archive.ACTIONS] = b"".join(member(archive.ACTIONS).splitlines(keepends=True)[:rows])
     return whole(files)
 
 
 def whole(files: Mapping[str, bytes]) -> dict[str, bytes]:
     """Return a record's files with their list of contents."""
-    ordered = names.in_order(name for name in files if name != names.CONTENTS)
+    ordered = archive.sort_names(name for name in files if name != archive.CONTENTS)
     listed = [(name, len(files[name]), sha256(files[name]).digest()) for name in ordered]
-    contents = archive.contents_of(E, listed)
-    return {names.CONTENTS: contents, **{name: files[name] for name in ordered}}
+    contents = archive.table_of_contents(E, listed)
+    return {archive.CONTENTS: contents, **{name: files[name] for name in ordered}}
 
 
 def with_act(
@@ -67,9 +65,9 @@ def with_act(
 ) -> dict[str, bytes]:
     """Return the record with one more act of the officer."""
     act_id = act_id or next(_serial).to_bytes(16)
-    message = act_message(DEFINITION_READ.cluster, act_id, what, to_json(said))
+    message = action_message(DEFINITION_READ.cluster, act_id, what, to_json(said))
     signature = _KEY.sign(message, ECDSA(SHA256()))
-    row = row_of(
+    row = encode_row(
         at_us=at_us,
         by=from_base64(_officer["certificate"]),
         act_id=act_id,
@@ -77,17 +75,17 @@ def with_act(
         signature=signature,
         what=what,
     )
-    return whole({**files, names.ACTIONS: files[names.ACTIONS] + row + b"\n"})
+    return whole({**files, archive.ACTIONS: files[archive.ACTIONS] + row + b"\n"})
 
 
 def with_note(
     files: Mapping[str, bytes], what: str, said: Mapping[str, object]
 ) -> dict[str, bytes]:
     """Return the record with one more row of the cluster's own."""
-    row = row_of(
+    row = encode_row(
         at_us=AFTER_US, by=b"", act_id=b"", act_object=to_json(said), signature=b"", what=what
     )
-    return whole({**files, names.ACTIONS: files[names.ACTIONS] + row + b"\n"})
+    return whole({**files, archive.ACTIONS: files[archive.ACTIONS] + row + b"\n"})
 
 
 def about(**members: object) -> dict[str, object]:
@@ -95,14 +93,16 @@ def about(**members: object) -> dict[str, object]:
     return {"election": to_base64(E), **members}
 
 
-def desk_of(trustee: int, *, accepted: bool = True, copy: bool = False) -> Desk:
+def desk_of(trustee: int, *, accepted: bool = True, copy: bool = False) -> TrusteeSession:
     """Return a trustee at her desk."""
     seed = bytes.fromhex(VECTORS["trustees"][trustee - 1]["seed"])
-    desk = Desk(keys_of(seed, DEFINITION_READ.election_id), DEFINITION_READ.election_id, Memory())
+    desk = TrusteeSession(
+        derive_keys(seed, DEFINITION_READ.election_id), DEFINITION_READ.election_id, SigningLog()
+    )
     if not copy:
-        desk.memory.keep(MADE, b"")
+        desk.signing_log.record_once(MADE, b"")
     if accepted:
-        desk.memory.keep(DEFINITION, DEFINITION_READ.written)
+        desk.signing_log.record_once(DEFINITION, DEFINITION_READ.written)
     return desk
 
 

@@ -1,4 +1,4 @@
-"""A cluster of fakes, and a folder with a key, for whoever types `quorate`."""
+"""A cluster of fakes, and a folder with a key, for the commands under test."""
 
 import time
 from collections.abc import Callable, Iterator
@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from quorate_client.keys import new_key_files
-from quorate_client.methods import voters
+from quorate_client.api import voting
+from quorate_client.keys import write_key_files
 from support.client_fakes import FakeCluster
 from support.terminal import Terminal
 
@@ -36,8 +36,8 @@ def terminal(
     monkeypatch.chdir(tmp_path)
     monkeypatch.delenv("QUORATE_CLUSTER", raising=False)
     monkeypatch.delenv("QUORATE_DEBUG", raising=False)
-    monkeypatch.setattr(voters, "FIRST_POLL_S", 0.0)
-    monkeypatch.setattr(voters, "MAX_POLL_S", 0.0)
-    new_key_files(tmp_path / "alice.pem")
+    monkeypatch.setattr(voting, "FIRST_POLL_S", 0.0)
+    monkeypatch.setattr(voting, "MAX_POLL_S", 0.0)
+    write_key_files(tmp_path / "alice.pem")
     with FakeCluster() as cluster:
         yield Terminal(cluster, capsys)

@@ -22,7 +22,7 @@ from quorate_client import (
     Unknown,
     VoterKey,
 )
-from quorate_client.methods import voters
+from quorate_client.api import voting
 from quorate_client.profile import Node
 from quorate_proto.signing.login import login_message
 from quorate_proto.v1.auth_pb2 import AuthenticateRequest
@@ -35,7 +35,7 @@ from quorate_proto.v1.cluster_pb2 import GetClusterStatusRequest
 from quorate_proto.v1.election_pb2 import GetResultsOutcome, ListElectionsRequest
 from quorate_proto.v1.roll_pb2 import RegisterVoterOutcome, UnregisterVoterOutcome
 from support.client_fakes import FakeCluster, Fault
-from support.slow_line import slow_line
+from support.slow_proxy import slow_line
 
 TOKEN = b"a token"
 COUNTED = CastBallotOutcome.CAST_BALLOT_OUTCOME_COUNTED
@@ -100,7 +100,7 @@ async def test_a_connection_that_a_call_froze_on_is_replaced(cluster: FakeCluste
     assert first != second
 
 
-async def test_a_slow_node_is_given_its_time_and_the_next_call_does_not_find_it_out_anew(
+async def test_a_slow_node_is_given_its_time_and_the_next_call_does_not_find_it_out_again(
     cluster: FakeCluster,
 ) -> None:
     node = cluster.nodes[0]
@@ -133,7 +133,7 @@ def test_a_connection_that_was_given_up_is_no_traceback_for_the_next_client(
     assert "Event loop is closed" not in caplog.text
 
 
-async def test_a_frozen_node_costs_a_moment_not_its_time_out(cluster: FakeCluster) -> None:
+async def test_a_frozen_node_costs_the_hedge_delay_not_its_timeout(cluster: FakeCluster) -> None:
     for node in cluster.nodes[:2]:
         node.faults.append(Fault.FREEZE)
     async with AsyncClient(cluster.profile, timeout_s=300.0, attempt_timeout_s=100.0) as client:
@@ -201,7 +201,7 @@ async def test_a_repeated_ballot_is_never_called_definitely_not_cast(
             )
 
 
-async def test_a_node_that_never_says_a_word_is_a_definite_failure() -> None:
+async def test_a_node_that_never_responds_is_a_definite_failure() -> None:
     with socket.create_server(("127.0.0.1", 0)) as silent:
         endpoint = f"127.0.0.1:{silent.getsockname()[1]}"
         profile = Profile((Node("n1", endpoint),), lab=True)
@@ -288,7 +288,7 @@ async def test_an_answer_without_an_outcome_is_unknown(cluster: FakeCluster) -> 
             await client.cast_ballot("lunch", "soup", by=TOKEN)
 
 
-async def test_without_tls_she_signs_what_is_good_in_lab_mode_alone(
+async def test_without_tls_a_signed_login_is_valid_in_lab_mode_alone(
     cluster: FakeCluster, alice: VoterKey
 ) -> None:
     async with client_of(cluster) as client:
@@ -322,7 +322,7 @@ async def test_a_token_is_kept_for_its_voter_and_key(cluster: FakeCluster, alice
         assert cluster.state.tokens == 2
 
 
-async def test_a_token_near_its_end_is_bought_anew(cluster: FakeCluster, alice: VoterKey) -> None:
+async def test_a_token_near_its_end_is_renewed(cluster: FakeCluster, alice: VoterKey) -> None:
     cluster.state.token_end_s = time.time() + 299
     async with client_of(cluster) as client:
         await client.authenticate(alice.name, alice.key)
@@ -330,7 +330,7 @@ async def test_a_token_near_its_end_is_bought_anew(cluster: FakeCluster, alice: 
     assert cluster.state.tokens == 2
 
 
-async def test_a_refused_token_is_bought_anew_once_under_the_same_request_id(
+async def test_a_refused_token_is_renewed_once_under_the_same_request_id(
     cluster: FakeCluster, alice: VoterKey
 ) -> None:
     cluster.state.refused_tokens = {b"token 1"}
@@ -350,7 +350,7 @@ async def test_a_voter_whose_fresh_token_is_refused_is_rejected(
     assert cluster.state.tokens == 2
 
 
-async def test_a_ballot_that_may_be_counted_stays_unknown_when_its_voter_cannot_authenticate_anew(
+async def test_a_ballot_that_may_be_counted_stays_unknown_when_its_voter_cannot_authenticate_again(
     cluster: FakeCluster, alice: VoterKey
 ) -> None:
     node = cluster.nodes[0]
@@ -377,8 +377,8 @@ async def test_every_page_of_a_list_is_fetched(cluster: FakeCluster) -> None:
 async def test_waiting_for_a_result_outlasts_extensions(
     cluster: FakeCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(voters, "MAX_POLL_S", 0.0)
-    monkeypatch.setattr(voters, "FIRST_POLL_S", 0.0)
+    monkeypatch.setattr(voting, "MAX_POLL_S", 0.0)
+    monkeypatch.setattr(voting, "FIRST_POLL_S", 0.0)
     cluster.state.looks_until_closed = 3
     cluster.state.tally = [("soup", 2), ("pizza", 0)]
     async with client_of(cluster) as client:

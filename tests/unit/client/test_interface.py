@@ -24,8 +24,8 @@ from quorate_client import (
     UsageError,
     VoterKey,
 )
-from quorate_client.fields.outcomes import Outcome
-from quorate_client.transport.listing import Listing
+from quorate_client.api.base import Listing
+from quorate_client.models import Outcome
 from quorate_counting.definition import Definition
 from quorate_counting.questions import Question
 from quorate_proto.v1 import (
@@ -37,7 +37,8 @@ from quorate_proto.v1 import (
     roll_pb2,
     sealed_pb2,
 )
-from quorate_record.papers.definition import Definition as SealedDefinition
+from quorate_proto.v1.roll_pb2 import VoterDetails
+from quorate_record.formats.definition import Definition as SealedDefinition
 from support import trust
 from support.client_fakes import FakeCluster, Fault
 from support.cluster import eventually
@@ -57,10 +58,11 @@ ARGUMENTS: dict[str, tuple[tuple[object, ...], dict[str, object]]] = {
         ("lunch",),
         {"groups": ["g"], "choices": ["soup"], "end_time": datetime.now(UTC), "by": TOKEN},
     ),
-    "find_slips": ((), {"groups": ["g"], "choices": ["soup"], "by": TOKEN}),
+    "find_warnings": ((), {"groups": ["g"], "choices": ["soup"], "by": TOKEN}),
     "extend_election": (("lunch",), {"end_time": datetime.now(UTC), "by": TOKEN}),
     "register_voter": (("ada",), {"group": "g", "key": KEY.public_key()}),
     "get_election": (("lunch",), {}),
+    "who_has_voted": (("lunch",), {}),
     "get_results": (("lunch",), {}),
     "wait_results": (("lunch",), {}),
     "unregister_voter": (("ada",), {}),
@@ -68,6 +70,10 @@ ARGUMENTS: dict[str, tuple[tuple[object, ...], dict[str, object]]] = {
     "change_roll": (([],), {}),
     "voter_by_code": (("ada", "1TCHB-GTBYN-XBF8E-V18KC-MYP96A"), {}),
     "get_my_entry": ((), {"by": BOTH}),
+    "put_voter_details": (([VoterDetails(number=1)],), {}),
+    "put_relay": ((bytes(16), ["t" * 43]), {}),
+    "get_relay": (("t" * 43,), {}),
+    "put_relay_file": (("t" * 43, b"{}"), {}),
     "replace_my_keys": ((), {"by": BOTH, "new": BOTH}),
     "withdraw_election": (("lunch",), {"reason": "a slip"}),
     "set_creators": ((["staff"],), {}),
@@ -75,20 +81,24 @@ ARGUMENTS: dict[str, tuple[tuple[object, ...], dict[str, object]]] = {
     "remove_member": (("n4",), {}),
     "backup": (("monday.backup",), {}),
     "cast_vote": (("lunch", [[0]]), {"by": TOKEN}),
-    "act": (("close", {"name": "lunch"}), {}),
+    "submit_action": (("close", {"name": "lunch"}), {}),
     "put_draft": (("lunch", LUNCH), {}),
     "drop_draft": (("lunch",), {"replaces": bytes(32)}),
     "get_draft": (("lunch",), {}),
     "announce_election": (("lunch", LUNCH), {}),
-    "move_end": (("lunch",), {"end_time": datetime.now(UTC)}),
+    "extend_as_officer": (("lunch",), {"end_time": datetime.now(UTC)}),
     "close_election": (("lunch",), {}),
     "publish_results": (("lunch",), {}),
     "annul_election": (("lunch",), {"reason": "a slip"}),
     "take_over_election": (("lunch",), {}),
-    "let_create": ((None,), {}),
+    "withdraw_candidate": (("lunch", "1", "soup"), {}),
+    "give_casting_vote": (("lunch", "1"), {"yes": True}),
+    "get_attachment": (("0" * 64,), {}),
+    "put_attachment": ((b"text",), {}),
+    "set_creator_groups": ((None,), {}),
     "watch_election": (("lunch",), {}),
     "list_my_elections": ((), {"by": TOKEN}),
-    "look_at": (("lunch",), {}),
+    "get_election_details": (("lunch",), {}),
     "get_definition": (("lunch",), {}),
     "list_answers": (("lunch", "1"), {}),
     "get_sealed_election": (("lunch",), {}),
@@ -99,9 +109,9 @@ ARGUMENTS: dict[str, tuple[tuple[object, ...], dict[str, object]]] = {
     "compare_record": ((bytes(32), "lunch.qrecord"), {}),
     "define_sealed": ((None, bytes(16), {}), {}),
     "freeze_roll": ((SEALED,), {}),
-    "thaw_roll": ((bytes(16),), {}),
+    "unfreeze_roll": ((bytes(16),), {}),
     "announce_sealed": ((SEALED, (), ()), {}),
-    "act_once": (("thaw", {"id": "A"}), {}),
+    "submit_action_once": (("thaw", {"id": "A"}), {}),
     "put_opening": ((bytes(32), {"layer-1/weight-1.json": b"", "layer-1/weight-1.list": b""}), {}),
     "put_note": (("here", {}), {}),
 }
@@ -136,7 +146,7 @@ def test_both_clients_have_the_same_methods_with_the_same_arguments_and_answers(
 
 @pytest.mark.parametrize("name", sorted(methods(Client).keys() - {"close"}))
 async def test_a_closed_client_says_so(name: str) -> None:
-    arguments, options = ARGUMENTS.get(name, ((), {}))
+    arguments, options = ARGUMENTS.get(getattr(Client, name).__name__, ((), {}))
     client = AsyncClient(PROFILE)
     await client.close()
     await client.close()
@@ -173,7 +183,7 @@ async def test_the_synchronous_client_names_the_other_one_where_an_event_loop_ru
     await asyncio.to_thread(client.close)
 
 
-def test_a_thread_that_takes_anothers_client_is_told() -> None:
+def test_a_thread_that_takes_anothers_client_gets_an_error() -> None:
     with FakeCluster() as cluster, Client(cluster.profile) as client:
         entered, leave = threading.Event(), threading.Event()
 
@@ -274,3 +284,9 @@ def test_the_library_needs_neither_processes_nor_the_command_line() -> None:
 def test_usage_is_a_local_error_and_a_value_error() -> None:
     assert issubclass(UsageError, LocalError)
     assert issubclass(UsageError, ValueError)
+
+
+@pytest.mark.parametrize("client", [Client, AsyncClient])
+def test_no_method_group_hides_a_method_of_another(client: type) -> None:
+    names = [name for base in client.__mro__ for name in vars(base) if not name.startswith("__")]
+    assert sorted(names) == sorted(set(names))

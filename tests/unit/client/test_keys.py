@@ -15,18 +15,18 @@ from cryptography.hazmat.primitives.serialization import (
 )
 
 from quorate_client import LocalError
-from quorate_client.keys import load_private_key, load_public_key, new_key_files
+from quorate_client.keys import load_private_key, load_public_key, write_key_files
 
 
 def test_a_new_key_can_be_read_back_from_both_files(tmp_path: Path) -> None:
-    public_key = new_key_files(tmp_path / "alice.pem")
+    public_key = write_key_files(tmp_path / "alice.pem")
     assert load_private_key(tmp_path / "alice.pem").public_key() == public_key
     assert load_public_key(tmp_path / "alice.pem") == public_key
     assert load_public_key(tmp_path / "alice.pem.pub") == public_key
 
 
 def test_a_private_key_is_readable_by_its_owner_alone(tmp_path: Path) -> None:
-    new_key_files(tmp_path / "alice.pem")
+    write_key_files(tmp_path / "alice.pem")
     assert stat.S_IMODE((tmp_path / "alice.pem").stat().st_mode) == 0o600
 
 
@@ -34,13 +34,13 @@ def test_a_private_key_is_readable_by_its_owner_alone(tmp_path: Path) -> None:
 def test_an_existing_file_is_never_overwritten(tmp_path: Path, taken: str) -> None:
     (tmp_path / taken).write_text("precious")
     with pytest.raises(LocalError, match="already exists"):
-        new_key_files(tmp_path / "alice.pem")
+        write_key_files(tmp_path / "alice.pem")
     assert [path.name for path in tmp_path.iterdir()] == [taken]
     assert (tmp_path / taken).read_text() == "precious"
 
 
 def test_a_public_key_cannot_sign(tmp_path: Path) -> None:
-    new_key_files(tmp_path / "alice.pem")
+    write_key_files(tmp_path / "alice.pem")
     with pytest.raises(LocalError, match="a public key"):
         load_private_key(tmp_path / "alice.pem.pub")
 
@@ -83,5 +83,5 @@ def test_a_key_that_needs_no_private_key_is_refused_before_it_is_sent(tmp_path: 
     anybodys = Ed25519PublicKey.from_public_bytes(bytes([1]) + bytes(31))
     path = tmp_path / "mallory.pub"
     path.write_bytes(anybodys.public_bytes(Encoding.PEM, PublicFormat.SubjectPublicKeyInfo))
-    with pytest.raises(LocalError, match="no voter's key"):
+    with pytest.raises(LocalError, match="not a usable voter key"):
         load_public_key(path)

@@ -95,7 +95,7 @@ def test_a_profile_may_be_named_by_its_file(tmp_path: Path) -> None:
         (f'former_ids = ["0"]{LAB}', "former_ids must be a list"),
     ],
 )
-def test_what_is_wrong_with_a_profile_is_said_in_one_line(
+def test_what_is_wrong_with_a_profile_is_reported_in_one_line(
     tmp_path: Path, toml: str, complaint: str
 ) -> None:
     with pytest.raises(LocalError, match=complaint) as caught:
@@ -109,7 +109,7 @@ def test_a_missing_profile_says_how_to_make_one(tmp_path: Path) -> None:
         Profile.load(tmp_path)
 
 
-def test_a_profile_tells_where_its_authority_was_read(tmp_path: Path) -> None:
+def test_a_profile_reports_where_its_authority_was_read(tmp_path: Path) -> None:
     assert load(tmp_path, TLS).ca_file == tmp_path / "ca.pem"
     assert Profile.from_endpoints(["a:1"], ca=tmp_path / "ca.pem").ca_file == tmp_path / "ca.pem"
 
@@ -131,19 +131,19 @@ def test_endpoints_can_be_given_by_hand(tmp_path: Path) -> None:
         ("a:0", "ports are 1 to 65535"),
         ("a:65536", "ports are 1 to 65535"),
         ("a:7401x", "ports are 1 to 65535"),
-        (":7401", "'' is no name or address"),
+        (":7401", "'' is not a host name"),
         ("http://127.0.0.1:7401", "write 127.0.0.1:7401"),
         ("https://n1:7401/", "write n1:7401"),
         ("http://n1", "no scheme"),
-        ("ipv4:127.0.0.1:7401", "no name or address"),
-        ("n1/:7401", "no name or address"),
-        ("a b:7401", "no name or address"),
-        ("a..b:7401", "no name or address"),
-        ("1.2.3:7401", "no name or address"),
+        ("ipv4:127.0.0.1:7401", "not a host name"),
+        ("n1/:7401", "not a host name"),
+        ("a b:7401", "not a host name"),
+        ("a..b:7401", "not a host name"),
+        ("1.2.3:7401", "not a host name"),
         ("::1:7401", r"write \[::1\]:7401"),
         ("2001:db8::5:7401", r"write \[2001:db8::5\]:7401"),
         ("::1", r"write \[::1\]:PORT"),
-        ("[n1]:7401", "no name or address"),
+        ("[n1]:7401", "not a host name"),
     ],
 )
 def test_what_is_no_endpoint_is_wrong_usage_and_advice_is_given(endpoint: str, advice: str) -> None:

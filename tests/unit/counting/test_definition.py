@@ -1,4 +1,4 @@
-"""A definition of an election: one form, and a flaw is named with its place and its limit."""
+"""A definition of an election: one form, and errors that name the field and its limit."""
 
 from typing import Any
 
@@ -19,13 +19,13 @@ PLAIN = {
 }
 
 
-def test_what_has_its_default_is_left_out() -> None:
+def test_defaults_are_omitted() -> None:
     plain = Definition("Board", (CHAIR,), ("board", "staff"), ends_us=5)
     assert plain.as_json() == PLAIN
     assert Definition.from_json(PLAIN) == plain
 
 
-def test_every_rule_of_an_election_can_be_said() -> None:
+def test_every_option_can_be_set() -> None:
     rules = {
         "close_by_hand": True,
         "export": True,
@@ -58,11 +58,11 @@ def test_every_rule_of_an_election_can_be_said() -> None:
         ({"opens": 5}, "opens", "before the end"),
         ({"revote": 1}, "revote", "true or false"),
         ({"turnout": []}, "turnout", "everyone"),
-        ({"version": 2}, "version", "must be 1"),
+        ({"version": 3}, "version", "must be 1 or 2"),
         ({"colour": "red"}, "colour", "is none of"),
     ],
 )
-def test_a_flaw_is_named_with_its_place(change: dict[str, Any], member: str, words: str) -> None:
+def test_an_error_names_the_field(change: dict[str, Any], member: str, words: str) -> None:
     with pytest.raises(DefinitionError) as flaw:
         Definition.from_json(PLAIN | change)
     assert flaw.value.member == member
@@ -77,7 +77,7 @@ json_values = st.recursive(
 
 
 @given(changes=st.dictionaries(st.sampled_from(sorted(PLAIN)), json_values), value=json_values)
-def test_whatever_it_is_made_of_it_is_read_or_refused(changes: dict[str, Any], value: Any) -> None:
+def test_any_json_is_parsed_or_refused(changes: dict[str, Any], value: Any) -> None:
     for made in (PLAIN | changes, value):
         try:
             definition = Definition.from_json(made)

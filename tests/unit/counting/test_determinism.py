@@ -11,13 +11,14 @@ import pytest
 
 import quorate_counting
 
-ROOM = Path(quorate_counting.__file__).parent
-MODULES = sorted(ROOM.rglob("*.py"))
+PACKAGE = Path(quorate_counting.__file__).parent
+MODULES = sorted(PACKAGE.rglob("*.py"))
 
 FORBIDDEN = {"float", "complex", "round", "hash", "id", "random", "pow", "divmod", "vars", "dir"}
 SETS = {"set", "frozenset"}
 IN_ORDER = {"list", "tuple", "enumerate", "iter", "next", "zip", "map", "filter", "dict", "bytes"}
-TOTAL_KEYS = {"ticket", "self._places.__getitem__"}
+ORDER_FREE = {"sorted", "any", "all", "min", "max"}
+TOTAL_KEYS = {"ticket"}
 """Keys that are no lambda, and that no two choices share."""
 
 DIGESTS = """
@@ -29,17 +30,23 @@ schulze/1 47f545811994e4f9
 score/1 ba252e9b3b152c5d
 scottish-stv/1 ba34f044e2027b6b
 star/1 7b2d9123034b1ce5
+dhondt/1 9753431daf5bd6ce
+meek/1 6b81763405a9e352
+motion/1 9b3ba41c7ce8327b
+sainte-lague/1 134b7247eaed6904
+star/2 203bcba3de9d6257
+yes-no-abstain/1 1ed9262dcd315e3e
 """
 
 
-def flaws(source: str) -> Iterator[str]:
-    """Tell what in a module could give another result elsewhere."""
+def violations(source: str) -> Iterator[str]:
+    """Find the constructs in a module that could give another result elsewhere."""
     tree = ast.parse(source)
     sets = set(names_of_sets(tree))
-    sorted_ones = {
+    order_free = {
         inner
         for call in ast.walk(tree)
-        if isinstance(call, ast.Call) and ast.unparse(call.func) == "sorted"
+        if isinstance(call, ast.Call) and ast.unparse(call.func) in ORDER_FREE
         for inner in call.args
     }
     for node in ast.walk(tree):
@@ -52,13 +59,17 @@ def flaws(source: str) -> Iterator[str]:
         if isinstance(node, ast.Call):
             called = ast.unparse(node.func)
             in_order = called in IN_ORDER or called.endswith(".join")
-            if in_order and any(is_set(each, sets) for each in node.args):
+            if (
+                in_order
+                and node not in order_free
+                and any(is_set(each, sets) for each in node.args)
+            ):
                 yield f"line {node.lineno}: a set has no order"
             if called in {"sorted", "min", "max"}:
                 yield from partial_keys(node)
         loops: list[ast.expr] = [node.iter] if isinstance(node, ast.For) else []
         if isinstance(node, ast.ListComp | ast.GeneratorExp | ast.DictComp):
-            loops += [] if node in sorted_ones else [each.iter for each in node.generators]
+            loops += [] if node in order_free else [each.iter for each in node.generators]
         if any(is_set(each, sets) for each in loops):
             yield f"line {loops[0].lineno}: a set has no order"
 
@@ -90,9 +101,12 @@ def partial_keys(call: ast.Call) -> Iterator[str]:
         yield f"line {call.lineno}: two may have the same key"
 
 
-@pytest.mark.parametrize("module", MODULES, ids=lambda path: str(path.relative_to(ROOM)))
-def test_a_module_that_counts_has_no_fractions_no_dice_no_chance_order(module: Path) -> None:
-    assert list(flaws(module.read_text())) == []
+@pytest.mark.parametrize("module", MODULES, ids=lambda path: str(path.relative_to(PACKAGE)))
+def test_counting_modules_use_no_floats_randomness_or_unstable_order(module: Path) -> None:
+    found = list(violations(module.read_text()))
+    if module.parent.name == "formats":  # workbooks hold floats, and rows keep the file's order
+        found = [each for each in found if each.endswith("a set has no order")]
+    assert found == []
 
 
 @pytest.mark.parametrize(
@@ -110,30 +124,31 @@ def test_a_module_that_counts_has_no_fractions_no_dice_no_chance_order(module: P
         "best = max(choices, key=votes.get)",
     ],
 )
-def test_the_test_above_finds(source: str) -> None:
-    assert list(flaws(source))
+def test_the_determinism_check_finds_violations(source: str) -> None:
+    assert list(violations(source))
 
 
 PROGRAM = """
 from quorate_counting import Question, count, pack
-from quorate_counting.questions import METHODS
+from quorate_counting.registry import METHODS
 
-dice = 1
+state = 1
 def throw(sides):
-    global dice
-    dice = dice * 48271 % 2147483647
-    return dice % sides
+    global state
+    state = state * 48271 % 2147483647
+    return state % sides
 
-for rule, kind in METHODS.items():
+for rule, method in sorted(METHODS.items(), key=lambda each: (each[1].since_version, each[0])):
+    kind = method.kind
     names = tuple("ABCDEFG")
-    seats = 1 if rule == "irv/1" else 3
-    grades = ("bad", "fair", "good") if rule.startswith("majority") else ()
+    seats = 1 if method.single_seat else 3
+    grades = ("bad", "fair", "good") if method.scale == "grades" else ()
     asked = Question("q", "?", names, rule, 1, 7, seats, grades=grades)
     profile = {}
     for _ in range(60):
         order = sorted(range(7), key=lambda choice: (throw(99), choice))[: 1 + throw(7)]
         answer = {
-            "choosing": sorted(order),
+            "choosing": order[:1] if method.one_choice else sorted(order),
             "ranking": [[choice] for choice in order],
             "scoring": [throw(asked.best + 1) for _ in names],
         }[kind]

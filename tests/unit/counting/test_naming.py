@@ -3,7 +3,7 @@
 import pytest
 
 from quorate_counting import Question
-from quorate_counting.naming import described, read_answer, read_vote
+from quorate_counting.naming import describe_answer, read_answer, read_vote
 
 NAMES = ("Ann", "Zo\u00eb", "Cyn")
 CHAIR = Question("chair", "Who?", NAMES, "plurality")
@@ -24,12 +24,12 @@ MARKS = Question("marks", "How?", NAMES, "majority-judgment", max=3, grades=("3"
         (MARKS, {"Ann": 1, "Cyn": "3"}, (2, -1, 0), "Ann: 1, Zo\u00eb: -, Cyn: 3"),
     ],
 )
-def test_an_answer_is_read_by_names_and_told_by_names(
+def test_an_answer_is_parsed_and_described_by_names(
     question: Question, value: object, answer: object, words: str
 ) -> None:
     read = read_answer(question, value)
     assert read == answer
-    assert described(question, read) == words
+    assert describe_answer(question, read) == words
 
 
 @pytest.mark.parametrize(
@@ -46,7 +46,7 @@ def test_an_answer_is_read_by_names_and_told_by_names(
         (MARKS, {"Ann": 0}, "marks: a score is 3, 2, 1"),
     ],
 )
-def test_a_flaw_names_the_question_and_tells_no_choice(
+def test_an_error_names_the_question_and_reveals_no_choice(
     question: Question, value: object, flaw: str
 ) -> None:
     with pytest.raises(ValueError, match="^" + flaw) as told:
@@ -54,9 +54,9 @@ def test_a_flaw_names_the_question_and_tells_no_choice(
     assert "Secret" not in str(told.value)
 
 
-def test_a_question_that_is_forgotten_is_no_blank_one() -> None:
+def test_a_missing_answer_is_an_error_not_a_blank() -> None:
     assert read_vote([CHAIR, ORDER], {"order": None, "chair": "Cyn"}) == ((2,), ())
     with pytest.raises(ValueError, match="no answer to order"):
         read_vote([CHAIR, ORDER], {"chair": "Cyn"})
-    with pytest.raises(ValueError, match="'chiar' is the id of no question; there are chair"):
+    with pytest.raises(ValueError, match="'chiar' is not the id of a question; the ids are chair"):
         read_vote([CHAIR], {"chiar": "Cyn"})

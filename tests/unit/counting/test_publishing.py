@@ -1,4 +1,4 @@
-"""What a result becomes when it is published: the same bytes for everybody, and safe to open."""
+"""Published results: the same bytes for everybody, and safe to open."""
 
 import csv
 import io
@@ -11,12 +11,11 @@ import rfc8785
 
 from quorate_counting import Answer, Question, count, pack
 from quorate_counting.definition import Definition
-from quorate_counting.files import Candidate, HeldElection, write_abif
-from quorate_counting.publishing.documents import write_json
-from quorate_counting.publishing.pages import write_page
+from quorate_counting.formats import BallotSet, Candidate, write_abif
+from quorate_counting.publishing.export import write_csv, write_json, write_page
 from quorate_counting.publishing.publication import Publication
-from quorate_counting.publishing.sheets import write_csv
-from quorate_counting.questions import METHODS
+from quorate_counting.registry import METHODS
+from quorate_counting.rules import Headcount
 
 NASTY = "<script src=//evil.example>alert(1)</script>"
 NAMES = (NASTY, '=HYPERLINK("http://evil.example")', "Cyn & \u00c9ve")
@@ -28,14 +27,14 @@ ANSWERS: dict[str, list[Answer]] = {
 
 
 def question(method: str) -> Question:
-    grades = ("poor", "good") if method == "majority-judgment/1" else ()
-    most = 1 if METHODS[method] == "choosing" else 3
-    return Question(method.partition("/")[0], f"{NASTY}?", NAMES, method, max=most, grades=grades)
+    grades = ("poor", "fair", "good") if METHODS[method].scale == "grades" else ()
+    most = 1 if METHODS[method].kind == "choosing" else 3
+    return Question(method.removesuffix("/1"), f"{NASTY}?", NAMES, method, max=most, grades=grades)
 
 
 @pytest.fixture(scope="module")
 def published() -> Publication:
-    questions = tuple(map(question, METHODS))
+    questions = tuple(map(question, sorted(METHODS)))
     results = list[dict[str, object]]()
     for each in questions:
         profile = {pack(each, answer): 1 for answer in ANSWERS[each.kind]}
@@ -83,25 +82,37 @@ def test_a_document_holds_the_bytes_that_its_digest_is_of(published: Publication
     assert sha256(rfc8785.dumps(document["result"])).hexdigest() == document["digest"]
 
 
-def test_a_result_of_another_definition_is_none(published: Publication) -> None:
+def test_a_result_of_another_definition_is_refused(published: Publication) -> None:
     other = Definition("x", published.definition.questions[:1], ("staff",), 2**50)
     with pytest.raises(ValueError, match="zip"):
         Publication.read("board", other, published.content, committed=True)
 
 
-def test_a_tie_of_which_the_counts_alone_are_known_stands() -> None:
+def test_a_casting_vote_decides_the_result_and_leaves_the_committed_bytes() -> None:
+    motion = Question.from_json({"id": "m", "text": "?", "method": "motion", "casting_vote": True})
+    tied = count(motion, {b"\0": 2, b"\1": 2}, b"").as_json(motion)
+    totals = {"electorate": {"voters": 9, "weight": 12}, "voted": 4, "voted_weight": 5}
+    content = json.dumps({"questions": [tied], **totals}).encode()
+    definition = Definition("x", (motion,), ("staff",), 2**50)
+    found = Publication.read("x", definition, content, committed=True, casting_votes={"m": True})
+    assert (found.results[0].decision, found.results[0].casting_vote) == ("adopted", "yes")
+    assert (found.content, found.electorate, found.voted_weight) == (content, Headcount(9, 12), 5)
+
+
+def test_a_tie_stays_unbroken_if_only_the_counts_are_known() -> None:
     lunch = Definition.of_one_choice("lunch", ["soup", "pizza"], ["staff"], 1)
-    [(_, result)] = Publication.of_counts("lunch", lunch, [2, 2]).counted
+    [(_, result)] = Publication.from_counts("lunch", lunch, [2, 2]).counted
     assert result.elected == ()
     assert [tie.by for tie in result.ties] == ["none"]
-    [(_, result)] = Publication.of_counts("lunch", lunch, [1, 2]).counted
+    [(_, result)] = Publication.from_counts("lunch", lunch, [1, 2]).counted
     assert result.elected == (1,)
 
 
 @pytest.mark.parametrize(
     ("method", "ballots"),
     [
-        ("approval/1", ["1:", "1:c1=c3"]),
+        ("approval/1", ["1:", "1:c1/1=c3/1"]),
+        ("plurality/1", ["1:", "1:c1/1=c3/1"]),
         ("schulze/1", ["1:", "1:c1=c3>c2"]),
         ("star/1", ["1:", "1:c1/5=c3/5>c2/0"]),
     ],
@@ -115,7 +126,7 @@ def test_ballots_are_written_in_abif(method: str, ballots: list[str]) -> None:
         "scoring": (5, 0, 5),
     }
     profile = {pack(asked, given[asked.kind]): 1, b"": 1}
-    held = HeldElection("Board", asked, tuple(map(Candidate, asked.choices)), profile)
+    held = BallotSet("Board", asked, tuple(map(Candidate, asked.choices)), profile)
     lines = write_abif(held).decode().splitlines()
     assert lines[0] == '{"title": "Board"}'
     assert "=c1:[Ann (x)]" in lines

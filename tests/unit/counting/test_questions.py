@@ -1,4 +1,4 @@
-"""`questions.py`, `answers.py`: one form for each question and each answer, flaws named."""
+"""`questions.py`, `answers.py`: one form for each question and each answer, clear errors."""
 
 import json
 from typing import Any
@@ -51,27 +51,27 @@ def test_a_question_reads_back_what_it_writes_and_leaves_defaults_out() -> None:
     ("change", "flaw"),
     [
         ({"choices": []}, "choices: "),
-        ({"choices": ["A", "A"]}, "choices: one is there twice"),
+        ({"choices": ["A", "A"]}, "choices: an entry appears twice"),
         ({"choices": ["A", ""]}, "choices[1]: must be a text"),
         ({"choices": "AB"}, "choices: must be a list"),
-        ({"method": "dice"}, "method: must be one of approval, irv"),
+        ({"method": "rng"}, "method: must be one of approval, dhondt"),
         ({"method": "irv/2"}, "method: "),
         ({"min": True}, "min: must be a whole number from 1 to 2"),
         ({"min": 2}, "min: must not be more than max"),
         ({"max": 3}, "max: "),
-        ({"seats": 3}, "seats: "),
+        ({"seats": 201}, "seats: "),
         ({"method": "irv", "seats": 2}, "seats: irv elects one"),
         ({"colour": "red"}, "'colour': is none of id"),
         ({"id": 5}, "id: must be a text"),
         ({"text": "\ud800"}, "text: is no valid Unicode"),
         ({"text": "x" * 4001}, "text: has 4001 bytes"),
-        ({"ties": "dice"}, "ties: "),
+        ({"ties": "rng"}, "ties: "),
         ({"top": 9}, "top: only score"),
         ({"grades": ["bad", "good"]}, "grades: only majority-judgment"),
         ({"method": "majority-judgment"}, "grades: majority-judgment takes 2 to 10"),
     ],
 )
-def test_what_is_wrong_with_a_question_is_named(change: dict[str, Any], flaw: str) -> None:
+def test_an_invalid_question_names_the_field(change: dict[str, Any], flaw: str) -> None:
     with pytest.raises(QuestionError) as refused:
         Question.from_json(CHAIR | change)
     assert str(refused.value).startswith(flaw)
@@ -102,7 +102,7 @@ def test_what_is_wrong_with_a_question_is_named(change: dict[str, Any], flaw: st
         ("majority-judgment", [2, 0, 1, 2], ""),
     ],
 )
-def test_what_is_wrong_with_an_answer_is_told(method: str, answer: object, flaw: str) -> None:
+def test_an_invalid_answer_gives_the_reason(method: str, answer: object, flaw: str) -> None:
     assert check(question(method), answer) == flaw
 
 
@@ -118,9 +118,7 @@ junk = st.recursive(
 
 
 @given(junk, st.sampled_from(["plurality", "approval", "schulze", "irv", "score"]))
-def test_any_answer_is_judged_and_a_good_one_packs_to_bytes_of_its_own(
-    answer: Any, method: str
-) -> None:
+def test_any_answer_is_checked_and_a_valid_one_packs_uniquely(answer: Any, method: str) -> None:
     asked = question(method)
     if check(asked, answer) == "":
         assert json.dumps(unpack(asked, pack(asked, answer))) == json.dumps(answer)
@@ -137,7 +135,7 @@ def test_any_json_is_a_question_or_refused(value: Any, member: str) -> None:
             assert Question.from_json(asked.as_json()) == asked
 
 
-def test_papers_held_elsewhere_may_have_more_choices_than_a_byte_counts() -> None:
+def test_imported_ballots_may_have_more_than_255_choices() -> None:
     names = tuple(map(str, range(1000)))
     asked = Question("q", "?", names, "schulze", 1, 1000)
     answer = ((999,), (255, 256), (0,))

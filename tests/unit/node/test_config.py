@@ -1,13 +1,16 @@
-"""Settings: what is taken, what is refused, and which source wins."""
+"""Settings: validation, error messages, and the precedence of sources."""
 
+import json
+import subprocess
+import sys
 from pathlib import Path
 from typing import Any
 
 import pytest
 import tomli_w
 
+from quorate_node.config import load_config
 from quorate_node.errors import SetupError
-from quorate_node.settings.config import load_config
 from quorate_operations.provision import plan_cluster, provision
 
 TLS = {"ca": "ca.pem", "certificate": "node.pem", "key": "node.key"}
@@ -32,7 +35,7 @@ def written(folder: Path, **changes: Any) -> Path:
     return path
 
 
-def flaw(path: Path, **flags: Any) -> str:
+def error(path: Path, **flags: Any) -> str:
     with pytest.raises(SetupError) as caught:
         load_config(path, flags)
     assert "\n" not in str(caught.value)
@@ -57,12 +60,12 @@ def test_a_node_has_its_certificate_beside_its_settings_in_lab_mode_too(
     assert config.tls.key == tmp_path / "node.key"
 
 
-def test_the_settings_of_an_older_lab_are_told_what_is_missing_and_who_makes_it(
+def test_old_lab_settings_without_tls_get_a_hint(
     tmp_path: Path,
 ) -> None:
-    said = flaw(written(tmp_path, tls=None))
-    assert "[tls] is needed, in lab mode too" in said
-    assert "quorate init" in said
+    output = error(written(tmp_path, tls=None))
+    assert "[tls] is needed, in lab mode too" in output
+    assert "quorate init" in output
 
 
 def test_flags_win_over_the_environment_which_wins_over_the_file(
@@ -96,7 +99,7 @@ def test_flags_win_over_the_environment_which_wins_over_the_file(
         ({"listen": {"client": "h:65536", "peer": "h:1"}}, "listen.client"),
         ({"listen": {"client": ":1", "peer": "h:1"}}, "listen.client"),
         ({"listen": {"client": "h:1"}}, "listen.peer"),
-        ({"listen": {"client": "h:1", "peer": "h:1", "officer": "h:3"}}, "take out listen.officer"),
+        ({"listen": {"client": "h:1", "peer": "h:1", "officer": "h:3"}}, "remove listen.officer"),
         ({"tls": {"ca": "ca.pem", "certificate": "node.pem"}}, "tls.key"),
         ({"tls": {**TLS, "password": "hunter2"}}, "tls.password"),
         ({"lab": False}, "listen.officer is needed"),
@@ -114,13 +117,13 @@ def test_flags_win_over_the_environment_which_wins_over_the_file(
 def test_a_wrong_setting_is_named_in_one_line(
     tmp_path: Path, changes: dict[str, Any], mentions: str
 ) -> None:
-    assert mentions in flaw(written(tmp_path, **changes))
+    assert mentions in error(written(tmp_path, **changes))
 
 
-def test_several_flaws_are_counted_and_values_are_not_repeated(tmp_path: Path) -> None:
-    said = flaw(written(tmp_path, cluster_id="hunter2", log_level="hunter2"))
-    assert "and 1 more" in said
-    assert "hunter2" not in said
+def test_several_errors_are_counted_and_values_are_not_repeated(tmp_path: Path) -> None:
+    output = error(written(tmp_path, cluster_id="hunter2", log_level="hunter2"))
+    assert "and 1 more" in output
+    assert "hunter2" not in output
 
 
 @pytest.mark.parametrize(
@@ -142,9 +145,9 @@ def test_an_address_that_could_be_taken_for_another_is_refused_with_how_to_write
     tmp_path: Path, address: str, advice: str
 ) -> None:
     listen = {**LAB["listen"], "client": address}
-    assert advice in flaw(written(tmp_path, listen=listen))
+    assert advice in error(written(tmp_path, listen=listen))
     member = {**MEMBER, "client": address}
-    assert advice in flaw(written(tmp_path, members=[member]))
+    assert advice in error(written(tmp_path, members=[member]))
 
 
 @pytest.mark.parametrize(
@@ -155,32 +158,32 @@ def test_addresses_are_taken_as_networks_have_them(tmp_path: Path, address: str)
     assert load_config(written(tmp_path, listen=listen), {}).listen.client == address
 
 
-def test_whoever_gives_the_clients_profile_is_told_where_a_nodes_settings_are(
+def test_a_client_profile_gets_a_hint_to_the_nodes_settings(
     tmp_path: Path,
 ) -> None:
     provision(tmp_path / "c", plan_cluster(nodes=1, client_port=7401))
-    said = flaw(tmp_path / "c" / "cluster.toml")
-    assert said.endswith(
+    output = error(tmp_path / "c" / "cluster.toml")
+    assert output.endswith(
         f"is the clients' profile; the settings of a node are in {tmp_path}/c/nodes/NAME/node.toml"
     )
 
 
 def test_files_that_cannot_be_read_are_named(tmp_path: Path) -> None:
     missing = tmp_path / "missing.toml"
-    assert str(missing) in flaw(missing)
-    assert str(tmp_path) in flaw(tmp_path)
+    assert str(missing) in error(missing)
+    assert str(tmp_path) in error(tmp_path)
     binary = tmp_path / "binary.toml"
     binary.write_bytes(b"\xff")
-    assert "UTF-8" in flaw(binary)
+    assert "UTF-8" in error(binary)
     binary.write_text("a = \n")
-    assert "not valid TOML" in flaw(binary)
+    assert "not valid TOML" in error(binary)
 
 
 def test_an_environment_variable_that_is_no_json_is_blamed_on_the_environment(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("QUORATE_NODE_MEMBERS", "{")
-    assert "environment QUORATE_NODE_" in flaw(written(tmp_path))
+    assert "environment QUORATE_NODE_" in error(written(tmp_path))
 
 
 @pytest.mark.parametrize(
@@ -200,8 +203,8 @@ def test_a_wrong_setting_in_the_environment_is_blamed_on_its_variable(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, variable: str, value: str, mentions: str
 ) -> None:
     monkeypatch.setenv(f"QUORATE_NODE_{variable}", value)
-    said = flaw(written(tmp_path))
-    assert said.startswith(f"environment QUORATE_NODE_{variable}: {mentions}")
+    output = error(written(tmp_path))
+    assert output.startswith(f"environment QUORATE_NODE_{variable}: {mentions}")
 
 
 @pytest.mark.parametrize(
@@ -215,7 +218,7 @@ def test_a_wrong_flag_is_blamed_even_where_the_environment_says_the_same(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, variable: str, flags: dict[str, Any], flag: str
 ) -> None:
     monkeypatch.setenv(f"QUORATE_NODE_{variable}", "nowhere")
-    first, *_ = flaw(written(tmp_path), **flags).split(": ")
+    first, *_ = error(written(tmp_path), **flags).split(": ")
     assert first == flag
 
 
@@ -224,9 +227,9 @@ def test_the_file_is_blamed_for_what_the_environment_says_nothing_of(
 ) -> None:
     monkeypatch.setenv("QUORATE_NODE_LISTEN", '{"client": "h:1"}')
     path = written(tmp_path, listen={"client": "h:1", "peer": "nowhere"})
-    assert flaw(path).startswith(f"{path}: listen.peer: ")
+    assert error(path).startswith(f"{path}: listen.peer: ")
     path = written(tmp_path, listen={"client": "h:1"})
-    assert flaw(path).startswith(f"{path}: listen.peer: ")
+    assert error(path).startswith(f"{path}: listen.peer: ")
 
 
 def test_settings_that_do_not_go_together_are_blamed_on_the_file_and_what_overrides_it(
@@ -235,7 +238,15 @@ def test_settings_that_do_not_go_together_are_blamed_on_the_file_and_what_overri
     monkeypatch.setenv("QUORATE_NODE_RAFT__HEARTBEAT_S", "0.4")
     path = written(tmp_path, raft={"snapshot_entries": 100})
     blamed = f"{path} with environment QUORATE_NODE_RAFT__HEARTBEAT_S: raft: needs"
-    assert flaw(path, log_level="info").startswith(blamed)
+    assert error(path, log_level="info").startswith(blamed)
     monkeypatch.delenv("QUORATE_NODE_RAFT__HEARTBEAT_S")
-    said = flaw(path, listen={"officer": "h:3"})
-    assert said.startswith(f"{path} with --listen-officer: lab = true")
+    output = error(path, listen={"officer": "h:3"})
+    assert output.startswith(f"{path} with --listen-officer: lab = true")
+
+
+def test_invalid_settings_are_reported_in_json_if_the_log_is_json(tmp_path: Path) -> None:
+    file = tmp_path / "node.toml"
+    file.write_text("log_format = 'json'\n")
+    line = [sys.executable, "-m", "quorate_node", f"--config={file}"]
+    done = subprocess.run(line, capture_output=True, check=False, timeout=60)
+    assert (done.returncode, "[tls] is needed" in json.loads(done.stderr)["message"]) == (6, True)

@@ -11,8 +11,8 @@ from pathlib import Path
 import pytest
 
 from quorate_node import __main__ as command
-from quorate_node.errors import DiskError, NotYetError, SetupError, setup_error
-from quorate_node.settings.config import NodeConfig
+from quorate_node.config import NodeConfig
+from quorate_node.errors import DiskError, SetupError, TransientSetupError, setup_error
 from quorate_operations.provision import plan_cluster, provision
 
 
@@ -23,25 +23,25 @@ def config(tmp_path: Path) -> str:
 
 
 @pytest.mark.parametrize("replace", [True, False])
-def test_a_node_replaces_its_disk_when_it_is_told_and_only_then(
+def test_a_node_replaces_its_disk_only_with_the_flag(
     config: str, monkeypatch: pytest.MonkeyPatch, replace: bool
 ) -> None:
-    told: list[tuple[str, bool]] = []
+    reported: list[tuple[str, bool]] = []
 
     async def serve(settings: NodeConfig, *, replace: bool) -> None:
-        told.append((settings.name, replace))
+        reported.append((settings.name, replace))
 
     monkeypatch.setattr(command, "serve", serve)
     assert command.main(["--config", config, *(["--replace"] if replace else [])]) == 0
-    assert told == [("n1", replace)]
+    assert reported == [("n1", replace)]
 
 
 @pytest.mark.parametrize(
-    ("flaw", "status"),
+    ("error", "status"),
     [
         (SetupError("no such file"), 6),
         (DiskError("no room"), 74),
-        (NotYetError("no such name"), 75),
+        (TransientSetupError("no such name"), 75),
         (setup_error("why", OSError(errno.ENOENT, "")), 6),
         (setup_error("why", OSError(errno.EACCES, "")), 6),
         (setup_error("why", OSError(errno.ENOSPC, "")), 74),
@@ -52,20 +52,20 @@ def test_a_node_replaces_its_disk_when_it_is_told_and_only_then(
         (setup_error("why", None), 6),
     ],
 )
-def test_what_is_wrong_at_the_start_is_one_line_and_an_exit_status(
+def test_a_startup_error_is_one_line_and_an_exit_status(
     config: str,
     monkeypatch: pytest.MonkeyPatch,
     capsys: pytest.CaptureFixture[str],
-    flaw: SetupError,
+    error: SetupError,
     status: int,
 ) -> None:
     async def serve(settings: NodeConfig, *, replace: bool) -> None:
         del settings, replace
-        raise flaw
+        raise error
 
     monkeypatch.setattr(command, "serve", serve)
     assert command.main(["--config", config]) == status
-    assert capsys.readouterr().err == f"error: {flaw}\n"
+    assert capsys.readouterr().err == f"error: {error}\n"
 
 
 def test_the_exit_status_is_the_same_where_the_disk_of_the_log_is_full(config: str) -> None:
@@ -75,16 +75,16 @@ def test_the_exit_status_is_the_same_where_the_disk_of_the_log_is_full(config: s
         assert subprocess.run(command, stderr=full, check=False).returncode == 6
 
 
-def test_the_help_tells_every_exit_status_and_how_to_look_into_a_folder(
+def test_the_help_lists_every_exit_status_and_the_check_command(
     capsys: pytest.CaptureFixture[str],
 ) -> None:
     with pytest.raises(SystemExit):
         command.main(["--help"])
-    said = capsys.readouterr().out
+    output = capsys.readouterr().out
     for status in (0, 1, 2, 6, 70, 74, 75):
-        assert f"\n  {status:<3} " in said
-    assert "quorate-node check DIR" in said
-    assert "--replace" in said
+        assert f"\n  {status:<3} " in output
+    assert "quorate-node check DIR" in output
+    assert "--replace" in output
 
 
 @pytest.mark.parametrize(("given", "then"), [(None, "NONE"), ("debug", "debug")])
@@ -107,9 +107,7 @@ print(os.environ["GRPC_VERBOSITY"])
 
 
 @pytest.mark.parametrize("outputs", [">/dev/full", ">/dev/full 2>&1", "| true", ">&- 2>&- <&-"])
-def test_the_status_of_a_command_is_what_became_of_it_not_of_its_words(
-    config: str, outputs: str
-) -> None:
+def test_a_failure_to_print_does_not_change_the_exit_status(config: str, outputs: str) -> None:
     """A whole data folder is no damaged one because the report found no room."""
     node = shlex.join([sys.executable, "-P", "-m", "quorate_node"])
     ran = subprocess.run(
@@ -125,7 +123,7 @@ def test_the_status_of_a_command_is_what_became_of_it_not_of_its_words(
 
 def test_no_file_of_a_node_gets_the_number_of_an_output_that_was_closed() -> None:
     program = (
-        "from quorate_node.commands import outputs; outputs.secure(); "
+        "from quorate_node.commands import streams; streams.prepare(); "
         "open('/dev/zero').fileno() > 2 or 1/0"
     )
     ran = subprocess.run(

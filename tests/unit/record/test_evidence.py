@@ -1,21 +1,18 @@
-"""Evidence convicts whoever did it, and nobody else, whatever an accuser makes up."""
+"""Evidence blames the guilty party and nobody else, whatever an accuser forges."""
 
 from dataclasses import replace
 from typing import Any
 
 import pytest
 
-from quorate_proto.signing import trees
-from quorate_proto.signing.canonical import from_json, to_json
-from quorate_proto.signing.writing import to_base64
+from quorate_proto.signing import merkle
+from quorate_proto.signing.encoding import from_json, to_base64, to_json
+from quorate_record import evidence
 from quorate_record.audit.report import Report
-from quorate_record.auditing import Asked, answer
-from quorate_record.evidence import papers as evidence
-from quorate_record.files import names
-from quorate_record.papers import messages
-from quorate_record.papers.openings import Opening
-from quorate_record.sealing.opening import Opened
-from quorate_record.sealing.sealing import seal_ballot
+from quorate_record.audit_request import AuditRequest, run_audit
+from quorate_record.crypto.onion import LayerOutput, seal_ballot
+from quorate_record.formats import archive, signed_messages
+from quorate_record.formats.tally import Opening
 from support import second_reader
 from support.forging import Files, closed_election, judged, record
 from support.sealed import SealedElection
@@ -42,8 +39,8 @@ def accusation(election: SealedElection, name: str, layer: int) -> evidence.Laye
 
 
 def verdict(election: SealedElection, files: Files, given: evidence.Evidence) -> Report:
-    return answer(
-        Asked(
+    return run_audit(
+        AuditRequest(
             records={"a": record(files, election)},
             e=election.definition.e,
             evidence={"complaint": evidence.write(given)},
@@ -52,7 +49,7 @@ def verdict(election: SealedElection, files: Files, given: evidence.Evidence) ->
 
 
 @pytest.mark.parametrize("layer", [1, 2, 3])
-def test_a_trustee_who_replaced_a_ballot_is_convicted_by_its_voter(layer: int) -> None:
+def test_a_voter_proves_that_a_trustee_replaced_the_ballot(layer: int) -> None:
     election = closed_election()
     for each in range(1, layer):
         election.open(each)
@@ -85,21 +82,23 @@ def test_accusations_against_the_honest_convict_nobody(over: SealedElection) -> 
         replace(true, ephemeral=bytes(32)),
     ):
         assert verdict(over, files, false).parties == []
-    last = names.list_name(1, 1)
+    last = archive.list_name(1, 1)
     altered = files | {last: files[last][over.definition.entry_bytes(1) :]}
     for name in over.voters:
         assert verdict(over, altered, accusation(over, name, 1)).parties == []
 
 
 def test_nobody_is_convicted_under_a_name_that_the_accuser_chose(over: SealedElection) -> None:
-    """Mallory signs two things with her own key, and writes a definition where she is t1."""
+    """Mallory signs two messages, and forges a definition that names that key t1."""
     mallory, d = over.nodes[0], over.definition
     key = public(mallory)
     t1 = replace(d.trustees[0], signing_key=key)
     nodes = (replace(d.nodes[0], key=bytes([3]) + bytes(31)), *d.nodes[1:])
     forged = replace(d, trustees=(t1, *d.trustees[1:]), nodes=nodes)
-    told = [messages.accepts(d.election_id, forged.e, 1, deposit) for deposit in (b"a", b"b")]
-    given = evidence.TwiceEvidence(
+    told = [
+        signed_messages.accepts(d.election_id, forged.e, 1, deposit) for deposit in (b"a", b"b")
+    ]
+    given = evidence.EquivocationEvidence(
         (told[0], told[1]),
         (forged.written, forged.written),
         (mallory.sign(told[0]), mallory.sign(told[1])),
@@ -108,29 +107,30 @@ def test_nobody_is_convicted_under_a_name_that_the_accuser_chose(over: SealedEle
     assert verdict(over, over.files(), given).parties == []
 
 
-def test_a_deposit_that_somebody_wrote_into_a_copy_convicts_nobody(over: SealedElection) -> None:
+def test_a_deposit_that_somebody_wrote_into_a_copy_blames_nobody(over: SealedElection) -> None:
     pieces = (bytes(32), bytes([1]) * 32)
     files, e = over.files(), over.definition.e
-    said: Any = from_json(files[names.ANNOUNCEMENT])
+    said: Any = from_json(files[archive.ANNOUNCEMENT])
     said["accepts"][0]["deposit"]["commitments"] = [
-        to_base64(messages.commitment(e, 1, place, piece)) for place, piece in enumerate(pieces, 1)
+        to_base64(signed_messages.commitment(e, 1, place, piece))
+        for place, piece in enumerate(pieces, 1)
     ]
-    files[names.ANNOUNCEMENT] = to_json(said)
+    files[archive.ANNOUNCEMENT] = to_json(said)
     assert verdict(over, files, evidence.DepositEvidence(1, pieces)).parties == []
 
 
-def test_a_merkle_root_is_that_of_another_author(over: SealedElection) -> None:
+def test_a_merkle_root_matches_an_independent_implementation(over: SealedElection) -> None:
     entries = [row.written for row in over.board_rows]
     for count in range(len(entries) + 1):
-        assert trees.root(entries[:count]) == second_reader.root(entries[:count])
+        assert merkle.root(entries[:count]) == second_reader.root(entries[:count])
 
 
 def test_ballots_that_were_dropped_and_booked_as_copies_convict_the_trustee() -> None:
-    """All numbers add up, and only the voter knows that her ballot was no copy."""
+    """All numbers add up, and only the voter knows that the ballot was not a copy."""
     election = closed_election()
     gone = election.ballots["ada"].layers[1]
 
-    def book_as_copy(opened: Opened) -> Opened:
+    def book_as_copy(opened: LayerOutput) -> LayerOutput:
         entries = tuple(entry for entry in opened.entries if entry != gone)
         if len(entries) == len(opened.entries):
             return opened  # another weight
@@ -153,7 +153,7 @@ def test_a_copy_under_another_number_neither_counts_nor_shields_who_drops_the_or
     election.close()
     gone = original.layers[1]
 
-    def drop(opened: Opened) -> Opened:
+    def drop(opened: LayerOutput) -> LayerOutput:
         assert opened.unopened == (original.cast,), "it opens for its owner alone"
         entries = tuple(bytes(len(gone)) if each == gone else each for each in opened.entries)
         return opened._replace(entries=tuple(sorted(entries)))
@@ -164,22 +164,22 @@ def test_a_copy_under_another_number_neither_counts_nor_shields_who_drops_the_or
     assert verdict(election, files, accusation(election, "bob", 1)).parties == ["trustee t1"]
 
 
-def test_a_second_list_convicts_its_trustee(over: SealedElection) -> None:
+def test_a_second_list_blames_its_trustee(over: SealedElection) -> None:
     """Two accounts for one weight, in two records."""
     files, d = over.files(), over.definition
-    name = names.account_name(1, 1)
+    name = archive.account_name(1, 1)
     account = replace(Opening.read(files[name]), after=bytes(32))
     message = account.message(d.e, over.board.message(d.e))
     other = replace(account, signature=over.trustees[0].signing.sign(message))
     records = {"a": record(files, over), "b": record(files | {name: other.written}, over)}
-    assert answer(Asked(records=records, e=d.e)).parties == ["trustee t1"]
+    assert run_audit(AuditRequest(records=records, e=d.e)).parties == ["trustee t1"]
 
 
-def test_what_was_dropped_is_set_against_the_closest_decision() -> None:
+def test_dropped_votes_are_compared_with_the_closest_margin() -> None:
     election = closed_election()  # where all have chosen Ann: 14 votes
     gone = [election.ballots[name].layers[3] for name in ("ada", "flo")]
 
-    def drop(opened: Opened) -> Opened:
+    def drop(opened: LayerOutput) -> LayerOutput:
         entries = [
             b"%d" % at + each[1:] if each in gone else each
             for at, each in enumerate(opened.entries)
@@ -192,7 +192,7 @@ def test_what_was_dropped_is_set_against_the_closest_decision() -> None:
     election.count()
     complaints = {name: evidence.write(accusation(election, name, 3)) for name in ("ada", "flo")}
     records = {"a": record(election.files(), election)}
-    report = answer(Asked(records=records, e=election.definition.e, evidence=complaints))
+    report = run_audit(AuditRequest(records=records, e=election.definition.e, evidence=complaints))
     assert report.parties == ["trustee t3"]
     assert report.notes[-1] == (
         "Ballots that were dropped, as shown here: 2, worth 4 votes."
@@ -201,13 +201,13 @@ def test_what_was_dropped_is_set_against_the_closest_decision() -> None:
 
 
 def test_a_ballot_that_was_sealed_for_another_voter_accuses_nobody() -> None:
-    """It does not open for whoever cast it, so an honest trustee hands nothing on."""
+    """It does not decrypt for the voter who cast it, so an honest trustee drops it."""
     election = SealedElection()
     election.begin()
     for name in ("bob", "flo"):
         election.cast(name, [0])
     d, bobs = election.definition, public(election.ballot_key("bob"))
-    odd = seal_ballot(d, 1, bobs, [[1]], bytes(32))  # ada casts it under her own key
+    odd = seal_ballot(d, 1, bobs, [[1]], bytes(32))  # ada casts it under ada's key
     heavy = election.ballots["flo"]  # and cyd a copy of one that counts three times
     election.give(election.casting("ada", odd.cast), election.casting("cyd", heavy.cast))
     election.close()

@@ -1,4 +1,4 @@
-"""docs/AUDITING.md, followed as it is written: by somebody who has two packages and a checkout."""
+"""The guide for auditors, followed with nothing but two packages and a checkout."""
 
 import json
 import re
@@ -13,7 +13,7 @@ from support.sealed.people import public, seed
 from support.tampering import packed
 
 ROOT = Path(__file__).parents[3]
-GUIDE = (ROOT / "docs/AUDITING.md").read_text()
+GUIDE = (ROOT / "docs/guides/auditors.md").read_text()
 E = trust.vectors()["E_printed"]
 RECORD = "tests/support/trust/tiny.qrecord"
 
@@ -56,6 +56,7 @@ def test_the_guides_command_says_what_the_guide_shows() -> None:
 
 def test_the_exit_status_is_0_only_for_the_election_that_was_named(tmp_path: Path) -> None:
     assert run("audit", RECORD, "--election", E).returncode == 0
+    assert run("audit", RECORD, "--fingerprint", E).returncode == 0
     assert run("audit", RECORD).returncode == 1
     assert run("audit", RECORD, "--election", E.replace("U", "V")).returncode == 1
     altered = tmp_path / "altered.qrecord"
@@ -88,7 +89,7 @@ def test_a_voter_verifies_without_installing_anything(tmp_path: Path) -> None:
     assert done.returncode == 1
 
 
-def test_a_record_that_is_wrong_throughout_is_told_in_a_page_or_two(tmp_path: Path) -> None:
+def test_a_report_with_many_findings_is_truncated(tmp_path: Path) -> None:
     election = SealedElection(dict.fromkeys(map(str, range(50)), 1))
     election.run()
     files = election.files()
@@ -98,4 +99,4 @@ def test_a_record_that_is_wrong_throughout_is_told_in_a_page_or_two(tmp_path: Pa
     assert done.returncode == 1
     assert "more: --json has all of them" in done.stdout
     assert len(done.stdout.splitlines()) < 120
-    assert "convicts nobody" in done.stdout
+    assert "Nobody can be blamed" in done.stdout

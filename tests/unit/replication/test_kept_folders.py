@@ -7,15 +7,17 @@ from shutil import copytree
 
 import pytest
 
-from quorate_replication.raft.members.rosters import ROSTER
-from quorate_replication.raft.running.opening import open_disk
-from quorate_replication.raft.skeleton.core import REGULAR
-from quorate_replication.roster import UNTOLD, unpack
-from quorate_replication.runtime.options import PeerTls, RaftOptions
+from quorate_common.data_format import DataFormat
+from quorate_replication.machine import ElectionMachine
+from quorate_replication.membership import decode_config
+from quorate_replication.raft.bootstrap import open_storage
+from quorate_replication.raft.membership import CONFIG_ENTRY
+from quorate_replication.raft.pysyncobj.core import REGULAR
+from quorate_replication.runtime import PeerTls, RaftOptions
 from quorate_replication.state.snapshot import digest
 from quorate_replication.storage.check import inspect_folder
-from quorate_replication.storage.journal import SEGMENT_BYTES
-from quorate_replication.storage.os_disk import OsDisk
+from quorate_replication.storage.disk import OsDisk
+from quorate_replication.storage.wal import SEGMENT_BYTES
 from support.peers import roster_of
 
 KEPT = sorted(Path(__file__).with_name("kept").iterdir())
@@ -27,7 +29,7 @@ FIRST_SNAPSHOT = 1
 def test_what_an_earlier_version_left_is_read_and_makes_the_same_state(
     kept: Path, tmp_path: Path
 ) -> None:
-    told = json.loads((kept / "kept.json").read_text())
+    reported = json.loads((kept / "kept.json").read_text())
     member = json.loads((kept / "member.json").read_text())
     disk = OsDisk(Path(copytree(kept, tmp_path / "data")))
     assert inspect_folder(disk).problems == []
@@ -40,22 +42,22 @@ def test_what_an_earlier_version_left_is_read_and_makes_the_same_state(
         data=tmp_path / "data",
         tls=PeerTls(ca=tmp_path, certificate=tmp_path, key=tmp_path),
     )
-    opened = open_disk(options, disk, random.Random(1), SEGMENT_BYTES)  # noqa: S311 - not for secrets
+    opened = open_storage(options, disk, ElectionMachine(), random.Random(1), SEGMENT_BYTES)  # noqa: S311 - not for secrets
     machine, header = opened.machine, opened.store.header()
     assert header is not None
-    behind = [entry for entry in opened.journal.log if entry.index > header.index]
+    behind = [entry for entry in opened.wal.log if entry.index > header.index]
     assert behind
     for entry in behind:
         if entry.command[:1] == REGULAR:
             machine.apply(entry.command[1:])
-        elif entry.command[:1] == ROSTER:
-            machine.take_roster(unpack(entry.command[1:]))
+        elif entry.command[:1] == CONFIG_ENTRY:
+            machine.apply_config(decode_config(entry.command[1:]))
 
     results = {
-        election.name: dict(zip(election.choices, election.tally, strict=True))
+        election.name: dict(zip(election.box.choices, election.box.tally, strict=True))
         for election in machine.state.in_order()
     }
-    assert results == told["results"]
-    assert opened.membership.roster.names == ("n1", "n2", "n3")
-    if member["version"] >= UNTOLD:
-        assert digest(machine.state).hex() == told["digest"]
+    assert results == reported["results"]
+    assert opened.identity.config.names == ("n1", "n2", "n3")
+    if member["version"] >= DataFormat.QUOTAS:
+        assert digest(machine.state).hex() == reported["digest"]

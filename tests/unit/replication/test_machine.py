@@ -5,11 +5,12 @@ import sys
 
 import pytest
 
+from quorate_common.data_format import LATEST_FORMAT
 from quorate_proto.internal import command_pb2 as pb
-from quorate_replication.errors import DiskFailure, FailStop, NotWelcome
-from quorate_replication.machine import Machine
+from quorate_replication.errors import DiskFailure, FailStop, RejectedByCluster
+from quorate_replication.machine import ElectionMachine
 from quorate_replication.state import snapshot
-from quorate_replication.state.elections import BATCH_VERSION, Elections
+from quorate_replication.state.machine import Elections
 from quorate_replication.state.outcome import Outcome
 
 REGISTER = pb.Command(
@@ -20,13 +21,13 @@ REGISTER = pb.Command(
 
 
 def test_a_batch_returns_an_outcome_for_each_command() -> None:
-    batch = pb.Batch(version=BATCH_VERSION, commands=[REGISTER, pb.Command()])
-    outcomes = Machine().apply(batch.SerializeToString())
+    batch = pb.Batch(version=LATEST_FORMAT, commands=[REGISTER, pb.Command()])
+    outcomes = ElectionMachine().apply(batch.SerializeToString())
     assert outcomes == [Outcome.ACCEPTED, Outcome.MALFORMED]
 
 
 def test_bytes_that_are_no_batch_change_nothing() -> None:
-    machine = Machine()
+    machine = ElectionMachine()
     before = snapshot.digest(machine.state)
     for garbage in (b"\xff", b"\x0a\xff", b"not a batch", bytes(100)):
         assert machine.apply(garbage) == []
@@ -34,22 +35,22 @@ def test_bytes_that_are_no_batch_change_nothing() -> None:
 
 
 def test_a_loaded_dump_is_the_same_state() -> None:
-    machine = Machine()
-    machine.apply(pb.Batch(version=BATCH_VERSION, commands=[REGISTER]).SerializeToString())
-    other = Machine(snapshot.load(machine.dump()))
+    machine = ElectionMachine()
+    machine.apply(pb.Batch(version=LATEST_FORMAT, commands=[REGISTER]).SerializeToString())
+    other = ElectionMachine(snapshot.load(machine.dump()))
     assert snapshot.digest(other.state) == snapshot.digest(machine.state)
 
 
 def test_a_dump_is_of_the_moment_when_it_was_asked_for() -> None:
-    machine = Machine()
+    machine = ElectionMachine()
     empty, dump = snapshot.digest(machine.state), machine.dump()
-    machine.apply(pb.Batch(version=BATCH_VERSION, commands=[REGISTER]).SerializeToString())
+    machine.apply(pb.Batch(version=LATEST_FORMAT, commands=[REGISTER]).SerializeToString())
     assert snapshot.digest(snapshot.load(dump)) == empty
 
 
 def test_a_batch_of_a_newer_version_ends_the_node_and_says_what_to_do() -> None:
     with pytest.raises(FailStop, match="update it"):
-        Machine().apply(pb.Batch(version=BATCH_VERSION + 1).SerializeToString())
+        ElectionMachine().apply(pb.Batch(version=LATEST_FORMAT + 1).SerializeToString())
 
 
 def test_a_state_machine_that_raises_ends_the_node(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -58,16 +59,16 @@ def test_a_state_machine_that_raises_ends_the_node(monkeypatch: pytest.MonkeyPat
 
     monkeypatch.setattr(Elections, "apply", defect)
     with pytest.raises(FailStop, match="the state machine raised"):
-        Machine().apply(pb.Batch(version=BATCH_VERSION).SerializeToString())
+        ElectionMachine().apply(pb.Batch(version=LATEST_FORMAT).SerializeToString())
 
 
-@pytest.mark.parametrize("kind", [FailStop, DiskFailure, NotWelcome])
+@pytest.mark.parametrize("kind", [FailStop, DiskFailure, RejectedByCluster])
 def test_a_node_that_must_end_does_so_with_its_status_and_says_why(kind: type[FailStop]) -> None:
     program = (
         "import logging; logging.basicConfig()\n"
-        "from quorate_replication.runtime.ending import end_process\n"
+        "from quorate_replication.runtime import fail_stop\n"
         f"from quorate_replication.errors import {kind.__name__}\n"
-        f"end_process({kind.__name__}('the reason'))\n"
+        f"fail_stop({kind.__name__}('the reason'))\n"
         "print('went on')"
     )
     ended = subprocess.run(

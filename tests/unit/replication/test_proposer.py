@@ -9,14 +9,20 @@ import pytest
 
 from quorate_proto.internal import command_pb2 as pb
 from quorate_replication import proposer as subject
-from quorate_replication.engine import Committed, EngineStatus, Refused, Settled, Unknown
+from quorate_replication.engine import (
+    Committed,
+    Dropped,
+    EngineStatus,
+    Indeterminate,
+    ProposalResult,
+)
 from quorate_replication.errors import ClusterError, NotCommitted, OutcomeUnknown, Overloaded
+from quorate_replication.membership import ClusterConfig
 from quorate_replication.proposer import Proposer
-from quorate_replication.roster import Roster
-from quorate_replication.state.elections import Elections
+from quorate_replication.state.machine import Elections
 from quorate_replication.state.outcome import Outcome
 
-PATIENCE_S = 30.0
+TIMEOUT_S = 30.0
 SOON_S = 0.05
 
 _serial = count(1)
@@ -29,7 +35,9 @@ class Script:
         self.status = EngineStatus()
         self.state = Elections()
         self.batches: list[pb.Batch] = []
-        self._open: asyncio.Queue[tuple[pb.Batch, Callable[[Settled], None]]] = asyncio.Queue()
+        self._open: asyncio.Queue[tuple[pb.Batch, Callable[[ProposalResult], None]]] = (
+            asyncio.Queue()
+        )
 
     async def start(self) -> None: ...
 
@@ -41,35 +49,35 @@ class Script:
     def inspect(self, job: Callable[[Elections], None]) -> None:
         job(self.state)
 
-    def submit(self, entry: bytes, done: Callable[[Settled], None]) -> None:
+    def submit(self, entry: bytes, done: Callable[[ProposalResult], None]) -> None:
         batch = pb.Batch.FromString(entry)
         self.batches.append(batch)
         self._open.put_nowait((batch, done))
 
-    def propose_roster(
-        self, roster: Roster, done: Callable[[Settled], None], *, forced: bool
+    def propose_config(
+        self, config: ClusterConfig, done: Callable[[ProposalResult], None], *, forced: bool
     ) -> None:
-        del roster, forced
-        done(Refused("no leader"))
+        del config, forced
+        done(Dropped("no leader"))
 
     async def refuse(self) -> None:
         """Answer the next batch: in no log."""
         _, done = await self._open.get()
-        done(Refused("no leader"))
+        done(Dropped("no leader"))
 
     async def lose(self, *, commit: bool) -> None:
         """Let the next batch's answer be lost, whatever became of the batch."""
         batch, done = await self._open.get()
         if commit:
             self.state.apply(batch)
-        done(Unknown("leader changed"))
+        done(Indeterminate("leader changed"))
 
     async def commit(self) -> None:
         """Commit the next batch."""
         batch, done = await self._open.get()
         done(Committed(self.state.apply(batch)))
 
-    async def take(self) -> tuple[pb.Batch, Callable[[Settled], None]]:
+    async def take(self) -> tuple[pb.Batch, Callable[[ProposalResult], None]]:
         """Return the next batch, and what answers it."""
         return await self._open.get()
 
@@ -80,7 +88,7 @@ async def running() -> AsyncGenerator[tuple[Proposer, Script]]:
     proposer = Proposer(script, "n1", lambda: 1)
     task = asyncio.create_task(proposer.run())
     try:
-        async with asyncio.timeout(PATIENCE_S):
+        async with asyncio.timeout(TIMEOUT_S):
             yield proposer, script
     finally:
         task.cancel()
@@ -103,7 +111,7 @@ async def propose(proposer: Proposer, command: pb.Command | None, timeout_s: flo
 
 
 def begin(proposer: Proposer, command: pb.Command | None) -> asyncio.Task[Outcome]:
-    return asyncio.create_task(propose(proposer, command, PATIENCE_S))
+    return asyncio.create_task(propose(proposer, command, TIMEOUT_S))
 
 
 def names(batch: pb.Batch) -> list[str]:
@@ -127,7 +135,7 @@ async def test_a_definite_refusal_is_tried_again_until_it_commits() -> None:
         assert await answer is Outcome.ACCEPTED
 
 
-async def test_what_was_committed_unheard_gets_its_first_answer_when_it_is_repeated() -> None:
+async def test_data_committed_unheard_gets_its_first_answer_when_it_is_repeated() -> None:
     async with running() as (proposer, script):
         answer = begin(proposer, register("Ada"))
         await script.lose(commit=True)
@@ -139,7 +147,7 @@ async def test_what_was_committed_unheard_gets_its_first_answer_when_it_is_repea
         assert voter.key_version == 1
 
 
-async def test_what_was_lost_is_committed_when_it_is_repeated() -> None:
+async def test_data_lost_is_committed_when_it_is_repeated() -> None:
     async with running() as (proposer, script):
         answer = begin(proposer, register("Ada"))
         await script.lose(commit=False)
@@ -277,10 +285,10 @@ async def test_a_batch_is_cut_at_256_kib() -> None:
         assert all(batch.ByteSize() <= 256 * 1024 for batch in script.batches)
 
 
-async def test_a_command_longer_than_a_batch_is_refused_at_the_door() -> None:
+async def test_a_command_longer_than_a_batch_is_refused_at_the_listener() -> None:
     async with running() as (proposer, script):
         with pytest.raises(Overloaded, match="larger than"):
-            await propose(proposer, register("Ada", 300_000), PATIENCE_S)
+            await propose(proposer, register("Ada", 300_000), TIMEOUT_S)
         assert script.batches == []
 
 
@@ -313,7 +321,7 @@ async def test_barriers_and_commands_share_a_batch_and_keep_their_answers() -> N
         assert await asyncio.gather(*answers) == expected
 
 
-async def test_too_many_waiting_requests_are_refused_at_the_door(
+async def test_too_many_waiting_requests_are_refused_at_the_listener(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(subject, "MAX_WAITING", 3)
@@ -321,13 +329,13 @@ async def test_too_many_waiting_requests_are_refused_at_the_door(
         answers = [begin(proposer, register(name)) for name in "abc"]
         await asyncio.sleep(0)
         with pytest.raises(Overloaded):
-            await propose(proposer, register("d"), PATIENCE_S)
+            await propose(proposer, register("d"), TIMEOUT_S)
         await script.commit()
         await asyncio.gather(*answers)
 
 
 def test_an_answer_after_the_loop_is_closed_does_not_raise() -> None:
-    async def stop_before_the_answer() -> Callable[[Settled], None]:
+    async def stop_before_the_answer() -> Callable[[ProposalResult], None]:
         async with running() as (proposer, script):
             caller = begin(proposer, register("Ada"))
             _, done = await script.take()
@@ -335,7 +343,7 @@ def test_an_answer_after_the_loop_is_closed_does_not_raise() -> None:
             return done
 
     done = asyncio.run(stop_before_the_answer())
-    done(Refused("too late"))
+    done(Dropped("too late"))
 
 
 async def _for_ever(step: Callable[[], Awaitable[None]]) -> None:

@@ -14,26 +14,43 @@ import pytest
 from starlette.responses import Response
 from starlette.testclient import TestClient
 
-from quorate_client import ActOutcome, NotDone, PutRollBatchOutcome, ReadAction, Unknown
-from quorate_client.files.definition_file import read_definition
-from quorate_client.roll.letters import Letters
+from quorate_client import (
+    ActionOutcome,
+    AuditLogEntry,
+    GetResultsOutcome,
+    NotDone,
+    PutRollBatchOutcome,
+    Results,
+    Unknown,
+)
+from quorate_counting.answers import pack
+from quorate_counting.counter import count
 from quorate_counting.definition import Definition
-from quorate_counting.questions import METHODS, Question
-from quorate_proto.signing.writing import to_base64
+from quorate_counting.questions import Question
+from quorate_counting.registry import METHODS
+from quorate_counting.rules import Majority
+from quorate_office.election_toml import read_election_file
+from quorate_office.roll.credentials import CodeList
+from quorate_office.sealed.setup_folder import SetupFolder
+from quorate_proto.signing.encoding import to_base64, to_json
+from quorate_proto.v1.cluster_pb2 import GetClusterStatusResponse, NodeStatus
+from quorate_proto.v1.election_pb2 import ElectionState
 from quorate_proto.v1.roll_pb2 import Voter
-from quorate_record.evidence import papers as evidence
-from quorate_record.evidence.papers import LayerEvidence
-from quorate_record.trustees.case import Case
-from quorate_record.trustees.losing import take
-from quorate_web.desk import neighbours, office, outcomes
+from quorate_record import evidence
+from quorate_record.evidence import LayerEvidence
+from quorate_record.trustees.decrypt import AuditedRecord
+from quorate_record.trustees.key_recovery import offer_takeover
+from quorate_web.desk import auth, election_form, request, sealed
 from quorate_web.desk.app import make_desk
-from quorate_web.desk.door import Key
-from quorate_web.desk.elections import labels, writing
-from quorate_web.forms import Filled
-from quorate_web.pages.session import Cookies, Session, written
-from quorate_web.site.settings import Settings
+from quorate_web.desk.auth import DeskSecret
+from quorate_web.desk.fields import FormError
+from quorate_web.session import Cookies, Session, written
+from quorate_web.settings import Settings
 from support.cluster import eventually
-from support.office_stand_in import OfficeStandIn
+from support.fake_admin_cluster import OfficeStandIn
+from support.pages.election_form import shown
+from support.photos import portrait
+from support.sealed import SealedElection
 from support.trust.stages import DEFINITION_READ, E, desk_of, stage
 
 LOCAL = "127.0.0.1"
@@ -42,6 +59,7 @@ ENDS_US = int(datetime(2030, 6, 1, 20, tzinfo=UTC).timestamp()) * 1_000_000
 LUNCH = Definition(
     "Lunch", (Question("q1", "What?", ("soup", "pie"), "plurality"),), ("g",), ENDS_US
 )
+BDI = "</?bdi[^>]*>"
 LIST = "name,group\nAda,members\nBob,members\n"
 
 
@@ -51,12 +69,12 @@ def cluster() -> OfficeStandIn:
 
 
 @pytest.fixture
-def key() -> Key:
-    return Key()
+def key() -> DeskSecret:
+    return DeskSecret()
 
 
 @pytest.fixture
-def stranger(cluster: OfficeStandIn, key: Key, tmp_path: Path) -> Iterator[TestClient]:
+def stranger(cluster: OfficeStandIn, key: DeskSecret, tmp_path: Path) -> Iterator[TestClient]:
     """Return somebody else's browser on this machine."""
     with TestClient(make_desk(cluster.office(tmp_path), key), HERE) as browser:
         browser.headers["Origin"] = HERE
@@ -64,36 +82,20 @@ def stranger(cluster: OfficeStandIn, key: Key, tmp_path: Path) -> Iterator[TestC
 
 
 @pytest.fixture
-def desk(stranger: TestClient, key: Key) -> TestClient:
+def desk(stranger: TestClient, key: DeskSecret) -> TestClient:
     """Return the officer's browser."""
     assert stranger.post("/open", data={"secret": key.secret}).status_code == 200
     return stranger
 
 
-def shown(page: str) -> Filled:
-    """Return the form of an election as a browser would send it back."""
-    form = page[page.index('<form id="election"') : page.index("</form>")]
-    filled: dict[str, list[str]] = {}
-    for tag in re.findall(r"<input[^>]*>", form):
-        said = dict(re.findall(r'(\w+)="([^"]*)"', tag))
-        if said.get("type") not in {"checkbox", "radio"} or " checked" in tag:
-            filled[said["name"]] = [said.get("value", "")]
-    for name, text in re.findall(r'<textarea id="([^"]*)".*?>(.*?)</textarea>', form, re.DOTALL):
-        filled[name] = [text]
-    for name, options in re.findall(r'<select id="([^"]*)".*?>(.*?)</select>', form, re.DOTALL):
-        chosen = re.findall(r'value="([^"]*)" selected', options)
-        filled[name] = chosen or re.findall(r'value="([^"]*)"', options)[:1]
-    return filled
-
-
-def test_nobody_gets_in_without_the_secret(stranger: TestClient, key: Key) -> None:
+def test_nobody_gets_in_without_the_secret(stranger: TestClient, key: DeskSecret) -> None:
     for path in ("/", "/log.json", "/roll.csv", "/draft/new", "/nothing"):
         assert stranger.get(path).status_code == 403
     assert stranger.post("/draft/announce", data={"name": "x"}).status_code == 403
     assert stranger.post("/open", data={"secret": "x"}).status_code == 403
     assert stranger.get("/").status_code == 403
     link = f"{HERE}:1234/#{key.secret}"
-    assert "New election" in stranger.post("/open", data={"secret": link}).text
+    assert "Your first election" in stranger.post("/open", data={"secret": link}).text
 
 
 def test_a_cookie_opens_nothing_from_another_users_program(
@@ -102,17 +104,17 @@ def test_a_cookie_opens_nothing_from_another_users_program(
     with socket.create_server((LOCAL, 0)) as server:
         port = server.getsockname()[1]
         with socket.create_connection((LOCAL, port)) as client:
-            assert neighbours.owner_of(client.getsockname()[1], port) in {None, os.getuid()}
+            assert auth.socket_owner(client.getsockname()[1], port) in {None, os.getuid()}
     assert desk.get("/").status_code == 200
 
     def another(_: int, __: int) -> int:
         return os.getuid() + 1
 
-    monkeypatch.setattr(neighbours, "owner_of", another)
+    monkeypatch.setattr(auth, "socket_owner", another)
     assert desk.get("/").status_code == 403
 
 
-def test_other_sites_can_neither_send_forms_nor_lead_here_by_their_name(desk: TestClient) -> None:
+def test_csrf_and_dns_rebinding_are_refused(desk: TestClient) -> None:
     elsewhere = {"Origin": "http://127.0.0.1:81", "Sec-Fetch-Site": "same-site"}
     assert desk.post("/draft/discard", headers=elsewhere).status_code == 403
     assert desk.get("/", headers={"Host": "evil.example"}).status_code == 421
@@ -120,7 +122,7 @@ def test_other_sites_can_neither_send_forms_nor_lead_here_by_their_name(desk: Te
 
 def test_a_voter_who_has_logged_in_on_the_same_machine_is_not_the_officer(desk: TestClient) -> None:
     voter = Session("Ada", b"token", datetime.now(UTC) + timedelta(hours=1))
-    Cookies(Settings(cluster=Path("cluster.toml"))).put(
+    Cookies(Settings(cluster=Path("cluster.toml"))).set_json(
         answer := Response(), "quorate", written(voter)
     )
     name, _, value = answer.headers["Set-Cookie"].partition(";")[0].partition("=")
@@ -131,7 +133,7 @@ def test_a_voter_who_has_logged_in_on_the_same_machine_is_not_the_officer(desk: 
         assert "/logout" not in page.text
 
 
-def test_a_form_says_whatever_a_definition_says() -> None:
+def test_a_definition_round_trips_through_the_form() -> None:
     several = tuple(
         Question(
             f"q{number}",
@@ -141,29 +143,147 @@ def test_a_form_says_whatever_a_definition_says() -> None:
             min=2,
             max=3,
             blank=number % 2 == 0,
-            grades=("bad", "good") if method == "majority-judgment/1" else (),
-            top=7 if method == "score/1" else 5,
+            grades=("bad", "fair", "good") if METHODS[method].scale == "grades" else (),
+            top=7 if METHODS[method].scale == "top" else 5,
             ties="none",
         )
         for number, method in enumerate(METHODS, 1)
+        if not METHODS[method].one_choice
     )
-    flags = dict.fromkeys(writing.FLAGS, True)
+    flags = dict.fromkeys(election_form.FLAGS, True)
     whole = Definition(
         "All", several, ("a", "b"), ENDS_US, ENDS_US - 60_000_000, "officers", **flags
     )
     for definition in (whole, LUNCH):
-        filled = writing.fields_of("x", definition, "Europe/Berlin")
-        written, _ = writing.read_form(filled)
+        filled = election_form.fields_of("x", definition, "Europe/Berlin")
+        written, _ = election_form.read_form(filled)
         assert written.definition == definition
-    assert labels.METHOD_NAMES.keys() == {method.removesuffix("/1") for method in METHODS}
+    assert election_form.METHOD_NAMES.keys() == {method.removesuffix("/1") for method in METHODS}
 
 
-def test_an_hour_that_the_clocks_leave_out_is_no_time() -> None:
-    with pytest.raises(writing.Wrong):
-        writing.moment_of("ends", "2030-03-31T02:30", "Europe/Berlin")
-    assert writing.moment_of("ends", "2030-03-31T03:30", "Europe/Berlin").endswith("+02:00")
-    with pytest.raises(writing.Wrong):
-        writing.moment_of("ends", "2030-03-31T03:30", "Europe/Nowhere")
+STATUTES = """
+name = "agm"
+title = "Annual meeting"
+description = "Welcome.\\n\\nRead **all** of it."
+groups = ["g"]
+ends = 2030-06-01T23:59:59Z
+sealed = false
+quorum = { more_than = "1/3", by = "both" }
+[[questions]]
+id = "fee"
+text = "Raise the fee?"
+method = "motion"
+majority = { at_least = "2/3", of = "entitled" }
+weighted = false
+[[questions]]
+text = "Sell the boat?"
+method = "motion"
+choices = ["Aye", "Nay"]
+casting_vote = true
+[[questions]]
+text = "Which statute?"
+method = "schulze"
+choices = ["Stay", "A = B", "C"]
+default_option = "Stay"
+ratios = { "A = B" = "3:1" }
+option_quorum = 48
+no_opinion = true
+ties = "reverse-ballot-order"
+[[questions]]
+text = "Who?"
+description = "Two years."
+choices = ["Ann", "Ben"]
+seats = 3
+majority = { more_than = "1/2", of = "valid+invalid" }
+runoff = false
+none_of_the_above = "Re-open nominations"
+shuffle = true
+details.Ben = { statement = "LONG", link = "https://example.org/ben", photo = "ben.png" }
+[[questions]]
+text = "Auditors?"
+method = "yes-no-abstain"
+choices = ["Cyn"]
+[[questions]]
+text = "Which list?"
+method = "dhondt"
+choices = ["Red", "Blue"]
+seats = 7
+list_sizes = [7, 3]
+threshold = { at_least = "5/100" }
+""".replace("LONG", "x" * 1500)
+
+
+@pytest.mark.parametrize("more", ["", "quorum = false", "quorum = { at_least = 20 }"])
+def test_nothing_that_a_file_states_is_lost_at_the_desk(
+    desk: TestClient, cluster: OfficeStandIn, tmp_path: Path, more: str
+) -> None:
+    (tmp_path / "ben.png").write_bytes(portrait("blue"))
+    (file := tmp_path / "agm.toml").write_text(STATUTES + more)
+    stated = read_election_file(file)
+    cluster.drafts["agm"], cluster.attachments = stated.definition, dict(stated.attachments)
+    filled = {**shown(desk.get("/draft/edit?name=agm").text), "do": ["save"]}
+    page = desk.post("/draft/write", data=filled | {"name": ["copy"]}).text
+    assert cluster.drafts["copy"] == stated.definition
+    assert "the motion needs at least two thirds of the votes of everybody entitled" in page
+
+    cluster.attachments = {}
+    sealing = STATUTES.replace('title = "Annual meeting"', 'trustees = ["Ada"]')
+    file.write_text(sealing.replace("sealed = false", "") + more)
+    stated = read_election_file(file)
+    preview = desk.get("/ballot?name=agm.toml").text
+    assert "x" * 1500 in preview
+    assert desk.get(re.findall(r'src="(/attachments/.*?)"', preview)[0]).status_code == 200
+    filled = {**shown(desk.get("/sealed/edit?file=agm.toml").text), "do": ["save"]}
+    assert "The quorum cannot be reached" in desk.post("/draft/write", data=filled).text
+    assert read_election_file(file) == stated
+    assert read_election_file(file).attachments == stated.attachments
+
+
+def test_a_motion_needs_only_its_text(desk: TestClient, cluster: OfficeStandIn) -> None:
+    typed = {"title": "Fee", "name": "fee", "groups": "g", "sealed": "no", "do": "save"}
+    typed |= {"q0.text": "Raise it?", "q0.method": "motion"}
+    page = desk.post("/draft/write", data={**shown(desk.get("/draft/new").text), **typed}).text
+    [question] = cluster.drafts["fee"].questions
+    assert question == Question("q1", "Raise it?", ("Yes", "No", "Abstain"), "motion")
+    assert "In a tie, the motion is rejected." in page
+
+
+def test_a_photo_survives_errors_and_follows_its_candidate(
+    desk: TestClient, cluster: OfficeStandIn
+) -> None:
+    filled = {**election_form.fields_of("lunch", LUNCH, "UTC"), "do": ["details-0"]}
+    filled = {**shown(desk.post("/draft/write", data=filled).text), "do": ["save"]}
+    assert filled["q0.c1_choice"] == ["pie"]
+    files = {"q0.c0_upload": ("a.svg", b"<svg/>"), "q0.c1_upload": ("b.png", portrait("red"))}
+    page = desk.post("/draft/write", data=filled, files=files).text
+    assert re.findall(r'id="flaw-(.*?)">This is not a JPEG', page) == ["q0.c0_upload"]
+    [source] = set(re.findall(r'<img src="(.*?)"', page))
+    assert desk.get(source).headers["Content-Type"] == "image/jpeg"
+
+    filled = {**shown(page), "do": ["save"]}
+    page = desk.post("/draft/write", data=filled | {"q0.choices": ["tart\nsoup"]}).text
+    assert re.findall(r'id="flaw-(.*?)">This is not one of the choices', page) == ["q0.c1_choice"]
+    desk.post("/draft/write", data={**shown(page), "do": "save", "q0.c1_choice": "tart"})
+    tart, soup = cluster.drafts["lunch"].questions[0].details
+    assert ([tart.photo], soup.photo) == (list(cluster.attachments), "")
+
+    filled = {**shown(desk.get("/draft/edit?name=lunch").text), "do": ["save"]}
+    desk.post("/draft/write", data=filled | {"q0.c0_remove": ["yes"]})
+    assert cluster.drafts["lunch"].questions[0].details == ()
+
+
+def test_a_new_question_gets_an_id_that_no_other_has() -> None:
+    filled = {**election_form.fields_of("lunch", LUNCH, "UTC"), "q0.id": ["q2"]}
+    found, _ = election_form.read_form(filled | {"q1.text": ["Tea?"], "q1.method": ["motion"]})
+    assert [each.id for each in found.definition.questions] == ["q2", "q3"]
+
+
+def test_a_time_that_daylight_saving_skips_is_refused() -> None:
+    with pytest.raises(FormError):
+        election_form.moment_of("ends", "2030-03-31T02:30", "Europe/Berlin")
+    assert election_form.moment_of("ends", "2030-03-31T03:30", "Europe/Berlin").endswith("+02:00")
+    with pytest.raises(FormError):
+        election_form.moment_of("ends", "2030-03-31T03:30", "Europe/Nowhere")
 
 
 def test_questions_come_and_go_without_a_script_and_nothing_typed_is_lost(desk: TestClient) -> None:
@@ -178,44 +298,56 @@ def test_questions_come_and_go_without_a_script_and_nothing_typed_is_lost(desk: 
 
 
 WRONG = {
-    "sealed": ("", "Say whether the ballots are to be sealed."),
+    "sealed": ("", "Choose whether the ballots are sealed."),
     "title": ("x" * 1001, "Title: This is too long: it has 1001 bytes, and 1000 are allowed."),
-    "name": ("", "Short name: Write something here."),
-    "groups": ("", "Groups that may vote: Say who may vote."),
-    "opens": ("2031-01-01T00:00", "Opens: It has to open before it ends."),
+    "name": ("x" * 257, "Short name: This is too long: it has 257 bytes, and 256 are allowed."),
+    "groups": ("", "Groups that may vote: Enter who may vote."),
+    "opens": ("2031-01-01T00:00", "Opens: Voting must open before it ends."),
     "ends": ("2029-01-01T00:00", "Ends: The end has passed: nobody could vote."),
-    "q0.text": (" ", "Question 1, What is asked: Write something here."),
-    "q0.choices": ("a\na", "Question 1, Choices: a: This is there twice."),
-    "q0.seats": ("3", "Question 1, How many are elected: Write a whole number from 1 to 2."),
-    "q0.min": ("x", "Question 1, A voter names at least: Write a whole number."),
+    "q0.text": (" ", "Question 1, Wording: Fill in this field."),
+    "q0.choices": ("a\na", "Question 1, Candidates or options: a: This appears twice."),
+    "q0.seats": ("0", "Question 1, Seats: Enter a whole number from 1 to 200."),
+    "quorum": ("4/3", "Quorum: Enter a share above 0 and up to 1, such as 2/3."),
+    "q0.majority": (
+        "0.6",
+        "Question 1, Majority needed: Enter an exact fraction, such as 2/3 or 60/100.",
+    ),
+    "q0.default_option": (
+        "None",
+        (
+            "Question 1, Default option: This counting method does not have this option. Clear it, "
+            "or choose another method."
+        ),
+    ),
+    "q0.min": ("x", "Question 1, A voter chooses at least: Enter a whole number."),
 }
 
 
 @pytest.mark.parametrize("field", WRONG)
-def test_what_is_wrong_is_said_at_its_field_to_everybody(desk: TestClient, field: str) -> None:
+def test_an_error_is_shown_at_its_field_accessibly(desk: TestClient, field: str) -> None:
     value, told = WRONG[field]
-    filled = {**writing.fields_of("lunch", LUNCH, "UTC"), "do": ["save"], field: [value]}
+    filled = {**election_form.fields_of("lunch", LUNCH, "UTC"), "do": ["save"], field: [value]}
     answer = desk.post("/draft/write", data=filled)
     assert answer.status_code == 422
-    page = re.sub("[\u2068\u2069]", "", answer.text)
+    page = re.sub(BDI, "", answer.text)
     assert re.findall(rf'<a href="#{field}">(.*?)</a>', page) == [told]
     [tag] = re.findall(rf'<(?:input|textarea|fieldset) [^>]*id="{field}"[^>]*>', page)
     assert re.search(rf'aria-describedby="[^"]*\bflaw-{field}"', tag)
     assert f'id="flaw-{field}"' in page
-    hidden = re.findall("<details>.*?</details>", page, re.DOTALL)
+    hidden = re.findall('<details class="fold">.*?</details>', page, re.DOTALL)
     assert not any(tag in part for part in hidden)
 
 
 @pytest.mark.parametrize("field", WRONG)
-def test_a_german_page_tells_it_in_german(desk: TestClient, field: str) -> None:
+def test_a_german_page_shows_errors_in_german(desk: TestClient, field: str) -> None:
     value, told = WRONG[field]
-    filled = {**writing.fields_of("lunch", LUNCH, "UTC"), "do": ["save"], field: [value]}
+    filled = {**election_form.fields_of("lunch", LUNCH, "UTC"), "do": ["save"], field: [value]}
     page = desk.post("/draft/write", data=filled, headers={"Accept-Language": "de"}).text
     assert '<span lang="en"' not in page
     assert told.rpartition(": ")[2] not in page
 
 
-def test_a_trustee_who_is_late_or_has_lost_her_key_holds_nothing_up(
+def test_a_late_trustee_or_a_lost_key_does_not_block_the_opening(
     desk: TestClient, cluster: OfficeStandIn
 ) -> None:
     record = stage(1)
@@ -226,8 +358,8 @@ def test_a_trustee_who_is_late_or_has_lost_her_key_holds_nothing_up(
     assert f"<option>{tom}</option>" in page
     about = {"name": name, "sure": "yes"}
 
-    case = Case.read(record, DEFINITION_READ)
-    takes = take(desk_of(3), case, 2)
+    case = AuditedRecord.read(record, DEFINITION_READ)
+    takes = offer_takeover(desk_of(3), case, 2)
     files = {"takes": ("tina.takes.json", takes.written)}
     wrong = desk.post("/sealed/lost", data={**about, "owner": tess}, files=files)
     assert (wrong.status_code, cluster.acts) == (422, {})
@@ -235,7 +367,7 @@ def test_a_trustee_who_is_late_or_has_lost_her_key_holds_nothing_up(
     assert (unsure.status_code, cluster.acts) == (422, {})
     told = desk.post("/sealed/lost", data={**about, "owner": tom}, files=files).text
     assert tina in told
-    assert cluster.acts == {takes.act_id: ("lost", takes.said)}
+    assert cluster.acts == {takes.action_id: ("lost", takes.payload)}
 
     assert desk.post("/sealed/lengthen", data={"name": name, "days": "0"}).status_code == 422
     desk.post("/sealed/lengthen", data={"name": name, "days": "14"})
@@ -244,29 +376,31 @@ def test_a_trustee_who_is_late_or_has_lost_her_key_holds_nothing_up(
     assert desk.post("/sealed/in-spite", data=about, files=files).status_code == 200
     (_, lengthened), (_, let_go) = list(cluster.acts.values())[1:]
     assert lengthened == {"election": to_base64(E), "opening_days": 14}
-    listed, step = [to_base64(evidence.hash_of(known))], to_base64(case.steps[-1])
+    listed, step = [to_base64(evidence.evidence_hash(known))], to_base64(case.steps[-1])
     assert let_go == {"election": to_base64(E), "evidence": listed, "layer": 2, "step": step}
 
 
 def test_a_draft_is_seen_as_voters_will_and_announced_as_it_was_seen(
     desk: TestClient, cluster: OfficeStandIn
 ) -> None:
-    filled = {**writing.fields_of("lunch", LUNCH, "UTC"), "do": ["save"], "id": ["1"]}
+    filled = {**election_form.fields_of("lunch", LUNCH, "UTC"), "do": ["save"], "id": ["1"]}
     draft = desk.post("/draft/write", data=filled).text
     assert cluster.drafts["lunch"] == LUNCH
     assert shown(desk.get("/draft/edit?name=lunch").text)["q0.choices"] == ["soup\npie"]
     assert "a slip" in draft
-    assert "What?" in desk.get("/ballot?name=lunch").text
+    preview = desk.get("/ballot?name=lunch").text
+    assert "What?" in preview
+    assert 'href="/draft?name=lunch">Back to your desk' in preview
     assert "soup" in desk.post("/review", data={"election": "lunch", "q0": "0"}).text
     assert "nothing was cast" in desk.post("/cast").text
     [seen] = set(re.findall(r'name="hash" value="([^"]*)"', draft))
     act = {"name": "lunch", "hash": seen, "id": "2"}
-    assert desk.post("/draft/announce", data=act).status_code == 422  # she has not ticked the box
+    assert desk.post("/draft/announce", data=act).status_code == 422  # the box is not ticked
     assert "1,234" in desk.post("/draft/announce", data=act | {"sure": "yes"}).text
     assert cluster.elections["lunch"] == LUNCH
 
 
-def test_nothing_is_sent_again_by_whoever_loads_an_answer_again_or_wants_another_language(
+def test_reloading_a_response_or_changing_its_language_submits_nothing(
     desk: TestClient, cluster: OfficeStandIn, tmp_path: Path
 ) -> None:
     plan = desk.post("/roll/look", files={"file": ("members.csv", LIST)})
@@ -274,7 +408,7 @@ def test_nothing_is_sent_again_by_whoever_loads_an_answer_again_or_wants_another
     desk.post("/roll/begin", data={"plan": re.findall(r'name="plan" value="(\w+)"', plan.text)[0]})
     eventually(lambda: desk.get("/roll/progress/now").json()["over"], "it is over")
     about = {"organisation": "Club", "contact": "Ida", "entrances": "https://vote.example.org"}
-    answers.append(desk.post("/voter/reissue", data={"name": "Ada", "id": "1"}))
+    answers.append(desk.post("/voter/save", data={"name": "Ada", "display_name": ""}))
     answers.append(desk.post("/letters", data=about))
     answers.append(desk.post("/voter/strike", data={"name": "Bob", "id": "2", "sure": "yes"}))
     answers.append(desk.post("/election/close", data={"name": "none", "sure": "yes"}))
@@ -289,7 +423,7 @@ def test_nothing_is_sent_again_by_whoever_loads_an_answer_again_or_wants_another
         desk.cookies.delete("language")
     assert files == {path: path.read_bytes() for path in tmp_path.rglob("*.*") if path.is_file()}
     assert cluster.voters.keys() == {"Ada"}
-    for _ in range(office.MOST_ANSWERS):
+    for _ in range(request.MAX_RESPONSES):
         desk.post("/roll/begin", data={"plan": "0"})
     assert desk.get(plan.url).status_code == 404  # they are kept for a while
 
@@ -297,24 +431,24 @@ def test_nothing_is_sent_again_by_whoever_loads_an_answer_again_or_wants_another
 def test_a_form_makes_one_new_code_however_often_it_is_sent(
     desk: TestClient, cluster: OfficeStandIn, tmp_path: Path
 ) -> None:
-    letters = Letters(tmp_path / "letters.csv")
-    letters.deal("Ada", "members", 1, coded=True)
+    letters = CodeList(tmp_path / "letters.csv")
+    letters.issue("Ada", "members", 1, with_code=True)
     letters.save()
     cluster.voters["Ada"] = Voter(name="Ada", group="members", weight=1, number=7, key_pairs=1)
     form = desk.get("/voter?name=Ada").text
     [begun] = re.findall(r'action="/voter/reissue">(.*?)</form>', form, re.DOTALL)
     filled = dict(re.findall(r'name="(\w+)" value="([^"]*)"', begun))
     for _ in range(2):
-        assert "has another code" in desk.post("/voter/reissue", data=filled).text
+        assert "has a new code" in desk.post("/voter/reissue", data=filled).text
         assert cluster.voters["Ada"].key_pairs == 2
     cluster.voters["Ada"].public_key = b"of another registrar's letter"
     assert desk.post("/voter/reissue", data=filled).status_code == 409
 
 
-def test_a_draft_that_is_saved_again_from_its_first_form_has_a_way_on(
+def test_a_draft_can_be_saved_again_from_its_first_form(
     desk: TestClient, cluster: OfficeStandIn
 ) -> None:
-    filled = {**writing.fields_of("lunch", LUNCH, "UTC"), "do": ["save"]}
+    filled = {**election_form.fields_of("lunch", LUNCH, "UTC"), "do": ["save"]}
     for _ in range(2):  # pressed twice
         assert "a slip" in desk.post("/draft/write", data=filled).text
     mended = filled | {"title": ["Dinner"], "replaces": ["!"]}
@@ -326,7 +460,7 @@ def test_a_draft_that_is_saved_again_from_its_first_form_has_a_way_on(
     assert again["title"] == ["Dinner"]
     assert desk.post("/draft/write", data=again).status_code == 200
     assert cluster.drafts["lunch"].title == "Dinner"
-    cluster.outcome = ActOutcome.NAME_TAKEN
+    cluster.outcome = ActionOutcome.NAME_TAKEN
     refused = desk.post("/draft/write", data=filled | {"name": ["tea"]})
     assert re.findall(r'<a href="#name">(.*?)</a>', refused.text) == [
         "Short name: There is an election of that name already."
@@ -346,7 +480,7 @@ def test_no_field_can_break_a_page(desk: TestClient, cluster: OfficeStandIn) -> 
     ):
         data = {"name": "lunch", "ends": ends, "zone": zone}
         assert desk.post("/election/extend", data=data).status_code == 422
-        filled = {**writing.fields_of("tea", LUNCH, "UTC"), "do": "save", "ends": ends}
+        filled = {**election_form.fields_of("tea", LUNCH, "UTC"), "do": "save", "ends": ends}
         assert desk.post("/draft/write", data=filled | {"zone": zone}).status_code == 422
 
 
@@ -368,11 +502,11 @@ def test_what_is_typed_for_a_new_end_is_there_after_a_mistake(
     wrong = {"name": "lunch", "ends": "2031-02-03T04:05", "zone": "Berlin"}
     page = desk.post("/election/extend", data=wrong).text
     assert re.findall(r'<input id="ends".*? value="(.*?)"', page) == ["2031-02-03T04:05"]
-    assert re.findall(r'<input id="zone".*? value="(.*?)"', page) == ["Berlin"]
+    assert re.findall(r'name="zone" value="(.*?)"', page) == ["Berlin"]
 
 
 @pytest.mark.parametrize("year", ["0027", "2720"])
-def test_a_new_end_that_no_act_can_hold_is_a_mistake_like_any(
+def test_a_new_end_out_of_range_is_a_form_error(
     desk: TestClient, cluster: OfficeStandIn, year: str
 ) -> None:
     cluster.elections["lunch"] = LUNCH
@@ -383,35 +517,80 @@ def test_a_new_end_that_no_act_can_hold_is_a_mistake_like_any(
     assert not cluster.acts
 
 
-def test_a_german_page_tells_in_german_what_may_be_a_slip(
-    desk: TestClient, cluster: OfficeStandIn
-) -> None:
+def test_a_german_page_shows_warnings_in_german(desk: TestClient, cluster: OfficeStandIn) -> None:
     cluster.drafts["lunch"] = LUNCH
     cluster.slips = ["nobody on the roll is in the group staff"]
+    cluster.warning_codes = [{"code": "group-empty", "params": {"group": "staff"}}]
     page = desk.get("/draft?name=lunch", headers={"Accept-Language": "de"}).text
-    assert "Niemand im Wählerverzeichnis ist in der Gruppe \u2068staff" in page
+    assert "Niemand im Wählerverzeichnis ist in der Gruppe staff" in re.sub(BDI, "", page)
 
 
 def test_a_result_that_is_being_counted_can_be_published_in_a_moment(
     desk: TestClient, cluster: OfficeStandIn
 ) -> None:
-    cluster.elections["lunch"], cluster.outcome = LUNCH, ActOutcome.ELECTION_OPEN
+    cluster.elections["lunch"], cluster.outcome = LUNCH, ActionOutcome.ELECTION_OPEN
     told = desk.post("/election/publish", data={"name": "lunch", "id": "1"}).text
     assert "being counted" in told
     [path] = re.findall(r'<form method="post" action="([^"]*)"', told)
     again = dict(re.findall(r'type="hidden" name="(\w+)" value="([^"]*)"', told))
-    cluster.outcome = ActOutcome.DONE
+    cluster.outcome = ActionOutcome.DONE
     assert desk.post(path, data=again).status_code == 200
     assert list(cluster.acts.values()) == [("publish", "lunch")]
 
 
-def test_a_sealed_election_begins_as_a_file_of_hers_and_takes_no_others_place(
+def test_an_ended_election_says_counting_and_then_its_result(
+    desk: TestClient, cluster: OfficeStandIn
+) -> None:
+    cluster.elections["lunch"], cluster.state = LUNCH, ElectionState.ELECTION_STATE_CLOSED
+    cluster.results = Results(GetResultsOutcome.COUNTING, ())
+    page = desk.get("/election?name=lunch").text
+    assert "The ballots are being counted" in page
+    assert "data-refresh" in page
+    assert desk.get("/certificate?name=lunch").url.path == "/election"
+    poll = "/election/now?name=lunch"
+    assert not desk.get(poll).json()["over"]
+
+    counted = b'{"questions":[{"blank":0,"counts":[1,2],"id":"q1"}],"voted":3}'
+    cluster.results = Results(GetResultsOutcome.AVAILABLE, (), "", counted)
+    assert desk.get(poll).json()["over"]
+    page = desk.get("/election?name=lunch").text
+    assert '<bdi translate="no">pie</bdi> is elected.' in page
+    assert 'href="/result?name=lunch"' in page
+    assert "data-refresh" not in page
+    assert 'href="/certificate?name=lunch"' in page
+    page = desk.get("/certificate?name=lunch&organisation=<Hill>").text
+    assert '<dd><bdi translate="no">&lt;Hill&gt;</bdi></dd>' in page
+    assert ".certificate" in desk.get("/looks/result.css").text
+
+
+@pytest.mark.parametrize(
+    ("sealed", "field", "value"),
+    [
+        *(("yes", flag, "yes") for flag in ("export", "publish_by_hand", "revote")),
+        ("yes", "turnout", "everyone"),
+        ("no", "trustees", "Ada"),
+        ("no", "complaints", "1d"),
+    ],
+)
+def test_a_rule_that_the_election_cannot_have_is_refused_and_not_dropped(
+    desk: TestClient, tmp_path: Path, sealed: str, field: str, value: str
+) -> None:
+    filled = {**election_form.fields_of("lunch", LUNCH, "UTC"), "do": ["save"], "sealed": [sealed]}
+    filled |= {"trustees": ["Ada" if sealed == "yes" else ""], field: [value]}
+    answer = desk.post("/draft/write", data=filled)
+    assert answer.status_code == 422
+    assert "sealed" in re.findall(rf'id="flaw-{field}">(.*?)</span>', answer.text)[0]
+    assert shown(answer.text)[field] == [value]
+    assert not list(tmp_path.glob("*.toml"))
+
+
+def test_a_sealed_election_is_saved_as_a_file_and_overwrites_no_other(
     desk: TestClient, tmp_path: Path
 ) -> None:
-    filled = {**writing.fields_of("lunch", LUNCH, "UTC"), "do": ["save"]}
+    filled = {**election_form.fields_of("lunch", LUNCH, "UTC"), "do": ["save"]}
     filled |= {"sealed": ["yes"], "trustees": ["Ada\nBea"], "min_class": ["5"]}
-    assert "Not drafted yet" in desk.post("/draft/write", data=filled).text
-    assert "Not drafted yet" in desk.post("/draft/write", data=filled).text  # pressed twice
+    assert "Invite the trustees" in desk.post("/draft/write", data=filled).text
+    assert "Invite the trustees" in desk.post("/draft/write", data=filled).text  # pressed twice
     file = tmp_path / "Lunch.toml"
     file.write_text("wait_board = 0\nmin_cast = 3\n" + file.read_text())
     refused = desk.post("/draft/write", data=filled)
@@ -428,7 +607,7 @@ def test_a_sealed_election_begins_as_a_file_of_hers_and_takes_no_others_place(
     assert again["complaints"] == ["1w"]
     change = {**again, "sealed": "yes", "do": "save", "trustees": "Ada", "wait_last": "1d12h"}
     assert "Make the draft" in desk.post("/draft/write", data=change).text
-    written = read_definition(file).sealed
+    written = read_election_file(file).sealed
     assert written is not None
     assert (written.trustees, written.min_cast, written.min_class) == (("Ada",), 3, 5)
     assert (written.wait_board, written.wait_last) == (0, 36 * 3600)
@@ -439,7 +618,30 @@ def test_a_sealed_election_begins_as_a_file_of_hers_and_takes_no_others_place(
         assert desk.get("/sealed", params={"file": name}).status_code == 422
 
 
-def test_after_an_unknown_outcome_the_button_does_the_same_act_again(
+def test_a_sealed_runoff_starts_a_setup_with_the_same_trustees(
+    desk: TestClient, cluster: OfficeStandIn, tmp_path: Path
+) -> None:
+    name = DEFINITION_READ.title
+    cluster.open_ballots(DEFINITION_READ, stage(1))
+    question = Question("q1", "Who?", ("Ann", "Ben", "Cyn"), "plurality", majority=Majority())
+    cluster.elections[name] = Definition(name, (question,), ("g",), ENDS_US)
+    cluster.state = ElectionState.ELECTION_STATE_PUBLISHED
+    result = count(question, {pack(question, (n,)): 4 - n for n in range(3)}, b"")
+    counted = to_json({"questions": [result.as_json(question)], "voted": 9})
+    cluster.results = Results(GetResultsOutcome.AVAILABLE, (), "", counted)
+    assert "Prepare the run-off" in desk.get("/election", params={"name": name}).text
+    form = {"name": name, "runoff_name": "Again", "runoff_ends": "2030-02-01T20:00", "zone": "UTC"}
+    for wrong in ({"runoff_name": "a\u200b"}, {"runoff_ends": "2029-02-01T20:00"}):
+        assert desk.post("/election/runoff", data=form | wrong).status_code == 422
+    for _ in range(2):  # pressed twice
+        assert "Make the draft" in desk.post("/election/runoff", data=form).text
+    planned = read_election_file(tmp_path / "Again.toml")
+    assert planned.definition.questions[0].choices == ("Ann", "Ben")
+    assert planned.sealed is not None
+    assert planned.sealed.trustees == tuple(each.name for each in DEFINITION_READ.trustees)
+
+
+def test_after_an_unknown_outcome_the_button_repeats_the_same_action(
     desk: TestClient, cluster: OfficeStandIn
 ) -> None:
     cluster.elections["lunch"] = LUNCH
@@ -449,11 +651,11 @@ def test_after_an_unknown_outcome_the_button_does_the_same_act_again(
     assert told.status_code == 503
     again = dict(re.findall(r'type="hidden" name="(\w+)" value="([^"]*)"', told.text))
     assert again == act
-    assert "taken back" in desk.post("/election/annul", data=again).text
+    assert "is annulled" in desk.post("/election/annul", data=again).text
     assert list(cluster.acts.values()) == [("annul", ("lunch", "a slip"))]
 
 
-def test_a_list_becomes_the_roll_and_its_codes_are_in_her_folder_alone(
+def test_an_import_writes_codes_only_to_the_officers_folder(
     desk: TestClient, cluster: OfficeStandIn, tmp_path: Path
 ) -> None:
     file = {"file": ("members.csv", LIST)}
@@ -468,13 +670,15 @@ def test_a_list_becomes_the_roll_and_its_codes_are_in_her_folder_alone(
     eventually(lambda: desk.get("/roll/progress/now").json()["over"], "it is over")
     pages += [desk.get(path).text for path in ("/roll/progress", "/roll?q=a", "/voter?name=Ada")]
     assert cluster.voters.keys() == {"Ada", "Bob"}
-    letters = Letters(tmp_path / "letters.csv")
+    letters = CodeList(tmp_path / "letters.csv")
     assert stat.S_IMODE(letters.path.stat().st_mode) == 0o600
     for name in cluster.voters:
         letter = letters.get(name)
         assert letter is not None
         assert not any(letter.code[:5] in page or letter.salt in page for page in pages)
     about = {"organisation": "Club", "contact": "Ida", "entrances": "https://vote.example.org"}
+    refused = desk.post("/letters", data=about | {"entrances": "https://club.example/vote"})
+    assert (refused.status_code, "has a path" in refused.text) == (422, True)
     told = desk.post("/letters", data=about).text
     [printed] = tmp_path.glob("letters-*/letters.html")
     assert str(printed.parent) in told
@@ -485,32 +689,7 @@ def test_a_list_becomes_the_roll_and_its_codes_are_in_her_folder_alone(
     assert cluster.voters.keys() == {"Bob"}
 
 
-def test_a_list_as_german_excel_saves_it_is_asked_about_where_the_officer_is(
-    desk: TestClient,
-) -> None:
-    content = "Name;Vorname;Gruppe;Abteilung\nMüller;Jörg;Vorstand;\nMüller;Ada;;Post\n"
-    sent = {"file": ("mitglieder.csv", content.encode("cp1252"))}
-    refused = desk.post("/roll/look", files=sent, data={"group": "members", "most": "yes"})
-    assert refused.status_code == 422
-    assert "Line 2 " in re.sub("[\u2066-\u2069]", "", refused.text)
-    assert refused.text.index('<option value="cp1252" selected>') < refused.text.index("<details")
-    assert 'name="group" value="members"' in refused.text
-    assert 'name="most" value="yes" checked' in refused.text
-    answer = {"group": "members", "encoding": "cp1252"}  # and the desk has the file
-    plan = desk.post("/roll/look", data=answer).text
-    assert "<bdi>Jörg Müller</bdi>: <bdi>Vorstand</bdi>" in plan
-    assert "<bdi>Ada Müller</bdi>: <bdi>members</bdi>" in plan
-    by_post = desk.post("/roll/look", data=answer | {"column-group": "Abteilung"}).text
-    assert "<bdi>Ada Müller</bdi>: <bdi>Post</bdi>" in by_post
-    refused = desk.post("/roll/look", data=answer | {"column-name": "Person"})
-    assert "Vorname, Gruppe" in refused.text
-    assert "<details open>" in refused.text
-    assert 'name="column-name" value="Person"' in refused.text
-
-
-def test_a_list_that_breaks_off_says_how_it_goes_on(
-    desk: TestClient, cluster: OfficeStandIn
-) -> None:
+def test_an_interrupted_import_says_how_to_resume(desk: TestClient, cluster: OfficeStandIn) -> None:
     plan = desk.post("/roll/look", files={"file": ("members.csv", LIST)}).text
     cluster.error = NotDone("the cluster was not reached")
     desk.post("/roll/begin", data={"plan": re.findall(r'name="plan" value="(\w+)"', plan)[0]})
@@ -524,26 +703,51 @@ def test_turnout_goes_by_the_clusters_clock(desk: TestClient, cluster: OfficeSta
     now = desk.get("/turnout/now?name=lunch").json()
     assert now["texts"]["voted-0"] == "1,234"
     assert not now["over"]
-    assert desk.get("/turnout/now").json()["over"]  # another one is open than she sees
+    assert desk.get("/turnout/now").json()["over"]  # the page lists other elections
 
 
-def test_the_log_tells_each_action_and_what_is_wrong_with_it(
+def test_the_audit_log_shows_each_action_and_its_errors(
     desk: TestClient, cluster: OfficeStandIn
 ) -> None:
     at, said = datetime(2030, 1, 1, tzinfo=UTC), {"name": "100 %s", "reason": "<i>"}
     cluster.actions = [
-        ReadAction(at, "Ida", "annul", said, signed=True),
-        ReadAction(at, "Ida", "extend", said | {"ends": ENDS_US}, signed=True, flaw="forged"),
-        ReadAction(at, "", "newer %(act)s", said, signed=False),
+        AuditLogEntry(at, "Ida", "annul", said, signed=True),
+        AuditLogEntry(at, "Ida", "extend", said | {"ends": ENDS_US}, signed=True, flaw="forged"),
+        AuditLogEntry(at, "", "newer %(act)s", said, signed=False),
     ]
-    page = re.sub("[\u2066-\u2069]", "", desk.get("/log").text)
-    for words in ("took back 100 %s: &lt;i&gt;", "1 June 2030", "forged", "not proven"):
+    page = re.sub(BDI, "", desk.get("/log").text)
+    for words in ("annulled 100 %s: &lt;i&gt;", "1 June 2030", "forged", "cannot be verified"):
         assert words in page
     assert not desk.get("/log.json").json()["proven"]
 
 
 def test_every_outcome_has_words() -> None:
-    for outcome in set(ActOutcome) - {ActOutcome.DONE, ActOutcome.ANNULLED}:
-        assert outcome in outcomes.ACTS
+    for outcome in set(ActionOutcome) - {ActionOutcome.DONE, ActionOutcome.ANNULLED}:
+        assert outcome in request.ACTION_ERRORS
     for change in set(PutRollBatchOutcome) - {PutRollBatchOutcome.DONE}:
-        assert change in outcomes.ROLL
+        assert change in request.ROLL_ERRORS
+
+
+def test_announcing_a_sealed_election_warns_of_receipt_keys_without_a_copy(
+    desk, cluster, monkeypatch
+):
+    election = SealedElection()
+    election.begin()
+    definition = election.definition
+    nodes = [
+        NodeStatus(name=node.name, receipt_key=node.key, receipt_key_exported=node.name == "n1")
+        for node in definition.nodes
+    ]
+
+    async def cluster_status():
+        return GetClusterStatusResponse(nodes=nodes)
+
+    filled = {**election_form.fields_of("lunch", LUNCH, "UTC"), "do": ["save"]}
+    desk.post("/draft/write", data=filled | {"sealed": ["yes"], "trustees": ["Ada\nBea"]})
+    monkeypatch.setattr(cluster, "cluster_status", cluster_status, raising=False)
+    monkeypatch.setattr(SetupFolder, "definition", lambda _: definition)
+    monkeypatch.setattr(
+        sealed, "setup_status", lambda *_: sealed.SetupStatus(sealed.Step.ANNOUNCE, [])
+    )
+    page = re.sub("<.*?>", "", desk.get("/sealed?file=Lunch.toml").text)
+    assert "export the keys of: n2, n3" in page

@@ -1,8 +1,8 @@
-"""What a voter fills in, and what it means: every kind of question."""
+"""Parsing of the ballot form, for every kind of question."""
 
 from quorate_counting import Question
 from quorate_counting.answers import Answer, check
-from quorate_web.forms.reading import read_ballot
+from quorate_web.forms import read_ballot
 
 ROOF = ("roof", "boats", "jetty")
 
@@ -12,14 +12,14 @@ def read(question: Question, **filled: str) -> tuple[Answer, str]:
     fields = {name.replace("_", "."): values.split() for name, values in filled.items()}
     answers, flaws = read_ballot([question], fields)
     assert check(question, answers[0]) == "" or flaws
-    return answers[0], flaws[0].told.text if flaws else ""
+    return answers[0], flaws[0].message.text if flaws else ""
 
 
-def test_who_chooses_one_names_it_or_nothing() -> None:
+def test_a_single_choice_question_takes_one_choice_or_none() -> None:
     question = Question("1", "?", ROOF, "plurality")
     assert read(question, q0="2") == ((2,), "")
     assert read(question) == ((), "")
-    assert "Exactly" in read(question, q0="1 2")[1]
+    assert "Choose exactly" in read(question, q0="1 2")[1]
     assert read(question, q0="3")[1]
     assert read(question, q0="-1")[1]
     assert read(question, q0="\u0661")[1]  # a digit, but none of ours
@@ -33,7 +33,7 @@ def test_ranks_may_stand_in_any_order_but_not_twice_nor_with_a_gap() -> None:
     question = Question("1", "?", ROOF, "irv", max=3)
     assert read(question, q0_0="2", q0_2="1") == (((2,), (0,)), "")
     assert "Only one" in read(question, q0_0="1", q0_2="1")[1]
-    assert "Nothing is number" in read(question, q0_0="1", q0_2="3")[1]
+    assert "skips number" in read(question, q0_0="1", q0_2="3")[1]
 
 
 def test_where_equal_ranks_are_allowed_a_gap_behind_them_is_no_mistake() -> None:
@@ -41,10 +41,10 @@ def test_where_equal_ranks_are_allowed_a_gap_behind_them_is_no_mistake() -> None
     assert read(question, q0_0="1", q0_1="1", q0_2="3") == (((0, 1), (2,)), "")
 
 
-def test_who_ranks_too_many_is_told_how_many_also_if_they_are_equal() -> None:
+def test_ranking_too_many_reports_the_count_including_ties() -> None:
     question = Question("1", "?", ROOF, "schulze", max=2)
     _, [flaw] = read_ballot([question], {f"q0.{choice}": ["1"] for choice in range(3)})
-    assert flaw.told.values == {"min": 1, "max": 2, "named": 3}
+    assert flaw.message.values == {"min": 1, "max": 2, "named": 3}
 
 
 def test_scores_may_be_left_out_each_and_all() -> None:
@@ -52,4 +52,4 @@ def test_scores_may_be_left_out_each_and_all() -> None:
     assert read(question, q0_0="5", q0_2="0") == ((5, -1, 0), "")
     assert read(question) == ((), "")
     assert read(question, q0_0="6")[1]
-    assert "wanted" in read(Question("1", "?", ROOF, "score", min=2, max=3), q0_0="5")[1]
+    assert "You chose" in read(Question("1", "?", ROOF, "score", min=2, max=3), q0_0="5")[1]

@@ -19,10 +19,10 @@ from quorate_client import (
 )
 from quorate_proto.signing.codes import make_code
 from quorate_proto.v1.election_pb2 import ElectionState
-from quorate_web.serving.app import make_app
-from quorate_web.site.settings import Settings
-from quorate_web.texts import languages
-from support.council_stand_in import StandIn
+from quorate_web.app import make_app
+from quorate_web.i18n import locales
+from quorate_web.settings import Settings
+from support.fake_voter_cluster import StandIn
 
 GREEK = ("Αλφα", "Βητα", "Γαμμα")
 EVIL = ('"><script>alert(1)</script>', "\u202etxt.exe", "<b>" + 84 * "\N{BALLOT BOX}")
@@ -47,7 +47,7 @@ def marking(_: str) -> Marking:
     return Marking()
 
 
-def then(_: languages.Speech, __: datetime) -> str:
+def then(_: locales.Localizer, __: datetime) -> str:
     """Stand in for `Speech.moment`."""
     return "[then]"
 
@@ -101,7 +101,7 @@ def pages(cluster: StandIn) -> Iterator[str]:
             yield browser.post("/check", data=CHECK).text
         for results in GetResultsOutcome:
             cluster.results = results
-            yield get("/result?name=x")
+            yield from map(get, ("/result?name=x", "/certificate?name=x"))
         cluster.results = GetResultsOutcome.BEING_OPENED
         cluster.opens_us = 0
         yield get("/result?name=x")
@@ -113,9 +113,9 @@ def pages(cluster: StandIn) -> Iterator[str]:
             yield from map(get, ("/elections", "/receipt"))
 
 
-def test_nothing_on_any_page_is_said_in_one_language_only(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(languages, "translations", marking)
-    monkeypatch.setattr(languages.Speech, "moment", then)
+def test_every_text_on_every_page_is_translatable(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(locales, "translations", marking)
+    monkeypatch.setattr(locales.Localizer, "format_timestamp", then)
     count = 0
     for page in pages(StandIn(GREEK, "Ερωτηση")):
         count += 1
@@ -127,7 +127,7 @@ def test_nothing_on_any_page_is_said_in_one_language_only(monkeypatch: pytest.Mo
     assert count > 40
 
 
-def test_whatever_stands_on_a_ballot_is_text_and_keeps_to_its_place() -> None:
+def test_ballot_text_is_escaped_and_isolated() -> None:
     for page in pages(StandIn(EVIL, EVIL[0])):
         read = Read(page)
         assert "b" not in read.elements

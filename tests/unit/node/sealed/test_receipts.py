@@ -1,40 +1,44 @@
-"""Receipts: what a majority of nodes has signed, and nothing that no voter has."""
+"""Receipts are signed by a majority of the nodes, and only for ballots that voters signed.
+
+The batcher and the worker thread.
+"""
 
 import asyncio
 import tracemalloc
+from collections.abc import Sequence
 from dataclasses import replace
 from functools import partial
+from threading import Event
 from typing import Any
 
 import pytest
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
-from quorate_node.members.asking import SIGN_BALLOTS
-from quorate_node.sealed import gathering, notary, receipts
-from quorate_node.sealed.receipts import Receipts
-from quorate_node.sealed.together import MOST
-from quorate_proto.signing.writing import u64
-from quorate_record.papers import messages
-from quorate_record.papers.definition import Definition
-from quorate_record.papers.receipts import Receipt
+from quorate_node.cluster.peer_rpc import SIGN_BALLOTS
+from quorate_node.sealed import receipts
+from quorate_node.sealed.receipts import MAX_BATCH_SIZE, Batcher, ReceiptSigner, WorkerThread
+from quorate_proto.signing.encoding import u64
+from quorate_record.formats import signed_messages
+from quorate_record.formats.ballots import Receipt
+from quorate_record.formats.definition import Definition
 from quorate_replication import Elections
-from quorate_replication.state.sealed.cast import Cast
+from quorate_replication.state.ballot_box.sealed import AcceptedBallot
 from support.cluster import eventually
 from support.replay import Replay
 from support.signing_nodes import VECTORS, E, Node, among_three, ballots
 
 
 @pytest.fixture(autouse=True)
-def patience(monkeypatch: pytest.MonkeyPatch) -> None:
+def timeout_s(monkeypatch: pytest.MonkeyPatch) -> None:
     """Let slow machines sign, too: who is gone says so at once."""
-    monkeypatch.setattr(gathering, "WAIT_S", 15.0)
-    monkeypatch.setattr(gathering, "SOON_S", 15.0)
+    monkeypatch.setattr(receipts, "REQUEST_TIMEOUT_S", 15.0)
+    monkeypatch.setattr(receipts, "HEDGE_DELAY_S", 15.0)
 
 
 @pytest.fixture(autouse=True)
 def asking(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Let nobody sign unasked: test_notary.py is about that."""
-    monkeypatch.setattr(notary, "MOST", 0)
+    """Let nobody sign unasked: test_eager_signer.py is about that."""
+    monkeypatch.setattr(receipts, "MAX_EAGER_BALLOTS", 0)
 
 
 @pytest.fixture(scope="module")
@@ -47,7 +51,7 @@ def state() -> Elections:
 
 
 def _signers(receipt: Receipt) -> frozenset[int]:
-    assert receipt.is_voters()
+    assert receipt.has_voter_signature()
     return receipt.signers(Replay().definition)
 
 
@@ -56,8 +60,8 @@ def test_nodes_sign_the_tree_that_another_implementation_has_signed(state: Elect
         second.gone = True
         for node in (first, third):
             node.apply(ballots())
-        told = await asyncio.gather(*map(first.gathering.receipt, ballots()))
-        assert [each.as_json() for each in told] == VECTORS["receipts"]["receipts"]
+        reported = await asyncio.gather(*map(first.gathering.receipt, ballots()))
+        assert [each.as_json() for each in reported] == VECTORS["receipts"]["receipts"]
         assert third.asked == 1
 
     among_three(state, talk)
@@ -70,18 +74,20 @@ def test_ballots_of_elections_that_number_the_nodes_otherwise_may_come_together(
     other = replace(definition, salt=bytes(16), nodes=definition.nodes[::-1])
     key = Ed25519PrivateKey.from_private_bytes(bytes(32))
     own, ballot = key.public_key().public_bytes_raw(), bytes(300)
-    theirs = Cast(other.e, 1, own, ballot, key.sign(messages.ballot(other.e, own, ballot)))
+    theirs = AcceptedBallot(
+        other.e, 1, own, ballot, key.sign(signed_messages.ballot(other.e, own, ballot))
+    )
 
-    async def definition_of(_: Receipts, e: bytes) -> Definition:
+    async def definition_of(_: ReceiptSigner, e: bytes) -> Definition:
         return other if e == other.e else definition
 
-    monkeypatch.setattr(Receipts, "definition", definition_of)
+    monkeypatch.setattr(ReceiptSigner, "definition", definition_of)
     held = {(cast.election, cast.number): cast for cast in (ballots()[0], theirs)}
 
-    def stored(_: Elections, e: bytes, number: int) -> Cast:
+    def stored(_: Elections, e: bytes, number: int) -> AcceptedBallot:
         return held[e, number]
 
-    monkeypatch.setattr(receipts, "stored", stored)
+    monkeypatch.setattr(receipts, "stored_ballot", stored)
 
     async def talk(first: Node, second: Node, third: Node) -> None:
         third.gone = True
@@ -102,7 +108,7 @@ def test_a_voter_who_got_too_few_signatures_gets_the_others_later(state: Electio
         assert _signers(await first.gathering.receipt(cast)) == {1}
         second.gone = False
         assert _signers(await first.gathering.receipt(cast)) == {1, 2}
-        assert second.receipts.memory.knows(cast)
+        assert second.receipts.signed_log.contains(cast)
 
     among_three(state, talk)
 
@@ -112,22 +118,22 @@ def test_nobody_who_is_asked_signs_for_a_ballot_with_a_false_signature(
 ) -> None:
     false = ballots()[0]._replace(signature=bytes(64))
 
-    def stored(*_: object) -> Cast:
+    def stored(*_: object) -> AcceptedBallot:
         return false
 
-    monkeypatch.setattr(receipts, "stored", stored)
+    monkeypatch.setattr(receipts, "stored_ballot", stored)
 
     async def talk(first: Node, second: Node, third: Node) -> None:
         for node in (first, second, third):
             node.apply([false])
-            await node.receipts.remember_what_came()
+            await node.receipts.flush()
         assert not (await first.gathering.receipt(false)).proofs
         assert (second.asked, third.asked) == (1, 1)
 
     among_three(state, talk)
 
 
-def test_nothing_is_signed_that_is_not_remembered(state: Elections) -> None:
+def test_nothing_is_signed_before_it_is_logged(state: Elections) -> None:
     async def talk(first: Node, second: Node, third: Node) -> None:
         third.gone = True
         cast = ballots()[0]
@@ -135,7 +141,7 @@ def test_nothing_is_signed_that_is_not_remembered(state: Elections) -> None:
         second.apply([cast])
         receipt = await first.gathering.receipt(cast)
         for node in (first, second):
-            assert list(node.receipts.memory.ballots(E)) == [cast]
+            assert list(node.receipts.signed_log.ballots(E)) == [cast]
             assert node.disk.operations[-1] == "sync"
         assert _signers(receipt) == {1, 2}
 
@@ -157,7 +163,7 @@ def test_a_node_that_lags_signs_once_it_has_the_entry(state: Elections) -> None:
     among_three(state, talk)
 
 
-def test_who_was_late_once_is_not_waited_for_again(state: Elections) -> None:
+def test_a_late_node_is_not_awaited_again(state: Elections) -> None:
     async def talk(first: Node, second: Node, third: Node) -> None:
         second.gone = True
         for cast in ballots():
@@ -180,37 +186,100 @@ def test_the_leader_is_asked_first_for_it_has_every_entry(state: Elections) -> N
     among_three(state, talk)
 
 
-def test_a_node_that_nobody_asks_remembers_every_ballot_all_the_same(state: Elections) -> None:
+def test_a_node_logs_ballots_that_it_is_not_asked_to_sign(state: Elections) -> None:
     async def talk(first: Node, *_: Node) -> None:
         for cast in ballots()[:2]:
             first.apply([cast])
-            knows = partial(first.receipts.memory.knows, cast)
+            knows = partial(first.receipts.signed_log.contains, cast)
             await asyncio.to_thread(eventually, knows, "it is written down", 15)
 
     among_three(state, talk)
 
 
 @pytest.mark.parametrize("part", ["election", "key", "signature"])
-def test_nothing_is_kept_of_the_long_bytes_that_a_stranger_sends_for_a_ballot(part: str) -> None:
+def test_the_signature_cache_keeps_no_oversized_input(part: str) -> None:
     long, cast = 100_000, ballots()[0]
     tracemalloc.start()
     try:
         for number in range(50):
             wrong: dict[str, Any] = {part: number.to_bytes(long)}
-            assert not receipts.is_voters(cast._replace(**wrong))
+            assert not receipts.has_valid_signature(cast._replace(**wrong))
         kept, _ = tracemalloc.get_traced_memory()
     finally:
         tracemalloc.stop()
     assert kept < 25 * long
 
 
-def test_a_peer_decides_neither_how_much_is_looked_up_for_it_nor_how_long(
+def test_a_peers_request_is_limited_in_size_and_time(
     state: Elections, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def talk(first: Node, *_: Node) -> None:
-        too_many, nobodys = u64(ballots()[0].number) * (MOST + 1), u64(10**9)
+        too_many, nobodys = u64(ballots()[0].number) * (MAX_BATCH_SIZE + 1), u64(10**9)
         assert await first.questions.ask("n2", SIGN_BALLOTS, E + too_many, 3600) is None
-        monkeypatch.setattr(gathering, "WAIT_S", 0.01)
+        monkeypatch.setattr(receipts, "REQUEST_TIMEOUT_S", 0.01)
         assert await first.questions.ask("n2", SIGN_BALLOTS, E + nobodys, 3600) is None
 
     among_three(state, talk)
+
+
+def test_items_that_arrive_during_a_batch_form_the_next_one() -> None:
+    served: list[Sequence[int]] = []
+
+    async def run() -> None:
+        begun, go_on = asyncio.Event(), asyncio.Event()
+
+        async def double(numbers: Sequence[int]) -> list[int]:
+            served.append(numbers)
+            begun.set()
+            await go_on.wait()
+            return [2 * each for each in numbers]
+
+        together = Batcher(double)
+        first = asyncio.create_task(together.do(1))
+        await begun.wait()
+        others = [asyncio.create_task(together.do(number)) for number in (2, 3)]
+        await asyncio.sleep(0)
+        go_on.set()
+        assert await asyncio.gather(first, *others) == [2, 4, 6]
+        assert await together.do(4) == 8
+
+    asyncio.run(run())
+    assert served == [[1], [2, 3], [4]]
+
+
+def test_an_error_reaches_only_the_callers_of_its_batch() -> None:
+    async def run() -> None:
+        async def invert(numbers: Sequence[int]) -> list[float]:
+            return [1 / each for each in numbers]
+
+        together = Batcher(invert)
+        with pytest.raises(ZeroDivisionError):
+            await together.do(0)
+        assert await together.do(2) == 0.5
+
+    asyncio.run(run())
+
+
+def test_the_worker_runs_in_order_and_propagates_errors() -> None:
+    async def run() -> None:
+        worker, done = WorkerThread("a test"), list[int]()
+        await asyncio.gather(*(worker.do(partial(done.append, each)) for each in range(9)))
+        assert done == list(range(9))
+        with pytest.raises(ZeroDivisionError):
+            await worker.do(lambda: 1 // 0)
+        assert await worker.do(lambda: 5) == 5
+
+    asyncio.run(run())
+
+
+async def test_the_worker_skips_cancelled_work() -> None:
+    """Else a peer who asks and gives up could fill its queue."""
+    worker, go_on, done = WorkerThread("a test"), Event(), list[str]()
+    busy = asyncio.create_task(worker.do(go_on.wait))
+    given_up = asyncio.create_task(worker.do(partial(done.append, "in vain")))
+    await asyncio.sleep(0)
+    given_up.cancel()
+    go_on.set()
+    await busy
+    await worker.do(partial(done.append, "wanted"))
+    assert done == ["wanted"]

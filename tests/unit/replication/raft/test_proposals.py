@@ -2,10 +2,10 @@
 
 import pytest
 
-from quorate_replication.engine import Committed, Refused, Settled, Unknown
+from quorate_replication.engine import Committed, Dropped, Indeterminate, ProposalResult
 from quorate_replication.raft import proposals
 from quorate_replication.state.outcome import Outcome
-from quorate_replication.wire.messages import (
+from quorate_replication.transport.messages import (
     AppendEntries,
     AppendReply,
     Entry,
@@ -13,14 +13,14 @@ from quorate_replication.wire.messages import (
     Propose,
     Proposed,
 )
-from support.lone_member import Lone, MakeLone, batch, entry, registration
+from support.single_raft_node import Lone, MakeLone, batch, entry, registration
 
 ANN = batch(registration("ann"))
 
 
-def propose(member: Lone, command: bytes = ANN) -> list[Settled]:
+def propose(member: Lone, command: bytes = ANN) -> list[ProposalResult]:
     """Propose, and return the list that its result will be in."""
-    results: list[Settled] = []
+    results: list[ProposalResult] = []
     member.member.proposals.propose(command, results.append)
     member.step()
     return results
@@ -38,7 +38,7 @@ def test_an_entry_that_a_majority_has_is_committed_with_its_outcomes(lone: MakeL
 
 def test_without_a_leader_it_is_refused_for_certain(lone: MakeLone) -> None:
     member = lone(0, 1, term=1)
-    assert isinstance(propose(member)[0], Refused)
+    assert isinstance(propose(member)[0], Dropped)
     assert len(member.log) == 2
 
 
@@ -61,7 +61,7 @@ def test_another_entry_in_its_place_is_a_definite_answer(lone: MakeLone) -> None
     results = propose(member)
     member.receive("n2", Proposed(member.sent(Propose)[0].id, 3, 1))
     member.member.proposals.applied(3, 2, [])
-    assert [type(result) for result in results] == [Refused]
+    assert [type(result) for result in results] == [Dropped]
 
 
 def test_what_the_leader_does_not_take_is_refused_for_certain(lone: MakeLone) -> None:
@@ -69,7 +69,7 @@ def test_what_the_leader_does_not_take_is_refused_for_certain(lone: MakeLone) ->
     member.follow("n2", 1)
     results = propose(member)
     member.receive("n2", NotProposed(member.sent(Propose)[0].id))
-    assert [type(result) for result in results] == [Refused]
+    assert [type(result) for result in results] == [Dropped]
 
 
 def test_when_the_way_to_the_leader_breaks_it_is_unknown_at_once(lone: MakeLone) -> None:
@@ -77,7 +77,7 @@ def test_when_the_way_to_the_leader_breaks_it_is_unknown_at_once(lone: MakeLone)
     member.follow("n2", 1)
     results = propose(member)
     member.member.disconnected("n2")
-    assert [type(result) for result in results] == [Unknown]
+    assert [type(result) for result in results] == [Indeterminate]
 
 
 def test_when_leadership_is_lost_it_is_unknown_at_once(lone: MakeLone) -> None:
@@ -85,7 +85,7 @@ def test_when_leadership_is_lost_it_is_unknown_at_once(lone: MakeLone) -> None:
     member.lead()
     results = propose(member)
     member.receive("n2", AppendReply(9, 0, success=False, reset=False))
-    assert [type(result) for result in results] == [Unknown]
+    assert [type(result) for result in results] == [Indeterminate]
 
 
 def test_an_answer_that_a_snapshot_has_overtaken_is_unknown(lone: MakeLone) -> None:
@@ -93,7 +93,7 @@ def test_an_answer_that_a_snapshot_has_overtaken_is_unknown(lone: MakeLone) -> N
     member.follow("n2", 1)
     results = propose(member)
     member.receive("n2", Proposed(member.sent(Propose)[0].id, 3, 1))
-    assert [type(result) for result in results] == [Unknown]
+    assert [type(result) for result in results] == [Indeterminate]
 
 
 def test_an_answer_to_a_process_that_ran_here_before_is_nobodys(lone: MakeLone) -> None:
@@ -124,8 +124,8 @@ def test_a_forwarded_proposal_of_this_term_is_taken(lone: MakeLone) -> None:
 def test_a_leader_that_leaves_takes_no_more(lone: MakeLone) -> None:
     member = lone(0, 1, term=1)
     member.lead()
-    member.member.hand_over()
-    assert isinstance(propose(member)[0], Refused)
+    member.member.transfer_leadership()
+    assert isinstance(propose(member)[0], Dropped)
     member.receive("n3", Propose(2, 7, ANN))
     assert member.sent(NotProposed, "n3") == [NotProposed(7)]
 
@@ -138,14 +138,14 @@ def test_a_leader_that_nobody_acknowledges_does_not_grow_without_end(
     member.lead()
     results = [result for _ in range(20) for result in propose(member)]
     assert len(member.log) < 15
-    assert {type(result) for result in results} == {Refused}
+    assert {type(result) for result in results} == {Dropped}
 
 
 def test_a_callback_that_raises_applies_nothing_twice(lone: MakeLone) -> None:
     member = lone(0, 1, term=1)
     member.lead()
 
-    def broken(_result: Settled) -> None:
+    def broken(_result: ProposalResult) -> None:
         raise RuntimeError("the loop is closed")
 
     member.member.proposals.propose(batch(registration("ann"), registration("ann")), broken)

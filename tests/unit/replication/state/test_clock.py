@@ -84,7 +84,7 @@ def test_after_going_back_it_takes_a_majority_to_pass_the_old_peak() -> None:
     assert clock.now_us == END
 
 
-def test_a_strangers_reading_counts_for_nothing() -> None:
+def test_a_non_members_reading_is_ignored() -> None:
     clock = clock_of(None, NOON, None)
     clock.observe("n9", NOON)
     clock.observe("", NOON)
@@ -141,14 +141,14 @@ def test_an_election_is_open_until_a_microsecond_before_its_end(machine: Machine
     assert machine.do(cast("bob"), at_us=END - 1) is Outcome.ACCEPTED
 
 
-def test_one_mad_fast_clock_closes_nothing(machine: Machine) -> None:
+def test_one_fast_clock_closes_nothing(machine: Machine) -> None:
     machine.read(END + 1000 * HOUR, "n3")
     machine.read(NOON, "n1", "n2")
     assert not machine.is_closed()
     assert machine.do(cast("bob"), by="n2") is Outcome.ACCEPTED
 
 
-def test_one_mad_slow_clock_keeps_nothing_open(machine: Machine) -> None:
+def test_one_slow_clock_keeps_nothing_open(machine: Machine) -> None:
     machine.read(END, "n1", "n2")
     machine.read(NOON - 1000 * HOUR, "n3")
     assert machine.is_closed()
@@ -160,7 +160,7 @@ def test_a_member_that_is_down_keeps_nothing_open(machine: Machine) -> None:
     assert machine.is_closed()
 
 
-def test_two_of_five_mad_clocks_close_nothing_and_keep_nothing_open() -> None:
+def test_two_skewed_clocks_of_five_close_nothing_and_keep_nothing_open() -> None:
     machine = Machine(members=("n1", "n2", "n3", "n4", "n5"))
     machine.given(register("ann"), create("ann"))
     machine.read(END + HOUR, "n4", "n5")
@@ -219,7 +219,7 @@ def test_an_election_that_ends_as_its_batch_is_read_is_born_closed(machine: Mach
     assert not machine.is_closed("soon")
 
 
-def test_what_is_born_closed_stays_closed_though_no_majority_has_read_its_end() -> None:
+def test_an_election_created_closed_stays_closed_without_a_majority_of_clocks() -> None:
     machine = Machine()
     machine.given(register("ann"), create("ann", end_us=NOON))
     assert machine.state.clock.now_us == NEVER_US
@@ -254,8 +254,8 @@ def test_the_batch_that_sets_the_members_brings_its_own_reading() -> None:
         (),
         ("",),
         ("n1", "n1"),
-        ("n1", "x" * (limits.NAME_BYTES + 1)),
-        tuple(f"n{number}" for number in range(limits.MEMBERS + 1)),
+        ("n1", "x" * (limits.MAX_NAME_BYTES + 1)),
+        tuple(f"n{number}" for number in range(limits.MAX_MEMBERS + 1)),
     ],
     ids=["none", "empty name", "twice", "long name", "too many"],
 )
@@ -267,7 +267,7 @@ def test_a_senseless_member_list_is_malformed_and_changes_nothing(members: tuple
 
 def test_as_many_members_as_the_limit_are_taken() -> None:
     machine = Machine()
-    members = [f"n{number}" for number in range(limits.MEMBERS)]
+    members = [f"n{number}" for number in range(limits.MAX_MEMBERS)]
     assert machine.do(set_members(*members)) is Outcome.ACCEPTED
     assert set(machine.state.clock.members) == set(members)
 

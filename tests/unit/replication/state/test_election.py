@@ -3,10 +3,14 @@
 import pytest
 
 from quorate_replication.state import limits
+from quorate_replication.state.ballot_box.simple import (
+    SimpleBox,
+    check_ballot_paper,
+    pack_ballot_paper,
+)
 from quorate_replication.state.clock import NEVER_US
 from quorate_replication.state.election import Election
 from quorate_replication.state.outcome import Outcome
-from quorate_replication.state.parts import ballot_paper
 from support.state_commands import END, HOUR, NOON
 
 
@@ -20,10 +24,9 @@ def an_election(*, born_closed: bool) -> Election:
         name="budget",
         creator="ann",
         request_id=b"made",
-        paper=ballot_paper.pack(["staff"], ["yes", "no", "abstain"]),
+        box=SimpleBox(pack_ballot_paper(["staff"], ["yes", "no", "abstain"]), [0, 0, 0]),
         end_us=END,
         born_closed=born_closed,
-        tally=[0, 0, 0],
     )
 
 
@@ -34,10 +37,10 @@ def test_a_ballot_counts_for_its_choice_alone(election: Election) -> None:
     assert election.count("ann", "no", b"1") is Outcome.ACCEPTED
     assert election.count("bob", "abstain", b"2") is Outcome.ACCEPTED
     assert election.count("cyd", "no", b"3") is Outcome.ACCEPTED
-    assert election.tally == [0, 2, 1]
+    assert election.box.tally == [0, 2, 1]
 
 
-def test_participation_tells_who_and_by_which_request(election: Election) -> None:
+def test_participation_maps_voters_to_requests(election: Election) -> None:
     election.count("ann", "no", b"1")
     assert election.participation == {"ann": b"1"}
 
@@ -46,7 +49,7 @@ def test_participation_tells_who_and_by_which_request(election: Election) -> Non
 def test_a_second_ballot_changes_nothing(election: Election, second: str) -> None:
     election.count("ann", "yes", b"1")
     assert election.count("ann", second, b"2") is Outcome.ALREADY_CAST
-    assert election.tally == [1, 0, 0]
+    assert election.box.tally == [1, 0, 0]
     assert election.participation == {"ann": b"1"}
 
 
@@ -56,7 +59,7 @@ def test_a_choice_that_is_not_on_the_paper_costs_the_voter_nothing(
 ) -> None:
     assert election.count("ann", wrong, b"1") is Outcome.CHOICE_NOT_FOUND
     assert election.participation == {}
-    assert election.tally == [0, 0, 0]
+    assert election.box.tally == [0, 0, 0]
     assert election.count("ann", "yes", b"2") is Outcome.ACCEPTED
 
 
@@ -80,10 +83,10 @@ def test_a_choice_that_is_not_on_the_paper_costs_the_voter_nothing(
 def test_in_time_is_before_the_end_by_both_clocks(
     election: Election, cluster_us: int, reading_us: int, in_time: bool
 ) -> None:
-    assert election.takes(cluster_us, reading_us) is in_time
+    assert election.accepts_at(cluster_us, reading_us) is in_time
 
 
-def test_closed_is_what_the_cluster_clock_says(election: Election) -> None:
+def test_the_cluster_clock_decides_when_it_is_closed(election: Election) -> None:
     assert not election.is_closed(NEVER_US)
     assert not election.is_closed(END - 1)
     assert election.is_closed(END)
@@ -92,7 +95,7 @@ def test_closed_is_what_the_cluster_clock_says(election: Election) -> None:
 def test_born_closed_is_closed_at_any_time() -> None:
     stillborn = an_election(born_closed=True)
     assert stillborn.is_closed(NEVER_US)
-    assert not stillborn.takes(NEVER_US, NEVER_US)
+    assert not stillborn.accepts_at(NEVER_US, NEVER_US)
 
 
 # ------------------------------------------------------------------ extensions
@@ -111,7 +114,7 @@ def test_the_end_moves_later_only(election: Election) -> None:
 @pytest.mark.parametrize(
     "no_time_us", [-(2**63), limits.EARLIEST_US - 1, limits.LATEST_US + 1, 2**63 - 1]
 )
-def test_the_end_cannot_move_to_what_is_no_time(election: Election, no_time_us: int) -> None:
+def test_the_end_cannot_move_to_an_invalid_time(election: Election, no_time_us: int) -> None:
     assert election.extend(b"1", no_time_us) is Outcome.END_TIME_INVALID
     assert election.end_us == END
 
@@ -124,9 +127,9 @@ def test_the_end_can_move_to_the_last_time_there_is(election: Election) -> None:
 def test_as_many_extensions_as_the_limit_are_taken_and_one_more_is_not(
     election: Election,
 ) -> None:
-    for number in range(1, limits.EXTENSIONS_PER_ELECTION + 1):
+    for number in range(1, limits.MAX_EXTENSIONS + 1):
         assert election.extend(b"%d" % number, END + number) is Outcome.ACCEPTED
-    last = END + limits.EXTENSIONS_PER_ELECTION
+    last = END + limits.MAX_EXTENSIONS
     assert election.extend(b"more", last + 1) is Outcome.TOO_MANY_EXTENSIONS
     assert election.extend(b"more", last) is Outcome.END_TIME_NOT_LATER
     assert election.end_us == last
@@ -134,7 +137,7 @@ def test_as_many_extensions_as_the_limit_are_taken_and_one_more_is_not(
 
 # ------------------------------------------------------------------ the ballot paper
 
-LONGEST = "é" * (limits.NAME_BYTES // 2)
+LONGEST = "é" * (limits.MAX_NAME_BYTES // 2)
 
 
 @pytest.mark.parametrize(
@@ -143,8 +146,8 @@ LONGEST = "é" * (limits.NAME_BYTES // 2)
         ("e", ("g",), ("c",)),
         (LONGEST, (LONGEST,), (LONGEST,)),
         ('O\'Brien "&" \\ 投票', ("' OR 1=1", "g"), ("a", "aa", "aaa", "A", " a")),
-        ("e", tuple(map(str, range(limits.GROUPS_PER_ELECTION))), ("c",)),
-        ("e", ("g",), tuple(map(str, range(limits.CHOICES_PER_ELECTION)))),
+        ("e", tuple(map(str, range(limits.MAX_GROUPS))), ("c",)),
+        ("e", ("g",), tuple(map(str, range(limits.MAX_CHOICES)))),
         ("e", ("g",), ("Zo\u00eb", "Zoe\u0308")),
     ],
     ids=["shortest", "longest names", "awkward", "all groups", "all choices", "normal forms"],
@@ -152,11 +155,11 @@ LONGEST = "é" * (limits.NAME_BYTES // 2)
 def test_a_paper_within_the_limits_is_good(
     name: str, groups: tuple[str, ...], choices: tuple[str, ...]
 ) -> None:
-    assert ballot_paper.check(name, groups, choices) is Outcome.ACCEPTED
+    assert check_ballot_paper(name, groups, choices) is Outcome.ACCEPTED
 
 
-MANY_GROUPS = tuple(map(str, range(limits.GROUPS_PER_ELECTION + 1)))
-MANY_CHOICES = tuple(map(str, range(limits.CHOICES_PER_ELECTION + 1)))
+MANY_GROUPS = tuple(map(str, range(limits.MAX_GROUPS + 1)))
+MANY_CHOICES = tuple(map(str, range(limits.MAX_CHOICES + 1)))
 
 
 @pytest.mark.parametrize(
@@ -178,7 +181,7 @@ MANY_CHOICES = tuple(map(str, range(limits.CHOICES_PER_ELECTION + 1)))
         ("e", ("g",), ("c", "d", "c"), Outcome.CHOICES_INVALID),
     ],
 )
-def test_of_a_papers_flaws_the_first_is_told(
+def test_the_first_error_of_a_ballot_paper_is_reported(
     name: str, groups: tuple[str, ...], choices: tuple[str, ...], outcome: Outcome
 ) -> None:
-    assert ballot_paper.check(name, groups, choices) is outcome
+    assert check_ballot_paper(name, groups, choices) is outcome

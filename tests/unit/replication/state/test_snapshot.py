@@ -7,17 +7,19 @@ from itertools import permutations
 import pytest
 
 from quorate_proto.internal import snapshot_pb2 as pb
-from quorate_replication.roster import Roster, Seat
+from quorate_replication.membership import ClusterConfig, ClusterMember
 from quorate_replication.state import limits
-from quorate_replication.state.elections import Elections
-from quorate_replication.state.outcome import Outcome
-from quorate_replication.state.parts.sorted_map import SortedMap
-from quorate_replication.state.snapshot import (
-    MAX_RECORD_BYTES,
+from quorate_replication.state.collections import SortedMap
+from quorate_replication.state.limits import (
     PARTICIPANTS_PER_RECORD,
     SNAPSHOT_VERSION,
-    STEP_BYTES,
     SnapshotError,
+)
+from quorate_replication.state.machine import Elections
+from quorate_replication.state.outcome import Outcome
+from quorate_replication.state.snapshot import (
+    MAX_RECORD_BYTES,
+    STEP_BYTES,
     digest,
     dump,
     load,
@@ -149,14 +151,14 @@ def test_participation_of_any_size_is_cut_into_records_and_put_together() -> Non
 def test_the_largest_records_that_the_limits_allow_can_be_loaded() -> None:
     machine = Machine()
     machine.given(register("ann"))
-    longest = [f"{number:0{limits.NAME_BYTES}}" for number in range(PARTICIPANTS_PER_RECORD)]
-    groups, choices = longest[: limits.GROUPS_PER_ELECTION], longest[: limits.CHOICES_PER_ELECTION]
+    longest = [f"{number:0{limits.MAX_NAME_BYTES}}" for number in range(PARTICIPANTS_PER_RECORD)]
+    groups, choices = longest[: limits.MAX_GROUPS], longest[: limits.MAX_CHOICES]
     machine.batch(create("ann", groups=groups, choices=choices), version=1)
-    for number in range(limits.OLD_EXTENSIONS_PER_ELECTION):
-        request_id = f"{number:0{limits.REQUEST_ID_BYTES}}".encode()
+    for number in range(limits.MAX_EXTENSIONS_V1):
+        request_id = f"{number:0{limits.MAX_REQUEST_ID_BYTES}}".encode()
         machine.batch(extend("ann", END + 1 + number, request_id=request_id), version=1)
     for name in longest:
-        machine.election().count(name, choices[0], b"r" * limits.REQUEST_ID_BYTES)
+        machine.election().count(name, choices[0], b"r" * limits.MAX_REQUEST_ID_BYTES)
     machine.restart()
     assert max(map(len, dump(machine.state))) < MAX_RECORD_BYTES
 
@@ -184,7 +186,7 @@ def test_every_part_of_the_state_shows_in_the_digest(machine: Machine) -> None:
             changed.read(NOON + 5 * SECOND, member)
             yield changed.state
         moved = load(dump(machine.state))
-        moved.elections["budget"].tally = [0, 2]
+        moved.elections["budget"].box.tally = [0, 2]
         yield moved
         stayed = load(dump(machine.state))
         stayed.elections["budget"].participation = SortedMap[bytes]()
@@ -197,7 +199,7 @@ def test_every_part_of_the_state_shows_in_the_digest(machine: Machine) -> None:
 # ------------------------------------------------------------------ secrecy
 
 
-def test_nothing_in_a_snapshot_tells_the_order_of_casting() -> None:
+def test_a_snapshot_does_not_reveal_the_order_of_casting() -> None:
     ballots = [
         cast("ann", "yes", request_id=b"1"),
         cast("bob", "no", request_id=b"2"),
@@ -213,7 +215,7 @@ def test_nothing_in_a_snapshot_tells_the_order_of_casting() -> None:
     assert len(streams) == 1
 
 
-def test_nothing_in_a_snapshot_tells_who_chose_what() -> None:
+def test_a_snapshot_does_not_reveal_who_chose_what() -> None:
     streams: set[bytes] = set()
     for ann, bob in (("yes", "no"), ("no", "yes")):
         machine = Machine()
@@ -301,7 +303,7 @@ def test_a_newer_version_is_refused_by_number() -> None:
     [
         ([pb.SnapshotRecord(clock=pb.ClockState())], "its one header"),
         ([HEADER, HEADER], "its one header"),
-        ([HEADER, pb.SnapshotRecord()], "a kind that we do not know"),
+        ([HEADER, pb.SnapshotRecord()], "an unknown kind"),
         (
             [HEADER, pb.SnapshotRecord(participation=pb.ParticipationChunk())],
             "participation that follows no election",
@@ -315,7 +317,7 @@ def test_a_newer_version_is_refused_by_number() -> None:
                     )
                 ),
             ],
-            "an outcome that we do not know",
+            "an unknown outcome",
         ),
     ],
 )
@@ -358,11 +360,11 @@ CLOCK = pb.SnapshotRecord(clock=pb.ClockState())
 def test_names_that_are_out_of_order_or_doubled_are_refused(
     records: list[pb.SnapshotRecord],
 ) -> None:
-    with pytest.raises(SnapshotError, match="not in its place in the order of names"):
+    with pytest.raises(SnapshotError, match="not in sorted order"):
         load([sealed(HEADER, *records)])
 
 
-def test_the_order_of_names_begins_anew_with_each_election() -> None:
+def test_the_order_of_names_restarts_with_each_election() -> None:
     loaded = load([sealed(HEADER, election("a"), ballots("b"), election("b"), ballots("a"))])
     assert [list(each.participation) for each in loaded.in_order()] == [["b"], ["a"]]
 
@@ -371,7 +373,7 @@ def test_the_order_of_names_begins_anew_with_each_election() -> None:
     "records", [[voter("a"), CLOCK], [election("a"), voter("a")], [CLOCK, CLOCK]]
 )
 def test_records_in_a_place_of_another_kind_are_refused(records: list[pb.SnapshotRecord]) -> None:
-    with pytest.raises(SnapshotError, match="record where none belongs"):
+    with pytest.raises(SnapshotError, match="record is out of order"):
         load([sealed(HEADER, *records)])
 
 
@@ -392,11 +394,11 @@ def test_a_record_that_claims_to_be_huge_is_refused_before_it_is_read() -> None:
         yield MAX_RECORD_BYTES.to_bytes(4, "little")
         pytest.fail("read on")
 
-    with pytest.raises(SnapshotError, match="longer than any that we write"):
+    with pytest.raises(SnapshotError, match="longer than the limit"):
         load(endless())
 
 
-def test_a_refusal_is_a_value_error_for_those_who_do_not_care_why() -> None:
+def test_a_snapshot_error_is_a_value_error() -> None:
     assert issubclass(SnapshotError, ValueError)
 
 
@@ -407,7 +409,7 @@ def test_after_a_restart_votes_go_on_where_they_were(machine: Machine) -> None:
     assert again.do(cast("Zoë", "yes", request_id=b"b2")) is Outcome.ACCEPTED
     again.given(register("dan"))
     assert again.do(cast("dan", "yes")) is Outcome.ACCEPTED
-    assert again.election().tally == [2, 1]
+    assert again.election().box.tally == [2, 1]
 
 
 OLD = bytes.fromhex(
@@ -428,8 +430,8 @@ and another extension of Ann's were late by one clock."""
 def test_a_snapshot_of_version_2_goes_on_where_it_was() -> None:
     machine = Machine()
     machine.state = load([OLD])
-    assert machine.election().choices == ("yes", "no")
-    assert machine.election().tally == [1, 0]
+    assert machine.election().box.choices == ("yes", "no")
+    assert machine.election().box.tally == [1, 0]
     assert machine.do(cast("ann", request_id=b"b1")) is Outcome.ACCEPTED
     assert machine.do(cast("cyd", "no", request_id=b"b2")) is Outcome.ELECTION_CLOSED
     assert machine.do(extend("ann", END + 5, request_id=b"x2")) is Outcome.ELECTION_CLOSED
@@ -459,6 +461,6 @@ def test_a_weight_that_nobody_can_have_is_refused() -> None:
 def test_a_snapshot_is_written_as_all_members_read_it(written_in: int | None, version: int) -> None:
     state = Elections()
     if written_in is not None:
-        state.take_roster(Roster((Seat("n1"),), 1, written_in))
+        state.set_cluster_config(ClusterConfig((ClusterMember("n1"),), 1, written_in))
     (header, *_) = dump(state)
     assert pb.SnapshotRecord.FromString(header[4:]).header.version == version

@@ -8,14 +8,14 @@ from pathlib import Path
 import pytest
 
 from quorate_replication.storage.check import as_dict, inspect_folder, render
-from quorate_replication.storage.journal import Journal
-from quorate_replication.storage.member.membership import Membership
-from quorate_replication.storage.os_disk import OsDisk
+from quorate_replication.storage.disk import OsDisk
+from quorate_replication.storage.identity import NodeIdentity
 from quorate_replication.storage.snapshots import SnapshotStore
-from quorate_replication.wire.messages import Entry, Hello, Standing
+from quorate_replication.storage.wal import WriteAheadLog
+from quorate_replication.transport.messages import Entry, Hello, Standing
 from support.peers import found, greet, roster_of
 
-JOURNAL = f"journal-{1:020}"
+WAL = f"journal-{1:020}"
 
 
 @pytest.fixture
@@ -23,23 +23,23 @@ def folder(tmp_path: Path) -> Path:
     """A member that knows one other, has a snapshot up to entry 6, and a log up to 9."""
     disk = OsDisk(tmp_path)
     found(tmp_path, "n1", ["n1", "n2"], "c")
-    member = Membership.open(
+    member = NodeIdentity.open(
         disk,
         cluster_id="c",
         name="n1",
         listed=roster_of(["n1", "n2"]),
         fresh_incarnation=b"o" * 16,
-        replace=False,
+        replacing=False,
     )
-    journal = Journal.open(disk, key=member.incarnation)
+    wal = WriteAheadLog.open(disk, key=member.incarnation)
     greet(member, Hello("c", "n2", b"p" * 16, Standing.VOTER))
-    journal.save_vote(3, "n2")
+    wal.save_vote(3, "n2")
     for index in range(1, 10):
-        journal.append(Entry(b"%d" % index, index, 2))
-    journal.note_commit(7)
+        wal.append(Entry(b"%d" % index, index, 2))
+    wal.note_commit(7)
     for _ in SnapshotStore(disk).write(6, 2, [b"state" * 100]):
         pass
-    journal.close()
+    wal.close()
     return tmp_path
 
 
@@ -66,10 +66,10 @@ def test_a_sound_folder_is_described(folder: Path) -> None:
     )
     assert report.snapshot is not None
     assert (report.snapshot.index, report.snapshot.term) == (6, 2)
-    journal = report.journal
-    assert journal is not None
-    assert (journal.first_index, journal.last_index, journal.commit_index) == (1, 9, 7)
-    assert (journal.term, journal.voted_for, journal.torn_bytes) == (3, "n2", 0)
+    wal = report.journal
+    assert wal is not None
+    assert (wal.first_index, wal.last_index, wal.commit_index) == (1, 9, 7)
+    assert (wal.term, wal.voted_for, wal.torn_bytes) == (3, "n2", 0)
     assert files(folder) == before
 
 
@@ -84,7 +84,7 @@ def test_the_report_can_be_read_and_be_json(folder: Path) -> None:
 
 
 def test_a_torn_tail_is_harmless_and_is_left_there(folder: Path) -> None:
-    with (folder / JOURNAL).open("ab") as file:
+    with (folder / WAL).open("ab") as file:
         file.write(b"half a record")
     before = files(folder)
     report = inspect_folder(OsDisk(folder))
@@ -95,8 +95,8 @@ def test_a_torn_tail_is_harmless_and_is_left_there(folder: Path) -> None:
     assert files(folder) == before
 
 
-def damage_the_journal(folder: Path) -> None:
-    flip(folder / JOURNAL, 200)
+def damage_the_wal(folder: Path) -> None:
+    flip(folder / WAL, 200)
 
 
 def damage_the_snapshot(folder: Path) -> None:
@@ -111,25 +111,25 @@ def lose_the_member_file(folder: Path) -> None:
     (folder / "member.json").unlink()
 
 
-def lose_the_journal(folder: Path) -> None:
-    (folder / JOURNAL).unlink()
+def lose_the_wal(folder: Path) -> None:
+    (folder / WAL).unlink()
 
 
 def lose_the_snapshot(folder: Path) -> None:
     (folder / "snapshot").unlink()
-    journal = Journal.open(OsDisk(folder), key=b"o" * 16)
-    journal.reset(50, 3)
-    journal.close()
+    wal = WriteAheadLog.open(OsDisk(folder), key=b"o" * 16)
+    wal.reset(50, 3)
+    wal.close()
 
 
 @pytest.mark.parametrize(
     ("harm", "words"),
     [
-        (damage_the_journal, f"{JOURNAL} is damaged at offset"),
+        (damage_the_wal, f"{WAL} is damaged at offset"),
         (damage_the_snapshot, "snapshot is damaged"),
         (damage_the_member_file, "member.json can't be read"),
         (lose_the_member_file, "member.json is missing"),
-        (lose_the_journal, "the journal in .* is missing"),
+        (lose_the_wal, "the journal in .* is missing"),
         (lose_the_snapshot, "begins with entry 50, but .*snapshot is missing"),
     ],
 )
@@ -146,8 +146,8 @@ def test_what_is_wrong_is_found_and_nothing_is_changed(
     assert files(folder) == before
 
 
-def test_several_flaws_are_all_told(folder: Path) -> None:
-    for harm in (damage_the_journal, damage_the_snapshot):
+def test_several_problems_are_all_reported(folder: Path) -> None:
+    for harm in (damage_the_wal, damage_the_snapshot):
         harm(folder)
     assert len(inspect_folder(OsDisk(folder)).problems) == 2
 
@@ -158,10 +158,10 @@ def test_a_new_folder_is_no_problem(tmp_path: Path) -> None:
 
 
 def test_a_folder_in_use_can_be_looked_into(folder: Path) -> None:
-    journal = Journal.open(OsDisk(folder), key=b"o" * 16, segment_bytes=100)
-    journal.cut_to(6)
+    wal = WriteAheadLog.open(OsDisk(folder), key=b"o" * 16, segment_bytes=100)
+    wal.compact(6)
     for index in range(10, 40):
-        journal.append(Entry(b"%d" % index, index, 2))
-        journal.sync()
+        wal.append(Entry(b"%d" % index, index, 2))
+        wal.sync()
         assert inspect_folder(OsDisk(folder)).ok
-    journal.close()
+    wal.close()

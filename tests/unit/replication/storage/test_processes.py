@@ -9,20 +9,22 @@ from textwrap import dedent
 
 import pytest
 
-from quorate_replication.storage.journal import Journal
-from quorate_replication.storage.os_disk import OsDisk
-from quorate_replication.wire.messages import Entry
+from quorate_replication.storage.disk import OsDisk
+from quorate_replication.storage.wal import WriteAheadLog
+from quorate_replication.transport.messages import Entry
+
+pytestmark = pytest.mark.long
 
 KILLS = 6
 
 WRITER = dedent("""
     import sys
     from pathlib import Path
-    from quorate_replication.storage.journal import Journal
-    from quorate_replication.storage.os_disk import OsDisk
-    from quorate_replication.wire.messages import Entry
+    from quorate_replication.storage.wal import WriteAheadLog
+    from quorate_replication.storage.disk import OsDisk
+    from quorate_replication.transport.messages import Entry
 
-    journal = Journal.open(OsDisk(Path(sys.argv[1])), segment_bytes=5_000)
+    journal = WriteAheadLog.open(OsDisk(Path(sys.argv[1])), segment_bytes=5_000)
     while True:
         for _ in range(7):
             index = journal.last_index + 1
@@ -33,20 +35,20 @@ WRITER = dedent("""
         journal.sync()
         print(index, journal.term, flush=True)
         if journal.last_index - journal.first_index > 300:
-            journal.cut_to(journal.commit_index)
+            journal.compact(journal.commit_index)
 """)
 
 FILLER = dedent("""
     import resource, signal, sys
     from pathlib import Path
     from quorate_replication.errors import DiskFailure
-    from quorate_replication.storage.journal import Journal
-    from quorate_replication.storage.os_disk import OsDisk
-    from quorate_replication.wire.messages import Entry
+    from quorate_replication.storage.wal import WriteAheadLog
+    from quorate_replication.storage.disk import OsDisk
+    from quorate_replication.transport.messages import Entry
 
     signal.signal(signal.SIGXFSZ, signal.SIG_IGN)
     resource.setrlimit(resource.RLIMIT_FSIZE, (10_000, 10_000))
-    journal = Journal.open(OsDisk(Path(sys.argv[1])))
+    journal = WriteAheadLog.open(OsDisk(Path(sys.argv[1])))
     try:
         while True:
             index = journal.last_index + 1
@@ -71,22 +73,22 @@ def start(program: str, folder: Path) -> subprocess.Popen[str]:
 def test_a_process_that_is_killed_while_it_appends_rolls_and_cuts_loses_nothing(
     tmp_path: Path,
 ) -> None:
-    dice = Random(os.urandom(8))  # noqa: S311 - only to stop at different moments
+    rng = Random(os.urandom(8))  # noqa: S311 - only to stop at different moments
     first = 0
     for _ in range(KILLS):
         with start(WRITER, tmp_path) as process:
             assert process.stdout is not None
-            lines = [process.stdout.readline() for _ in range(dice.randint(1, 200))]
+            lines = [process.stdout.readline() for _ in range(rng.randint(1, 200))]
             process.kill()
             lines += process.stdout.readlines()
         index, term = map(int, [line for line in lines if line.endswith("\n")][-1].split())
-        journal = Journal.open(OsDisk(tmp_path), segment_bytes=5_000)
-        assert journal.last_index >= index
-        assert (journal.term, journal.voted_for) >= (term, "n2" if term else None)
-        for entry in journal.log[1:]:
+        wal = WriteAheadLog.open(OsDisk(tmp_path), segment_bytes=5_000)
+        assert wal.last_index >= index
+        assert (wal.term, wal.voted_for) >= (term, "n2" if term else None)
+        for entry in wal.log[1:]:
             assert entry.command == b"command %d" % entry.index
-        first = journal.first_index
-        journal.close()
+        first = wal.first_index
+        wal.close()
     assert first > 1, "it never came to a cut"
 
 
@@ -97,15 +99,15 @@ def test_a_disk_that_is_full_ends_the_process_and_what_was_synced_is_there(tmp_p
     assert process.returncode == 74, error
     assert "cannot write to" in message
     assert "File too large" in message
-    journal = Journal.open(OsDisk(tmp_path))
-    assert journal.last_index == int(acknowledged[-1])
-    journal.append(Entry(b"after", journal.last_index + 1, 1))
-    journal.close()
+    wal = WriteAheadLog.open(OsDisk(tmp_path))
+    assert wal.last_index == int(acknowledged[-1])
+    wal.append(Entry(b"after", wal.last_index + 1, 1))
+    wal.close()
 
 
 @pytest.mark.parametrize("name", ["journal-short", "journal-1", ".journal-00000000000000000001"])
 def test_other_files_in_the_folder_are_left_alone(tmp_path: Path, name: str) -> None:
     (tmp_path / name).write_text("mine")
-    Journal.open(OsDisk(tmp_path)).close()
-    Journal.open(OsDisk(tmp_path)).close()
+    WriteAheadLog.open(OsDisk(tmp_path)).close()
+    WriteAheadLog.open(OsDisk(tmp_path)).close()
     assert (tmp_path / name).read_text() == "mine"

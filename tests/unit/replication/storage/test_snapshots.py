@@ -1,4 +1,7 @@
-"""Snapshots: what was written is read again, and nothing cut, changed or older takes its place."""
+"""Snapshots: what was written is read again, and nothing cut, changed or older takes its place.
+
+Journal and snapshot after a crash between the two.
+"""
 
 from struct import pack
 
@@ -7,16 +10,19 @@ from google_crc32c import value
 from hypothesis import given
 from hypothesis import strategies as st
 
-from quorate_replication.runtime.background import Job, T
-from quorate_replication.storage.files import SNAPSHOT
-from quorate_replication.storage.snapshot_format import BLOCK_BYTES
+from quorate_replication.runtime import Job, T
+from quorate_replication.storage.disk import SNAPSHOT
 from quorate_replication.storage.snapshots import (
+    BLOCK_BYTES,
     INCOMING,
-    MAX_SNAPSHOT_BYTES,
     SnapshotDamaged,
     SnapshotHeader,
     SnapshotStore,
+    reconcile,
 )
+from quorate_replication.storage.wal import WriteAheadLog
+from quorate_replication.storage.wal_format import WalError
+from quorate_replication.transport.messages import MAX_SNAPSHOT_BYTES, Entry
 from support.crashing_disk import CrashingDisk, Inode
 
 
@@ -153,7 +159,7 @@ def test_a_newer_format_asks_for_a_newer_program(disk: CrashingDisk, store: Snap
 # ------------------------------------------------------------------ receiving
 
 
-def test_what_was_received_and_verified_is_in_force(store: SnapshotStore) -> None:
+def test_data_received_and_verified_is_in_force(store: SnapshotStore) -> None:
     data = file_of(42, 7, b"state" * 1000)
     receive(store, 42, 7, data)
     assert store.header() is None
@@ -166,7 +172,7 @@ def test_what_was_received_and_verified_is_in_force(store: SnapshotStore) -> Non
     file.close()
 
 
-def test_what_was_received_is_durable_when_it_is_in_force(
+def test_data_received_is_durable_when_it_is_in_force(
     disk: CrashingDisk, store: SnapshotStore
 ) -> None:
     receive(store, 42, 7, file_of(42, 7, b"state"))
@@ -234,3 +240,74 @@ def test_leftovers_are_removed_and_the_snapshot_is_not(
     store.clean()
     assert disk.names() == [SNAPSHOT]
     assert b"".join(store.stream()) == b"state"
+
+
+def wal_of(first: int, last: int, disk: CrashingDisk | None = None) -> WriteAheadLog:
+    """Return a journal with a sentinel in front unless it begins at 1; all of term 5."""
+    wal = WriteAheadLog.open(disk or CrashingDisk())
+    if first > 1:
+        wal.reset(first, 5)
+        first += 1
+    for index in range(first, last + 1):
+        wal.append(Entry(b"%d" % index, index, 5))
+    wal.sync()
+    return wal
+
+
+def snapshot(index: int, term: int = 5) -> SnapshotHeader:
+    return SnapshotHeader(index, term, 100)
+
+
+def indexes(wal: WriteAheadLog) -> list[int]:
+    return [entry.index for entry in wal.log]
+
+
+def test_what_comes_after_the_snapshot_is_kept() -> None:
+    for index in range(3, 8):
+        wal = wal_of(3, 7)
+        reconcile(wal, snapshot(index), "data")
+        assert indexes(wal) == list(range(index, 8))
+
+
+def test_a_wal_that_ends_before_the_snapshot_gives_way() -> None:
+    wal = wal_of(1, 7)
+    reconcile(wal, snapshot(8), "data")
+    assert wal.log == [Entry(b"\x01", 8, 5)]
+
+
+def test_a_wal_that_contradicts_the_snapshot_gives_way() -> None:
+    wal = wal_of(1, 7)
+    reconcile(wal, snapshot(4, term=6), "data")
+    assert wal.log == [Entry(b"\x01", 4, 6)]
+
+
+def test_an_empty_wal_begins_with_the_snapshot_and_keeps_its_vote() -> None:
+    disk = CrashingDisk()
+    wal = WriteAheadLog.open(disk)
+    wal.save_vote(6, "n2")
+    reconcile(wal, snapshot(4), "data")
+    assert not wal.dirty
+    again = WriteAheadLog.open(disk.after_kill())
+    assert again.log == [Entry(b"\x01", 4, 5)]
+    assert (again.term, again.voted_for) == (6, "n2")
+
+
+def test_without_a_snapshot_a_wal_from_the_beginning_is_left_as_it_is() -> None:
+    for wal in (WriteAheadLog.open(CrashingDisk()), wal_of(1, 3)):
+        log = list(wal.log)
+        reconcile(wal, None, "data")
+        assert wal.log == log
+
+
+@pytest.mark.parametrize(
+    ("header", "state"), [(None, "is missing"), (snapshot(2), "ends with entry 2")]
+)
+def test_a_wal_that_begins_behind_the_snapshot_is_refused(
+    header: SnapshotHeader | None, state: str
+) -> None:
+    disk = CrashingDisk()
+    wal = wal_of(4, 7, disk)
+    before = {name: bytes(inode.data) for name, inode in disk.files.items()}
+    with pytest.raises(WalError, match=f"begins with entry 4, .*{state}.*--replace"):
+        reconcile(wal, header, "data")
+    assert {name: bytes(inode.data) for name, inode in disk.files.items()} == before

@@ -1,4 +1,4 @@
-"""What trustees hand in is taken if an auditor would find nothing wrong with it, and else not."""
+"""A trustee's opening is accepted only if it passes the auditor's checks."""
 
 import asyncio
 import json
@@ -9,11 +9,11 @@ import grpc
 import pytest
 
 from quorate_node.errors import Refusal
-from quorate_node.sealed.record.openings import Opened
-from quorate_proto.signing.canonical import to_json
-from quorate_record.files import names
+from quorate_node.sealed.record.uploads import Opened
+from quorate_proto.signing.encoding import to_json
+from quorate_record.formats import archive
 from support import trust
-from support.record_keeper import keeper
+from support.record_node import keeper
 from support.replay import Replay
 
 
@@ -29,10 +29,10 @@ class Closed:
 
     def hand_in(self, layer: int, altered: Mapping[str, bytes] | None = None) -> bytes:
         opened = [self._of(layer, weight, altered or {}) for weight in (1, 3)]
-        return asyncio.run(self.keeper.openings.take(self.replay.e, layer, opened))
+        return asyncio.run(self.keeper.openings.accept(self.replay.e, layer, opened))
 
     def _of(self, layer: int, weight: int, altered: Mapping[str, bytes]) -> Opened:
-        files = (names.list_name(layer, weight), names.account_name(layer, weight))
+        files = (archive.list_name(layer, weight), archive.account_name(layer, weight))
         contents = (altered.get(name, trust.member(name)) for name in files)
         return Opened(weight, *(self.keeper.store.put([each]) for each in contents))
 
@@ -42,23 +42,23 @@ def closed(tmp_path: Path) -> Closed:
     return Closed(tmp_path)
 
 
-def test_each_layer_is_taken_in_its_turn_and_once(closed: Closed) -> None:
+def test_each_layer_is_accepted_once_and_in_order(closed: Closed) -> None:
     with pytest.raises(Refusal, match="turn of layer 1"):
         closed.hand_in(2)
     step = closed.hand_in(1)
     assert closed.hand_in(1) == step
-    name = names.account_name(1, 1)
-    with pytest.raises(Refusal, match="came first") as refused:
+    name = archive.account_name(1, 1)
+    with pytest.raises(Refusal, match="was accepted first") as refused:
         closed.hand_in(1, {name: trust.member(name) + b" "})
     assert refused.value.code is grpc.StatusCode.ALREADY_EXISTS
 
 
-def test_what_a_trustee_did_not_sign_is_refused_with_words(closed: Closed) -> None:
-    name = names.list_name(1, 3)
+def test_an_unsigned_opening_is_refused_with_a_reason(closed: Closed) -> None:
+    name = archive.list_name(1, 3)
     entries = trust.member(name)
     with pytest.raises(Refusal, match=r"layer-1/weight-3\.list is not the list that was signed"):
         closed.hand_in(1, {name: entries[:-1] + bytes([entries[-1] ^ 1])})
-    name = names.account_name(1, 3)
+    name = archive.account_name(1, 3)
     account = json.loads(trust.member(name))
     with pytest.raises(Refusal, match="is not signed by its trustee"):
         closed.hand_in(1, {name: to_json(account | {"taken": account["taken"] + 1})})
@@ -66,7 +66,7 @@ def test_what_a_trustee_did_not_sign_is_refused_with_words(closed: Closed) -> No
         closed.hand_in(1, {name: b"{}"})
 
 
-def test_who_opens_for_another_needs_a_loss_that_was_declared(closed: Closed) -> None:
+def test_a_substitute_needs_a_declared_key_loss(closed: Closed) -> None:
     closed.hand_in(1)
     with pytest.raises(Refusal, match="without a loss that was declared"):
         closed.hand_in(2)  # trustee 3 did, with help: and no officer has said yet that she may

@@ -1,4 +1,4 @@
-"""Whoever hands something in fills no disk: it is as long as what there was to open, at most."""
+"""Uploads are limited by the size of their input."""
 
 from collections.abc import AsyncIterator, Iterable
 from pathlib import Path
@@ -6,19 +6,18 @@ from pathlib import Path
 import pytest
 
 from quorate_node.errors import Refusal
-from quorate_node.sealed.record.openings import Opened
-from quorate_node.sealed.record.store import File, Store
-from quorate_node.sealed.record.uploads import take_files
+from quorate_node.sealed.record.blobs import Blob, BlobStore
+from quorate_node.sealed.record.uploads import Opened, receive_files
 from quorate_proto.v1.record_pb2 import PutOpeningRequest as Part
-from quorate_record.files import names
-from quorate_replication.state.sealed.sealed import Sealed
-from quorate_replication.storage.os_disk import OsDisk
+from quorate_record.formats import archive
+from quorate_replication.state.ballot_box.sealed import SealedBox
+from quorate_replication.storage.disk import OsDisk
 from support import trust
 from support.replay import Replay
 
 
 @pytest.fixture(scope="module")
-def sealed() -> Sealed:
+def sealed() -> SealedBox:
     """Return an election whose board stands."""
     replay = Replay()
     for stage in replay.stages():
@@ -26,8 +25,7 @@ def sealed() -> Sealed:
             break
     election = replay.state.sealed(replay.e)
     assert election is not None
-    assert election.sealed is not None
-    return election.sealed
+    return election.box
 
 
 async def sent(parts: Iterable[Part]) -> AsyncIterator[Part]:
@@ -36,22 +34,22 @@ async def sent(parts: Iterable[Part]) -> AsyncIterator[Part]:
 
 
 def file(weight: int, content: bytes, *, is_list: bool) -> list[Part]:
-    said = Part.File(weight=weight, is_list=is_list, size=len(content))
+    output = Part.File(weight=weight, is_list=is_list, size=len(content))
     pieces = (content[at : at + 100] for at in range(0, len(content), 100))
-    return [Part(file=said), *(Part(data=piece) for piece in pieces)]
+    return [Part(file=output), *(Part(data=piece) for piece in pieces)]
 
 
 def honest(weight: int) -> list[Part]:
-    entries = trust.member(names.list_name(1, weight))
-    account = trust.member(names.account_name(1, weight))
+    entries = trust.member(archive.list_name(1, weight))
+    account = trust.member(archive.account_name(1, weight))
     return [*file(weight, entries, is_list=True), *file(weight, account, is_list=False)]
 
 
-async def test_what_a_trustee_opened_is_stored_in_pieces(sealed: Sealed, tmp_path: Path) -> None:
-    store, files = Store(OsDisk(tmp_path)), list[File]()
-    opened = await take_files(sent(honest(1) + honest(3)), store, sealed, 1, files)
+async def test_an_upload_is_stored_in_chunks(sealed: SealedBox, tmp_path: Path) -> None:
+    store, files = BlobStore(OsDisk(tmp_path)), list[Blob]()
+    opened = await receive_files(sent(honest(1) + honest(3)), store, sealed, 1, files)
     assert opened == [Opened(1, *files[:2]), Opened(3, *files[2:])]
-    assert store.read(opened[1].list.sha256) == trust.member(names.list_name(1, 3))
+    assert store.read(opened[1].list.sha256) == trust.member(archive.list_name(1, 3))
 
 
 LONG = bytes(10_000)
@@ -72,8 +70,10 @@ REFUSED = {
 
 
 @pytest.mark.parametrize("parts", REFUSED.values(), ids=REFUSED)
-async def test_refused_is(parts: list[Part], sealed: Sealed, tmp_path: Path) -> None:
-    store, files = Store(OsDisk(tmp_path)), list[File]()
+async def test_a_malformed_upload_is_refused(
+    parts: list[Part], sealed: SealedBox, tmp_path: Path
+) -> None:
+    store, files = BlobStore(OsDisk(tmp_path)), list[Blob]()
     with pytest.raises(Refusal):
-        await take_files(sent(parts), store, sealed, 1, files)
+        await receive_files(sent(parts), store, sealed, 1, files)
     assert set(OsDisk(tmp_path).names()) == {file.sha256.hex() for file in files}

@@ -1,0 +1,116 @@
+"""Every page in every state: no barrier, nothing too wide, and pictures for people to look at.
+
+`make pictures` keeps the pictures.
+"""
+
+from collections.abc import Iterator
+
+import pytest
+from playwright.sync_api import Browser
+
+from support.pages import Council
+from support.pages.accessibility import barriers
+from support.pages.officer import SEALED, open_desk, tour_of_desk
+from support.pages.pictures import save_picture
+from support.pages.tour import Elections, hold_elections, tour
+from support.pages.window import Window
+from support.sealed.on_nodes import await_trustees
+
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
+
+LOCALES = {"en-GB": (), "de-DE": ("phone",)}
+"""The shapes in which each language is checked: English in all, German where room is scarce."""
+
+
+@pytest.fixture(scope="module")
+def held(council: Council) -> Elections:
+    return hold_elections(council)
+
+
+@pytest.mark.parametrize("locale", LOCALES)
+def test_no_page_keeps_anybody_out(
+    council: Council, chromium: Browser, held: Elections, locale: str
+) -> None:
+    window = Window(chromium, council.site_urls[0], locale=locale)
+    titles: dict[str, str] = {}
+    for number, name in enumerate(tour(council, window, held), 1):
+        page = window.page
+        assert not barriers(page, f"{locale}/{number:02} {name}", *LOCALES[locale]), name
+        assert page.locator("h1").count() == 1, name
+        assert page.get_attribute("html", "lang") == locale[:2]
+        titles[name] = page.title()
+    steps = [titles[name] for name in ("entrance", "ballot", "ballot, wrong", "review", "receipt")]
+    assert len(set(steps)) == len(steps)  # a title says which step it is, and what came of it
+    assert not window.complaints
+    window.context.close()
+
+
+@pytest.fixture(scope="module")
+def desk(council: Council) -> Iterator[str]:
+    """Return the link to an officer's desk, when trustees are to open a sealed election."""
+    folder = council.cluster.folder.parent
+    council.office(lambda client: await_trustees(client, SEALED, folder))
+    with open_desk(folder) as link:
+        yield link
+
+
+@pytest.mark.parametrize("locale", LOCALES)
+def test_no_page_of_the_desk_keeps_an_officer_out(
+    desk: str, chromium: Browser, held: Elections, locale: str
+) -> None:
+    here, _, secret = desk.partition("/#")
+    window = Window(chromium, here, locale=locale)
+    page = window.page
+    for number, name in enumerate(tour_of_desk(window, secret, held), 1):
+        assert not barriers(page, f"desk {locale}/{number:02} {name}", *LOCALES[locale]), name
+        assert page.locator("h1").count() == 1, name
+    assert not window.complaints
+    window.context.close()
+
+
+def test_the_check_finds_a_barrier_that_only_one_shape_has(chromium: Browser) -> None:
+    with chromium.new_page() as page:
+        page.set_content("""<html lang=en><title>Barriers</title><style>
+            img { display: none } @media (min-width: 60rem) { img { display: block } }
+            @media (prefers-color-scheme: dark) { p { color: #ddd } }
+            </style><p>Some text</p><img width=50 height=50><div style="width: 25rem">Wide</div>""")
+        found = [each.partition(": <")[0] for each in barriers(page, "barriers")]
+    assert found == ["dark: color-contrast", "desktop: image-alt", "too wide"]
+
+
+def test_without_a_script_everything_works_and_a_receipt_prints_without_its_surroundings(
+    council: Council, chromium: Browser, held: Elections
+) -> None:
+    window = Window(chromium, council.site_urls[0], java_script_enabled=False)
+    page = window.open(f"/?next={held.open}")
+    window.log_in(council.someone())
+    page.check("[name=q0][value='1']")
+    page.select_option("[name='q2.1']", "1")
+    window.press("text=Check my ballot")
+    assert "boats" in page.inner_text("main")
+    window.press("text=Cast my ballot")
+    page.emulate_media(media="print")
+    save_picture(page, "print/receipt")
+    assert page.is_visible("text=Number of the ballot")
+    for rest in ("header", "footer", "text=Log out", "text=Save the receipt"):
+        assert not page.is_visible(rest)
+    window.context.close()
+
+
+def test_colours_of_ones_own_leave_buttons_and_choices_as_they_are(
+    council: Council, chromium: Browser, held: Elections
+) -> None:
+    window = Window(chromium, council.site_urls[0], forced_colors="active", reduced_motion="reduce")
+    page = window.open(f"/?next={held.open}")
+    window.log_in(council.someone())
+    page.check("[name=q0][value='1']")
+    save_picture(page, "own colours/ballot")
+    border, back, moving = page.evaluate(
+        """() => {
+          const { borderTopColor } = getComputedStyle(document.querySelector("#ballot > button"));
+          const { backgroundColor } = getComputedStyle(document.body);
+          return [borderTopColor, backgroundColor, document.getAnimations().length];
+        }"""
+    )
+    assert (border != back, moving) == (True, 0)
+    window.context.close()

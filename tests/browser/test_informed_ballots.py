@@ -1,0 +1,108 @@
+"""Statements, photos, a shuffle and a withdrawal, on the plain page and in the booth."""
+
+from pathlib import Path
+
+import pytest
+from playwright.sync_api import Browser, Page, expect
+
+from quorate_client import ActionOutcome, Client, VoterKey
+from quorate_record.formats.definition import format_fingerprint
+from quorate_record.voters.ballot_file import BallotFile
+from support import booth_voter
+from support.informed import DESCRIPTION, FILES, LONG_HASH, QUESTIONS
+from support.pages import Council
+from support.pages.accessibility import barriers
+from support.pages.window import Window
+from support.sealed.on_nodes import hold
+
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
+
+SEALED = "Sealed meeting"
+VOTE = ([0], [4], [[0], [2], [1], [3]], [2, -1], [1], [], [])
+
+
+def upload(client: Client) -> None:
+    for content in FILES.values():
+        client.put_attachment(content)
+
+
+def withdraw_dan(council: Council, election: str) -> None:
+    done = council.office(lambda client: client.withdraw_candidate(election, "board", "Dan"))
+    assert done.outcome == ActionOutcome.DONE
+
+
+def order(page: Page) -> list[str]:
+    return page.locator("#question-1 label").all_inner_texts()
+
+
+def read_and_fill_in(page: Page, picture: str) -> None:
+    """Check what both ballots show, and give the answers of VOTE."""
+    chair, board = page.locator("#question-1"), page.locator("#question-2")
+    expect(page.get_by_role("link", name="the report")).to_have_attribute("target", "_blank")
+    expect(page.locator("#question-0")).to_contain_text("at least two thirds of yes and no votes")
+    for name in ("Ann", "Ben"):
+        chair.get_by_text(f"About {name}").click()
+    expect(chair).to_contain_text("Mend the jetty.")
+    expect(chair).to_contain_text("<script>alert(1)</script>")
+    expect(chair.locator(".photo")).to_have_js_property("naturalWidth", 60)
+    assert order(page)[-2:] == ["None of the above", "No answer (blank)"]
+    expect(board).to_contain_text("Dan has withdrawn and cannot be chosen.")
+    expect(board).to_contain_text("Rank exactly 3.")
+    for field, value in (("q0", 0), ("q1", 4), ("q3.0", 2), ("q4", 1)):
+        page.check(f"[name='{field}'][value='{value}']")
+    for name in ("Ann", "Cyn", "Ben"):
+        board.get_by_role("button", name=f"Next rank: {name}").click()
+    assert not barriers(page, picture)
+    page.get_by_role("button", name="Check my ballot").click()
+    expect(page.locator(".answer").nth(3)).to_contain_text("Ann: YesBen: Abstain")
+
+
+def test_the_plain_ballot(council: Council, chromium: Browser) -> None:
+    council.office(upload)
+    name = council.announce(*QUESTIONS, description=DESCRIPTION)
+    withdraw_dan(council, name)
+    window = Window(chromium, council.site_urls[0])
+    page = window.open(f"/?next={name}")
+    window.log_in(council.someone())
+    read_and_fill_in(page, "informed ballot")
+    window.press("text=Cast my ballot")
+    assert council.cast(name) == 1
+    assert not window.complaints
+    window.context.close()
+
+
+def test_the_booth(council: Council, chromium: Browser, tmp_path: Path) -> None:
+    def announce(client: Client) -> bytes:
+        upload(client)
+        nobody = dict[str, VoterKey]()
+        terms = {"questions": QUESTIONS, "description": DESCRIPTION}
+        return hold(client, SEALED, nobody, {}, seconds=3600, **terms).definition.e
+
+    e = format_fingerprint(council.office(announce))
+    withdraw_dan(council, SEALED)
+    name, code = next(iter(council.codes.items()))
+    letter = {"name": name, "code": code, "number": "1", "e": e}
+
+    misled = booth_voter.Visitor(chromium, council.site_urls[0], **letter)
+    misled.page.route(f"**/attachments/{LONG_HASH}*", lambda route: route.fulfill(body="Forged"))
+    misled.press("Go to my ballot")
+    misled.sees("The statement could not be loaded")
+    misled.page.get_by_text("Is that wrong?").click()
+    misled.press("Show all candidates")
+    misled.sees("Rank exactly 4.")
+    first = order(misled.page)
+    misled.page.context.close()
+
+    voter = booth_voter.Visitor(chromium, council.site_urls[0], **letter)
+    voter.press("Go to my ballot")
+    voter.sees("Mend the jetty.")
+    assert order(voter.page) == first
+    read_and_fill_in(voter.page, "informed booth")
+    voter.press("Deutsch")
+    voter.sees("Ann: JaBen: Enthaltung")
+    voter.press("English")
+    voter.press("Cast my ballot")
+    voter.sees("Your ballot is cast")
+    assert BallotFile.read(voter.save_ballot(tmp_path / "ballot").read_bytes()).answers == VOTE
+    assert not voter.complaints
+    voter.page.context.close()

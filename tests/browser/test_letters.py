@@ -1,0 +1,40 @@
+"""A printed letter fits one sheet. A second sheet would go into the next voter's envelope."""
+
+import re
+from datetime import UTC
+
+import pytest
+
+from quorate_office.i18n import LANGUAGES
+from quorate_office.letters.mailing import PAPERS, LetterElection, Mailing
+from quorate_office.letters.render import MAX_OWN_LINES, write_pages
+from quorate_office.roll.credentials import Letter
+from support import fake_sealed
+
+pytestmark = pytest.mark.long
+
+SITES = ("https://vote.example.org/", "https://vote2.example.org/", "https://vote3.example.org/")
+ADA = Letter(123456789012, "Ada Lovelace", "members", 3, "1TCHBGTBYNXBF8EV18KCMYP96A", "00ff" * 8)
+OPENS_US, ENDS_US = 1_896_000_000_000_000, 1_897_000_000_000_000
+ELECTIONS = {
+    "invitation": None,
+    "plain": LetterElection("board", "Board of the club", ("members",), OPENS_US, ENDS_US, True),
+    "sealed": LetterElection.of_sealed(fake_sealed.definition()),
+}
+
+
+@pytest.fixture(scope="module")
+def page(chromium):
+    with chromium.new_page() as page:
+        yield page
+
+
+@pytest.mark.parametrize("paper", PAPERS)
+@pytest.mark.parametrize("language", LANGUAGES)
+@pytest.mark.parametrize("kind", ELECTIONS)
+def test_each_letter_is_printed_on_one_sheet(page, pictures, kind, language, paper):
+    contact, words = "Grace Hopper, 030 1234567", "\n".join(["Our own words."] * MAX_OWN_LINES)
+    mailing = Mailing("Sailing club", contact, SITES, UTC, ELECTIONS[kind], words)
+    page.set_content("".join(write_pages(mailing, [ADA, ADA], language=language, paper=paper)))
+    pdf = page.pdf(path=pictures / f"{kind}-{language}-{paper}.pdf", prefer_css_page_size=True)
+    assert len(re.findall(rb"/Type\s*/Page\b", pdf)) == 2

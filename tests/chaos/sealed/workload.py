@@ -1,0 +1,267 @@
+"""An officer, a trustee and some jurors hold sealed elections, one after another, under all faults.
+
+Rule 1. Every step may be done again, and is, until it is known to be done.
+Rule 2. Of a definition whose nodes have left, or got new keys, no majority may ever sign: such an
+election is annulled.
+Rule 3. One at least is held: after the load where the roll has grown faster than it was frozen.
+What stays is for the checker: everybody's ballot files, and the record whenever it was fetched.
+"""
+
+import asyncio
+import random
+import secrets
+import time
+from collections.abc import Callable, Mapping
+from contextlib import suppress
+from dataclasses import dataclass, field
+from functools import partial
+from pathlib import Path
+
+from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
+
+from chaos.load.importing import enroll
+from chaos.load.officer import FEE, answer_to
+from chaos.load.recorder import AGAIN_S, Recorder, pause
+from chaos.records import SealedElection
+from quorate_client import ActionOutcome, AsyncClient, QuorateError, SealedStage, VoterKey
+from quorate_client.models import CastSealedBallotOutcome, SealedTerms, WrittenElection
+from quorate_counting.definition import Definition as Asked
+from quorate_proto.signing.encoding import digest, to_base64
+from quorate_record.crypto.trustee_keys import TrusteeKeys, derive_keys
+from quorate_record.formats.definition import Definition
+from quorate_record.trustees.session import RefusedError
+from support.sealed.on_nodes import CHAIR, accepted, opened
+
+JURORS, FIRST_NUMBER = 8, 1_000_001  # the importer's are lower
+GROUP, TRUSTEE = "jurors", "tess"
+TERMS = SealedTerms((TRUSTEE,), min_cast=1, min_class=1, wait_board=0, wait_last=0, complaints=0)
+OPEN_S = (3.5, 6.0)
+TWO_BALLOTS = 0.25  # how often a juror seals a second one, and sends both
+PAUSE_S, LONGER = 12.0, 1.5  # in which the roll goes on; each record has all acts before it
+FIRST_S = 30.0  # after the load, for one to begin in which most vote: a busy machine lets few
+MAX_STRETCH = 4
+POLL_S = 0.3
+
+
+@dataclass(eq=False, slots=True)
+class Held:
+    """One election. `last`: how far it was when somebody looked, and what went wrong then.
+
+    `timeout_s`: how long after its end somebody still works for its outcome.
+    """
+
+    definition: Definition
+    keys: TrusteeKeys
+    timeout_s: float
+    files: list[Path] = field(default_factory=list[Path])
+    records: dict[str, bytes] = field(default_factory=dict[str, bytes])
+    opened: dict[str, bytes] = field(default_factory=dict[str, bytes])
+    is_handed_in: bool = False
+    last: str = ""
+    cast: int = 0
+
+    @property
+    def is_lively(self) -> bool:
+        """Whether most jurors have cast a ballot: of an empty board little can be judged."""
+        return 2 * self.cast > JURORS
+
+    @property
+    def ends_s(self) -> float:
+        """When it ends, on the wall clock."""
+        return self.definition.ends_us / 1e6
+
+    @property
+    def is_over(self) -> bool:
+        """Whether nothing more can come of it."""
+        return self.last == "ANNULLED" or time.time() > self.ends_s + self.timeout_s
+
+    def left(self, finals: Mapping[str, bytes]) -> SealedElection:
+        """Return what the checker gets. `finals`: the record as each node has it in the end."""
+        return SealedElection(
+            name=self.definition.title,
+            e=self.definition.e,
+            stage=self.last,
+            ballots=tuple(file.read_bytes() for file in self.files),
+            records=self.records,
+            finals=finals,
+        )
+
+
+class SealedHolding:
+    """Holds them. `connect` makes a client of the cluster as it is now; `folder` is for files.
+
+    `timeout_s` is that of each `Held`.
+    """
+
+    def __init__(
+        self,
+        recorder: Recorder,
+        connect: Callable[[], AsyncClient],
+        folder: Path,
+        rng: random.Random,
+        timeout_s: float,
+    ) -> None:
+        self.held: list[Held] = []
+        self._timeout_s = timeout_s
+        self._recorder, self._connect, self._folder, self._rng = recorder, connect, folder, rng
+        self._jurors: list[VoterKey] = []
+        self._made = 0
+
+    async def keep_holding(self, stopping: asyncio.Event) -> None:
+        """Hold elections until it is time to stop; the last one is held to its end."""
+        pause_s = PAUSE_S
+        while not stopping.is_set():
+            if await self._hold():
+                await pause(pause_s, stopping)
+                pause_s *= LONGER
+            else:
+                await pause(POLL_S, stopping)
+        give_up, stretch = time.monotonic() + FIRST_S, 1
+        while (
+            self._jurors
+            and not any(each.is_lively for each in self.held)
+            and time.monotonic() < give_up
+        ):
+            is_final = await self._hold(stretch) and self.held[-1].last == "FINAL"
+            if is_final and stretch < MAX_STRETCH:  # the nodes work, but voting was too short
+                give_up, stretch = time.monotonic() + FIRST_S, 2 * stretch
+
+    async def _hold(self, stretch: int = 1) -> bool:
+        """Hold an election, `stretch` times as long as usual; tell whether it could begin."""
+        held = await self._begin(stretch) if await self._are_enrolled() else None
+        if held is None:  # a node was down whose key is needed, or the roll had grown meanwhile
+            return False
+        self.held.append(held)
+        async with asyncio.TaskGroup() as tasks:
+            tasks.create_task(self._see_through(held))
+            tasks.create_task(self._withdraw(held))
+            for juror in self._jurors:
+                tasks.create_task(self._vote(held, juror))
+        return True
+
+    async def _are_enrolled(self) -> bool:
+        """Put the jurors on the roll, once; tell whether they are. Not before an upgrade."""
+        if not self._jurors:
+            new = Ed25519PrivateKey.generate
+            numbers = range(FIRST_NUMBER, FIRST_NUMBER + JURORS)
+            jurors = [VoterKey(f"juror-{number}", new(), new()) for number in numbers]
+            async with self._connect() as client:
+                if await enroll(self._recorder, client, jurors, GROUP) == "REGISTERED":
+                    self._jurors = jurors
+        return bool(self._jurors)
+
+    # ------------------------------------------------------------------ the officer and the trustee
+
+    async def _begin(self, stretch: int) -> Held | None:
+        """Define and announce an election; None if that was not possible now."""
+        self._made += 1
+        name, election_id = f"sealed-{self._made:04}", secrets.token_bytes(16)
+        keys = derive_keys(secrets.token_bytes(32), election_id)
+        ends_us = int((time.time() + stretch * self._rng.uniform(*OPEN_S)) * 1e6)
+        written = WrittenElection(name, Asked(name, (CHAIR, FEE), (GROUP,), ends_us=ends_us), TERMS)
+        async with self._connect() as client:
+            try:
+                definition = await client.define_sealed(
+                    written, election_id, {TRUSTEE: keys.public(TRUSTEE)}
+                )
+            except QuorateError:
+                return None
+            frozen = await answer_to(partial(client.freeze_roll, definition))
+            if frozen is None or frozen.outcome != ActionOutcome.DONE:
+                return None
+            papers = accepted(definition, [keys])
+            announced = await answer_to(partial(client.announce_sealed, definition, *papers))
+            if announced is not None and announced.outcome == ActionOutcome.DONE:
+                return Held(definition, keys, self._timeout_s)
+            thaw = partial(client.unfreeze_roll, election_id)
+            while await answer_to(thaw) is None:
+                pass  # it took as long as a call may
+            return None
+
+    async def _withdraw(self, held: Held) -> None:
+        """Let a candidate withdraw, perhaps too late. The audit sees what came of it."""
+        await asyncio.sleep(self._rng.uniform(0.0, 1.2) * (held.ends_s - time.time()))
+        async with self._connect() as client:
+            with suppress(QuorateError):
+                await client.withdraw_candidate(held.definition.title, CHAIR.id, CHAIR.choices[0])
+
+    async def _see_through(self, held: Held) -> None:
+        """Do whatever is to be done next, until the election is over for good."""
+        while not held.is_over:
+            try:
+                async with self._connect() as client:
+                    if await self._go_on(client, held):
+                        return
+            except (QuorateError, RefusedError) as flaw:
+                held.last = f"{held.last.partition(':')[0]}: {flaw}"
+            await asyncio.sleep(POLL_S)
+
+    async def _go_on(self, client: AsyncClient, held: Held) -> bool:
+        """Do the next step; tell whether none is left."""
+        definition = held.definition
+        election = await client.get_sealed_election(definition.title, e=definition.e)
+        held.last = election.stage.name
+        about: dict[str, object] = {"election": to_base64(definition.e)}
+        match election.stage:
+            case SealedStage.FINAL | SealedStage.ANNULLED:
+                return True
+            case SealedStage.OPENING if not held.is_handed_in:
+                if not held.opened:
+                    record = await self._fetch(client, held)
+                    held.opened = await asyncio.to_thread(opened, definition, held.keys, 1, record)
+                await client.put_opening(definition.e, held.opened)
+                held.is_handed_in = True
+            case SealedStage.COUNTED | SealedStage.PROVISIONAL:
+                is_counted = election.stage == SealedStage.COUNTED
+                about["hash"] = to_base64(digest(election.response.outcome))
+                if is_counted:
+                    await self._fetch(client, held)
+                else:  # refused unless it is tied, or the audit will say so
+                    await client.give_casting_vote(definition.title, FEE.id, yes=True)
+                await client.submit_action_once("outcome" if is_counted else "confirm", about)
+            case _ if await _have_left(client, definition):
+                await client.submit_action_once("annul", about | {"reason": "its nodes have gone"})
+            case _:
+                pass
+        return False
+
+    async def _fetch(self, client: AsyncClient, held: Held) -> bytes:
+        """Return the record as some node has it now, and keep it."""
+        file = self._folder / f"{held.definition.title}.qrecord"
+        await client.fetch_record(held.definition.e, file)
+        held.records[f"{held.last} at {self._recorder.now():.1f} s"] = file.read_bytes()
+        return file.read_bytes()
+
+    # ------------------------------------------------------------------ the jurors
+
+    async def _vote(self, held: Held, juror: VoterKey) -> None:
+        await asyncio.sleep(self._rng.uniform(0.0, held.ends_s - time.time()))
+        count = 2 if self._rng.random() < TWO_BALLOTS else 1
+        await asyncio.gather(*(self._cast(held, juror, number) for number in range(count)))
+
+    async def _cast(self, held: Held, juror: VoterKey, number: int) -> None:
+        """Seal a ballot, and send it until it is cast, or refused for good."""
+        file = self._folder / f"{held.definition.title}-{juror.name}-{number}.ballot"
+        vote = [[self._rng.randrange(len(CHAIR.choices))], [self._rng.randrange(2)]]
+        async with self._connect() as client:
+            while not held.is_over:
+                try:
+                    if file not in held.files:
+                        if time.time() > held.ends_s:
+                            return
+                        name, e = held.definition.title, held.definition.e
+                        election = await client.get_sealed_election(name, e=e)
+                        await client.seal_vote(election, vote, file, by=juror)
+                        held.files.append(file)
+                    told = await client.cast_sealed(file)
+                    held.cast += told.is_cast
+                    if told.is_cast or told.outcome != CastSealedBallotOutcome.ACCEPTED:
+                        return
+                except QuorateError:
+                    await asyncio.sleep(AGAIN_S)
+
+
+async def _have_left(client: AsyncClient, definition: Definition) -> bool:
+    """Tell whether nodes of a definition are no members any more, or have other keys."""
+    known = {node.name: node.receipt_key for node in (await client.cluster_status()).nodes}
+    return any(known.get(node.name, b"gone") not in (b"", node.key) for node in definition.nodes)

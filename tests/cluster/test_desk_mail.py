@@ -1,0 +1,174 @@
+"""The desk's mail pages, with a real node and a real SMTP server."""
+
+import re
+from contextlib import contextmanager
+from dataclasses import replace
+from datetime import UTC, datetime, timedelta
+from html import unescape
+from itertools import count
+from threading import Event
+
+import httpx2
+import pytest
+
+from quorate_cli.main import main
+from quorate_client import Client
+from quorate_counting.definition import Definition
+from quorate_office import practice
+from quorate_office.mail import Mailer, State
+from quorate_office.mail_account import MailAccount
+from quorate_office.organisation import Organisation
+from quorate_office.roll.credentials import CodeList
+from support.cluster import LocalCluster, eventually
+from support.mail_server import MailServer, text_of
+from support.pages.officer import open_desk
+
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
+
+ADA, BEN, CYN = (f"{name}@example.org" for name in ("ada", "ben", "cyn"))
+SITE = "https://vote.example.org"
+_numbers = count()
+
+
+@pytest.fixture(scope="module")
+def folder(tmp_path_factory):
+    folder = tmp_path_factory.mktemp("desk-mail")
+    (folder / "members.csv").write_text(f"name,email\nAda,{ADA}\nBen,{BEN}\nCyn,{CYN}\nEve,\n")
+    with LocalCluster(folder / "cluster", nodes=1) as cluster:
+        files = [str(folder / "members.csv"), "--codes", str(folder / "letters.csv")]
+        assert main(["roll", "import", *files, "--cluster", str(cluster.folder)]) == 0
+        yield folder
+
+
+@pytest.fixture(scope="module")
+def client(folder):
+    with Client(folder / "cluster") as connected:
+        yield connected
+
+
+@pytest.fixture
+def server(folder):
+    with MailServer() as running:
+        account = MailAccount(running.url, sender="vote@example.org")
+        Organisation("Club", contact="Ida", site=SITE, mail=account).save(folder)
+        yield running
+
+
+@pytest.fixture
+def election(client):
+    ends_us = int((client.cluster_clock() + timedelta(days=9)).timestamp()) * 10**6
+    question = {"id": "1", "text": "Who chairs?", "choices": ["Ann", "Bo"], "method": "plurality"}
+    fields = {"title": "Board", "groups": ["members"], "ends": ends_us, "close_by_hand": True}
+    definition = Definition.from_json({"version": 1, "questions": [question], **fields})
+    name = f"board-{next(_numbers)}"
+    client.put_draft(name, definition)
+    client.announce_election(name, definition)
+    return name
+
+
+@contextmanager
+def browser_at_desk(folder):
+    with open_desk(folder) as link:
+        here, _, secret = link.partition("/#")
+        options = {"headers": {"Origin": here}, "follow_redirects": True, "timeout": 60}
+        with httpx2.Client(base_url=here, **options) as browser:
+            browser.post("/open", data={"secret": secret})
+            yield browser
+
+
+def await_page(desk, about, wanted):
+    eventually(lambda: wanted in desk.get("/mail", params=about).text, wanted)
+
+
+def change(folder, **settings):
+    replace(Organisation.load(folder), **settings).save(folder)
+
+
+def test_invitations_reminders_and_the_result(folder, client, server, election):
+    about = {"election": election, "kind": "invitation"}
+    words = about | {"subject": "Vote now", "text": "Our <b>words</b>"}
+    send = {"do": "send", "sure": "yes"}
+    server.script["RCPT", BEN].append("550 5.1.1 no such user")
+    with browser_at_desk(folder) as desk:
+        change(folder, site="http://127.0.0.1:1")
+        assert "works on this computer only" in desk.get("/mail", params=about).text
+        asked = desk.post("/mail/resend", data=about | {"name": "Ada"})
+        assert "Send it anyway" in asked.text
+        change(folder, site=SITE)
+        assert desk.post("/mail/write", data=words | {"do": "send"}).status_code == 422
+        injected = words | send | {"subject": "Vote\r\nBcc: x@example.org"}
+        assert desk.post("/mail/write", data=injected).status_code == 422
+        tested = desk.post("/mail/write", data=words | {"do": "test", "test": "ida@example.org"})
+        assert "Our &lt;b&gt;words" in tested.text
+        assert server.recipients == ["ida@example.org"]
+
+        desk.post("/mail/write", data=words | send)
+        await_page(desk, about, "The invitations are sent")
+        page, codes = desk.get("/mail", params=about).text, CodeList(folder / "letters.csv")
+        assert "no such user" in page
+        assert not any(letter.code in page for letter in codes)
+        assert "Our <b>words</b>" in text_of(server.to(ADA)[0])
+        assert "2 of 3 sent" in desk.get("/mail").text
+
+        paper = {"organisation": "Club", "entrances": SITE, "who": "not-mailed"}
+        ready = desk.post("/letters", data=about | paper).text
+        letters = desk.get(unescape(re.findall('href="(/letters/print[^"]*)"', ready)[0])).text
+        assert {each.name for each in codes if each.salt in letters} == {"Ben", "Eve"}
+        assert desk.get("/letters/print", params={"folder": "cluster/.."}).status_code == 404
+
+        desk.post("/mail/resend", data=about | {"name": "Ben"})
+        eventually(lambda: server.to(BEN), "the mail is sent again")
+        await_page(desk, about, "The invitations are sent")
+        client.cast_vote(election, [[0]], by=client.voter_by_code("Ada", codes.get("Ada").code))
+        about["kind"] = "reminder"
+        [after] = re.findall(r'name="after" value="(\d+)"', desk.get("/mail", params=about).text)
+        for _ in range(2):  # one form, sent twice
+            desk.post("/mail/write", data=about | send | {"again": "yes", "after": after})
+            await_page(desk, about, "The reminder is sent")
+        assert server.recipients[1:] == [ADA, CYN, BEN, BEN, CYN]
+
+        client.close_election(election)
+        about["kind"] = "results"
+        await_page(desk, about, "Send 3 e-mails")
+        desk.post("/mail/write", data=about | send)
+        await_page(desk, about, "The result is sent")
+        assert "Ann" in text_of(server.to(ADA)[-1])
+
+        name = practice.begin(client, folder)
+        desk.post("/mail/write", data={"election": name, "do": "send"})
+        await_page(desk, {"election": name}, "The invitations are sent")
+        inbox = desk.get("/mail/outbox", params={"election": name, "mail": 1}).text
+        assert f"code={CodeList(folder / 'letters.csv').get('Alex Sample').code}" in inbox
+        assert len(server.recipients) == 9
+
+
+def test_a_pause_outlasts_the_desk_and_a_run_and_a_schedule_continue(folder, server, election):
+    about, mailer = {"election": election, "kind": "invitation"}, Mailer(folder)
+    send, has_begun, may_answer = about | {"do": "send", "sure": "yes"}, Event(), Event()
+    server.script["DATA", ADA].append(lambda: has_begun.set() or (may_answer.wait(60) and None))
+    account = Organisation.load(folder).mail
+    with browser_at_desk(folder) as desk:
+        desk.post("/mail/write", data=send)
+        assert has_begun.wait(60)
+        desk.post("/mail/pause", data=about)
+        may_answer.set()
+        await_page(desk, about, "2 e-mails are not sent yet")
+        reminder = about | {"kind": "reminder"}
+        assert desk.post("/mail/schedule", data=reminder | {"at": "2020-01-01"}).status_code == 422
+        later = f"{datetime.now(UTC) + timedelta(days=3):%Y-%m-%dT%H:%M}"
+        desk.post("/mail/schedule", data=reminder | {"at": later})
+        assert len(mailer.reminders(election)) == 1
+
+    mailer.set_reminders(election, [datetime.now(UTC)])
+    with browser_at_desk(folder) as desk:
+        await_page(desk, reminder, "The reminder is sent")
+        assert "2 e-mails are not sent yet" in desk.get("/mail", params=about).text
+        change(folder, mail=replace(account, daily_limit=1))
+        desk.post("/mail/write", data=send)
+        await_page(desk, about, "takes no more for now")
+    assert server.recipients == [ADA, ADA, BEN, CYN]
+
+    change(folder, mail=account)
+    with browser_at_desk(folder):
+        eventually(lambda: mailer.batches(election)[0].counts[State.SENT] == 3, "all are invited")
+    assert server.recipients[4:] == [BEN, CYN]

@@ -1,0 +1,28 @@
+"""Add today's public surface to the snapshot. Refuses while anything released is broken."""
+
+import sys
+import tempfile
+from pathlib import Path
+
+from release.surface import commands, library, servers, snapshot
+from support.cluster import LocalCluster
+
+
+def main() -> None:
+    """Write the snapshot, or exit with the list of breaks."""
+    released = snapshot.load()
+    with tempfile.TemporaryDirectory() as scratch, LocalCluster(Path(scratch, "nodes")) as cluster:
+        today = {
+            "commands": commands.describe(),
+            "python": library.describe({*released["python"], *library.public_paths()}),
+            "grpc": servers.grpc(),
+            "settings": servers.settings(),
+            "routes": servers.routes(),
+            "metrics": servers.metrics(cluster),
+        }
+    if breaks := [line for name in today for line in snapshot.breaks(released[name], today[name])]:
+        sys.exit("\n".join(["not written; these released items are broken:", *breaks]))
+    snapshot.save(today)
+
+
+main()

@@ -1,0 +1,211 @@
+"""Released clients, and scripts written for them, work with today's nodes."""
+
+import asyncio
+import shlex
+import shutil
+import subprocess
+import sys
+from contextlib import ExitStack
+from dataclasses import replace
+
+import pytest
+
+from quorate_client import ActionOutcome, AsyncClient, Client, NotDone, Profile
+from quorate_office.roll.apply import RollUpdater
+from quorate_office.roll.credentials import CodeList
+from quorate_office.roll.members import add_member
+from release.user import NOT_PERMITTED, REJECTED, User
+from support.actions import CHAIR, FEE, define
+from support.cluster import LocalCluster, eventually
+from support.former_program import FormerProgram, why_not
+from support.pages.web_server import WebServer, vote_on_page
+
+FIRST, LATEST = "5283364", "bf226af"
+MISSING = why_not(FIRST) or why_not(LATEST)
+pytestmark = [
+    pytest.mark.cluster,
+    pytest.mark.long,
+    pytest.mark.skipif(bool(MISSING), reason=MISSING),
+]
+
+# As the README of FIRST has them.
+CREATE = shlex.split(
+    'election create "New chair" --group staff --choice Barbara --choice "Radia (again)" --for 1h'
+)
+EXAMPLE = """
+import asyncio
+from pathlib import Path
+from cryptography.hazmat.primitives.serialization import load_pem_private_key
+from quorate_client import AsyncClient, Profile, VoterKey
+
+async def vote(folder, key):
+    async with AsyncClient(Profile.load(folder)) as client:
+        answer = await client.cast_ballot("New chair", "Barbara", by=VoterKey("lin", key))
+        print(int(answer.outcome), answer.receipt.ballot_id.hex())
+
+asyncio.run(vote(Path("cluster"), load_pem_private_key(Path("lin.pem").read_bytes(), None)))
+"""
+
+
+def login(voter):
+    return "--as", voter, "--key", f"{voter}.pem"
+
+
+def register(user, voter):
+    user.run("key", "new", f"{voter}.pem")
+    user.run("voter", "register", voter, "--group", "staff", "--key", f"{voter}.pem.pub")
+
+
+@pytest.fixture(scope="module")
+def programs(tmp_path_factory):
+    folder = tmp_path_factory.mktemp("programs")
+    return {commit: FormerProgram(folder / commit, commit) for commit in (FIRST, LATEST)}
+
+
+@pytest.fixture(scope="module")
+def today(tmp_path_factory):
+    """A user beside a new cluster, in which the first README's tour has created its election."""
+    user = User(tmp_path_factory.mktemp("tour"))
+    with LocalCluster(user.folder / "cluster", voters_create=False):
+        register(user, "ada")
+        eventually(
+            lambda: "by officers" in user.run("election", "creators").stdout,
+            "voters may not create elections",
+        )
+        user.run(*CREATE, *login("ada"))
+        yield user
+
+
+@pytest.mark.parametrize("commit", [FIRST, LATEST])
+def test_a_released_client_registers_a_voter_who_votes_once(today, programs, commit):
+    former, voter = User(today.folder, programs[commit].quorate), f"voter-{commit}"
+    register(former, voter)
+    ballot = ("--ballot", f"{voter}.ballot")
+    assert (
+        former.ask("vote", "New chair", "Barbara", *login(voter), *ballot)["outcome"] == "COUNTED"
+    )
+    former.run("vote", "New chair", "Radia (again)", *login(voter), status=REJECTED)
+    for user in (former, today):
+        assert user.ask("vote", "--check", *ballot)["outcome"] == "COUNTED"
+
+
+@pytest.mark.parametrize("commit", [FIRST, LATEST])
+def test_a_released_client_lists_elections_and_votes_beside_a_motion(today, programs, commit):
+    motion = define(FEE, ends_us=2**52, description="Please vote.")
+    with Client(today.folder / "cluster") as client:
+        client.put_draft(f"fee-{commit}", motion)
+        client.announce_election(f"fee-{commit}", motion)
+    former, voter = User(today.folder, programs[commit].quorate), f"mover-{commit}"
+    register(former, voter)
+    assert {"New chair", f"fee-{commit}"} <= {e["name"] for e in former.ask("election", "list")}
+    assert former.ask("vote", "New chair", "Barbara", *login(voter))["outcome"] == "COUNTED"
+
+
+def test_a_released_client_votes_with_a_new_code_and_a_renamed_voter_only_once(today, programs):
+    (today.folder / "list.csv").write_text("Member number,Name\n1,Ann Lee\n2,Ann Lee\n")
+    today.run("roll", "import", "list.csv", "--group", "staff", "--codes", "codes.csv")
+    former, vote = User(today.folder, programs[LATEST].quorate), ("vote", "New chair", "Barbara")
+    first, second = (today.letter(name)["code"] for name in ("Ann Lee", "Ann Lee (2)"))
+    former.run(*vote, "--as", "Ann Lee", "--code-from", "-", typed=first)
+    today.run("roll", "edit", "Ann Lee", "--name", "Ann Roy", "--codes", "codes.csv")
+    today.run(*vote, "--code-from", "-", typed=first, status=REJECTED)
+    assert today.ask(*vote, "--code-from", "-", typed=second)["outcome"] == "COUNTED"
+
+
+async def names_at_once(cluster, node, election):
+    """Ask one node so many times at once that the client would batch the calls."""
+    profile = Profile.load(cluster.folder)
+    alone = replace(profile, nodes=tuple(each for each in profile.nodes if each.name == node))
+    async with AsyncClient(alone) as client:
+        found = await asyncio.gather(*(client.get_election(election) for _ in range(20)))
+    return {each.name for each in found}
+
+
+def test_new_rules_wait_for_the_last_released_node_and_say_so(tmp_path, programs):
+    cluster = LocalCluster(tmp_path / "cluster", make=programs[LATEST].make_cluster)
+    motion, plain = (define(each, ends_us=2**52) for each in (FEE, CHAIR))
+    try:
+        for name in cluster.names:
+            cluster.start(name, prefix=programs[LATEST].prefix if name == "n1" else ())
+        cluster.wait_ready()
+        with Client(cluster.folder, timeout_s=20) as client:
+            client.put_draft("plain", plain)
+            assert client.announce_election("plain", plain).outcome == ActionOutcome.DONE
+            with pytest.raises(NotDone, match="finish the upgrade"):
+                client.put_draft("motion", motion)
+            with pytest.raises(NotDone, match="finish the upgrade"):
+                client.withdraw_candidate("plain", "chair", "Ann")
+            assert asyncio.run(names_at_once(cluster, "n1", "plain")) == {"plain"}
+            letters = CodeList(tmp_path / "letters.csv")
+            code = letters[add_member(client, letters, "Ann", group="staff").login_id].code
+            assert client.get_my_entry(by=client.voter_by_code("Ann", code)).group == "staff"
+            assert cluster.same_digest()
+            cluster.stop("n1")
+            cluster.start("n1")
+            cluster.wait_ready()
+            assert client.put_draft("motion", motion).outcome == ActionOutcome.DONE
+            assert client.withdraw_candidate("plain", "chair", "Ann").outcome == ActionOutcome.DONE
+            eventually(lambda: RollUpdater(client, letters).publish(), "the code is stored")
+            assert client.voter_by_code(code=code).name == "Ann"
+    finally:
+        for name in list(cluster.processes):
+            cluster.kill(name)
+
+
+def test_the_first_python_example_runs_with_either_library(today, programs):
+    register(today, "lin")
+    answers = [
+        subprocess.check_output([*python, "-c", EXAMPLE], cwd=today.folder, text=True).split()[0]
+        for python in (programs[FIRST].python, [sys.executable])
+    ]
+    assert answers == ["1", "6"]  # COUNTED, ALREADY_CAST
+
+
+def test_the_first_client_with_a_wrong_key_is_refused(today, programs):
+    former = User(today.folder, programs[FIRST].quorate)
+    shutil.copy(today.folder / "ada.pem", today.folder / "eve.pem")
+    refused = former.run("vote", "New chair", "Barbara", *login("eve"), status=NOT_PERMITTED)
+    assert "upgrade" not in refused.stderr
+
+
+def test_without_course_login_the_first_client_says_to_upgrade(today, programs, monkeypatch):
+    monkeypatch.setenv("QUORATE_NODE_COURSE_LOGIN", "false")
+    with LocalCluster(today.folder / "strict", nodes=1):
+        former = User(today.folder, programs[FIRST].quorate)
+        vote = ("vote", "New chair", "Barbara", *login("ada"), "--cluster", "strict")
+        assert "upgrade Quorate" in former.run(*vote, status=NOT_PERMITTED).stderr
+
+
+def fields(value, path=""):
+    """Return the path of every field in a JSON value."""
+    if isinstance(value, list):
+        return {field for item in value for field in fields(item, f"{path}[]")}
+    if isinstance(value, dict):
+        return {path}.union(*(fields(item, f"{path}.{name}") for name, item in value.items()))
+    return {path}
+
+
+@pytest.mark.parametrize(
+    ("command", "status"),
+    [
+        ("status", 0),
+        ("member list", 0),
+        ("election result 'New chair'", REJECTED),
+        ("voter list --cluster nowhere", 6),
+    ],
+)
+def test_json_keeps_its_fields_and_exit_statuses(today, programs, command, status):
+    former, words = User(today.folder, programs[LATEST].quorate), shlex.split(command)
+    was, now = (fields(user.ask(*words, status=status)) for user in (former, today))
+    assert was - now == set()
+
+
+def test_todays_web_server_serves_voters_of_released_nodes(programs, tmp_path):
+    former = programs[LATEST]
+    cluster = LocalCluster(tmp_path / "cluster", nodes=1, make=former.make_cluster)
+    with ExitStack() as stack:
+        stack.push(cluster)
+        cluster.start("n1", prefix=former.prefix)
+        web = stack.enter_context(WebServer(tmp_path / "web", cluster.folder))
+        vote_on_page(web.address, cluster.folder)
+    assert "ERROR" not in web.log.read_text()

@@ -1,0 +1,138 @@
+"""Runs `quorate` as a user does: a process in a folder, known only by its documented interface."""
+
+import csv
+import fcntl
+import json
+import os
+import socket
+import subprocess
+import tarfile
+import tempfile
+from collections.abc import Generator, Sequence
+from contextlib import contextmanager
+from pathlib import Path
+from typing import Any
+
+from support import programs
+from support.cluster import eventually
+
+INSTALLED = (programs.installed("quorate"),)
+TIMEOUT_S = 120
+REJECTED, NOT_PERMITTED = 3, 7
+
+KEPT_PORT = 19401
+"""A cluster's data holds its nodes' addresses, so kept clusters have fixed ports.
+
+They are below the range of `support.cluster.free_ports`.
+"""
+
+
+class User:
+    """Somebody who types commands in `folder`. `program` is the command that starts `quorate`."""
+
+    def __init__(self, folder: Path, program: Sequence[str] = INSTALLED) -> None:
+        self.folder = folder
+        self._program = program
+        self._environment = {k: v for k, v in os.environ.items() if k != "QUORATE_CLUSTER"}
+
+    def at(self, subfolder: str) -> "User":
+        """Return a user of the same program in a subfolder, which is made if it is missing."""
+        (self.folder / subfolder).mkdir(exist_ok=True)
+        return User(self.folder / subfolder, self._program)
+
+    def run(
+        self, *words: str, status: int = 0, typed: str = ""
+    ) -> subprocess.CompletedProcess[str]:
+        """Run a command, and check its exit status."""
+        given = {"cwd": self.folder, "env": self._environment}
+        if self._program == INSTALLED:
+            ended = programs.run("quorate", *words, stdin=typed, timeout_s=TIMEOUT_S, **given)
+        else:
+            ended = subprocess.run(
+                [*self._program, *words],
+                input=typed,
+                capture_output=True,
+                text=True,
+                timeout=TIMEOUT_S,
+                check=False,
+                **given,
+            )
+        assert ended.returncode == status, f"{words}: {ended.stdout}{ended.stderr}"
+        return ended
+
+    def ask(self, *words: str, status: int = 0, typed: str = "") -> Any:
+        """Run a command with `--json`, and return what it prints."""
+        return json.loads(self.run(*words, "--json", status=status, typed=typed).stdout)
+
+    @contextmanager
+    def cluster(self, name: str = "cluster") -> Generator[None]:
+        """Run the cluster in the folder `name` until the block ends."""
+        with (self.folder / "up.log").open("ab") as log:
+            up = subprocess.Popen(
+                [*self._program, "up", name],
+                cwd=self.folder,
+                env=self._environment,
+                stdin=subprocess.DEVNULL,
+                stdout=log,
+                stderr=log,
+            )
+        try:
+            self.run("status", "--wait", "--cluster", name, "--timeout", "90")
+            yield
+        finally:
+            up.terminate()
+            up.wait(TIMEOUT_S)
+
+    def letter(self, voter: str) -> dict[str, str]:
+        """Return a voter's row in `codes.csv`."""
+        with (self.folder / "codes.csv").open(encoding="utf-8-sig") as table:
+            return next(row for row in csv.DictReader(table) if row["name"] == voter)
+
+    def vote(
+        self, election: str, voter: str, answers: object, *options: str, status: int = 0
+    ) -> Any:
+        """Vote with the voter's code. The ballot file is ELECTION-VOTER.ballot."""
+        (self.folder / "answers.json").write_text(json.dumps(answers))
+        login = ("--as", voter, "--code-from", "-")
+        files = ("--answers", "answers.json", "--ballot", f"{election}-{voter}.ballot")
+        code = self.letter(voter)["code"]
+        return self.ask("vote", election, *login, *files, *options, status=status, typed=code)
+
+    def trustee(self, election: str, name: str, *words: str) -> None:
+        """Run a `trustee` command in that trustee's folder, with their passphrase."""
+        self.at(f"{election}-{name}").run("trustee", *words, "--words-from", "words.txt")
+
+    def open_sealed(self, election: str, trustees: Sequence[str]) -> None:
+        """Take a sealed election from its end to its final record, ELECTION.qrecord."""
+        for layer, name in enumerate(trustees):
+            self.fetch_record(election, f"layer-{layer}/" if layer else "board.json")
+            self.trustee(election, name, "open", f"../{election}.qrecord", "--yes")
+            self.run("election", "hand-in", f"{election}-{name}/{name}.qopening")
+        eventually(
+            lambda: self.ask("election", "status", election)["stage"] == "COUNTED",
+            f"{election} is counted",
+            TIMEOUT_S,
+        )
+        self.run("election", "publish", election)
+        self.run("election", "confirm", election, "--yes")
+        self.fetch_record(election, "final.json")
+
+    def fetch_record(self, election: str, part: str) -> None:
+        """Fetch ELECTION.qrecord until it has a file whose name begins with `part`."""
+        record = self.folder / f"{election}.qrecord"
+
+        def has_part() -> bool:
+            self.run("record", "fetch", election, "-o", record.name)
+            with tarfile.open(record) as archive:
+                return any(name.startswith(part) for name in archive.getnames())
+
+        eventually(has_part, f"the record of {election} has {part}", TIMEOUT_S)
+
+
+@contextmanager
+def kept_ports() -> Generator[None]:
+    """Hold the ports of kept clusters: test runs on one machine take turns."""
+    with Path(tempfile.gettempdir(), f"quorate-kept-ports-{os.getuid()}.lock").open("w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        socket.create_server(("127.0.0.1", KEPT_PORT)).close()  # fails if another program has it
+        yield

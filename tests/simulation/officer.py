@@ -1,0 +1,156 @@
+"""An officer who drafts, announces, extends, closes and annuls elections of several questions.
+
+Half of them have a motion with a quorum. Candidates withdraw, and the chair decides ties.
+
+After the end, nodes report what they have counted. Every reader of a closed election must
+have read the same as everybody else, so nobody's count ever differs.
+"""
+
+import asyncio
+import json
+import random
+from collections.abc import Awaitable, Callable
+from contextlib import suppress
+from functools import partial
+from hashlib import sha256
+
+from quorate_counting.definition import Definition
+from quorate_counting.questions import Question
+from quorate_counting.rules import Quorum, Threshold
+from quorate_proto.internal import command_pb2 as pb
+from quorate_replication.errors import NotCommitted, OutcomeUnknown
+from quorate_replication.state.outcome import Outcome
+from simulation import commands, facts
+from simulation.client_requests import Requests
+from simulation.history import Fact, History
+from simulation.rpc import Lost
+from support.actions import act, announce, draft, result_in
+
+QUESTIONS = (
+    Question("1", "Shall we?", commands.CHOICES, "plurality"),
+    Question("2", "In which order?", commands.CHOICES, "schulze", max=3),
+)
+MOTION = Question(
+    "1", "Shall we?", commands.CHOICES, "motion", casting_vote=True, quorum=Quorum(Threshold(1, 50))
+)
+
+
+class SimOfficer:
+    """One officer of one run.
+
+    Args:
+        requests: how clients ask.
+        history: who was told what can't be.
+        rng: every decision.
+        tell: lets voters know of an election, and when it ends.
+    """
+
+    def __init__(
+        self,
+        requests: Requests,
+        history: History,
+        rng: random.Random,
+        report: Callable[[str, int], None],
+    ) -> None:
+        self._requests, self._history, self._rng, self._notify = requests, history, rng, report
+
+    async def work(self) -> None:
+        """Hold one election after another."""
+        while not self._requests.over:
+            name, rng = f"c{self._requests.serial():03d}", self._rng
+            end_us = self._requests.now_us() + int(rng.uniform(3, 12) * 1e6)
+            definition = Definition(
+                name,
+                (rng.choice((QUESTIONS[0], MOTION)), QUESTIONS[1]),
+                (commands.GROUP,),
+                end_us,
+                opens_us=end_us - 2_500_000 if rng.random() < 0.3 else 0,
+                close_by_hand=True,
+                revote=rng.random() < 0.7,
+            )
+            if not await self._announce(name, definition):
+                await asyncio.sleep(2.0)  # most clocks may be ahead: each try leaves a draft behind
+                continue
+            self._notify(name, end_us)
+            await asyncio.sleep(rng.uniform(0.5, 3.0))
+            await self._finish(name, end_us)
+
+    async def _announce(self, name: str, definition: Definition) -> bool:
+        drafting = draft(definition, name, act_id=self._id())
+        if await self._done(drafting, facts.acted(drafting.act.id)) is None:
+            return False
+        announcing = announce(definition, name, act_id=self._id())
+        outcome = await self._done(announcing, facts.created(name, announcing.act.id))
+        return outcome is not None
+
+    async def _finish(self, name: str, end_us: int) -> None:
+        """Extend it, close it, annul it, or let it end; then count it."""
+        how = self._rng.random()
+        if self._rng.random() < 0.5:
+            gone = self._rng.choice(commands.CHOICES)
+            leaving = act(
+                "withdraw-candidate", act_id=self._id(), name=name, question="2", withdrawn=gone
+            )
+            await self._ask(leaving, facts.acted(leaving.act.id))
+        if how < 0.3:
+            end_us += int(self._rng.uniform(1, 4) * 1e6)
+            longer = act("extend", act_id=self._id(), ends=end_us, name=name)
+            await self._ask(longer, facts.extended(name, longer.act.id))
+        elif how < 0.5:
+            closing = act("close", act_id=self._id(), name=name)
+            await self._ask(closing, facts.acted(closing.act.id))
+        elif how < 0.7:
+            annulling = act("annul", act_id=self._id(), name=name, reason="a slip")
+            await self._ask(annulling, facts.withdrawn(name, annulling.act.id))
+            return
+        await self._count(name)
+        if result := await self._count(name):  # as a second node does
+            await self._decide(name, json.loads(result)["questions"][0].get("decision") == "tied")
+
+    async def _decide(self, name: str, is_tied: bool) -> None:
+        """Give a casting vote twice. Only the first counts, and only after a tie."""
+        expected = (Outcome.ACCEPTED, Outcome.CASTING_VOTE_GIVEN)
+        for due in expected if is_tied else (Outcome.NOT_TIED,):
+            casting = act("casting-vote", act_id=self._id(), name=name, question="1", vote="yes")
+            outcome = await self._ask(casting, facts.acted(casting.act.id))
+            if outcome in (None, Outcome.MALFORMED):  # the run is over, or the format is older
+                return
+            if outcome is not due:
+                self._history.expectations.append(f"a casting vote in {name} got {outcome.name}")
+
+    async def _count(self, name: str) -> bytes:
+        """Count an election when it is over, and return the result if its hash is committed."""
+        while not self._requests.over:
+            result = b""
+            if await self._requests.counts(name) is not None:
+                with suppress(NotCommitted, OutcomeUnknown, Lost):
+                    result = await self._requests.see(partial(result_in, name=name))
+            if result:
+                digest = sha256(result).digest()
+                command = pb.Command(record_result=pb.RecordResult(name=name, digest=digest))
+                outcome = await self._requests.insist(command, digest, facts.counted(name), tries=9)
+                if outcome is Outcome.RESULT_DIFFERS:
+                    self._history.expectations.append(f"{name} was counted twice, and differently")
+                return result if outcome is Outcome.ACCEPTED else b""
+            await asyncio.sleep(0.5)
+        return b""
+
+    async def _done(self, command: pb.Command, fact: Fact) -> Outcome | None:
+        """Ask until it is done: at first a node may not know yet that all read the new format."""
+        while True:
+            outcome = await self._ask(command, fact)
+            if outcome is None or outcome.is_acceptance:
+                return outcome
+            if outcome is Outcome.END_TIME_PASSED:  # it took that long
+                return None
+            if outcome is not Outcome.MALFORMED:
+                reported = f"what was signed was told {outcome.name}: {fact}"
+                self._history.expectations.append(reported)
+                return None
+            await asyncio.sleep(0.2)
+
+    def _ask(self, command: pb.Command, fact: Fact) -> Awaitable[Outcome | None]:
+        return self._requests.insist(command, command.act.id, fact, tries=1000)
+
+    def _id(self) -> bytes:
+        return b"act-%012d" % self._requests.serial()

@@ -1,0 +1,104 @@
+"""Officers' acts as commands, and definitions of elections with sensible defaults."""
+
+from collections.abc import Sequence
+from hashlib import sha256
+from itertools import count
+from typing import Any
+
+from quorate_counting.definition import Definition
+from quorate_counting.questions import Question
+from quorate_node.counting.child import result_of
+from quorate_proto.internal import command_pb2 as pb
+from quorate_proto.signing.encoding import to_base64, to_json
+from quorate_replication.state.ballot_box.contest import ContestBox
+from quorate_replication.state.election import holds
+from quorate_replication.state.machine import Elections
+from support.state_commands import END, fresh_id
+
+BY, SIGNATURE = b"b" * 16, b"s" * 70
+CHAIR = Question("chair", "Who shall chair?", ("Ann", "Ben", "Cyn"), "plurality")
+ORDER = Question("order", "In which order?", ("roof", "garden", "bell"), "irv", max=3)
+FEE = Question("fee", "Raise the fee?", ("Yes", "No", "Abstain"), "motion", casting_vote=True)
+
+_serial = count(1)
+
+
+def define(*questions: Question, **more: Any) -> Definition:
+    """Return a definition for the staff, from now until the usual end."""
+    members: dict[str, Any] = {"groups": ("staff",), "ends_us": END, "title": "Board"} | more
+    return Definition(questions=questions or (CHAIR, ORDER), **members)
+
+
+def written(definition: Definition) -> bytes:
+    return to_json(definition.as_json())
+
+
+def hash_of(definition: Definition | None) -> str:
+    return "" if definition is None else to_base64(sha256(written(definition)).digest())
+
+
+def act(
+    what: str, attachment: bytes = b"", *, act_id: bytes | None = None, **members: object
+) -> pb.Command:
+    """Return an act whose object has these members."""
+    wish = pb.Act(
+        id=act_id or next(_serial).to_bytes(16),
+        what=what,
+        object=to_json(members),
+        signature=SIGNATURE,
+        attachment=attachment,
+        by=BY,
+    )
+    return pb.Command(act=wish)
+
+
+def draft(
+    definition: Definition,
+    name: str = "board",
+    *,
+    replaces: Definition | None = None,
+    act_id: bytes | None = None,
+) -> pb.Command:
+    return act(
+        "draft",
+        written(definition),
+        act_id=act_id,
+        definition=hash_of(definition),
+        name=name,
+        replaces=hash_of(replaces),
+    )
+
+
+def announce(
+    definition: Definition, name: str = "board", *, act_id: bytes | None = None
+) -> pb.Command:
+    return act("announce", act_id=act_id, definition=hash_of(definition), name=name)
+
+
+def vote(
+    voter: str,
+    *answers: Sequence[object],
+    election: str = "board",
+    version: int = 1,
+    request_id: bytes | None = None,
+    packed: bytes | None = None,
+) -> pb.Command:
+    """Return a ballot with these answers, or these bytes in their place."""
+    return pb.Command(
+        cast_ballot=pb.CastBallot(
+            request_id=request_id or fresh_id(),
+            bearer=pb.Bearer(voter_name=voter, key_version=version),
+            election_name=election,
+            vote=to_json(list(answers)) if packed is None else packed,
+        )
+    )
+
+
+def result_in(state: Elections, name: str = "board") -> bytes:
+    """Return a closed election's result as a node counts it; else b""."""
+    election = state.elections.get(name)
+    if not holds(election, ContestBox) or not election.box.closed:
+        return b""
+    box = election.box
+    profiles = [{k.encode("latin-1"): n for k, n in each.in_order()} for each in box.profiles]
+    return result_of(box.definition, box.terms, profiles, state.count_facts(election))

@@ -1,0 +1,90 @@
+"""A voter in front of the sealed page: what she reads, presses and saves, in a real browser."""
+
+from pathlib import Path
+from urllib.parse import urlencode
+
+from playwright.sync_api import Browser, BrowserContext, Page, Request, expect
+
+
+class Visitor:
+    """Her page. `sent`: address and body of each request; `complaints`: of the browser.
+
+    Given a context instead of a browser, she opens another tab in it.
+    """
+
+    def __init__(self, browser: Browser | BrowserContext, address: str, **letter: str) -> None:
+        if isinstance(browser, Browser):
+            browser = browser.new_context(locale="en", ignore_https_errors=True)
+        self.page: Page = browser.new_page()
+        self._address = address
+        self.sent: list[tuple[str, str]] = []
+        self.complaints: list[str] = []
+        self.page.on("request", self._note)
+        self.page.on("pageerror", lambda error: self.complaints.append(str(error)))
+        self.page.on("console", lambda message: self._hear(message.text))
+        self.follow_link(**letter)
+
+    def follow_link(self, **letter: str) -> None:
+        """Open the link of a letter in this tab."""
+        self.page.goto(f"{self._address}/booth/" + (f"#{urlencode(letter)}" if letter else ""))
+
+    def follow_personal_link(self, **letter: str) -> None:
+        """Open the link of an invitation, which logs in at once."""
+        self.page.goto(f"{self._address}/booth/?link=1#{urlencode(letter)}")
+
+    def _hear(self, complaint: str) -> None:
+        if "ERR_NETWORK_CHANGED" not in complaint:  # containers come and go: the page asks again
+            self.complaints.append(complaint)
+
+    def _note(self, request: Request) -> None:
+        self.sent.append((request.url, request.post_data or ""))
+
+    def sees(self, text: str) -> None:
+        """Wait until the page says something."""
+        expect(self.page.locator("main")).to_contain_text(text)
+
+    def press(self, button: str) -> None:
+        """Press a button by what it says."""
+        self.page.get_by_role("button", name=button, exact=True).click()
+
+    def fill(self, **fields: str) -> None:
+        """Type into fields by their names."""
+        for name, value in fields.items():
+            self.page.locator(f"[name={name}]").fill(value)
+
+    def choose(self, choice: str) -> None:
+        """Make a choice, and look at it once more."""
+        self.page.get_by_label(choice, exact=True).check()
+        self.press("Check my ballot")
+        self.sees(choice)
+
+    def save(self, button: str, file: Path) -> Path:
+        """Save what a button offers."""
+        with self.page.expect_download() as saved:
+            self.press(button)
+        saved.value.save_as(file)
+        return file
+
+    def cast_on_shared_device(self) -> None:
+        """Cast the ballot under review, and let the browser keep nothing."""
+        self.page.get_by_label("This is a shared device").check()
+        self.press("Cast my ballot")
+
+    def save_ballot(self, file: Path) -> Path:
+        """Save the ballot file, which is folded away if the browser keeps the ballot."""
+        button = self.page.get_by_text("Save my ballot file")
+        button.evaluate("(each) => each.closest('details')?.setAttribute('open', '')")
+        return self.save("Save my ballot file", file)
+
+    def stored(self) -> dict[str, str]:
+        """Return the browser's local storage."""
+        entries: dict[str, str] = self.page.evaluate("() => ({ ...localStorage })")
+        return entries
+
+    def come_back(self, file: Path, number: int | None = None) -> None:
+        """Open a ballot file. Without a link, the page asks for the number on the letter."""
+        self.press("Open my ballot file")
+        self.page.set_input_files("[name=file]", file)
+        if number:
+            self.fill(**{"own-number": str(number)})
+        self.press("Go on")

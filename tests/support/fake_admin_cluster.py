@@ -1,0 +1,296 @@
+"""A cluster as an officer's desk meets it: it keeps what she does, and fails when it is to."""
+
+import asyncio
+import secrets
+from collections.abc import AsyncIterator, Callable, Iterable, Mapping
+from datetime import UTC, datetime
+from pathlib import Path
+from types import SimpleNamespace
+from typing import Any, Self, cast
+
+from quorate_client import (
+    ActionOutcome,
+    ActionResult,
+    AuditLog,
+    AuditLogEntry,
+    Client,
+    ElectionDetails,
+    GetResultsOutcome,
+    NotFound,
+    PutRollBatchOutcome,
+    QuorateError,
+    Results,
+    RollChange,
+    RollChanged,
+    SealedElection,
+)
+from quorate_counting.definition import Definition
+from quorate_proto.signing.actions import ID_BYTES
+from quorate_proto.signing.encoding import digest, to_json
+from quorate_proto.signing.roll import Add, Reissue, Remove
+from quorate_proto.v1.election_pb2 import Election, ElectionState
+from quorate_proto.v1.office_pb2 import Draft
+from quorate_proto.v1.record_pb2 import SEALED_STAGE_OPENING, GetSealedElectionResponse
+from quorate_proto.v1.roll_pb2 import Voter
+from quorate_record.formats import archive
+from quorate_record.formats.definition import Definition as SealedDefinition
+from quorate_web.cluster import ClusterClient
+from quorate_web.desk.request import DeskSite
+from quorate_web.rendering import Renderer
+from quorate_web.settings import Settings
+
+
+class OfficeStandIn:
+    """Its answers are its members. `error`: raised by the next act, once it is done."""
+
+    def __init__(self) -> None:
+        self.drafts: dict[str, Definition] = {}
+        self.slips = ["a slip"]
+        self.warning_codes = []
+        self.attachments: dict[str, bytes] = {}
+        self.elections: dict[str, Definition] = {}
+        self.state = ElectionState.ELECTION_STATE_OPEN
+        self.voted = 1234
+        self.results = Results(GetResultsOutcome.NOT_PUBLISHED, ())
+        self.voters: dict[str, Voter] = {}
+        self.acts: dict[bytes, tuple[str, object]] = {}
+        self.outcome = ActionOutcome.DONE
+        self.error: QuorateError | None = None
+        self.sealed: SealedElection | None = None
+        self.record = b""
+        self.actions: list[AuditLogEntry] = []
+        self.whole = True
+
+    def open_ballots(self, definition: SealedDefinition, record: Mapping[str, bytes]) -> None:
+        """Let the trustees of a sealed election be opening its ballots, with the record so far."""
+        told = GetSealedElectionResponse(
+            stage=SEALED_STAGE_OPENING,
+            waits_for=definition.trustees[0].name,
+            ends_us=definition.ends_us,
+        )
+        self.sealed = SealedElection(definition, is_named=True, told=told)
+        files = {name: record[name] for name in record if name != archive.CONTENTS}
+        self.record = b"".join(archive.write(definition.e, files))
+        questions = definition.questions
+        self.elections[definition.title] = Definition(
+            definition.title, questions, definition.groups, definition.ends_us
+        )
+        self.state = ElectionState.ELECTION_STATE_CLOSED
+
+    def office(self, folder: Path) -> DeskSite:
+        """Return an office whose officer keeps her files in `folder`."""
+        settings = Settings(cluster=folder, time_zone="Europe/Berlin")
+        return DeskSite(
+            settings=settings,
+            client=cast("ClusterClient", self),
+            renderer=Renderer(settings),
+            folder=folder,
+            connect=lambda: cast("Client", _Threaded(self)),
+        )
+
+    def _act(
+        self, act_id: bytes, what: str, said: object, do: Callable[[], object]
+    ) -> ActionResult:
+        """Do it unless it was done under this id."""
+        if self.outcome == ActionOutcome.DONE and act_id not in self.acts:
+            do()
+            self.acts[act_id] = what, said
+        if self.error is not None:
+            error, self.error = self.error, None
+            raise error
+        return ActionResult(self.outcome)
+
+    async def cluster_clock(self) -> datetime:
+        """See `AsyncClient`, as for all others."""
+        return datetime(2030, 1, 1, 12, tzinfo=UTC)
+
+    def _is_there(self, name: str, definition: bytes, act_id: bytes) -> bool:
+        """Tell whether the draft of a name has this hash; or had, when the act was done."""
+        there = self.drafts.get(name)
+        hashed = digest(to_json(there.as_json())) if there else b""
+        return act_id in self.acts or hashed == definition
+
+    async def put_draft(
+        self, name: str, definition: Definition, *, replaces: bytes, act_id: bytes | None = None
+    ) -> ActionResult:
+        act_id = act_id or secrets.token_bytes(ID_BYTES)
+        if not self._is_there(name, replaces, act_id):
+            return ActionResult(ActionOutcome.DRAFT_CHANGED)
+        return self._act(act_id, "draft", replaces, lambda: self.drafts.update({name: definition}))
+
+    async def put_attachment(self, content: bytes) -> str:
+        self.attachments[digest(content).hex()] = content
+        return digest(content).hex()
+
+    async def get_attachment(self, hashed: str) -> bytes:
+        if hashed not in self.attachments:
+            raise NotFound(hashed)
+        return self.attachments[hashed]
+
+    async def drop_draft(self, name: str, *, replaces: bytes, act_id: bytes) -> ActionResult:
+        if not self._is_there(name, replaces, act_id):
+            return ActionResult(ActionOutcome.DRAFT_CHANGED)
+        return self._act(act_id, "drop", replaces, lambda: self.drafts.pop(name))
+
+    async def announce_election(
+        self, name: str, definition: bytes, *, act_id: bytes
+    ) -> ActionResult:
+        if not self._is_there(name, definition, act_id):
+            return ActionResult(ActionOutcome.DRAFT_CHANGED)
+        return self._act(
+            act_id,
+            "announce",
+            definition,
+            lambda: self.elections.update({name: self.drafts.pop(name)}),
+        )
+
+    async def extend_as_officer(
+        self, name: str, *, end_time: datetime, act_id: bytes
+    ) -> ActionResult:
+        return self._act(act_id, "extend", (name, end_time), lambda: None)
+
+    async def close_election(self, name: str, *, act_id: bytes) -> ActionResult:
+        return self._act(act_id, "close", name, lambda: None)
+
+    async def publish_results(self, name: str, *, act_id: bytes) -> ActionResult:
+        return self._act(act_id, "publish", name, lambda: None)
+
+    async def annul_election(self, name: str, *, reason: str, act_id: bytes) -> ActionResult:
+        return self._act(act_id, "annul", (name, reason), lambda: None)
+
+    async def get_draft(self, name: str) -> Draft:
+        if name not in self.drafts:
+            raise NotFound(name)
+        written = to_json(self.drafts[name].as_json())
+        hashed, title = digest(written), self.drafts[name].title
+        return Draft(
+            name=name,
+            title=title,
+            definition=written,
+            definition_hash=hashed,
+            warnings=self.slips,
+            warning_codes=self.warning_codes,
+        )
+
+    async def list_drafts(self, **_: object) -> AsyncIterator[Draft]:
+        for name in self.drafts:
+            yield await self.get_draft(name)
+
+    async def list_elections(self, **_: object) -> AsyncIterator[Election]:
+        for name in self.elections:
+            yield await self.get_election(name)
+
+    async def get_election(self, name: str) -> Election:
+        if name not in self.elections:
+            raise NotFound(name)
+        election = Election(name=name, title=self.elections[name].title, state=self.state)
+        election.end_time.FromMicroseconds(self.elections[name].ends_us)
+        election.open_time.FromMicroseconds(self.elections[name].ends_us - 1)
+        if self.sealed is not None:
+            election.sealed = self.sealed.definition.e
+        election.turnout.voted, election.turnout.eligible = self.voted, 2000
+        return election
+
+    async def get_election_details(self, name: str, *, as_officer: bool = False) -> ElectionDetails:
+        assert as_officer or name in self.elections
+        clock = await self.cluster_clock()
+        return ElectionDetails(await self.get_election(name), self.elections[name], clock)
+
+    async def get_results(self, _: str) -> Results:
+        return self.results
+
+    async def get_sealed_election(self, _: str, *, e: bytes) -> SealedElection:
+        assert self.sealed is not None
+        assert self.sealed.definition.e == e
+        return self.sealed
+
+    async def submit_action(
+        self, what: str, said: Mapping[str, object], *, act_id: bytes
+    ) -> ActionResult:
+        return self._act(act_id, what, said, lambda: None)
+
+    async def submit_action_once(self, what: str, said: Mapping[str, object]) -> ActionResult:
+        return await self.submit_action(what, said, act_id=what.encode())
+
+    async def fetch_record(self, _: bytes, path: Path) -> None:
+        await asyncio.to_thread(path.write_bytes, self.record)
+
+    async def get_voter(self, name: str) -> Voter:
+        if name not in self.voters:
+            raise NotFound(name)
+        return self.voters[name]
+
+    async def list_voters(self, **_: object) -> AsyncIterator[Voter]:
+        for voter in self.voters.values():
+            yield voter
+
+    async def change_roll(self, changes: Iterable[RollChange], **_: object) -> RollChanged:
+        return self.change(changes)
+
+    async def read_audit_log(self) -> AuditLog:
+        return AuditLog(self.actions, bytes(32), self.whole)
+
+    def change(self, changes: Iterable[RollChange]) -> RollChanged:
+        """Do what is known of changes here: add voters, strike others, and replace keys."""
+        done = 0
+        for act, name in changes:
+            if isinstance(act, Add):
+                self.voters[name] = Voter(
+                    name=name,
+                    group=act.group,
+                    weight=act.weight,
+                    number=act.number,
+                    key_pairs=1,
+                    public_key=act.login_key,
+                    ballot_key=act.ballot_key,
+                )
+            elif isinstance(act, Reissue):
+                voter = self.voters[name]
+                voter.key_pairs, voter.public_key = act.version, act.login_key
+                voter.ballot_key = act.ballot_key
+            elif isinstance(act, Remove):
+                del self.voters[name]
+            done += 1
+        return RollChanged(PutRollBatchOutcome.DONE, done)
+
+
+class _Threaded:
+    """What the same cluster says to a client for threads."""
+
+    def __init__(self, of: OfficeStandIn) -> None:
+        self._of = of
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        pass
+
+    def get_roll_log(self) -> list[bytes]:
+        return []
+
+    def list_voters(self, **_: object) -> list[Voter]:
+        return list(self._of.voters.values())
+
+    def list_elections(self, **_: object) -> list[Election]:
+        return []
+
+    def get_election(self, name: str) -> Election:
+        raise NotFound(name)
+
+    def get_voter(self, name: str) -> Voter:
+        if name not in self._of.voters:
+            raise NotFound(name)
+        return self._of.voters[name]
+
+    def get_roll_head(self) -> Any:
+        return SimpleNamespace(cluster=bytes(16), takes_details=False)
+
+    def change_roll(
+        self, changes: Iterable[RollChange], *, progress: Callable[[int], None] = lambda _: None
+    ) -> RollChanged:
+        if self._of.error is not None:
+            raise self._of.error
+        result = self._of.change(changes)
+        progress(result.done)
+        return result

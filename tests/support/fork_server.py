@@ -1,0 +1,117 @@
+"""A fork server: imports one of Quorate's programs once, and forks it on request.
+
+`support.programs` starts it as `python fork_server.py PROGRAM SOCKET PADDING`. A request is one
+message on the socket: JSON with the command, folder, umask and environment, and four descriptors.
+The first is a pipe that gets the child's pid and later its exit status. The others become the
+child's standard streams. When the socket closes, the server kills its children and ends.
+"""
+
+import ctypes
+import gc
+import json
+import os
+import pkgutil
+import select
+import signal
+import socket
+import struct
+import sys
+from contextlib import suppress
+from importlib import import_module
+from importlib.metadata import entry_points
+from pathlib import Path
+from typing import Any, TextIO
+
+NUMBER = struct.Struct("i")
+MAX_REQUEST_BYTES = 1 << 17
+_ARG_START = 45  # proc_pid_stat(5) has it as field 48; the first two are cut off
+
+
+def serve(requests: socket.socket) -> dict[str, Any]:
+    """Fork for each request. Only children return, each with its request."""
+    children: dict[int, tuple[int, int]] = {}  # pid and pipe, by pidfd
+    while True:
+        for ready in select.select([requests.fileno(), *children], [], [])[0]:
+            if ready in children:
+                pid, pipe = children.pop(ready)
+                _report_exit(pid, pipe)
+                os.close(ready)
+                continue
+            message, descriptors, _, _ = socket.recv_fds(requests, MAX_REQUEST_BYTES, 4)
+            if not message:
+                for pidfd in children:
+                    signal.pidfd_send_signal(pidfd, signal.SIGKILL)
+                sys.exit()
+            pipe, *streams = descriptors
+            if (pid := os.fork()) == 0:
+                requests.close()
+                for pidfd, (_, other_pipe) in children.items():
+                    os.close(pidfd)
+                    os.close(other_pipe)
+                return _become(json.loads(message), pipe, streams)
+            children[os.pidfd_open(pid)] = (pid, pipe)
+            for stream in streams:
+                os.close(stream)
+
+
+def _report_exit(pid: int, pipe: int) -> None:
+    status = os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1])
+    with suppress(BrokenPipeError):  # nobody waits for it
+        os.write(pipe, NUMBER.pack(status))
+    os.close(pipe)
+
+
+def _become(request: dict[str, Any], pipe: int, streams: list[int]) -> dict[str, Any]:
+    """Make this process what `exec` would have made of it, in a session of its own."""
+    os.setsid()
+    for number, stream in enumerate(streams):
+        os.dup2(stream, number)
+        os.close(stream)
+    sys.stdin = sys.__stdin__ = _reopen(sys.stdin)
+    sys.stdout = sys.__stdout__ = _reopen(sys.stdout)
+    sys.stderr = sys.__stderr__ = _reopen(sys.stderr)
+    _set_command_line([sys.executable, *request["command"]])
+    os.write(pipe, NUMBER.pack(os.getpid()))
+    os.close(pipe)
+    os.chdir(request["cwd"])
+    os.umask(request["umask"])
+    os.environ.clear()
+    os.environ.update(request["env"])
+    return request
+
+
+def _reopen(stream: TextIO) -> TextIO:
+    """Open a standard stream again: it remembers whether its former file was seekable."""
+    buffering = 1 if stream.line_buffering or stream.write_through else -1
+    return os.fdopen(
+        stream.fileno(), stream.mode, buffering, stream.encoding, stream.errors, closefd=False
+    )
+
+
+def _set_command_line(words: list[str]) -> None:
+    """Overwrite the server's padded command line: the product finds its nodes by theirs."""
+    fields = Path("/proc/self/stat").read_text().rpartition(")")[2].split()
+    start, end = map(int, fields[_ARG_START : _ARG_START + 2])
+    line = b"\0".join(map(os.fsencode, words))
+    assert len(line) < end - start, "the command is longer than the padding"
+    ctypes.memmove(start, line.ljust(end - start, b"\0"), end - start)
+
+
+def _preload(program: str) -> Any:
+    """Import the program, and return its main function."""
+    [script] = set(entry_points(group="console_scripts", name=program))
+    if program == "quorate":  # it imports these only when it runs
+        import_module("quorate_cli.program")
+        commands = import_module("quorate_cli.commands")
+        for module in pkgutil.walk_packages(commands.__path__, f"{commands.__name__}."):
+            import_module(module.name)
+    return script.load()
+
+
+if __name__ == "__main__":
+    gc.disable()
+    main = _preload(sys.argv[1])
+    gc.freeze()  # collections in the children then leave the shared pages alone
+    gc.enable()
+    sys.argv = serve(socket.socket(fileno=int(sys.argv[2])))["command"]
+    sys.exit(main())

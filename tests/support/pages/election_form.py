@@ -1,0 +1,21 @@
+"""The desk's election form, read without a browser."""
+
+import re
+
+from quorate_web.forms import FormFields
+
+
+def shown(page: str) -> FormFields:
+    """Return the form of an election as a browser would send it back."""
+    form = page[page.index('<form id="election"') : page.index("</form>")]
+    filled: dict[str, list[str]] = {}
+    for tag in re.findall(r"<input[^>]*>", form):
+        said = dict(re.findall(r'(\w+)="([^"]*)"', tag))
+        if said.get("type") not in {"checkbox", "radio", "file"} or " checked" in tag:
+            filled.setdefault(said["name"], []).append(said.get("value", ""))
+    for name, text in re.findall(r'<textarea .*?name="(.*?)".*?>(.*?)</textarea>', form, re.DOTALL):
+        filled.setdefault(name, []).append(text)
+    for name, options in re.findall(r'<select id="([^"]*)".*?>(.*?)</select>', form, re.DOTALL):
+        chosen = re.findall(r'value="([^"]*)" selected', options)
+        filled[name] = chosen or re.findall(r'value="([^"]*)"', options)[:1]
+    return filled

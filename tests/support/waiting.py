@@ -1,0 +1,5 @@
+"""The error of a test that waited for a condition in vain."""
+
+
+class NeverHappenedError(AssertionError):
+    """A condition did not come true in time. In the body of a test, that is a verdict."""

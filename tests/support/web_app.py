@@ -1,0 +1,47 @@
+"""A web server of the voters' pages, for browsers: the real application behind a real socket."""
+
+import asyncio
+import socket
+from collections.abc import Generator
+from contextlib import contextmanager
+from pathlib import Path
+from threading import Event, Thread
+
+import uvicorn
+
+from quorate_client import Profile
+from quorate_web.app import make_app
+from quorate_web.cluster import ClusterClient
+from quorate_web.settings import Settings
+
+TIMEOUT_S = 3.0
+"""For nodes: shorter than in life, so that tests can see them silent."""
+
+
+@contextmanager
+def web_app(profile: Profile, **settings: object) -> Generator[str]:
+    """Serve the pages of a cluster, and say where. `settings`: as in `web.toml`."""
+    listening = socket.create_server(("127.0.0.1", 0))
+    address = f"http://127.0.0.1:{listening.getsockname()[1]}"
+    chosen = Settings.model_validate({"cluster": Path("-"), **settings})
+    started, servers = Event(), list[uvicorn.Server]()
+
+    async def serve() -> None:
+        async with ClusterClient(profile, timeout_s=TIMEOUT_S) as client:
+            app = make_app(chosen, client)
+            config = uvicorn.Config(
+                app, ws="none", lifespan="off", log_config=None, access_log=False
+            )
+            servers.append(uvicorn.Server(config))
+            started.set()
+            await servers[0].serve([listening])
+
+    thread = Thread(target=asyncio.run, args=(serve(),))
+    thread.start()
+    try:
+        started.wait()
+        yield address
+    finally:
+        servers[0].should_exit = True
+        thread.join()
+        listening.close()

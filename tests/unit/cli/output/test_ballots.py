@@ -1,0 +1,25 @@
+"""What a voter reads about the weight of a sealed ballot."""
+
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from quorate_cli.output.ballots import introduction
+from quorate_record.formats.definition import Definition
+from support import trust
+from support.actions import FEE
+
+
+@pytest.mark.parametrize(
+    ("weighted", "sentence"),
+    [
+        ((None, True), "Your ballot counts 4 times"),
+        ((False, True), "On weighted questions your ballot counts 4 times"),
+        ((False, False), "Every ballot counts once."),
+    ],
+)
+def test_a_weight_is_said_to_count_only_where_it_does(weighted, sentence):
+    questions = tuple(replace(FEE, weighted=each) for each in weighted)
+    definition = replace(Definition.read(trust.member("definition.json")), questions=questions)
+    assert sentence in next(introduction(definition, 4, Path("board.ballot")))

@@ -1,0 +1,83 @@
+"""The command table: help for everything, groups by role, and older names."""
+
+import re
+import subprocess
+import sys
+
+import pytest
+
+from quorate_cli.app import COMMANDS, OLD_COMMANDS, OLD_OPTIONS, ROLES, build
+
+
+def walk(path, command):
+    yield path, command
+    for name, inner in getattr(command, "commands", {}).items():
+        yield from walk(f"{path} {name}", inner)
+
+
+@pytest.fixture(scope="module")
+def commands():
+    return dict(walk("quorate", build()))
+
+
+def test_every_command_option_and_argument_has_help(commands):
+    missing = [path for path, command in commands.items() if not command.help]
+    for path, command in commands.items():
+        missing += [f"{path} {each.opts[0]}" for each in command.params if not each.help]
+    assert missing == []
+
+
+def test_help_texts_use_only_current_names(commands):
+    old = [f"{group} {name}" for group, names in OLD_COMMANDS.items() for name in names.values()]
+    old += [name for name in OLD_OPTIONS.values() if name != "--election"]  # it also takes a name
+    for path, command in commands.items():
+        texts = " ".join([command.help, *(each.help for each in command.params)])
+        assert [name for name in old if name in texts] == [], path
+
+
+def test_the_help_groups_the_commands_by_role(terminal):
+    out, _ = terminal.run("--help")
+    panels = dict(re.findall(r"╭─ (Commands.*?) ─(.*?)╰", out, re.DOTALL))
+    listed = {role: re.findall(r"^│ (\S+)", rows, re.MULTILINE) for role, rows in panels.items()}
+    assert listed == {role: list(names) for role, names in ROLES.items()}
+    assert sum(map(len, listed.values())) == len(COMMANDS)
+
+
+def test_an_older_command_is_listed_and_runs_the_current_one(terminal, commands):
+    for group, names in OLD_COMMANDS.items():
+        out, _ = terminal.run(group, "--help")
+        for current, old in names.items():
+            assert re.search(rf"^│ {old} +Same as {current}\.", out, re.MULTILINE)
+            new, alias = (commands[f"quorate {group} {name}"] for name in (current, old))
+            assert (alias.callback, alias.params) == (new.callback, new.params)
+
+
+@pytest.mark.parametrize(
+    ("path", "words", "option", "value"),
+    [
+        ("letters", ["c.csv", "--from", "a", "--contact", "b"], "--site", ["https://a.example"]),
+        ("audit", ["a.qrecord"], "--fingerprint", ["UY75-BWHO-EULZ-E24J-TLXP-MWDF-QP4V-ALKM"]),
+        ("roll import", ["a.csv"], "--remove-absent", []),
+        ("roll import", ["a.csv"], "--allow-mass-removal", []),
+        ("trustee open", ["a.qrecord"], "--share", ["a.help.json"]),
+    ],
+)
+def test_an_older_option_sets_the_same_value(commands, path, words, option, value):
+    def parse(*more):
+        return commands[f"quorate {path}"].make_context(path, [*words, *more]).params
+
+    assert parse(OLD_OPTIONS[option], *value) == parse(option, *value) != parse()
+
+
+def test_letters_need_the_address_of_the_site(terminal):
+    _, err = terminal.run("letters", "c.csv", "--from", "a", "--contact", "b", exit_code=2)
+    assert "--site is missing" in err
+
+
+def test_a_command_imports_no_other_command():
+    program = (
+        "import sys; from quorate_cli.app import build; build().commands['key'];"
+        "print(*(name for name in sys.modules if name.startswith('quorate_cli.commands.')))"
+    )
+    ran = subprocess.run([sys.executable, "-c", program], capture_output=True, check=True)
+    assert ran.stdout.split() == [b"quorate_cli.commands.key"]

@@ -1,0 +1,77 @@
+"""The audit log proves who signed what, and a node's operator cannot add to it."""
+
+from collections.abc import Mapping
+from datetime import UTC, datetime
+
+import pytest
+from cryptography import x509
+from cryptography.hazmat.primitives.asymmetric.ec import ECDSA, EllipticCurvePrivateKey
+from cryptography.hazmat.primitives.hashes import SHA256
+from cryptography.hazmat.primitives.serialization import Encoding, load_pem_private_key
+
+from quorate_client.api.audit_log import AuditLogEntry, AuditLogReader
+from quorate_operations.pki.ca import CertificateAuthority
+from quorate_proto.signing.actions import action_message, encode_row
+from quorate_proto.signing.encoding import to_json
+from quorate_proto.signing.roll import signer_of
+
+CLUSTER, FORMER = "c" * 32, "d" * 32
+SAID: Mapping[str, object] = {"name": "board"}
+
+
+@pytest.fixture(scope="module")
+def authority() -> CertificateAuthority:
+    return CertificateAuthority(CLUSTER, datetime.now(UTC))
+
+
+def read(  # noqa: PLR0913 - what may differ
+    authority: CertificateAuthority,
+    *,
+    issuer: CertificateAuthority | None = None,
+    signed_for: str = CLUSTER,
+    told: Mapping[str, object] = SAID,
+    former: str = CLUSTER,
+    known: bool = True,
+) -> AuditLogEntry:
+    """Sign that the board's election is closed, put `told` into the log, and read it."""
+    officer = (issuer or authority).issue_officer("registrar", "Ada Lovelace")
+    key = load_pem_private_key(officer.key, None)
+    assert isinstance(key, EllipticCurvePrivateKey)
+    der = x509.load_pem_x509_certificate(officer.certificate).public_bytes(Encoding.DER)
+    message = action_message(bytes.fromhex(signed_for), b"i" * 16, "close", to_json(SAID))
+    row = encode_row(
+        at_us=60_000_000,
+        by=signer_of(der),
+        act_id=b"i" * 16,
+        act_object=to_json(told),
+        signature=key.sign(message, ECDSA(SHA256())),
+        what="close",
+    )
+    reader = AuditLogReader(authority.identity.certificate, (CLUSTER, former))
+    reader.add_certificates([der] if known else [])
+    return reader.read(row)
+
+
+def test_what_an_officer_has_signed_is_proven_and_has_their_name(
+    authority: CertificateAuthority,
+) -> None:
+    action = read(authority)
+    assert (action.by, action.what, action.object) == ("Ada Lovelace", "close", SAID)
+    assert (action.signed, action.error) == (True, "")
+    assert action.at == datetime(1970, 1, 1, 0, 1, tzinfo=UTC)
+
+
+def test_an_unsigned_action_is_not_proven(authority: CertificateAuthority) -> None:
+    assert "signature" in read(authority, told={"name": "lunch"}).error
+    assert "missing" in read(authority, known=False).error
+    assert (
+        "another CA"
+        in read(authority, issuer=CertificateAuthority(CLUSTER, datetime.now(UTC))).error
+    )
+
+
+def test_what_was_signed_before_a_restore_is_proven_with_the_former_id(
+    authority: CertificateAuthority,
+) -> None:
+    assert "signature" in read(authority, signed_for=FORMER).error
+    assert not read(authority, signed_for=FORMER, former=FORMER).error

@@ -1,0 +1,249 @@
+"""A backup is written atomically whatever the nodes do, and other files are not taken for one."""
+
+# ruff: noqa: N802, ARG002 - gRPC dictates these names
+
+import stat
+from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
+from hashlib import sha256
+from pathlib import Path
+from threading import Event
+
+import grpc
+import pytest
+
+from quorate_client import Client, LocalError, NotDone, PermissionDenied, Profile
+from quorate_client.files.backup import FORMAT_VERSION, read_backup
+from quorate_client.profile import Node
+from quorate_client.transport import streams
+from quorate_proto.v1.backup_pb2 import BackupEnd, BackupHeader, GetBackupRequest, GetBackupResponse
+from quorate_proto.v1.backup_pb2_grpc import (
+    BackupServiceServicer,
+    add_BackupServiceServicer_to_server,
+)
+
+STATE = [b"a state " * 100, b"in two pieces" * 100]
+WHOLE = b"".join(STATE)
+Script = Callable[[grpc.ServicerContext], Iterator[GetBackupResponse]]
+
+
+def parts(
+    node: str, *state: bytes, sent: bytes = WHOLE, cluster_id: str = "c"
+) -> list[GetBackupResponse]:
+    """Return what a node says that holds `state`, and says that it was `sent`."""
+    end = BackupEnd(state_bytes=len(sent), sha256=sha256(sent).digest())
+    return [
+        GetBackupResponse(
+            header=BackupHeader(cluster_id=cluster_id, node_name=node, index=7, term=2)
+        ),
+        *(GetBackupResponse(state=piece) for piece in state),
+        GetBackupResponse(end=end),
+    ]
+
+
+def well(_: grpc.ServicerContext) -> Iterator[GetBackupResponse]:
+    yield from parts("a well one", *STATE)
+
+
+def dies(context: grpc.ServicerContext) -> Iterator[GetBackupResponse]:
+    yield from parts("one that dies", *STATE)[:2]
+    context.abort(grpc.StatusCode.UNAVAILABLE, "gone")
+
+
+def breaks_off(_: grpc.ServicerContext) -> Iterator[GetBackupResponse]:
+    yield from parts("one that stops", *STATE)[:-1]
+
+
+def garbles(_: grpc.ServicerContext) -> Iterator[GetBackupResponse]:
+    yield from parts("a liar", STATE[0], STATE[0])
+
+
+def is_busy(context: grpc.ServicerContext) -> Iterator[GetBackupResponse]:
+    context.set_trailing_metadata((("quorate-outcome", "definite"),))
+    context.abort(grpc.StatusCode.RESOURCE_EXHAUSTED, "making one for somebody else")
+    yield GetBackupResponse()
+
+
+def denies(context: grpc.ServicerContext) -> Iterator[GetBackupResponse]:
+    context.abort(grpc.StatusCode.PERMISSION_DENIED, "for the operator")
+    yield GetBackupResponse()
+
+
+class Scripted(BackupServiceServicer):
+    def __init__(self, script: Script) -> None:
+        self._script = script
+
+    def GetBackup(
+        self, request: GetBackupRequest, context: grpc.ServicerContext
+    ) -> Iterator[GetBackupResponse]:
+        return self._script(context)
+
+
+Clients = Callable[..., Client]
+
+
+@pytest.fixture
+def client_of(monkeypatch: pytest.MonkeyPatch) -> Iterator[Clients]:
+    """Return what makes a client of nodes that do as they are told, asked in this order."""
+    servers: list[grpc.Server] = []
+    monkeypatch.setattr("random.shuffle", list[str])  # which leaves it as it is
+    monkeypatch.setattr(streams, "DOWNLOAD_PAUSE_S", 0.0)
+
+    def make(*scripts: Script, timeout_s: float = 20.0, former_ids: tuple[str, ...] = ()) -> Client:
+        nodes: list[Node] = []
+        for script in scripts:
+            server = grpc.server(ThreadPoolExecutor(4))
+            add_BackupServiceServicer_to_server(Scripted(script), server)
+            port = server.add_insecure_port("127.0.0.1:0")
+            server.start()
+            servers.append(server)
+            nodes.append(Node(f"n{len(nodes)}", f"127.0.0.1:{port}"))
+        profile = Profile(tuple(nodes), lab=True, former_ids=former_ids)
+        return Client(profile, timeout_s=timeout_s)
+
+    yield make
+    for server in servers:
+        server.stop(None)
+
+
+@pytest.mark.parametrize("first", [well, dies, breaks_off, garbles, is_busy])
+def test_whatever_a_node_does_the_file_is_one_nodes_whole_state(
+    first: Script, client_of: Clients, tmp_path: Path
+) -> None:
+    told: list[int] = []
+    with client_of(first, well) as client:
+        made = client.backup(tmp_path / "b", progress=told.append)
+    assert b"".join(made.state()) == WHOLE
+    assert made.header.node_name == "a well one"
+    assert told[-1] == len(WHOLE)
+    assert read_backup(tmp_path / "b") == made
+    assert stat.S_IMODE((tmp_path / "b").stat().st_mode) == 0o600
+    assert [path.name for path in tmp_path.iterdir()] == ["b"]
+
+
+def test_the_files_beside_the_state_come_with_it(client_of: Clients, tmp_path: Path) -> None:
+    files = {"a" * 64: b"a list of ballots", "board-00.note": b"", "b" * 64: b"more" * 1000}
+    packed = b"".join(
+        bytes([len(name)]) + name.encode() + len(content).to_bytes(8) + content
+        for name, content in files.items()
+    )
+
+    def has_files(_: grpc.ServicerContext) -> Iterator[GetBackupResponse]:
+        *state, end = parts("n1", *STATE)
+        end.end.files_bytes, end.end.files_sha256 = len(packed), sha256(packed).digest()
+        yield from (*state, GetBackupResponse(files=packed[:50]))
+        yield from (GetBackupResponse(files=packed[50:]), end)
+
+    with client_of(has_files) as client:
+        made = client.backup(tmp_path / "b")
+    assert read_backup(tmp_path / "b") == made
+    assert b"".join(made.state()) == WHOLE
+    assert dict(made.files()) == files
+
+
+def test_a_backup_of_version_1_is_read_as_ever(tmp_path: Path) -> None:
+    header = BackupHeader(cluster_id="c", index=7).SerializeToString()
+    written = b"QUORBACK" + (1).to_bytes(4, "little") + len(header).to_bytes(4, "little") + header
+    written += WHOLE + len(WHOLE).to_bytes(8, "little")
+    (tmp_path / "b").write_bytes(written + sha256(written).digest())
+    backup = read_backup(tmp_path / "b")
+    assert (backup.header.index, b"".join(backup.state())) == (7, WHOLE)
+    assert list(backup.files()) == []
+
+
+def test_what_could_not_be_made_leaves_the_older_backup(client_of: Clients, tmp_path: Path) -> None:
+    with client_of(well) as client:
+        older = client.backup(tmp_path / "b")
+    with client_of(dies, garbles, timeout_s=0.3) as client, pytest.raises(NotDone):
+        client.backup(tmp_path / "b")
+    with client_of(denies, well) as client, pytest.raises(PermissionDenied):
+        client.backup(tmp_path / "b")
+    assert read_backup(tmp_path / "b") == older
+    assert [path.name for path in tmp_path.iterdir()] == ["b"]
+    with client_of(well) as client:
+        client.backup(tmp_path / "b")  # takes its place
+
+
+def test_a_backup_takes_the_place_of_nothing_else(client_of: Clients, tmp_path: Path) -> None:
+    (tmp_path / "cluster.toml").write_text("precious")
+    with client_of(well) as client:
+        for place in ("cluster.toml", ".", "no/such/folder"):
+            with pytest.raises(LocalError):
+                client.backup(tmp_path / place)
+    assert (tmp_path / "cluster.toml").read_text() == "precious"
+
+
+def test_a_backup_of_another_cluster_is_kept(client_of: Clients, tmp_path: Path) -> None:
+    def another(_: grpc.ServicerContext) -> Iterator[GetBackupResponse]:
+        yield from parts("n1", *STATE, cluster_id="other")
+
+    with client_of(another) as client:
+        client.backup(tmp_path / "b")
+    with client_of(well) as client, pytest.raises(LocalError, match="of another cluster, other"):
+        client.backup(tmp_path / "b")
+    assert read_backup(tmp_path / "b").header.cluster_id == "other"
+    with client_of(well, former_ids=("older", "other")) as client:  # it is none: it was recovered
+        client.backup(tmp_path / "b")
+    assert read_backup(tmp_path / "b").header.cluster_id == "c"
+
+
+def test_one_bit_or_a_byte_less_is_noticed_wherever_it_is(
+    client_of: Clients, tmp_path: Path
+) -> None:
+    with client_of(well) as client:
+        client.backup(tmp_path / "b")
+    good = (tmp_path / "b").read_bytes()
+    damaged = tmp_path / "damaged"
+    for place in range(0, len(good), 7):
+        damaged.write_bytes(good[:place] + bytes([good[place] ^ 1]) + good[place + 1 :])
+        with pytest.raises(LocalError, match=str(damaged)):
+            read_backup(damaged)
+        damaged.write_bytes(good[:place])
+        with pytest.raises(LocalError, match=str(damaged)):
+            read_backup(damaged)
+    damaged.write_bytes(good + b"\0")
+    with pytest.raises(LocalError, match="cut short or damaged"):
+        read_backup(damaged)
+
+
+def test_what_is_no_backup_or_a_newer_one_is_called_so(client_of: Clients, tmp_path: Path) -> None:
+    with client_of(well) as client:
+        client.backup(tmp_path / "b")
+    data = bytearray((tmp_path / "b").read_bytes())
+    data[8] = FORMAT_VERSION + 1
+    (tmp_path / "newer").write_bytes(data)
+    (tmp_path / "text").write_text("dear diary")
+    for name, why in {
+        "newer": "newer than this program",
+        "text": "not a backup",
+        "missing": "no such file",
+        ".": "not a regular file",
+    }.items():
+        with pytest.raises(LocalError, match=why):
+            read_backup(tmp_path / name)
+
+
+def test_nodes_that_know_no_backups_are_not_asked_for_long(
+    client_of: Clients, tmp_path: Path
+) -> None:
+    def is_older(context: grpc.ServicerContext) -> Iterator[GetBackupResponse]:
+        context.abort(grpc.StatusCode.UNIMPLEMENTED, "Method not found!")
+        yield GetBackupResponse()
+
+    with client_of(is_older, is_older) as client, pytest.raises(LocalError, match="an older node"):
+        client.backup(tmp_path / "b")
+
+
+def test_a_node_that_falls_silent_is_left(
+    client_of: Clients, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(streams, "DOWNLOAD_IDLE_TIMEOUT_S", 0.2)
+
+    def freezes(context: grpc.ServicerContext) -> Iterator[GetBackupResponse]:
+        yield from parts("a frozen one", *STATE)[:2]
+        gone = Event()
+        context.add_callback(gone.set)
+        gone.wait()
+
+    with client_of(freezes, well) as client:
+        assert client.backup(tmp_path / "b").header.node_name == "a well one"

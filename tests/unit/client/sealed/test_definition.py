@@ -1,0 +1,125 @@
+"""Building a sealed election's definition, and the errors for an invalid one."""
+
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from typing import Any
+
+import pytest
+
+from quorate_client import LocalError
+from quorate_client.models import SealedTerms, WrittenElection
+from quorate_client.sealed.definition import ClusterFacts, build_definition, replay_roll
+from quorate_counting.definition import Definition as Asked
+from quorate_counting.questions import Question
+from quorate_proto.signing.encoding import from_json, to_json
+from quorate_proto.signing.roll import Act, Add, Change, Remove
+from quorate_record.crypto.trustee_keys import derive_keys
+from quorate_record.formats.definition import Definition, Trustee
+from quorate_record.formats.signed_messages import Head, Signer
+from support import trust
+
+ID, NAMES = b"e" * 16, ("Ada", "Ben", "Cyn")
+TRUSTEES: Mapping[str, Trustee] = {
+    name: derive_keys(name.encode().ljust(32), ID).public(name) for name in NAMES
+}
+CHAIR = Question("chair", "Who shall chair?", ("Ann", "Ben"), "plurality")
+NODES = Definition.read(trust.member("definition.json")).nodes
+HOUR_US = 3_600_000_000
+
+
+def row(*acts: Act) -> bytes:
+    """Return a registrar's batch, as it stands in the roll's log."""
+    written = [from_json(act.write()) for act in acts]
+    return to_json({"acts": written, "by": "", "seq": 1, "signature": ""})
+
+
+def add(number: int, group: str = "members", weight: int = 1) -> Add:
+    return Add(number, group, weight, b"l" * 32, b"b" * 32, b"n" * 32)
+
+
+def made(rows: Sequence[bytes], **terms: Any) -> Definition:
+    """Return the definition of an election of the members on this roll."""
+    sealed = SealedTerms(NAMES, **terms)
+    weighted = any(weight > 1 for _, weight in replay_roll(rows).values())
+    said = Asked("Board", (CHAIR,), ("members",), ends_us=2 * HOUR_US, weighted=weighted)
+    facts = ClusterFacts(b"c" * 16, b"a" * 32, NODES, rows, HOUR_US + 7)
+    return build_definition(WrittenElection("Board", said, sealed), ID, TRUSTEES, facts)
+
+
+def test_a_definition_counts_who_may_vote_when_the_roll_is_frozen() -> None:
+    late = row(Change(3, "guests", 1), Remove(4), Change(5, "members", 2))
+    rows = [row(*map(add, range(1, 9))), row(add(9, "guests")), late]
+    definition = made(rows, min_class=1)
+    assert [(each.weight, each.holders) for each in definition.classes] == [(1, 5), (2, 1)]
+    assert definition.roll == Head.of(rows)
+    assert definition.opens_us == HOUR_US
+    assert definition.reissues == 5
+    assert definition.padded == 64
+    assert [trustee.name for trustee in definition.trustees] == list(NAMES)
+
+
+def test_the_page_that_voters_get_stands_in_the_definition_if_it_is_known() -> None:
+    rows = [row(*map(add, range(1, 31)))]
+    assert made(rows).page == b""
+    assert made(rows, page=b"p" * 32).page == b"p" * 32
+
+
+def test_one_lost_letter_in_fifty_may_be_replaced() -> None:
+    assert made([row(*map(add, range(1, 302)))]).reissues == 7
+    assert made([row(*map(add, range(1, 302)))], reissues=0).reissues == 0
+
+
+@pytest.mark.parametrize(
+    ("rows", "terms", "told"),
+    [
+        ([row(add(1, "guests"))], {}, "nobody on the signed roll is in the election's groups"),
+        ([row(*map(add, range(1, 13)))], {}, "Set min_class = 12 if they accept that"),
+        (
+            [row(*map(add, range(1, 31)), add(31, weight=7))],
+            {},
+            r"fewer than 20 voters \(min_class\) have these weights: 7 \(1\)",
+        ),
+    ],
+)
+def test_what_would_show_how_somebody_voted_is_refused_with_words(
+    rows: Sequence[bytes], terms: Mapping[str, Any], told: str
+) -> None:
+    with pytest.raises(LocalError, match=told):
+        made(rows, **terms)
+
+
+def test_weights_count_only_if_the_file_says_so() -> None:
+    said = Asked("Board", (CHAIR,), ("members",), ends_us=2 * HOUR_US)
+    facts = ClusterFacts(b"c" * 16, b"a" * 32, NODES, [row(add(1, weight=2))], HOUR_US)
+    with pytest.raises(LocalError, match="set weighted = true"):
+        build_definition(WrittenElection("Board", said, SealedTerms(NAMES)), ID, TRUSTEES, facts)
+
+
+def test_a_file_that_says_weighted_false_gives_every_voter_one_vote() -> None:
+    said = Asked("Board", (CHAIR,), ("members",), ends_us=2 * HOUR_US)
+    written = WrittenElection("Board", said, SealedTerms(NAMES, min_class=1), ignores_weights=True)
+    facts = ClusterFacts(b"c" * 16, b"a" * 32, NODES, [row(add(1), add(2, weight=3))], HOUR_US)
+    [question] = build_definition(written, ID, TRUSTEES, facts).questions
+    assert question.weighted is False
+
+
+def test_a_file_that_weights_one_question_leaves_the_others_unweighted() -> None:
+    questions = (CHAIR, replace(CHAIR, id="shares", weighted=True))
+    asked = Asked("Board", questions, ("members",), ends_us=2 * HOUR_US, description="Why")
+    facts = ClusterFacts(b"c" * 16, b"a" * 32, NODES, [row(add(1, weight=2))], HOUR_US)
+    written = WrittenElection("Board", asked, SealedTerms(NAMES, min_class=1))
+    definition = build_definition(written, ID, TRUSTEES, facts)
+    assert [each.weighted for each in definition.questions] == [False, True]
+    assert (definition.version, definition.description) == (3, "Why")
+
+
+def test_ballots_that_are_too_long_to_be_alike_are_refused() -> None:
+    many = tuple(f"choice {number}" for number in range(40))
+    ranked = Question("all", "In which order?", many, "irv", max=40)
+    questions = tuple(replace(ranked, id=f"q{number}") for number in range(30))
+    said = Asked("Board", questions, ("members",), ends_us=2 * HOUR_US)
+    facts = ClusterFacts(b"c" * 16, b"a" * 32, (Signer("n1", b"k" * 32),), [row(add(1))], HOUR_US)
+    with pytest.raises(LocalError, match="ask fewer questions"):
+        build_definition(
+            WrittenElection("B", said, SealedTerms(NAMES, min_class=1)), ID, TRUSTEES, facts
+        )

@@ -1,0 +1,336 @@
+"""Sheets as people and tools write them give the ballots of a clean one, or name the way out."""
+
+from typing import Any
+
+import pytest
+
+from quorate_counting import unpack
+from quorate_counting.formats import BallotFileError, BallotSet, CountOptions, ReadOptions, read
+from support.workbooks import ERROR, ods, xls, xlsx
+
+CLEAN = "Alder,Birch,Cedar\n1,2,3\n2,1,3\n3,1,2\n"
+MICROSOFT = "ID,Start time,Completion time,Email,Name"
+
+
+def held(text: str | bytes, method: str = "irv", seats: int | None = None, **how: Any) -> BallotSet:
+    data = text.encode() if isinstance(text, str) else text
+    return read(data, CountOptions(method, seats), how=ReadOptions(**how))
+
+
+def refusal(text: str | bytes, method: str = "irv", **how: Any) -> str:
+    with pytest.raises(BallotFileError) as caught:
+        held(text, method, **how)
+    return str(caught.value)
+
+
+def ballots(found: BallotSet) -> dict[str, int]:
+    """Return rankings as `A>B=C` and choices as `A>C`, by the candidates' initials."""
+    initials = [name[0] for name in found.question.choices]
+    return {
+        ">".join(
+            "=".join(initials[c] for c in (rank if isinstance(rank, tuple) else [rank]))
+            for rank in unpack(found.question, packed)
+        ): votes
+        for packed, votes in found.profile.items()
+    }
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "Board election,,\n,,\n" + CLEAN + "\nExported on 2027-01-02\nCounted by the two tellers\n",
+        "Election,Board\nBallots,3\n" + CLEAN + "6,4,8\n",
+        "No.,Alder,Birch,Cedar,Remarks\n1,1,2,3,\n2,2,1,3,torn\n3,3.0,1,2,\nTotal,6,4,8,\n",
+        ",Alder,Birch,Cedar\n0,1,2,3\n1,2,1,3\n2,3,1,2\n",
+        "Alder,Birch,Cedar,Teller\n1,2,3,Ida\n2,1,3,Ida\nAlder,Birch,Cedar,Teller\n3,1,2,Jo\n",
+        "Board\n\nRank 1,Rank 2,Rank 3\nAlder,Birch,Cedar\nBirch,Alder,Cedar\nBirch,Cedar,Alder\n",
+        CLEAN.replace(",", " "),
+        "Rank from 1 to 3 (best to worst)\n" + CLEAN,
+        "Ballot,Alder,Birch,Cedar\nExample,3,2,1\n1,1,2,3\n2,2,1,3\n3,3,1,2\nAverage,2,1,3\n",
+        "Priority 1,Priority 2,Priority 3\nAlder,Birch,Cedar\nBirch,Alder,Cedar\nBirch,Cedar,Alder",
+        CLEAN.replace("\n1,", "\n1.00E+00,"),
+        "Rank 3,Rank 1,Rank 2\nCedar,Alder,Birch\nCedar,Birch,Alder\nalder ,Birch,Cedar\n",
+        (
+            "Cast Vote Record,Precinct,Mayor 1st Choice,Mayor 2nd Choice,Mayor 3rd Choice\n"
+            "1,4,Alder,Birch,Cedar\n2,4,Birch,Alder,Cedar\n3,1,Birch,Cedar,Alder\n"
+        ),
+        (
+            "Timestamp,Rank 3 people [Alder],Rank 3 people [Birch],Rank 3 people [Cedar],Rate us\n"
+            "t,1st choice,2nd choice,3rd choice,1\nt,Second,First,Third,2\nt,Choice 3,1st,#2,3\n"
+        ),
+        (
+            "Zeitstempel;Vorsitz [1. Wahl];Vorsitz [2. Wahl];Vorsitz [3. Wahl]\n"
+            "t;Alder;Birch;Cedar\nt;Birch;Alder;Cedar\nt;Birch;Cedar;Alder\n"
+        ),
+        (
+            f"{MICROSOFT},Who shall chair?,Points - Who shall chair?,Anything else?\n"
+            "1,t,t,anonymous,,Alder;Birch;Cedar;,,\n2,t,t,anonymous,,Birch;Alder;Cedar;,,Thanks\n"
+            "3,t,t,anonymous,,Birch;Cedar;Alder;,,\n"
+        ),
+        f"{MICROSOFT},Alder,Birch,Cedar\n1,t,t,,,1,2,3\n2,t,t,,,2,1,3\n3,t,t,,,3,1,2\n",
+        (
+            "ballot_id,precinct,Alder,Birch,Cedar,overvote_rank,has_duplicate_rank\n"
+            "a,,1,2,3,,FALSE\nb,,2,1,3,,FALSE\nc,,3,1,2,,FALSE\n"
+        ),
+    ],
+    ids=lambda text: text[:20],
+)
+def test_a_sheet_gives_the_ballots_of_a_clean_one(text: str) -> None:
+    found, clean = held(text), held(CLEAN)
+    assert (found.question, found.profile, found.void) == (clean.question, clean.profile, 0)
+
+
+@pytest.mark.parametrize("write", [xlsx, xls, ods])
+def test_a_workbook_is_counted_like_csv(write: Any) -> None:
+    rows = [["Alder", "Birch", "Cedar"], [1, 2, 3], [2, 1, 3], [3, 1, 2]]
+    found = held(write({"Notes": [["Counted in May"], ["by Ida"]], "Votes": rows}))
+    assert found.profile == held(CLEAN).profile
+    assert found.notes[0] == "read the sheet 'Votes', not 'Notes' (see --sheet)"
+    assert "--sheet NAME: there are 'A', 'B'" in refusal(write({"A": rows, "B": rows}))
+    assert "line 5: '#" in refusal(write({"A": [*rows, [1, ERROR, 2]]}))
+
+
+def test_the_notes_say_how_the_sheet_was_read() -> None:
+    assert held("Board\nBallot,Alder,Birch,Shares\n1,1,2,5\n", weight="shares").notes == (
+        "each column is a candidate: 'Alder', 'Birch'",
+        "1 is the best rank; if the highest number is, add --best highest",
+        "the column 'Shares' has the weights",
+        "columns left out: 'Ballot'",
+        "line 1 is not a ballot: 'Board'",
+    )
+
+
+@pytest.mark.parametrize(
+    ("title", "cells", "doubt"),
+    [
+        ("Slip", "1 2 3 4", "seems to number the rows"),
+        ("Slip", "17 4 9 12", "has numbers such as 17"),
+        ("Count", "2 1 1 3", "may say how many voters"),
+        ("Ward", "3 3 1 2", "may not be a candidate"),
+    ],
+)
+def test_a_doubtful_column_is_refused_until_an_option_settles_it(
+    title: str, cells: str, doubt: str
+) -> None:
+    text = f"{title},Alder,Birch\n" + "".join(f"{cell},1,2\n" for cell in cells.split())
+    assert doubt in refusal(text)
+    assert f"--ignore {title}" in refusal(text)
+    assert ballots(held(text, ignore=(title,))) == {"A>B": 4}
+    assert ballots(held(text, weight=title)) == {"A>B": sum(map(int, cells.split()))}
+    assert held(text, keep=(title,)).question.choices == (title, "Alder", "Birch")
+
+
+def test_row_numbers_are_left_out_under_any_heading() -> None:
+    text = "Slip,Alder,Birch\n" + "".join(f"{number},1,2\n" for number in range(1, 9))
+    assert ballots(held(text)) == {"A>B": 8}
+
+
+def test_a_short_run_of_numbers_gets_a_warning() -> None:
+    assert "may number the rows" in held("Zahl,A,B\n1,1,2\n2,2,1\n3,1,2\n", "star").warnings[0]
+    assert not held(CLEAN).warnings
+
+
+def test_a_column_that_only_adds_ties_gets_a_warning() -> None:
+    text = "Hall,A,B,C\n1,1,2,3\n2,2,1,3\n1,3,2,1\n2,1,3,2\n1,2,3,1\n"
+    assert any("the column 'Hall' repeats ranks" in each for each in held(text).warnings)
+
+
+def test_ballots_that_put_the_favourite_highest_need_the_option() -> None:
+    text = "A,B,C,D,E\n1,1,1,4,5\n1,5,1,1,1\n2,1,3,4,5\n"
+    assert "add --best highest" in refusal(text, "schulze")
+    assert held(text, "schulze", best="highest").count(b"").elected == (4,)
+    assert held(text, "schulze", best="lowest").count(b"").order[-1] == (4,)
+    assert held("A,B,C,D,E\n5,5,5,2,1\n5,1,5,5,5\n", "schulze").profile
+    assert "--best highest" in refusal("A,B\n1 (worst),2 (best)\n")
+
+
+def test_zero_is_a_rank_only_where_the_file_or_the_user_says_what_it_means() -> None:
+    assert "--best lowest if 0 means not ranked" in refusal("A,B\n1,0\n")
+    assert ballots(held("A,B\n1,0\n", best="lowest")) == {"A": 1}
+    assert ballots(held("ballot_id,precinct,A,B\nb,,1,0\n")) == {"A": 1}
+    assert ballots(held("voterID,voteTime,pollID,A,B\nv,t,p,0,4\n")) == {"B>A": 1}
+
+
+def test_no_opinion_is_left_out_of_comparisons_and_an_empty_cell_comes_last() -> None:
+    text = "A,B,C\nNo opinion,1,2\n1,No opinion,\n"
+    assert held(text, "schulze").count(b"").pairs == ((0, 0, 1), (0, 0, 1), (0, 0, 0))
+    assert held(text, "schulze", no_opinion=True).count(b"").pairs[0] == (0, 0, 0)
+    assert ballots(held(text, "irv")) == {"B>C": 1, "A": 1}
+    assert not held(CLEAN, "schulze").question.no_opinion
+
+
+@pytest.mark.parametrize(
+    ("row", "how", "expected"),
+    [
+        ("A,overvote,B,", {}, "A"),
+        ("A,overvote,B,", {"overvote": "skip"}, "A>B"),
+        ("A,B|C,,", {"overvote": "stop"}, "A"),
+        ("A,B|C,,", {"overvote": "void"}, None),
+        ("overvote,A,,", {}, None),
+        ("A,A,B,", {}, "A>B"),
+        ("A,A,B,", {"repeated_rank": "stop"}, "A"),
+        ("A,A,B,", {"repeated_rank": "void"}, None),
+        ("A,undervote,B,", {}, "A>B"),
+        ("A,,B,", {"skipped_rank": "stop"}, "A"),
+        ("A,,B,", {"skipped_rank": "stop-at-two"}, "A>B"),
+        ("A,,,B", {"skipped_rank": "stop-at-two"}, "A"),
+        ("A,,B,", {"skipped_rank": "void"}, None),
+    ],
+)
+def test_an_irregular_ranking_follows_its_rule_and_is_reported(
+    row: str, how: dict[str, str], expected: str | None
+) -> None:
+    found = held(f"Rank 1,Rank 2,Rank 3,Rank 4\n{row}\nC,,,\n", **how)
+    assert ballots(found) == ({expected: 1, "C": 1} if expected else {"C": 1})
+    assert found.count(b"").void == (expected is None)
+    assert any(each.startswith("line 2: ") for each in found.notes + found.warnings)
+
+
+def test_the_rules_also_apply_to_numbers() -> None:
+    found = held("A,B,C\n1,3,\n1,1,3\n", "schulze", skipped_rank="stop")
+    assert ballots(found) == {"A": 1, "A=B>C": 1}
+    header = "ballot_id,precinct,A,B,C,overvote_rank,has_duplicate_rank"
+    assert ballots(held(f"{header}\nb,,1,0,3,2,FALSE\n")) == {"A": 1}
+    assert ballots(held("Timestamp,Q [A],Q [B]\nt,1st;3rd,2nd\n")) == {"A>B": 1}
+
+
+def test_one_spoilt_ballot_is_void_and_many_are_a_misreading() -> None:
+    found = held(CLEAN + "1,?,2\nspoilt,,\n")
+    assert found.count(b"").void == 2
+    assert "line 5: '?' under 'Birch' should be a rank" in found.warnings[-1]
+    assert "line 5" in refusal(CLEAN + "1,?,2\n", unreadable="refuse")
+    assert "--unreadable void" in refusal(CLEAN + "1,?,2\n1,?,2\n")
+    assert held(CLEAN + "1,?,2\n1,?,2\n", unreadable="void").void == 2
+    result = held("A,B\nx,\nx,x\n,x\nx,\n", "plurality").count(b"")
+    assert (result.counts, result.void) == ((2, 1), 1)
+    assert "--seats N" in refusal("A,B,C\nx,x,\n,x,x\n", "plurality")
+
+
+def test_a_form_with_several_questions_needs_one_chosen() -> None:
+    for text in (
+        "Timestamp,Chair [A],Chair [B],Clerk [C],Clerk [D]\nt,1,2,2,1\n",
+        "ballot_id,precinct,Chair!!A,Chair!!B,Clerk!!C,Clerk!!D\nb,,1,2,2,1\n",
+        "Chair rank 1,Chair rank 2,Clerk rank 1,Clerk rank 2\nA,B,D,C\n",
+        f"{MICROSOFT},Who shall chair?,Who shall be clerk?\n1,t,t,,,A;B;,D;C;\n",
+    ):
+        assert "--question TEXT" in refusal(text)
+        assert ballots(held(text, question="clerk")) == {"D>C": 1}
+
+
+def test_a_column_of_answers_is_split_only_where_it_has_lists() -> None:
+    ticked = 'Timestamp,Who?\nt,"Ann, Ben"\nt,Ben\nt,"Ben, Cy"\n'
+    assert ballots(held(ticked, "approval")) == {"A>B": 1, "B": 1, "B>C": 1}
+    assert "use --method approval" in held(ticked).warnings[0]
+    single = 'Timestamp,Who?\nt,"Lee, Ann"\nt,"Lee, Ben"\nt,Abstain\n'
+    assert held(single, "plurality").question.choices == ("Lee, Ann", "Lee, Ben")
+    ranked = "Timestamp,Put your first choice on top\nt,B;A;\nt,A;B;\nt,B;A;\n"
+    assert ballots(held(ranked, "plurality")) == {"B": 2, "A": 1}
+    assert "choose a --method for rankings" in refusal(ranked, "approval")
+
+
+def test_motions_and_lists_are_read_by_meaning() -> None:
+    result = held("Timestamp,Adopt?\nt,Nein\nt,Yes\nt,Ja\nt,Abstain\n", "motion").count(b"")
+    assert (result.counts, result.decision) == ((2, 1, 1), "adopted")
+    assert held("No,Yes\nx,\nx,\n,x\n", "motion").count(b"").decision == "rejected"
+    assert "not 'Alder'" in refusal("Vote\nYes\nYes\nAlder\n", "motion")
+    assert held("A,B\nyes,Nein\nabstain,no\n", "yes-no-abstain").count(b"").elected == (0,)
+    assert held("weight,A,B\n9,x,\n4,,x\n", "dhondt", 3).question.max == 1
+
+
+@pytest.mark.parametrize(
+    ("text", "way_out"),
+    [
+        ("Choice 1,Choice 2\n2,1\n", "--columns candidates or --columns ranks"),
+        ("Alder,Birch\nBirch,Alder\n", "looks like a ballot, not a header"),
+        ("Top,Next\nBirch,Alder\n", "--columns ranks"),
+        ("A,B,C\n1,2,o\n2,1,o\n", "'o' under 'C' should be a rank"),
+        ("weight;A;B\n1.200;1;2\n2,5;1;2\n", "write 1.200 without its point"),
+        ("count,Rank 1,Rank 2\n20,A,B\n", "--weight count"),
+        (",Ballot 1,Ballot 2\nAlder,1,2\nBirch,2,1\n", "transpose the table"),
+        ("Number of ballots,A,B\n2,1,2\n", "--weight 'Number of ballots'"),
+        ("Timestamp,How many shares?,Q [A],Q [B]\nt,9,1,2\n", "--weight 'How many shares?'"),
+        ("Timestamp,Rank (2 = best) [A],Rank (2 = best) [B]\nt,1,2\n", "--best highest"),
+        ("Give 3 points to your favourite\n" + CLEAN, "--best highest"),
+        (CLEAN + "Birch,Alder,Cedar\n1,2,3\n", "looks like another header"),
+        ("Alder > Birch\nBirch > Alder\n", "add a line above it"),
+        ("2026,2027\n1,2\n", "--columns candidates"),
+        ("Rank 1,Rank 3\nBirch,Alder\n", "a rank is missing"),
+        ("Name,Email\nAnn,ann@example.org\n", "no column holds votes"),
+        ('weight,A,B\n"1,200",1,2\n', "write 1200 or 1.200"),
+    ],
+)
+def test_an_ambiguous_sheet_is_refused_with_the_way_out(text: str, way_out: str) -> None:
+    assert way_out in refusal(text)
+
+
+@pytest.mark.parametrize(
+    ("text", "warning"),
+    [
+        ("Ballots cast: 4\n" + CLEAN, "line 1 says 4, but there are 3"),
+        (
+            "ID,A,B\n1,1,2\n2,1,2\nTotal,3,4\n",
+            "gives 'A' a total of 3, but the column adds up to 2",
+        ),
+        ("ID,A,B\n7,1,2\n7,1,2\n", "2 lines (2, 3): the same 'ID' is on several ballots"),
+        ("Rank 1\nAnn Alder\nAnn Adler\n", "are counted as two candidates"),
+        ("Status,Rank 1\nok,A\nlate,B\n", "ballots that it marks as invalid are counted"),
+        ("Ballots counted: 4\n" + CLEAN, "line 1 says 4, but there are 3"),
+        ("Total ballots cast,4\n" + CLEAN, "line 1 says 4, but there are 3"),
+        ("Seats: 2\n" + CLEAN, "speaks of 2 seats, but 1 is filled"),
+        ("Email,Rank 1\na@example.org,A\nA@example.org,B\n", "the same 'Email' is on several"),
+        ("Rank 1\nAnn Alder\nAlder\n", "are counted as two candidates"),
+        ("Rank 1,Rank 2\nAnn,none\nBen,\n", "'none' is counted as a candidate"),
+        ("1. Stimme;2. Stimme\n2;1\n", "add --columns ranks"),
+        ("Ann,Ben,Cy\nGreen,Red,Blue\n1,2,3\n", "line 1 also has headings"),
+        ("Chair,,Clerk,\nA,B,C,D\n1,2,3,4\n", "line 1 also has headings"),
+        ("A,B,C,D,E\n4,2,,,\n4,,3,,\n,4,,2,\n", "most ballots have no rank 1"),
+        ("A,B\n1,9\n", "a rank is above 2"),
+    ],
+)
+def test_what_does_not_add_up_gets_a_warning(text: str, warning: str) -> None:
+    (found,) = held(text).warnings
+    assert warning in found
+
+
+@pytest.mark.parametrize("name", ["Ward", "Paper", "Total", "First Choice Ltd"])
+def test_a_column_that_completes_the_rankings_is_a_candidate(name: str) -> None:
+    found = held(f"{name},B,C\n1,2,3\n1,3,2\n2,1,3\n")
+    assert (found.question.choices, found.warnings) == ((name, "B", "C"), ())
+
+
+@pytest.mark.parametrize("title", ["Checked", "Row", "Flat number", "Are you a member?"])
+def test_marks_under_a_heading_that_is_no_name_elect_nobody(title: str) -> None:
+    text = f"{title},A,B\n1,1,0\n1,0,1\n1,1,0\n"
+    assert "may not be a candidate" in refusal(text, "approval")
+    assert held(text, "approval", ignore=(title,)).count(b"").counts == (2, 1)
+    assert held("Yes,No.\n1,0\n0,1\n0,1\n", "plurality").count(b"").counts == (1, 2)
+
+
+@pytest.mark.parametrize(
+    ("title", "fine", "spoilt"),
+    [("Valid", "yes", "no"), ("Spoilt", "", "x"), ("Status", "", "invalid"), ("Notes", "", "void")],
+)
+def test_a_column_can_mark_a_ballot_as_invalid(title: str, fine: str, spoilt: str) -> None:
+    text = f"A,B,{title}\nx,,{fine}\n,x,{spoilt}\n,x,{spoilt}\n"
+    result = held(text, "plurality").count(b"")
+    assert (result.counts, result.void) == ((1, 0), 2)
+    assert held(text, "plurality", ignore=(title,)).count(b"").counts == (1, 2)
+
+
+def test_a_row_of_sums_without_a_ballot_number_is_no_ballot() -> None:
+    assert held("Ballot,A,B\n1,5,0\n2,0,1\n3,0,1\n,5,2\n", "star").count(b"").counts == (5, 2)
+
+
+def test_ranks_that_are_counted_as_scores_get_a_warning() -> None:
+    assert "calls 1 the best" in held("A,B\n1 (best),5\n", "score").warnings[0]
+    assert "every ballot runs 1, 2, 3" in held(CLEAN + "1,3,2\n2,1,3\n", "star").warnings[0]
+
+
+def test_ticked_boxes_are_split_even_if_nobody_ticked_only_one() -> None:
+    def ticked(*cells: str) -> BallotSet:
+        return held("Timestamp,Who?\n" + "".join(f't,"{cell}"\n' for cell in cells), "approval")
+
+    assert ballots(ticked("Ann, Ben", "Ann, Cy")) == {"A>B": 1, "A>C": 1}
+    assert ticked("Ann, Ben, Jr.", "Ben, Jr.").question.choices == ("Ann", "Ben, Jr.")
+    assert "is counted as one candidate" in ticked("Ann, Ben", "Cy, Dee").warnings[0]
+    assert "always stand together" in ticked("Lee, Ann, Fox, Ben", "Lee, Ann").warnings[0]

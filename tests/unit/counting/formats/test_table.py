@@ -1,0 +1,129 @@
+"""A table is the same rows however it was saved, and a workbook stays within limits."""
+
+import subprocess
+import sys
+from collections.abc import Callable
+
+import pytest
+
+from quorate_counting.formats import workbook
+from quorate_counting.formats.table import SPREADSHEET_ERROR, Row, is_remark, read_tables
+from quorate_counting.formats.text import InputError
+from support.workbooks import ERROR, Sheets, archive, edited, ods, xls, xlsx
+
+WRITERS = pytest.mark.parametrize("write", [xlsx, xls, ods])
+TEXT = 'Zoë,"Birch; Ben"\n1,2\n'
+SMALL: Sheets = {"S": [["a", "b"], [1, 2]]}
+Writer = Callable[[Sheets], bytes]
+
+
+def cells(data: bytes) -> list[list[str]]:
+    return [row.cells for row in read_tables(data)[0].rows]
+
+
+@pytest.mark.parametrize(
+    "saved",
+    [
+        *map(TEXT.encode, ("utf-8", "utf-8-sig", "utf-16", "utf-16-le", "utf-32", "cp1252")),
+        TEXT.replace("\n", "\r").encode(),
+        'Zoe\u0308;"Birch; Ben"\r\n1;2'.encode(),
+        "Zoë\tBirch; Ben\n  \n1\t2\n\t\n".encode(),
+        '"Zoë" , "Birch; Ben" \n1, 2\n'.encode(),
+        "sep=|\nZoë|Birch; Ben\n1|2".encode(),
+    ],
+)
+def test_csv_is_read_however_it_was_saved(saved: bytes) -> None:
+    assert cells(saved) == [["Zoë", "Birch; Ben"], ["1", "2"]]
+
+
+def test_a_title_does_not_decide_the_separator() -> None:
+    assert cells(b"Board, 2027\nA;B\n1;2,5\n")[1:] == [["A", "B"], ["1", "2,5"]]
+    assert cells(b"ID,Order\n1,A;B;C;\n2,B;A;C;\n")[1] == ["1", "A;B;C;"]
+
+
+@WRITERS
+def test_a_workbook_gives_the_text_that_it_shows(write: Writer) -> None:
+    rows = [[], [None, " Zoe\u0308 ", "b"], [None, 1.0, True], [None, 0.1 + 0.2, 123456789012]]
+    assert read_tables(write({"S": rows}))[0].rows == [
+        Row(2, ["", "Zoë", "b"]),
+        Row(3, ["", "1", "TRUE"]),
+        Row(4, ["", "0.3", "123456789012"]),
+    ]
+
+
+@WRITERS
+def test_an_error_in_a_cell_is_not_an_empty_cell(write: Writer) -> None:
+    assert SPREADSHEET_ERROR.fullmatch(cells(write({"S": [["a", "b"], [ERROR, 1]]}))[1][0])
+
+
+def test_a_formula_is_its_result_or_else_an_error() -> None:
+    def second_row(cell: str) -> list[str]:
+        return cells(edited(xlsx(SMALL), '<c r="A2"><v>1</v></c>', cell))[1]
+
+    assert second_row('<c r="A2"><f>1+2</f><v>3</v></c>') == ["3", "2"]
+    assert second_row('<c r="A2" t="str"><f>""</f><v></v></c>') == ["", "2"]
+    assert second_row('<c r="A2"><f>1+2</f><v/></c>') == ["#FORMULA?", "2"]
+
+
+@WRITERS
+def test_sheets_are_listed_and_chosen_by_name(write: Writer) -> None:
+    book = write({"One": [["a"]], "Empty": [], "Two": [["b"]]})
+    assert [table.sheet for table in read_tables(book)] == ["One", "Two"]
+    assert [table.rows for table in read_tables(book, sheet="two")] == [[Row(1, ["b"])]]
+    with pytest.raises(InputError, match="--sheet takes one of 'One', 'Empty', 'Two'"):
+        read_tables(book, sheet="Three")
+
+
+def test_hidden_rows_are_reported() -> None:
+    assert not read_tables(xlsx(SMALL))[0].hides_rows
+    assert read_tables(edited(xlsx(SMALL), '<row r="2"', '<row r="2" hidden="1"'))[0].hides_rows
+
+
+def test_a_workbook_that_unpacks_past_the_limit_is_refused(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(workbook, "MAX_UNPACKED_BYTES", 1 << 20)
+    with pytest.raises(InputError, match="unpacks to more than 1 MiB"):
+        read_tables(edited(xlsx(SMALL), "</sheetData>", " " * (1 << 20) + "</sheetData>"))
+
+
+def test_a_small_workbook_that_would_fill_the_memory_is_refused() -> None:
+    repeated = edited(
+        ods(SMALL), "<table:table-row>", '<table:table-row table:number-rows-repeated="99999999">'
+    )
+    for book in (edited(xlsx(SMALL), 'r="B2"', 'r="XFD1048576"'), repeated):
+        with pytest.raises(InputError, match="spans more than 50,000,000 cells"):
+            read_tables(book)
+    with pytest.raises(InputError, match="MiB of text"):
+        read_tables(xlsx({"S": [["x" * 2_000_000]] * 600}))
+
+
+@pytest.mark.parametrize(
+    ("data", "name"),
+    [
+        (b'{"@type": "CVR.CastVoteRecordReport"}', "a cast vote record in NIST's format"),
+        (b'[\n{"a": 1}]', "JSON"),
+        (b'<?xml version="1.0"?>\n<a/>', "XML"),
+        (b"<table><tr><td>Name", r"a web page \(HTML\)"),
+        (b"#/Candidates: A;B\nA > B", "Condorcet Election Format"),
+        (b"2\n1,Alder\n2,Birch\n3,3,1\n", "PrefLib's format of before 2022"),
+        (b"%PDF-1.7", "a PDF document"),
+        (archive({"word/document.xml": ""}), "a Word document"),
+        (archive({"ballots.csv": ""}), r"an archive \(zip\), which is not read; unpack it"),
+        (xlsx(SMALL)[:-30], "a damaged workbook"),
+        (xls(SMALL)[:600], "a damaged workbook"),
+    ],
+    ids=lambda value: value if isinstance(value, str) else "",
+)
+def test_a_format_that_is_not_read_is_named(data: bytes, name: str) -> None:
+    with pytest.raises(InputError, match=name):
+        read_tables(data)
+
+
+def test_remarks_are_told_from_names() -> None:
+    remarks = ["Total", "Total: 3 members", "12 records", "Exported on 1/2/2027", "Page 1 of 2"]
+    names = ["Total Energies", "Sum Lee", "Page Turner", "Count Basie", "Created Equal Ltd"]
+    assert [text for text in remarks + names if is_remark(Row(1, ["", text]))] == remarks
+
+
+def test_the_workbook_library_is_imported_only_for_a_workbook() -> None:
+    check = "import sys, quorate_counting.formats; sys.exit('python_calamine' in sys.modules)"
+    subprocess.run([sys.executable, "-c", check], check=True)

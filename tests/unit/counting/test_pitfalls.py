@@ -1,0 +1,104 @@
+"""Rules that are valid but probably not meant get a warning, and sound ones get none."""
+
+from collections.abc import Mapping
+
+import pytest
+
+from quorate_counting.definition import Definition
+from quorate_counting.pitfalls import find_pitfalls
+
+MOTION = {"method": "motion", "choices": ["Yes", "No", "Abstain"]}
+SIXTY = {1: 60}
+WEIGHTED = {1: 50, 3: 10}
+
+
+def codes(question: Mapping[str, object], weights: Mapping[int, int], **terms: object) -> list[str]:
+    usual = {"id": "q", "text": "Who?", "method": "plurality", "choices": list("ABCDE")}
+    election = {"title": "Board", "groups": ["g"], "ends": 1, "questions": [{**usual, **question}]}
+    return [each.code for each in find_pitfalls(Definition.from_json(election | terms), weights)]
+
+
+@pytest.mark.parametrize(
+    ("question", "expected"),
+    [
+        ({}, []),
+        (MOTION, []),
+        ({"choices": ["Ja", "nein"]}, ["yes-no-by-lot"]),
+        ({"choices": ["Yes", "No"], "ties": "none"}, ["yes-no-elected"]),
+        ({"choices": ["Yes", "No", "Abstain"]}, ["yes-no-by-lot", "abstain-elected"]),
+        ({"choices": ["Ann", "Enthaltung"], "method": "irv"}, ["abstain-elected"]),
+        ({"choices": ["Yes", "No", "Maybe"]}, []),
+        ({"choices": ["Yes, raise it", "No (keep it)"]}, ["yes-no-by-lot"]),
+        ({"choices": ["Approve", "Reject", "I abstain"]}, ["yes-no-by-lot", "abstain-elected"]),
+        ({"choices": ["Yes, in May", "Yes, in June", "No"]}, []),
+        ({"choices": ["Ann", "Ben", "RON"], "seats": 2}, ["nobody-elected"]),
+        ({"choices": ["Ann", "Ben", "None of the above"], "seats": 2}, ["nobody-elected"]),
+        ({"choices": ["Ann", "Ben", "RON"], "seats": 2, "none_of_the_above": "RON"}, []),
+        ({"choices": ["Ann", "Ben", "Ron"], "seats": 2}, []),
+        ({"description": "There are **three seats**."}, ["seats-differ"]),
+        ({"text": "Elect one", "description": "The board has nine seats."}, []),
+        (MOTION | {"majority": {"at_least": "1/3"}}, ["majority-below-half"]),
+        (MOTION | {"majority": {"at_least": "50/100"}}, ["majority-at-half"]),
+        (MOTION | {"majority": {"at_least": "1/3", "of": "entitled"}}, []),
+        (MOTION | {"text": "Shall the board have three seats?"}, []),
+        ({"quorum": {"at_least": 60}}, []),
+        ({"quorum": {"more_than": 60}}, ["quorum-unreachable"]),
+        ({"quorum": {"at_least": 61, "by": "weight"}}, ["quorum-weight-unreachable"]),
+        (
+            {"method": "schulze", "default_option": "E", "option_quorum": 61},
+            ["majority-unreachable"],
+        ),
+    ],
+)
+def test_rules(question: Mapping[str, object], expected: list[str]) -> None:
+    assert codes(question, SIXTY) == expected
+
+
+def test_an_empty_roll_reaches_no_share() -> None:
+    question = MOTION | {"majority": {"of": "entitled"}, "quorum": {"at_least": "1/3"}}
+    assert codes(question, {}) == ["majority-unreachable", "quorum-unreachable"]
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "Board (three seats)",
+        "Elect 3 directors",
+        "Three places on the committee",
+        "Who shall fill the 3 vacant seats?",
+        "Which three shall assist?",
+        "Three board members",
+        "Three people will be elected.",
+        "Wahl von drei Beisitzern",
+        "Wählen Sie bis zu 3 Personen",
+        "Wer erhält die drei Vorstandssitze?",
+        "Es sind drei Personen zu wählen",
+    ],
+)
+def test_a_text_that_speaks_of_other_seats(text: str) -> None:
+    assert codes({"text": text}, SIXTY) == ["seats-differ"]
+    assert codes({"text": text, "seats": 2}, SIXTY) == ["seats-differ"]
+    assert codes({"text": text, "seats": 3}, SIXTY) == []
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "Elect 2030's chair",
+        "Which 3-year plan?",
+        "Which of the three plans?",
+        "Which of the three places shall we visit?",
+        "Who shall speak for our 40 members?",
+        "Elect one person to one of the three seats",
+        "Choose up to 5",
+    ],
+)
+def test_other_numbers_are_not_seats(text: str) -> None:
+    assert codes({"text": text, "method": "approval"}, SIXTY) == []
+
+
+def test_ignored_weights_need_a_decision() -> None:
+    assert codes({}, WEIGHTED) == ["weights-ignored"]
+    assert codes({}, WEIGHTED, weighted=True) == []
+    assert codes({"weighted": True}, WEIGHTED) == []
+    assert codes({"weighted": False}, WEIGHTED) == []

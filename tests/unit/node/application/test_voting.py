@@ -1,0 +1,153 @@
+"""The application's checks before and after the log."""
+
+from collections.abc import Callable, Sequence
+from typing import Any, TypeVar, cast
+
+import pytest
+from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
+
+from quorate_node.application import validation
+from quorate_node.application.voting import Application, Ballot
+from quorate_node.auth.secrets import ClusterSecret
+from quorate_node.auth.tokens import TOKEN_LIFETIME_US, TokenIssuer
+from quorate_proto.internal import command_pb2 as pb
+from quorate_replication import Elections, EngineStatus, NotCommitted, Outcome, Replica
+from quorate_replication.state import limits
+
+NOON = 1_800_000_000_000_000
+LONG = "x" * (limits.MAX_NAME_BYTES + 1)
+KEY = Ed25519PrivateKey.from_private_bytes(bytes(32))
+PUBLIC = KEY.public_key().public_bytes_raw()
+T = TypeVar("T")
+
+
+class LogOfOne:
+    """A replica that is alone: what is proposed is applied."""
+
+    def __init__(self) -> None:
+        self.state = Elections()
+        self.proposed: list[pb.Command] = []
+
+    async def barrier(self, timeout_s: float) -> None:
+        raise NotImplementedError
+
+    async def read(self, look: Callable[[Elections], T]) -> T:
+        return look(self.state)
+
+    @property
+    def status(self) -> EngineStatus:
+        return EngineStatus(cache_token=self.state.listing_version)
+
+    async def propose_all(
+        self, commands: Sequence[pb.Command], timeout_s: float
+    ) -> Sequence[Outcome]:
+        return [await self.propose(command, timeout_s) for command in commands]
+
+    async def propose(self, command: pb.Command, timeout_s: float) -> Outcome:
+        del timeout_s
+        self.proposed.append(command)
+        batch = pb.Batch(version=1, proposer="n1", clock_us=NOON, commands=[command])
+        return self.state.apply(batch)[0]
+
+
+class Node:
+    """An application with a clock that can be set, and one voter with a token."""
+
+    def __init__(self) -> None:
+        self.now_us = NOON
+        self.sane = True
+        self.log = LogOfOne()
+        identity = TokenIssuer([ClusterSecret(bytes(32))], "c" * 32, None)
+        self.application = Application(
+            cast(Replica, cast(Any, self.log)),
+            identity,
+            lambda: self.now_us,
+            lambda: self.sane,
+            course_login=False,
+        )
+        self.token, _ = identity.token("ann", 1, NOON)
+
+    async def prepare(self) -> None:
+        assert await self.application.register(b"r", "ann", "staff", PUBLIC, 1) is (
+            Outcome.ACCEPTED
+        )
+        election = pb.CreateElection(
+            request_id=b"e", name="lunch", groups=["staff"], choices=["yes"], end_us=NOON * 2
+        )
+        assert await self.application.create(self.token, election, 1) is Outcome.ACCEPTED
+
+    async def cast(self, request_id: bytes, *, election: str = "lunch") -> Outcome:
+        ballot = Ballot(self.token, request_id, election, "yes")
+        (outcome,) = await self.application.cast([ballot], 1)
+        return outcome
+
+
+async def test_a_repeated_ballot_is_recognized_after_its_token_expires() -> None:
+    node = Node()
+    await node.prepare()
+    assert await node.cast(b"ballot") is Outcome.ACCEPTED
+    node.now_us += TOKEN_LIFETIME_US
+    assert await node.cast(b"ballot") is Outcome.ACCEPTED
+    assert await node.cast(b"another") is Outcome.INVALID_TOKEN
+
+
+async def test_a_skewed_clock_does_not_judge_tokens() -> None:
+    node = Node()
+    await node.prepare()
+    node.now_us += 2 * TOKEN_LIFETIME_US
+    node.sane = False
+    with pytest.raises(NotCommitted):
+        await node.cast(b"ballot")
+    with pytest.raises(NotCommitted):
+        node.application.logins.challenge("ann")
+
+
+async def test_oversized_fields_are_rejected_in_order_without_filling_the_log() -> None:
+    node = Node()
+    await node.prepare()
+    huge = "y" * 200_000
+    assert await node.application.register(b"1", huge, "g", PUBLIC, 1) is Outcome.NAME_INVALID
+    assert await node.application.register(b"2", "bob", huge, PUBLIC, 1) is Outcome.GROUP_INVALID
+    error = await node.application.register(b"3", "bob", "g", bytes(200_000), 1)
+    assert error is Outcome.PUBLIC_KEY_INVALID
+    assert await node.application.unregister(b"4", huge, 1) is Outcome.VOTER_NOT_FOUND
+    assert await node.cast(b"5", election=huge) is Outcome.ELECTION_NOT_FOUND
+    many = pb.CreateElection(
+        request_id=b"6", name="n", groups=["g"], choices=map(str, range(50_000)), end_us=NOON * 2
+    )
+    assert await node.application.create(node.token, many, 1) is Outcome.CHOICES_INVALID
+    many.choices[:] = ["yes"]
+    many.groups[:] = map(str, range(50_000))
+    assert await node.application.create(node.token, many, 1) is Outcome.GROUP_INVALID
+    many.groups[:] = ["staff"]
+    many.choices[:] = [f"{number:0200}" for number in range(200)]
+    assert await node.application.create(node.token, many, 1) is Outcome.BALLOT_PAPER_TOO_LARGE
+    assert max(command.ByteSize() for command in node.log.proposed) < 10_000
+
+
+@pytest.mark.parametrize("key", [b"\x01" + bytes(31), bytes(32), b"\x02" + bytes(31), b""])
+async def test_a_key_that_anybody_or_nobody_can_sign_for_does_not_enter_the_roll(
+    key: bytes,
+) -> None:
+    node = Node()
+    await node.prepare()
+    assert await node.application.register(b"1", "bob", "g", key, 1) is Outcome.PUBLIC_KEY_INVALID
+    assert await node.application.register(b"2", "ann", "g", key, 1) is Outcome.PUBLIC_KEY_INVALID
+    assert await node.cast(b"ballot") is Outcome.ACCEPTED  # her registration stands
+
+
+async def test_a_group_that_is_named_a_thousand_times_is_one_group() -> None:
+    node = Node()
+    await node.prepare()
+    change = pb.CreateElection(
+        request_id=b"1", name="n", groups=["staff"] * 1000, choices=["yes"], end_us=NOON * 2
+    )
+    assert await node.application.create(node.token, change, 1) is Outcome.ACCEPTED
+
+
+def test_names_at_the_limit_are_left_alone() -> None:
+    longest = LONG[:-1]
+    assert validation.name(longest) == longest
+    assert validation.name(LONG) == ""
+    assert validation.names([longest] * 3, 2) == [longest] * 3
+    assert validation.names([longest] * 9, 2) == [longest] * 3

@@ -1,0 +1,275 @@
+"""What three nodes sign of an election, from its announcement to its end."""
+
+import json
+from collections.abc import Iterable
+from dataclasses import replace
+from typing import cast
+from unittest.mock import AsyncMock
+
+import pytest
+
+from quorate_node.sealed import attestation
+from quorate_node.sealed.attestation import ElectionAttester, NodeInfo
+from quorate_node.sealed.signed_log import SignedLog
+from quorate_proto.internal.command_pb2 import Attest
+from quorate_proto.signing.encoding import digest
+from quorate_record.audit.actions import Override
+from quorate_record.formats import archive
+from quorate_record.formats.ballots import Board
+from quorate_record.formats.signed_messages import Head
+from quorate_record.formats.tally import Opening
+from quorate_replication import Elections, Replica
+from quorate_replication.state.ballot_box.sealed import SealedBox
+from quorate_replication.state.commands.sealed import history_of
+from support import trust
+from support.replay import Replay
+from support.signing_nodes import E, Node, among_three, ballots
+
+DEFINITION = Replay().definition
+
+
+class Documents:
+    """Those of the record."""
+
+    async def board(self, _: bytes) -> Head:
+        return Board.read(trust.member(archive.BOARD)).ballots
+
+    async def rows(self, _: bytes) -> Iterable[bytes]:
+        return trust.lines(archive.BOARD_ROWS)
+
+    async def accounts(self, _: bytes) -> Iterable[Opening]:
+        found = (trust.member(archive.account_name(3, weight)) for weight in (1, 3))
+        return [Opening.read(written) for written in found]
+
+    async def outcome(self, _: bytes) -> bytes:
+        return digest(trust.member(archive.OUTCOME))
+
+
+def _election(node: Node, documents: Documents | None = None, name: str = "") -> ElectionAttester:
+    own = NodeInfo(name or node.name, lambda: [DEFINITION.ca])
+    replica = cast(Replica, node.replica)
+    return ElectionAttester(
+        E, own, replica, node.receipts, node.comparing, documents or Documents()
+    )
+
+
+def _reach(stage: str) -> Elections:
+    """Return the state just before the nodes sign what they have to at a stage."""
+    replay = Replay()
+    for reached in replay.stages():
+        if reached == stage:
+            return replay.state
+    raise AssertionError(stage)
+
+
+def _sealed(state: Elections) -> SealedBox:
+    election = state.sealed(E)
+    assert election is not None
+    return election.box
+
+
+async def _remember(*nodes: Node) -> None:
+    for node in nodes:
+        node.apply(ballots())
+        await node.receipts.flush()
+
+
+@pytest.mark.parametrize(
+    ("stage", "kind"),
+    [
+        ("announced", Attest.KIND_ANNOUNCED),
+        ("closed", Attest.KIND_BOARD),
+        ("layer 3", Attest.KIND_OUTCOME),
+    ],
+)
+def test_nodes_sign_what_those_of_another_implementation_have_signed(stage: str, kind: int) -> None:
+    state = _reach(stage)
+
+    async def talk(first: Node, second: Node, third: Node) -> None:
+        await _remember(first, second, third)
+        await _election(first).advance()
+        await _election(second).advance()
+
+    assert kind not in _sealed(state).attested
+    among_three(state, talk)
+    signed = dict(_sealed(state).attested[kind].signatures)
+    theirs = dict(_sealed(Replay().all()).attested[kind].signatures)
+    assert signed.keys() == {1, 2}
+    assert all(signed[node] == theirs[node] for node in signed.keys() & theirs.keys())
+
+
+class Lacking(Documents):
+    """A board from which a leader has left out a ballot."""
+
+    async def board(self, _: bytes) -> Head:
+        return Head.of(await self.rows(E))
+
+    async def rows(self, _: bytes) -> Iterable[bytes]:
+        left_out = f'"number":{ballots()[0].number},'.encode()
+        return [row for row in trust.lines(archive.BOARD_ROWS) if left_out not in row]
+
+
+def test_a_ballot_omitted_by_the_leader_is_detected() -> None:
+    state = _reach("closed")
+    election = state.sealed(E)
+    assert election is not None
+    del election.participation[f"voter {ballots()[0].number}"]
+
+    async def talk(first: Node, second: Node, third: Node) -> None:
+        await _remember(first, second)
+        rows = len(state.audit_log)
+        await _election(first, Lacking()).advance()
+        assert not _sealed(state).pending
+        shown = [json.loads(row) for row in state.audit_log.after(rows, 10)]
+        assert [(row["what"], row["object"]["node"]) for row in shown] == [
+            ("differs", 1),
+            ("differs", 2),
+        ]
+        await _election(third, Lacking()).advance()
+        assert len(state.audit_log) == rows + 2
+        assert [list(signed) for signed in _sealed(state).pending.values()] == [[3]]
+
+    among_three(state, talk)
+
+
+def test_a_board_is_signed_without_those_who_do_not_answer_for_a_minute(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    state = _reach("closed")
+
+    async def talk(first: Node, second: Node, _: Node) -> None:
+        second.gone = True
+        election = _election(first)
+        await election.advance()
+        assert not _sealed(state).pending
+        monkeypatch.setattr(attestation, "monotonic", lambda: float("inf"))
+        await election.advance()
+        assert _sealed(state).pending
+
+    among_three(state, talk)
+
+
+def test_a_node_compares_the_board_with_its_own_signed_log_before_signing(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    state = _reach("closed")
+
+    async def talk(first: Node, *_: Node) -> None:
+        monkeypatch.setattr(first.comparing, "missing", AsyncMock(return_value=None))  # too slow
+        election = _election(first)
+        await election.advance()
+        monkeypatch.setattr(attestation, "monotonic", lambda: float("inf"))
+        await election.advance()
+        assert not _sealed(state).pending
+
+    among_three(state, talk)
+
+
+def test_a_ballot_that_a_leader_slips_in_after_the_board_gets_no_receipt() -> None:
+    """With the board that the node has signed, its own receipt would convict it."""
+    state, (slipped, other, *_) = _reach("closed"), ballots()
+
+    async def talk(first: Node, second: Node, third: Node) -> None:
+        await _election(first, Lacking()).advance()
+        assert _sealed(state).pending
+        first.receipts.signed_log = SignedLog(first.disk)  # a restart forgets nothing
+        await first.get_ready()
+        second.gone = third.gone = True
+        first.apply([slipped])
+        assert not (await first.gathering.receipt(slipped)).proofs
+        assert (await first.gathering.receipt(other)).proofs, "it is on the board"
+
+    among_three(state, talk)
+
+
+def test_another_board_than_the_one_that_was_compared_is_compared_again(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    state = _reach("closed")
+
+    async def talk(first: Node, second: Node, _: Node) -> None:
+        documents, second.gone = Documents(), True
+        election = _election(first, documents)
+        await election.advance()
+        second.gone = False
+        for name in ("board", "rows"):
+            monkeypatch.setattr(documents, name, getattr(Lacking(), name))
+        await election.advance()
+        assert not _sealed(state).pending
+
+    among_three(state, talk)
+
+
+class Losing(Documents):
+    """The last trustee has lost most ballots."""
+
+    async def accounts(self, _: bytes) -> Iterable[Opening]:
+        [account, *_others] = await super().accounts(E)
+        return [replace(account, surplus=4, taken=5)]
+
+
+def test_no_outcome_is_signed_after_great_losses_before_officers_let_it_go_on() -> None:
+    state = _reach("layer 3")
+
+    async def talk(first: Node, second: Node, _: Node) -> None:
+        await _election(first, Losing()).advance()
+        assert not _sealed(state).pending
+        life = history_of(state, _sealed(state))
+        life.differs.append(E)
+        life.overrides.append(Override(4, b"", ()))
+        await _election(second, Losing()).advance()
+        assert not _sealed(state).pending
+        life.overrides.append(Override(4, b"", (E,)))
+        await _election(second, Losing()).advance()
+        assert _sealed(state).pending
+
+    among_three(state, talk)
+
+
+def test_a_node_signs_one_board_ever() -> None:
+    state = _reach("closed")
+
+    async def talk(first: Node, *_: Node) -> None:
+        first.receipts.signed_log.record_statement(Attest.KIND_BOARD, E, b"another board")
+        await _election(first).advance()
+        assert not _sealed(state).pending
+
+    among_three(state, talk)
+
+
+def test_a_lost_signed_log_is_reported_once() -> None:
+    state = _reach("open")
+
+    async def talk(first: Node, *_: Node) -> None:
+        first.receipts.signed_log.begin([E])
+        rows = len(state.audit_log)
+        await _election(first).advance()
+        await _election(first).advance()
+        (output,) = state.audit_log.after(rows, 10)
+        assert json.loads(output)["what"] == "restored"
+        assert json.loads(output)["object"]["node"] == 1
+
+    among_three(state, talk)
+
+
+def test_a_node_listed_under_another_name_signs_no_announcement() -> None:
+    state = _reach("announced")
+
+    async def talk(first: Node, *_: Node) -> None:
+        await _election(first, name="n9").advance()
+        assert not _sealed(state).pending
+
+    among_three(state, talk)
+
+
+def test_a_node_signs_no_announcement_with_other_weights_than_the_rolls() -> None:
+    state = _reach("announced")
+    voter = state.roll.get("voter 5")
+    assert voter is not None
+    state.roll.put(voter._replace(weight=voter.weight + 1))
+
+    async def talk(first: Node, *_: Node) -> None:
+        await _election(first).advance()
+        assert not _sealed(state).pending
+
+    among_three(state, talk)

@@ -1,0 +1,101 @@
+"""The signed log survives a crash at any step, and reports damage."""
+
+from collections.abc import Callable
+from random import Random
+
+import pytest
+
+from quorate_node.sealed.signed_log import LOST, SignedLog
+from quorate_replication.state.ballot_box.sealed import AcceptedBallot
+from support.crashing_disk import Crash, CrashingDisk
+
+E, OTHER = b"E" * 32, b"F" * 32
+BOARD = 2
+
+
+def _ballot(number: int, e: bytes = E) -> AcceptedBallot:
+    return AcceptedBallot(e, number, bytes([number]) * 32, bytes([number]) * 100, b"s" * 64)
+
+
+def _sign(disk: CrashingDisk, signed: Callable[[object], None]) -> None:
+    """Remember and sign, in several elections; `signed` hears of what would be out."""
+    memory = SignedLog(disk)
+    memory.begin([OTHER])
+    for number in range(1, 6):
+        batch = [_ballot(number), _ballot(number, OTHER)]
+        memory.append(batch)
+        signed(batch[0])
+        signed(batch[1])
+    signed(("board", memory.record_statement(BOARD, E, b"this one")))
+    memory.close()
+
+
+def _check(disk: CrashingDisk, signed: list[object]) -> None:
+    memory = SignedLog(disk)
+    assert not memory.damaged
+    assert memory.lost in ([], [OTHER])
+    known = [*memory.ballots(E), *memory.ballots(OTHER)]
+    for each in signed:
+        if isinstance(each, AcceptedBallot):
+            assert each in known
+            assert memory.contains(each)
+        else:
+            assert memory.record_statement(BOARD, E, b"another") == b"this one"
+    memory.append([_ballot(9)])
+    memory.close()
+    assert _ballot(9) in SignedLog(disk).ballots(E)
+
+
+@pytest.mark.parametrize("seed", range(10))
+def test_signed_data_survives_a_power_cut_at_any_step(seed: int) -> None:
+    whole = CrashingDisk()
+    _sign(whole, lambda _: None)
+    for step in range(len(whole.operations)):
+        disk, signed = CrashingDisk(), list[object]()
+        disk.crash_at = step
+        with pytest.raises(Crash):
+            _sign(disk, signed.append)
+        _check(disk.after_kill(), signed)
+        _check(disk.after_power_cut(Random(seed)), signed)  # noqa: S311 - not for secrets
+
+
+def test_a_ballot_is_written_once_however_often_it_is_signed() -> None:
+    disk = CrashingDisk()
+    memory = SignedLog(disk)
+    memory.append([_ballot(1), _ballot(1)])
+    size = len(disk.files[E.hex()].data)
+    memory.append([_ballot(1)])
+    memory.release(E)
+    memory.append([_ballot(1)])
+    assert len(disk.files[E.hex()].data) == size
+    assert list(memory.ballots(E)) == [_ballot(1)]
+
+
+def test_damage_beyond_a_torn_write_is_reported_as_a_loss() -> None:
+    disk = CrashingDisk()
+    memory = SignedLog(disk)
+    memory.begin([])
+    memory.append(_ballot(number % 250 + 1)._replace(number=number) for number in range(9000))
+    disk.files[E.hex()].data[500] ^= 1
+    again = SignedLog(disk)
+    assert again.lost == []
+    assert not again.contains(_ballot(200))
+    assert again.lost == [E]
+    assert SignedLog(disk).lost == [E]
+
+
+def test_damaged_statements_are_not_mistaken_for_a_torn_write() -> None:
+    disk = CrashingDisk()
+    memory = SignedLog(disk)
+    for number in range(50):
+        memory.record_statement(LOST, bytes([number]), b"")
+    disk.files["statements"].data[20] ^= 1
+    assert SignedLog(disk).damaged
+
+
+def test_reading_in_chunks_returns_every_ballot() -> None:
+    disk = CrashingDisk()
+    many = [_ballot(1)._replace(number=number, ballot=bytes(4001)) for number in range(600)]
+    SignedLog(disk).append(many)
+    again = SignedLog(disk)
+    assert (list(again.ballots(E)), again.count(E), again.lost) == (many, len(many), [])

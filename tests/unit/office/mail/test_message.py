@@ -1,0 +1,101 @@
+"""The content of mail, and that no user's text becomes a header or markup."""
+
+from dataclasses import replace
+from datetime import UTC
+from email import message_from_bytes, policy
+
+import pytest
+from hypothesis import example, given
+from hypothesis import strategies as st
+
+from quorate_office.i18n import LANGUAGES
+from quorate_office.letters.mailing import LetterElection, Mailing
+from quorate_office.mail import Kind, Words
+from quorate_office.mail.compose import Composer
+from quorate_office.mail.message import MAX_LOGO_BYTES, Sender, encode, logo_part
+from quorate_office.roll.credentials import Letter
+from support import fake_sealed
+from support.mail_server import text_of
+
+CODE = "1TCHBGTBYNXBF8EV18KCMYP96A"
+ADA = Letter(123456789012, "ada", "members", 3, CODE, "00ff" * 8, shown_as="Ada Lovelace")
+BOARD = LetterElection("board", "The board", ("members",), 0, 1_897_000_000_000_000, False)
+MAILING = Mailing("Sailing club", "Grace, 030 1", ("https://vote.example.org/",), UTC, BOARD)
+HEADERS = [
+    *("From", "To", "Subject", "Date", "Message-ID", "Auto-Submitted", "Content-Language"),
+    *("MIME-Version", "Content-Type"),
+]
+
+
+def compose(mailing=MAILING, letter=ADA, *, kind=Kind.INVITATION, text="", language="en"):
+    return Composer(mailing, kind, Words(text=text), language).compose(letter, "ada@example.org")
+
+
+@pytest.mark.parametrize("language", LANGUAGES)
+def test_an_invitation_is_short_and_has_the_link_and_the_code(language):
+    mail = compose(language=language)
+    assert mail.link == f"https://vote.example.org/?link=1&next=board#name=ada&code={CODE}"
+    assert mail.link in mail.text
+    for part in (mail.text, mail.html):
+        for fact in ("Ada Lovelace", "1TCHB-GTBYN", "Grace, 030 1", "/small-print?name=board"):
+            assert fact in part
+    assert len(mail.text.split()) < 110
+    assert "src=" not in mail.html
+
+
+def test_a_sealed_invitation_has_what_the_voter_must_compare():
+    sealed = LetterElection.of_sealed(fake_sealed.definition())
+    mail = compose(replace(MAILING, ballot=sealed))
+    assert mail.link.startswith("https://vote.example.org/booth/")
+    for fact in (f"Fingerprint: {sealed.e}", "Your number: 123456789012", "Your weight: 3"):
+        assert fact in mail.text
+
+
+def test_a_voter_with_own_keys_gets_no_code():
+    mail = compose(letter=ADA._replace(code=""))
+    assert "keys of your own" in mail.text
+    assert "#" not in mail.link
+
+
+@given(st.text(st.characters(codec="utf-8"), min_size=1, max_size=200))
+@example("Club\r\nBcc: eve@example.org\r\n\r\n.\r\n")
+@example("=?utf-8?q?x=0D=0ABcc:_eve@example.org?=")
+@example('"Eve" <eve@example.org>, <b>\\ {title} {{ 1 }}')
+@example("Bcc: x\u2028\x85Zoë " * 14)
+@example("x" * 1200)
+def test_any_text_stays_text(text):
+    mailing = replace(MAILING, organisation=text, contact=text, ballot=replace(BOARD, title=text))
+    mail = compose(mailing, ADA._replace(shown_as=text), text=text)
+    content = encode(mail, Sender(text, "vote@example.org"), "0" * 32, "en")
+    assert content.isascii()
+    assert content.count(b"\n") == content.count(b"\r") == content.count(b"\r\n")
+    assert max(map(len, content.split(b"\r\n"))) <= 998
+    read = message_from_bytes(content, policy=policy.default)
+    assert read.keys() == HEADERS
+    assert [each.addr_spec for each in read["From"].addresses] == ["vote@example.org"]
+    assert read["Subject"].strip() == mail.subject
+    assert (text_of(read), text_of(read, "html")) == (mail.text, mail.html)
+    assert "<b>" not in mail.html
+
+
+def test_the_logo_travels_inside_the_mail(tmp_path):
+    image = bytes(range(256)) * 8
+    (tmp_path / "logo.PNG").write_bytes(image)
+    logo = logo_part(tmp_path / "logo.PNG")
+    mail = Composer(MAILING, Kind.INVITATION, Words(), "en", logo=logo).compose(
+        ADA, "a@example.org"
+    )
+    content = encode(mail, Sender("", "vote@example.org"), "0" * 32, "en")
+    read = message_from_bytes(content, policy=policy.default)
+    assert not any(part.defects for part in read.walk())
+    assert (text_of(read), text_of(read, "html")) == (mail.text, mail.html)
+    _html, attached = read.get_body(("related",)).iter_parts()
+    assert (attached.get_content_type(), attached.get_content()) == ("image/png", image)
+    assert f'src="cid:{attached["Content-ID"].strip("<>")}"' in mail.html
+
+
+def test_a_logo_that_does_not_suit_mail_is_left_out(tmp_path):
+    (tmp_path / "logo.svg").write_text("<svg/>")
+    (tmp_path / "large.png").write_bytes(bytes(MAX_LOGO_BYTES + 1))
+    assert not any(logo_part(tmp_path / name) for name in ("logo.svg", "large.png", "gone.png"))
+    assert "<img" not in compose().html

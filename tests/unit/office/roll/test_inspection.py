@@ -1,0 +1,64 @@
+"""The overview of a member list, from which an officer chooses columns and filters."""
+
+from pathlib import Path
+
+import pytest
+
+from quorate_client import LocalError
+from quorate_office.roll.csv_import import ListOptions, read_member_list
+from quorate_office.roll.inspection import inspect_member_list
+from support.workbooks import xlsx
+
+PATH = Path("members.xlsx")
+ROWS = [
+    ["Members 2030"],
+    ["Surname", "First name", "Contact", "Paid", "Kind", "Votes"],
+    ["Ash", "Ada", "ada@example.org", "yes", "J", 2],
+    ["Birch", "Bob", "bob@example.org", "Y", "Y", 2],
+    ["Cedar", "Cy", "", "no", "S", 2],
+    ["Dale", "Di", "di@example.org", "", "S", 2],
+    ["Total: 4"],
+]
+BOOK = xlsx({"Notes": [["Ask the treasurer"]], "Members": ROWS})
+
+
+def test_the_overview_has_the_sheet_with_names_its_fields_and_a_sample() -> None:
+    overview = inspect_member_list(BOOK, PATH)
+    assert (overview.sheet, overview.sheets, overview.rows) == ("Members", ["Notes", "Members"], 4)
+    assert overview.fields["name"] == ["First name", "Surname"]
+    assert overview.fields["email"] == ["Contact"]
+    assert overview.columns[0].sample == ["Ash", "Birch", "Cedar", "Dale"]
+    assert [each.title for each in overview.columns if each.values] == ["Paid", "Kind"]
+
+
+@pytest.mark.parametrize("title", ["Paid", "Kind"])
+def test_leaving_out_a_value_leaves_out_exactly_the_rows_that_it_counts(title: str) -> None:
+    [column] = [each for each in inspect_member_list(BOOK, PATH).columns if each.title == title]
+    assert len(column.values) == 3
+    for value in column.values:
+        entries = read_member_list(BOOK, PATH, ListOptions(filters=column.without([value])))
+        assert len(entries.voters) == 4 - value.rows
+        assert value.seems_lapsed == (title == "Paid" and value.rows == 1)
+
+
+def test_a_column_that_counts_the_rows_is_not_proposed_as_the_member_number() -> None:
+    assert "member number" not in inspect_member_list(b"No.,Name\n1,Ada\n2,Bob\n", PATH).fields
+    assert "member number" in inspect_member_list(b"No.,Name\n7,Ada\n2,Bob\n", PATH).fields
+
+
+def test_of_many_remarks_only_those_about_lapsed_members_are_offered() -> None:
+    rows = "".join(f"Member {n},boat {n}\n" for n in range(20))
+    overview = inspect_member_list(f"Name,Notes\n{rows}Ada,resigned in May\n".encode(), PATH)
+    assert [value.spellings for value in overview.columns[1].values] == [["resigned in May"]]
+
+
+def test_an_empty_heading_maps_a_field_to_no_column() -> None:
+    entries = read_member_list(BOOK, PATH, ListOptions(named={"weight": ""}))
+    assert {entry.weight for entry in entries.voters} == {0}
+
+
+def test_unknown_headings_are_offered_but_a_member_is_never_taken_for_them() -> None:
+    overview = inspect_member_list(b"Who,Where\nAda,here\n", PATH)
+    assert ([each.title for each in overview.columns], overview.fields) == (["Who", "Where"], {})
+    with pytest.raises(LocalError, match="no headings"):
+        inspect_member_list(b"Ada,ada@example.org\nBob,bob@example.org\n", PATH)

@@ -1,0 +1,107 @@
+"""A list that is imported again finds its people, whatever was corrected."""
+
+from pathlib import Path
+
+import pytest
+
+from quorate_office.roll.credentials import Letter
+from quorate_office.roll.csv_import import ListOptions, read_member_list
+from quorate_office.roll.plan import Plan, compare
+from quorate_proto.v1.roll_pb2 import Voter
+
+
+def plan_of(lines, letters=(), removed=(), header="Member number,Name,Email") -> Plan:
+    text = "\n".join([header, *lines.split(";")])
+    entries = read_member_list(text.encode(), Path("list.csv"), ListOptions())
+    roll = [
+        Voter(name=each.name, group="members", weight=1, number=each.number)
+        for each in letters
+        if each.name not in removed
+    ]
+    return compare(entries, roll, letters=letters)
+
+
+def imported(lines, **options) -> list[Letter]:
+    return [
+        Letter(e.line, e.name, e.group, 1, "", "", e.email, e.shown_as, e.member_number)
+        for e in plan_of(lines, **options).new
+    ]
+
+
+def renamed(plan: Plan) -> dict[str, str]:
+    return {entry.name: entry.display_name for _, entry in plan.renamed}
+
+
+@pytest.mark.parametrize(
+    ("before", "after", "names"),
+    [
+        ("007,Ann Lee,a@x.org", "7,Ann Roy,new@x.org", {"Ann Lee": "Ann Roy"}),
+        (",Ann Lee,a@x.org", ",Ann Roy,A@X.org", {"Ann Lee": "Ann Roy"}),
+        (",Ann Lee,", "7,Ann Lee,a@x.org", {}),
+        (",muller jurgen,", ",Jürgen Müller,", {"muller jurgen": "Jürgen Müller"}),
+        ("7,Ann Lee,a@x.org", "8,Ann Lee,a@x.org", {}),
+        ("7,Ann,f@x.org;7,Bob,f@x.org", "7,Rob,f@x.org;7,Ann,f@x.org", {"Bob": "Rob"}),
+        (",Ann,a@x.org;,Bob,b@x.org", ",Ann,b@x.org;,Bob,a@x.org", {}),
+        ("1,Ann,;2,Ann,", "2,Ann,;1,Anne,", {"Ann": "Anne"}),
+        (",Ann,a@x.org;,Ann,b@x.org", ",Ann,c@x.org;,Ann,a@x.org", {}),
+        (",Ann,a@x.org;,Bea,b@x.org", ",Ann,a@x.org;,Ann,b@x.org", {"Bea": "Ann"}),
+    ],
+)
+def test_a_correction_makes_no_second_voter(before, after, names) -> None:
+    plan = plan_of(after, imported(before))
+    assert (plan.wrong, plan.new, plan.absent, renamed(plan)) == ([], [], [], names)
+
+
+@pytest.mark.parametrize(
+    ("before", "after"),
+    [
+        ("1,Ann,", "2,Ann,"),
+        ("1,Ann,;2,Bob,", "2,Ann,;1,Bob,"),
+        (",Ann,a@x.org;,Bob,b@x.org", ",Bob,a@x.org"),
+        (",Ann,f@x.org;,Bob,f@x.org", ",Anne,f@x.org;,Rob,f@x.org"),
+        (",Ann,", "1,Ann,;2,Ann,"),
+        ("1,Ann,;2,Ann,", ",Ann,"),
+    ],
+)
+def test_a_line_that_may_be_either_of_two_people_is_an_error(before, after) -> None:
+    plan = plan_of(after, imported(before))
+    assert {finding.text.code for finding in plan.wrong} == {"match-unclear"}
+    assert plan.new == []
+
+
+def test_namesakes_get_login_ids_of_their_own() -> None:
+    letters = imported("1,Ann,;2,Ann,")
+    assert [(each.name, each.display_name) for each in letters] == [
+        ("Ann", "Ann"),
+        ("Ann (2)", "Ann"),
+    ]
+    assert [entry.name for entry in plan_of("3,Ann,;2,Ann,;1,Ann,", letters).new] == ["Ann (3)"]
+    assert len(imported(f"1,{'ä' * 128},;2,{'ä' * 128},")[1].name.encode()) <= 256
+
+
+@pytest.mark.parametrize("lines", ["1,Ann,a@x.org;1,Ann,b@x.org", ",Ann,a@x.org;,Ann,"])
+def test_one_person_on_two_lines_is_an_error(lines) -> None:
+    assert [finding.text.code for finding in plan_of(lines).wrong] == ["name-duplicate"]
+
+
+def test_row_numbers_identify_nobody() -> None:
+    letters = imported("1,Ann;2,Bob", header="No.,Name")
+    plan = plan_of("1,Abe;2,Bob", letters, header="No.,Name")
+    assert ([entry.name for entry in plan.new], plan.renamed) == (["Abe"], [])
+
+
+def test_a_removed_voter_returns_under_the_same_login_id_and_a_relative_does_not() -> None:
+    letters = imported("1,Ann Lee,a@x.org")
+    for line, login_id in (
+        ("1,Ann Roy,", "Ann Lee"),
+        (",Bob Lee,a@x.org", "Bob Lee"),
+        ("2,Ann Lee,", "Ann Lee (2)"),
+    ):
+        assert [e.name for e in plan_of(line, letters, removed=["Ann Lee"]).new] == [login_id]
+
+
+def test_an_export_undoes_no_correction_and_can_make_one() -> None:
+    letters = imported("1,Ann,;2,Ann,")
+    assert plan_of("Ann,2;Ann (2),3", letters, header="name,roll number").count(remove=True) == 0
+    plan = plan_of("Ann,2;Bea,3", letters, header="name,roll number")
+    assert (plan.new, renamed(plan)) == ([], {"Ann (2)": "Bea"})

@@ -1,0 +1,33 @@
+"""Markdown cannot carry a script, load anything or control a terminal."""
+
+import re
+
+import pytest
+
+from quorate_office.markdown import to_html, to_text
+from support.informed import HOSTILE, ORDINARY
+
+ALLOWED = re.compile(
+    r"</?(a|blockquote|br|code|em|li|ol|p|span|strong|ul)>|<(p|ul) dir=\"auto\">"
+    r'|<ol dir="auto" start="\d+">'
+    r'|<a href="(https?://[\w.]+([/?#][^"<>\s]*)?|mailto:[^"<>\s]+)" '
+    r'rel="noopener noreferrer nofollow" target="_blank">'
+)
+
+
+@pytest.mark.parametrize("text", HOSTILE + ORDINARY, ids=lambda text: ascii(text[:20]))
+def test_only_harmless_elements_and_printable_text_come_out(text: str) -> None:
+    assert not set(ALLOWED.sub("", to_html(text))) & set('<>"')
+    assert to_text(text).replace("\n", "").isprintable()
+
+
+def test_raw_html_stays_text_and_an_image_becomes_a_link() -> None:
+    assert to_html("<b>x</b>") == '<p dir="auto">&lt;b&gt;x&lt;/b&gt;</p>'
+    assert to_text("![me](https://example.org/a.png)") == "!me (https://example.org/a.png)"
+
+
+def test_the_terminal_gets_the_structure_without_markup() -> None:
+    text = "# Plan\n\n**Mend** it:\n\n3. jetty\n4. roof\n   - tiles\n\n<https://example.org>"
+    assert to_text(text) == (
+        "Plan\n\nMend it:\n\n3. jetty\n4. roof\n  - tiles\n\nhttps://example.org"
+    )

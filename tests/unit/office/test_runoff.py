@@ -1,0 +1,70 @@
+"""A run-off keeps the first round's rules, and a sealed one its terms."""
+
+from dataclasses import replace
+from datetime import UTC, datetime
+from pathlib import Path
+
+import pytest
+
+from quorate_client import LocalError, SealedElection
+from quorate_counting import Context, Headcount, Majority, Quorum, Threshold, count
+from quorate_counting.publishing.publication import Publication
+from quorate_office.election_toml import format_election_file, read_election_file
+from quorate_office.runoff import default_name, plan_runoff
+from quorate_proto.v1.record_pb2 import GetSealedElectionResponse
+from support.actions import CHAIR, define
+from support.sealed import SealedElection as Town
+
+ENDS = datetime(2090, 1, 1, tzinfo=UTC)
+NEEDS_HALF = replace(CHAIR, majority=Majority(), quorum=Quorum(Threshold(1, 3)), weighted=False)
+
+
+def first_round(*votes: int, **terms: object) -> Publication:
+    """Return the result of two questions with these votes; only the second needs a majority."""
+    definition = define(replace(CHAIR, id="other"), NEEDS_HALF, **terms)
+    profile = {bytes([choice]): got for choice, got in enumerate(votes)}
+    context = Context(entitled=Headcount(100, 100))
+    results = tuple(count(each, profile, b"", context) for each in definition.questions)
+    return Publication("board", definition, results, sum(votes))
+
+
+def test_a_run_off_has_the_open_question_and_the_first_rounds_rules() -> None:
+    first = first_round(25, 45, 30, opens_us=1, revote=True, description="Why we vote")
+    runoff = plan_runoff(first, name=default_name("board"), ends=ENDS)
+    [question] = runoff.definition.questions
+    assert (runoff.name, runoff.sealed) == ("board-runoff", None)
+    assert question == replace(NEEDS_HALF, choices=("Ben", "Cyn"), majority=None)
+    assert runoff.definition == replace(
+        first.definition,
+        title="Board: run-off",
+        questions=(question,),
+        opens_us=0,
+        ends_us=int(ENDS.timestamp()) * 10**6,
+    )
+
+
+def test_there_is_no_run_off_after_a_majority() -> None:
+    with pytest.raises(LocalError, match="no question needs a run-off"):
+        plan_runoff(first_round(51, 25, 24), name="again", ends=ENDS)
+
+
+def test_the_file_of_a_sealed_run_off_has_the_first_rounds_terms(tmp_path: Path) -> None:
+    town = Town(wait_board_s=0, wait_last_s=90_061)
+    town.begin()
+    sealed = SealedElection(town.definition, is_named=True, told=GetSealedElectionResponse())
+    first = first_round(25, 45, 30, turnout="officers", weighted=True, description="Why we vote")
+    runoff = plan_runoff(first, name="Board run-off", ends=ENDS, sealed=sealed)
+    file = tmp_path / "runoff.toml"
+    file.write_text(format_election_file(runoff.name, runoff.definition, runoff.sealed))
+    assert read_election_file(file) == runoff
+    assert runoff.sealed is not None
+    assert runoff.sealed.trustees == ("t1", "t2", "t3")
+    assert (runoff.sealed.auditors, runoff.sealed.wait_last) == (town.definition.auditors, 90_061)
+
+
+def test_a_run_off_does_not_warn_of_weights_that_only_another_question_used() -> None:
+    first = first_round(25, 45, 30)
+    questions = (replace(CHAIR, id="other", weighted=True), replace(NEEDS_HALF, weighted=None))
+    first = replace(first, definition=replace(first.definition, questions=questions))
+    [question] = plan_runoff(first, name="again", ends=ENDS).definition.questions
+    assert question.weighted is False

@@ -1,0 +1,79 @@
+"""The folder of `quorate start`: where it is, its ports, and its public address."""
+
+import socket
+from contextlib import ExitStack
+
+import pytest
+
+from quorate_client import LocalError, Profile
+from quorate_common.address import parse_address
+from quorate_office.organisation import Organisation
+from quorate_operations import workspace as module
+from quorate_operations.provision import plan_cluster, provision
+from quorate_operations.workspace import PORT_COUNT, Workspace, parse_public_url
+from quorate_web.settings import load_settings
+from support.cluster import free_ports
+
+
+@pytest.fixture
+def made(tmp_path):
+    workspace = Workspace.at(tmp_path)
+    workspace.ensure_cluster(free_ports(PORT_COUNT))
+    return workspace
+
+
+def test_the_default_is_at_home_unless_the_current_folder_has_a_cluster(
+    made, tmp_path, monkeypatch
+):
+    monkeypatch.setenv("HOME", str(tmp_path / "home"))
+    monkeypatch.chdir(made.cluster / "nodes")
+    assert Workspace.at(None).cluster == tmp_path / "home/quorate-elections/cluster"
+    monkeypatch.chdir(made.folder)
+    assert Workspace.at(None) == made
+    assert Workspace.at(made.cluster) == Workspace.at(made.cluster / "cluster.toml") == made
+
+
+def test_a_new_cluster_avoids_taken_ports(tmp_path, monkeypatch):
+    first = free_ports(2 * PORT_COUNT)
+    monkeypatch.setattr(module, "SITE_PORTS", (first, first + PORT_COUNT))
+    workspace = Workspace.at(tmp_path)
+    with socket.create_server(("127.0.0.1", first + 5)):
+        with pytest.raises(LocalError, match=f"another program uses 127.0.0.1:{first + 5}"):
+            workspace.ensure_cluster(first)
+        workspace.ensure_cluster()
+    assert workspace.site_url() == f"http://127.0.0.1:{first + PORT_COUNT}"
+    assert len(workspace.web_servers()) == 1
+    with pytest.raises(LocalError, match="invitations may hold that address"):
+        workspace.ensure_cluster(first)
+
+
+def test_it_can_run_while_a_majority_of_the_nodes_have_their_ports(made):
+    one, two, _ = (parse_address(node.client) for node in Profile.load(made.cluster).nodes)
+    with ExitStack() as taken:
+        taken.enter_context(socket.create_server(one))
+        made.check_ports()
+        taken.enter_context(socket.create_server(two))
+        with pytest.raises(LocalError, match=f"{one[1]} and 127.0.0.1:{two[1]}"):
+            made.check_ports()
+
+
+def test_a_cluster_from_init_keeps_all_its_web_servers(tmp_path):
+    provision(tmp_path / "cluster", plan_cluster(nodes=3, client_port=7401))
+    ports = [server.listen[-4:] for server in Workspace.at(tmp_path).web_servers()]
+    assert ports == ["7801", "7802", "7803"]
+
+
+def test_the_public_address_is_remembered_and_replaces_the_one_for_invitations(made):
+    before = made.web_servers()
+    Organisation(name="Club", site=made.site_url()).save(made.folder)
+    made.set_public_url(parse_public_url("https://Vote.example.org:443/"))
+    assert made.site_url() == Organisation.load(made.folder).site == "https://vote.example.org"
+    assert made.web_servers() == before
+    settings = load_settings(made.cluster / "web.toml")
+    assert (settings.behind_proxy, settings.trusted_proxies) == (True, ("127.0.0.1",))
+
+
+@pytest.mark.parametrize("url", ["http://vote.example.org", "https://example.org/vote", "a b"])
+def test_a_public_address_needs_https_and_a_host_of_its_own(url):
+    with pytest.raises(LocalError):
+        parse_public_url(url)

@@ -1,0 +1,22 @@
+"""A typed name finds the name on the roll that looks the same, and no other."""
+
+import pytest
+
+from quorate_proto.signing.confusables import MAX_SPELLINGS, lookalikes, skeleton
+from support.confusables import TYPED_AND_ENROLLED
+
+
+@pytest.mark.parametrize(("typed", "enrolled"), TYPED_AND_ENROLLED)
+def test_the_name_on_the_roll_is_among_the_spellings(typed: str, enrolled: str) -> None:
+    assert lookalikes(typed)[0] == typed
+    assert enrolled in lookalikes(typed)
+    assert skeleton(typed) == skeleton(enrolled)
+
+
+def test_an_ordinary_name_costs_one_login_and_no_name_costs_many() -> None:
+    assert lookalikes("Zoë Ünsal") == ["Zoë Ünsal"]
+    assert len(lookalikes("a'-\"\u06cc\u06a9\u0219\u021b\u0218\u021a" * 25)) <= MAX_SPELLINGS
+
+
+def test_names_that_look_different_stay_apart() -> None:
+    assert len({skeleton(name) for name in ("O'Dowd", "ODowd", "O-Dowd", "Ó'Dowd")}) == 4

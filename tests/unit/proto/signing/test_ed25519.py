@@ -1,0 +1,71 @@
+"""Which keys may enter the roll: points that only the owner of a private key can sign for."""
+
+import pytest
+from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey, Ed25519PublicKey
+from hypothesis import given
+from hypothesis import strategies as st
+
+from quorate_proto.signing.ed25519 import is_of_small_order, is_voter_key
+
+P = 2**255 - 19
+PUBLISHED = [  # RFC 8032, section 7.1
+    "d75a980182b10ab7d54bfed3c964073a0ee172f3daa62325af021a68f707511a",
+    "3d4017c3e843895a92b70aa74d1b7ebc9c982ccf2ec4968cc0cd55f12af4660c",
+    "fc51cd8e6218a1a38da47ed00230f0580816ed13ba3303ac5deb911548908025",
+    "278117fc144c72340f67d0f2316e8386ceffbf2b2428c9c51fef7c597f1d426e",
+    "ec172b93ad5e563f4932c70e1245034c35467ef2efd4d64ebf819683467e2bf2",
+]
+ANYBODYS = [  # every way to write a point of small order; the sign of x is the highest bit
+    "0100000000000000000000000000000000000000000000000000000000000000",
+    "0100000000000000000000000000000000000000000000000000000000000080",
+    "ecffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f",
+    "ecffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff",
+    "0000000000000000000000000000000000000000000000000000000000000000",
+    "0000000000000000000000000000000000000000000000000000000000000080",
+    "26e8958fc2b227b045c3f489f2ef98f0d5dfac05d3c63339b13802886d53fc05",
+    "26e8958fc2b227b045c3f489f2ef98f0d5dfac05d3c63339b13802886d53fc85",
+    "c7176a703d4dd84fba3c0b760d10670f2a2053fa2c39ccc64ec7fd7792ac037a",
+    "c7176a703d4dd84fba3c0b760d10670f2a2053fa2c39ccc64ec7fd7792ac03fa",
+    "edffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f",
+    "edffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff",
+    "eeffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f",
+    "eeffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff",
+]
+
+
+@pytest.mark.parametrize("key", PUBLISHED)
+def test_published_keys_are_taken(key: str) -> None:
+    assert is_voter_key(bytes.fromhex(key))
+
+
+@given(seed=st.binary(min_size=32, max_size=32))
+def test_the_key_of_every_private_key_is_taken(seed: bytes) -> None:
+    assert is_voter_key(Ed25519PrivateKey.from_private_bytes(seed).public_key().public_bytes_raw())
+
+
+@pytest.mark.parametrize("key", ANYBODYS)
+def test_a_key_that_needs_no_private_key_is_refused(key: str) -> None:
+    assert is_of_small_order(bytes.fromhex(key))
+    assert not is_voter_key(bytes.fromhex(key))
+
+
+def test_anybody_signs_for_such_a_key() -> None:
+    """Why: the library takes this signature, which nobody's private key made."""
+    identity = bytes.fromhex(ANYBODYS[0])
+    Ed25519PublicKey.from_public_bytes(identity).verify(identity + bytes(32), b"whatever it is")
+
+
+def test_half_of_all_bytes_are_no_point_and_refused() -> None:
+    taken = [is_voter_key(y.to_bytes(32, "little")) for y in range(2, 402)]
+    assert taken[0] is False  # 2 is the first that has no x
+    assert 150 < sum(taken) < 250
+
+
+@pytest.mark.parametrize("y", range(19))
+def test_a_second_way_to_write_a_point_is_refused(y: int) -> None:
+    assert not is_voter_key((P + y).to_bytes(32, "little"))
+
+
+@pytest.mark.parametrize("length", [0, 31, 33, 64])
+def test_another_length_is_no_key(length: int) -> None:
+    assert not is_voter_key(b"\x58" * length)

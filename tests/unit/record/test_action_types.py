@@ -1,0 +1,65 @@
+"""The table of actions: every action has a handler, and a wording in each language."""
+
+import pytest
+
+from quorate_office.i18n import LANGUAGES, translations
+from quorate_proto.signing.encoding import MemberError, to_json
+from quorate_record.action_types import (
+    ACTION_TYPES,
+    Annul,
+    SealedAction,
+    describe_action,
+    parse_action,
+)
+from quorate_record.audit.actions import CLUSTER_ACTIONS
+from quorate_record.formats.audit_log import UNSIGNED_ACTIONS
+from quorate_replication.state.commands.officers import HANDLERS, SEALED_HANDLERS
+
+COMMON = {"name": "board", "reason": "why", "ends": 0, "opening_days": 3}
+COMMON |= {"layer": 1, "node": 1, "auditor": 1, "question": "fee", "withdrawn": "Ann"}
+VARIANTS = [
+    {},
+    {"definition": "x", "to": "ada", "groups": ["staff"]},
+    {"everyone": True},
+    {"vote": "yes"},
+]
+
+
+def test_every_action_has_a_handler():
+    assert set(HANDLERS) == {name for name, kind in ACTION_TYPES.items() if kind.parse}
+    assert set(SEALED_HANDLERS) == {name for name, kind in ACTION_TYPES.items() if kind.sealed}
+
+
+def test_rows_that_nodes_write_are_in_the_table():
+    assert CLUSTER_ACTIONS | UNSIGNED_ACTIONS | {"count"} <= set(ACTION_TYPES)
+
+
+@pytest.mark.parametrize("language", LANGUAGES)
+@pytest.mark.parametrize("name", ACTION_TYPES)
+def test_every_action_has_a_wording(name, language):
+    for variant in VARIANTS:
+        template, values = describe_action(name, COMMON | variant)
+        translated = translations(language).gettext(template)
+        assert (translated == template) == (language == "en")
+        assert " " in translated % values
+
+
+def test_an_unknown_row_has_no_wording():
+    assert describe_action("from-the-future", COMMON) is None
+    assert describe_action("annul", {"name": "board"}) is None
+
+
+def test_the_field_election_marks_an_action_as_sealed():
+    assert parse_action("annul", to_json({"name": "a", "reason": "b"})) == Annul("a", "b")
+    for name, fields in [
+        ("annul", {"election": "AA", "reason": "b"}),
+        ("lost", {"by": 1, "election": "AA"}),
+        ("thaw", {"id": "AA"}),
+    ]:
+        assert parse_action(name, to_json(fields)) == SealedAction(fields)
+
+
+@pytest.mark.parametrize("fields", [{"by": 1}, {"a": 1, "election": "AA"}])
+def test_an_announcement_that_is_neither_kind_is_rejected(fields):
+    with pytest.raises(MemberError):
+        parse_action("announce", to_json(fields))

@@ -1,0 +1,162 @@
+"""A trustee decrypts a layer: only when allowed, only once, and with the same bytes each time."""
+
+from collections.abc import Mapping
+from dataclasses import replace
+from hashlib import sha256
+
+import pytest
+
+from quorate_proto.signing import merkle
+from quorate_proto.signing.encoding import to_base64
+from quorate_record import evidence
+from quorate_record.audit.audit import audit
+from quorate_record.formats import archive
+from quorate_record.formats.tally import Opening
+from quorate_record.trustees.decrypt import (
+    SECOND_US,
+    AuditedRecord,
+    DecryptionContext,
+    LayerKey,
+    begin,
+    open_ballots,
+    require_ready,
+)
+from quorate_record.trustees.session import RefusedError, TooEarlyError, TrusteeSession
+from support.trust import member
+from support.trust.stages import (
+    AFTER_US,
+    BOARD_ROWS,
+    DEFINITION_READ,
+    VECTORS,
+    E,
+    about,
+    desk_of,
+    stage,
+    whole,
+    with_act,
+)
+
+DAY_US = 86_400 * SECOND_US
+
+
+def visit(
+    desk: TrusteeSession, files: Mapping[str, bytes], now_us: int = AFTER_US
+) -> DecryptionContext:
+    return DecryptionContext(desk, AuditedRecord.read(files, DEFINITION_READ), now_us)
+
+
+def opened_by(desk: TrusteeSession, files: Mapping[str, bytes]) -> dict[str, bytes]:
+    """Decrypt the trustee's layer after the wait."""
+    with pytest.raises(TooEarlyError):
+        require_ready(visit(desk, files), desk.number)
+    there = visit(desk, files, AFTER_US + DAY_US)
+    require_ready(there, desk.number)
+    begin(there, desk.number)
+    return open_ballots(there, LayerKey(desk.number, desk.keys.opening))
+
+
+def test_gives_the_bytes_that_the_protocol_wants_and_the_audit_takes() -> None:
+    made = opened_by(desk_of(1), stage(0))
+    assert made == {name: member(name) for name in made}
+    assert archive.sort_names(made) == [name for name in stage(1) if name.startswith("layer-1")]
+    made = opened_by(desk_of(3), stage(2, 5))
+    assert made == {name: member(name) for name in made}
+    report, _ = audit(whole(stage(2, 5) | made), e=E)
+    assert report.is_good
+
+
+def test_the_wait_starts_when_the_trustee_first_sees_the_step() -> None:
+    desk, files = desk_of(1), stage(0)
+    with pytest.raises(TooEarlyError) as early:
+        require_ready(visit(desk, files), 1)
+    assert early.value.from_us == AFTER_US + DAY_US
+    with pytest.raises(TooEarlyError) as early:
+        require_ready(visit(desk, files, AFTER_US + DAY_US - 1), 1)
+    assert early.value.from_us == AFTER_US + DAY_US
+    require_ready(visit(desk, files, AFTER_US + DAY_US), 1)
+
+
+def test_one_auditor_shortens_no_wait() -> None:
+    with pytest.raises(TooEarlyError):
+        require_ready(visit(desk_of(1), stage(0, BOARD_ROWS + 1)), 1)
+
+
+def test_refuses_out_of_turn() -> None:
+    with pytest.raises(RefusedError, match="turn of tess"):
+        require_ready(visit(desk_of(2), stage(0)), 2)
+    with pytest.raises(RefusedError, match="opened already"):
+        require_ready(visit(desk_of(1), stage(1)), 1)
+
+
+def test_refuses_a_record_that_somebody_altered() -> None:
+    files = stage(0)
+    rows = files[archive.BOARD_ROWS].splitlines(keepends=True)
+    with pytest.raises(RefusedError, match="something is wrong"):
+        AuditedRecord.read(
+            whole({**files, archive.BOARD_ROWS: b"".join(rows[1:])}), DEFINITION_READ
+        )
+
+
+def test_refuses_after_the_election_was_annulled() -> None:
+    annulled = with_act(stage(0), "annul", about(reason="held again"))
+    with pytest.raises(RefusedError, match="confirmed or annulled"):
+        require_ready(visit(desk_of(1), annulled), 1)
+
+
+def test_a_key_opens_one_set_of_ballots() -> None:
+    desk, files = desk_of(1), stage(0)
+    there = visit(desk, files)
+    begun = begin(there, 1)
+    assert begin(there, 1) == begun == there.audited.steps[0]
+    other = AuditedRecord(there.audited.record, there.audited.history, [sha256(begun).digest()])
+    with pytest.raises(RefusedError, match="may open only one set"):
+        begin(DecryptionContext(desk, other, AFTER_US), 1)
+    with pytest.raises(RefusedError, match="not been recorded"):
+        open_ballots(DecryptionContext(desk, other, AFTER_US), LayerKey(1, desk.keys.opening))
+
+
+def test_a_second_copy_of_a_key_needs_the_paper_note_or_a_statement() -> None:
+    files = stage(0)
+    there = visit(desk_of(1, copy=True), files)
+    with pytest.raises(RefusedError, match="second copy"):
+        begin(there, 1)
+    with pytest.raises(RefusedError, match="paper names other ballots"):
+        begin(there, 1, bytes(20))
+    assert begin(there, 1, there.audited.steps[0][:20]) == there.audited.steps[0]
+    there = visit(desk_of(1, copy=True), files)
+    assert begin(there, 1, first=True) == there.audited.steps[0]
+    assert there.session.signing_log.get("word") is not None
+
+
+def test_evidence_against_a_trustee_stops_the_next_until_officers_let_it_go() -> None:
+    desk = desk_of(2)
+    dropped, known = with_a_dropped_ballot()
+    late = AFTER_US + DAY_US
+    case = AuditedRecord.read(dropped, DEFINITION_READ)
+    with pytest.raises(RefusedError, match="evidence against trustee tess"):
+        require_ready(DecryptionContext(desk, case, late, [known]), 2)
+    listed = [to_base64(evidence.evidence_hash(known))]
+    go_on = about(evidence=listed, layer=2, step=to_base64(case.steps[1]))
+    let_go = AuditedRecord.read(with_act(dropped, "go-on", go_on), DEFINITION_READ)
+    require_ready(DecryptionContext(desk, let_go, late, [known]), 2)
+
+
+def with_a_dropped_ballot() -> tuple[dict[str, bytes], evidence.Evidence]:
+    """Return a record in which the first trustee lost ada's ballot, and the evidence."""
+    desk, files = desk_of(1), stage(0)
+    made = opened_by(desk, files)
+    ballot = VECTORS["ballots"][0]
+    weight, gone = ballot["weight"], bytes.fromhex(ballot["c"][1])
+    listed, account = archive.list_name(1, weight), archive.account_name(1, weight)
+    honest = Opening.read(made[account])
+    entries = [made[listed][at : at + len(gone)] for at in range(0, len(made[listed]), len(gone))]
+    entries.remove(gone)
+    case = AuditedRecord.read(files, DEFINITION_READ)
+    box = bytes.fromhex(ballot["c"][0])
+    lie = replace(
+        honest, after=merkle.root(entries), kept=len(entries), unopened=(box,), signature=bytes(64)
+    )
+    signature = desk.keys.signing.sign(lie.message(E, case.record.previous(1, weight) or b""))
+    made |= {listed: b"".join(entries), account: replace(lie, signature=signature).written}
+    shown = evidence.LayerEvidence(E, 1, weight, box, gone, bytes.fromhex(ballot["ephemerals"][0]))
+    return whole(files | made), shown

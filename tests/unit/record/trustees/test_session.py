@@ -1,0 +1,78 @@
+"""Trustees accept and check, before anybody votes."""
+
+from dataclasses import replace
+
+import pytest
+
+from quorate_record.formats import archive
+from quorate_record.formats.definition import Definition
+from quorate_record.formats.setup import Announcement
+from quorate_record.trustees.files import AllAccepted
+from quorate_record.trustees.session import RefusedError, accept, check, opens_test_box
+from support.trust import member
+from support.trust.stages import DEFINITION_READ, VECTORS, E, desk_of
+
+ANNOUNCED = Announcement.read(member(archive.ANNOUNCEMENT))
+ACCEPTED = AllAccepted(E, ANNOUNCED.accepts)
+
+
+def another_definition() -> Definition:
+    return replace(DEFINITION_READ, title="Another one")
+
+
+@pytest.mark.parametrize("trustee", [1, 2, 3])
+def test_accepts_with_the_same_bytes_on_every_machine(trustee: int) -> None:
+    first, second = desk_of(trustee, accepted=False), desk_of(trustee, accepted=False, copy=True)
+    made = accept(first, DEFINITION_READ)
+    assert made.accept == ANNOUNCED.accepts[trustee - 1]
+    assert accept(first, DEFINITION_READ) == accept(second, DEFINITION_READ) == made
+
+
+def test_accepts_one_definition_with_a_key() -> None:
+    desk = desk_of(1, accepted=False)
+    accept(desk, DEFINITION_READ)
+    with pytest.raises(RefusedError, match="signing two would count as cheating"):
+        accept(desk, another_definition())
+    assert accept(desk, DEFINITION_READ).e == E
+
+
+def test_refuses_a_definition_with_other_keys_or_another_id() -> None:
+    tess, tom, tina = DEFINITION_READ.trustees
+    forged = replace(tess, deposit_key=tom.signing_key[::-1])
+    with pytest.raises(RefusedError, match="your keys are not in the definition"):
+        accept(desk_of(1, accepted=False), replace(DEFINITION_READ, trustees=(forged, tom, tina)))
+    with pytest.raises(RefusedError, match="another election"):
+        accept(desk_of(1, accepted=False), replace(DEFINITION_READ, election_id=bytes(16)))
+
+
+@pytest.mark.parametrize("trustee", [1, 2, 3])
+def test_signs_that_everybody_accepted(trustee: int) -> None:
+    desk = desk_of(trustee)
+    assert check(desk, ACCEPTED).checked == ANNOUNCED.checked[trustee - 1]
+    assert check(desk, ACCEPTED) == check(desk, ACCEPTED)
+
+
+def test_signs_nothing_while_somebody_has_not_accepted() -> None:
+    with pytest.raises(RefusedError, match="tina has not accepted"):
+        check(desk_of(1), AllAccepted(E, ANNOUNCED.accepts[:2]))
+    spoilt = replace(ANNOUNCED.accepts[1], signature=bytes(64))
+    others = (ANNOUNCED.accepts[0], spoilt, ANNOUNCED.accepts[2])
+    with pytest.raises(RefusedError, match="tom has not signed"):
+        check(desk_of(1), AllAccepted(E, others))
+
+
+def test_signs_nothing_if_a_share_does_not_match_its_commitment() -> None:
+    desk, liar = desk_of(1), desk_of(2)
+    deposit = ANNOUNCED.accepts[1].deposit
+    assert deposit is not None
+    lie = deposit._replace(commitments=deposit.commitments[::-1])
+    accepted = replace(ANNOUNCED.accepts[1], deposit=lie)
+    signature = liar.keys.signing.sign(accepted.message(DEFINITION_READ))
+    accepted = replace(accepted, signature=signature)
+    with pytest.raises(RefusedError, match="key backup of tom is invalid"):
+        check(desk, AllAccepted(E, (ANNOUNCED.accepts[0], accepted, ANNOUNCED.accepts[2])))
+
+
+def test_the_key_test_decrypts_a_test_message_but_no_ballot() -> None:
+    desk, ballot = desk_of(1), VECTORS["ballots"][0]
+    assert not opens_test_box(desk, bytes.fromhex(ballot["c"][0]))

@@ -1,0 +1,118 @@
+"""Individual verification, against a record from an independent implementation."""
+
+from dataclasses import replace
+
+import pytest
+
+from quorate_record.audit.audit import audit
+from quorate_record.audit.reader import Record
+from quorate_record.audit.report import Report
+from quorate_record.formats import archive
+from quorate_record.formats.definition import Definition
+from quorate_record.voters.ballot_file import BallotFile
+from quorate_record.voters.verify import CheckState, check_abstention, complaint, verify
+from support import trust
+
+
+def ballot_of(name: str) -> BallotFile:
+    """Return the file of somebody who voted."""
+    found = next(each for each in trust.vectors()["ballots"] if each["name"] == name)
+    key, seed, signature = (bytes.fromhex(found[each]) for each in ("key", "seed", "signature"))
+    definition = Definition.read(trust.member("definition.json"))
+    vote = tuple(found["vote"])
+    return BallotFile(definition, found["number"], found["weight"], key, vote, seed, signature)
+
+
+def record() -> tuple[Report, Record]:
+    """Return the record, and what the audit says of it."""
+    files = archive.read(trust.record())
+    report, book = audit(files, e=ballot_of("ada").definition.e)
+    assert book is not None
+    return report, book
+
+
+def test_a_voter_finds_the_ballot_in_every_list_and_the_vote_as_counted() -> None:
+    report, book = record()
+    for name, vote in (("ada", "Blue"), ("erin", "Red"), ("frank", "blank")):
+        ballot = ballot_of(name)
+        verified = verify(ballot, ballot.number, book, report)
+        assert verified.is_good
+        assert [look.state for look in verified.checks] == [CheckState.FOUND] * 5
+        assert verified.vote == (f"Who shall chair?  {vote}",)
+        assert verified.tracker in "\n".join(verified.lines())
+
+
+def test_another_voters_file_with_the_same_vote_fails_the_key_check() -> None:
+    report, book = record()
+    verified = verify(ballot_of("bob"), ballot_of("carol").number, book, report)
+    assert not verified.is_good
+    assert verified.checks[0].state == CheckState.MISSING
+    assert "another key" in "\n".join(verified.lines())
+
+
+def test_a_replaced_letter_raises_no_alarm_before_the_board_exists() -> None:
+    report, book = record()
+    ballot = ballot_of("ada")
+    person = replace(book.people[ballot.number], ballot_key=bytes(32))
+    book.people = {**book.people, ballot.number: person}
+    assert verify(ballot, ballot.number, book, report).checks[0].state == CheckState.MISSING
+    book.board = None  # and the roll is as it was frozen: with the key of the first letter
+    states = [look.state for look in verify(ballot, ballot.number, book, report).checks]
+    assert states == [CheckState.NOT_YET, CheckState.NOT_YET]
+
+
+def test_a_ballot_that_was_never_cast_is_missing() -> None:
+    report, book = record()
+    ballot = ballot_of("ada")
+    other = replace(ballot, seed=bytes(32))
+    states = [look.state for look in verify(other, ballot.number, book, report).checks]
+    assert states == [CheckState.FOUND, *[CheckState.MISSING] * 4]
+
+
+def test_a_non_voter_can_check_that_the_board_has_no_ballot_for_them() -> None:
+    _, book = record()
+    assert check_abstention(book, 5).state == CheckState.MISSING
+    with pytest.raises(ValueError, match="nobody on the roll has number 99"):
+        check_abstention(book, 99)
+    book.rows = [row for row in book.rows if row.number != 5]
+    assert check_abstention(book, 5).state == CheckState.FOUND
+    book.board = None
+    assert check_abstention(book, 5).state == CheckState.NOT_YET
+
+
+def test_a_record_of_another_election_is_refused() -> None:
+    report, book = record()
+    ballot = ballot_of("ada")
+    strange = replace(ballot, definition=replace(ballot.definition, title="Board 2028"))
+    with pytest.raises(ValueError, match="another election"):
+        verify(strange, ballot.number, book, report)
+
+
+@pytest.mark.parametrize("told", [1, 7], ids=["that others have", "that nobody has"])
+def test_a_ballot_that_was_sealed_for_another_weight_is_lost_and_no_trustees_fault(
+    told: int,
+) -> None:
+    """A node gave the voter that weight, so the first trustee can't open it."""
+    report, book = record()
+    hers = ballot_of("ada")
+    ballot = replace(hers, weight=told)
+    cast = ballot.sealed().cast
+    book.rows = [row._replace(ballot=cast) if row.key == hers.key else row for row in book.rows]
+    verified = verify(ballot, ballot.number, book, report)
+    assert [look.state for look in verified.checks] == [
+        CheckState.FOUND,
+        CheckState.FOUND,
+        CheckState.MISSING,
+    ]
+    assert f"weight {hers.weight}" in verified.checks[-1].what
+    assert complaint(ballot, book) is None
+
+
+def test_the_trustee_who_opened_for_another_is_named() -> None:
+    report, book = record()
+    ballot = ballot_of("ada")
+    first, second, third = (trustee.name for trustee in book.definition.trustees)
+    assert [look.what for look in verify(ballot, ballot.number, book, report).checks[2:4]] == [
+        f"your ballot when {first} had opened it",
+        f"your ballot when {third} had opened it for {second}",
+    ]

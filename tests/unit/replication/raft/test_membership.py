@@ -1,0 +1,333 @@
+"""Members that change: what a leader appends, and from when on it counts."""
+
+import json
+from dataclasses import replace
+from typing import Any
+
+import pytest
+
+from quorate_common.data_format import LATEST_FORMAT
+from quorate_replication.engine import Committed, Dropped, ProposalResult
+from quorate_replication.errors import Removed, RemovedError
+from quorate_replication.membership import ClusterConfig, ClusterMember, decode_config
+from quorate_replication.raft.membership import CONFIG_ENTRY
+from quorate_replication.transport.messages import (
+    AppendEntries,
+    AppendReply,
+    Entry,
+    Hello,
+    NotProposed,
+    PreVote,
+    ProposeConfig,
+    Rejected,
+    RejectReason,
+    RequestPreVote,
+    Standing,
+    TimeoutNow,
+    Vote,
+    Welcome,
+)
+from support.single_raft_node import Lone, MakeLone, batch, registration
+
+
+def greets(
+    member: Lone, name: str, *, reads: int = LATEST_FORMAT, **more: Any
+) -> Welcome | Rejected:
+    """Let a member greet as a program does that reads a format."""
+    hello = Hello(
+        member.options.cluster_id, name, name.encode().ljust(16), Standing.VOTER, 1, b"r" * 16
+    )
+    reported = {"format": reads, "last_index": 1 << 40, "address": f"{name}:7", **more}
+    return member.member.handshake.on_hello(replace(hello, **reported))
+
+
+def voters(member: Lone) -> list[str]:
+    return list(member.member.status.configuration.voters)
+
+
+def members(member: Lone) -> list[str]:
+    return list(member.member.status.configuration.names)
+
+
+def acknowledge(member: Lone, *peers: str, counts: bool = True) -> None:
+    """Let followers have all that the leader has."""
+    for _ in range(2):  # the second for what the first has led to
+        for peer in peers:
+            end = member.log[-1].index + 1
+            reply = AppendReply(
+                member.member.raft.term, end, success=True, reset=False, counts=counts
+            )
+            member.receive(peer, reply)
+
+
+def leader(lone: MakeLone, *, reads: int = LATEST_FORMAT) -> Lone:
+    """Return a leader of three whose config is in the log, if all can read one."""
+    member = lone()
+    for peer in ("n2", "n3"):
+        assert isinstance(greets(member, peer, reads=reads), Welcome)
+    member.lead()
+    acknowledge(member, "n2", "n3")
+    return member
+
+
+def configs_in(member: Lone) -> list[ClusterConfig]:
+    return [decode_config(e.command[1:]) for e in member.log if e.command[:1] == CONFIG_ENTRY]
+
+
+def ask(member: Lone, config: ClusterConfig, *, forced: bool = False) -> list[ProposalResult]:
+    reported: list[ProposalResult] = []
+    member.member.proposals.propose_config(config, reported.append, forced=forced)
+    member.step()
+    return reported
+
+
+def test_what_the_cluster_began_with_goes_into_the_log_once_all_can_read_it(lone: MakeLone) -> None:
+    member = leader(lone)
+    (first,) = configs_in(member)
+    assert (first.number, first.format, first.names) == (1, LATEST_FORMAT, ("n1", "n2", "n3"))
+    assert member.membership.config == first
+
+
+def test_nothing_that_one_member_cannot_read_is_written(lone: MakeLone) -> None:
+    member = leader(lone, reads=0)
+    assert configs_in(member) == []
+    greets(member, "n2")
+    member.step()
+    assert configs_in(member) == []  # n3 has not said so yet
+    greets(member, "n3")
+    member.step()
+    assert len(configs_in(member)) == 1
+
+
+def test_no_newer_format_is_written_while_a_member_is_down_that_may_come_back_as_it_was(
+    lone: MakeLone,
+) -> None:
+    member = leader(lone, reads=0)
+    member.member.disconnected("n3")
+    for peer in ("n2", "n3"):
+        greets(member, peer)
+    member.step()
+    assert configs_in(member) == []
+    assert written_version(member) == 2
+    member.member.connected("n3")
+    member.step()
+    assert len(configs_in(member)) == 1
+    assert written_version(member) == LATEST_FORMAT  # before the entry is committed
+
+
+def written_version(member: Lone) -> int:
+    content: dict[str, Any] = json.loads((member.folder / "member.json").read_text())
+    return int(content["version"])
+
+
+def test_no_leader_changes_members_before_an_entry_of_its_own_term_is_committed(
+    lone: MakeLone,
+) -> None:
+    member = lone()
+    for peer in ("n2", "n3"):
+        greets(member, peer)
+    member.lead()
+    member.step()
+    assert configs_in(member) == []
+
+
+def test_a_new_member_counts_for_nothing_until_it_has_caught_up(lone: MakeLone) -> None:
+    member = leader(lone)
+    reported = ask(
+        member, member.member.status.configuration.with_member(ClusterMember("n4", "n4:1"))
+    )
+    member.member.connected("n4")
+    acknowledge(member, "n4", counts=False)
+    assert reported == []  # of three who vote two are needed
+    acknowledge(member, "n2")
+    assert reported == [Committed([])]
+    assert voters(member) == ["n1", "n2", "n3"]
+    acknowledge(member, "n4", "n2")
+    assert voters(member) == ["n1", "n2", "n3", "n4"]
+
+
+def test_from_when_it_is_appended_the_new_majority_is_needed(lone: MakeLone) -> None:
+    member = leader(lone)
+    grown = member.member.status.configuration.with_member(ClusterMember("n4", "n4:1"))
+    ask(member, grown)
+    member.member.connected("n4")
+    acknowledge(member, "n2", "n4")
+    assert voters(member) == ["n1", "n2", "n3", "n4"]
+    before = member.member.raft.commit_index
+    end = member.log[-1].index + 1
+    member.receive("n2", AppendReply(member.member.raft.term, end, success=True, reset=False))
+    assert member.member.raft.commit_index == before  # two of four are none
+    member.receive("n3", AppendReply(member.member.raft.term, end, success=True, reset=False))
+    assert member.member.raft.commit_index == end - 1
+
+
+def test_the_next_change_waits_for_the_one_before(lone: MakeLone) -> None:
+    member = leader(lone)
+    current = member.member.status.configuration
+    ask(member, current.without("n3"))
+    following = replace(current.without("n3"), number=current.number + 2)
+    assert ask(member, following.with_member(ClusterMember("n5"))) == [
+        Dropped("there is no leader that takes it")
+    ]
+
+
+def test_a_leader_hands_over_rather_than_remove_itself(lone: MakeLone) -> None:
+    member = leader(lone)
+    member.forget()
+    (reported,) = ask(member, member.member.status.configuration.without("n1"))
+    assert isinstance(reported, Dropped)
+    assert member.sent(TimeoutNow)
+
+
+def test_under_load_it_takes_nothing_more_until_a_follower_has_all_it_has(lone: MakeLone) -> None:
+    member = leader(lone)
+    without = member.member.status.configuration.without("n1")
+    reported: list[ProposalResult] = []
+    member.member.proposals.propose(batch(registration("ann")), reported.append)
+    member.forget()
+    ask(member, without)
+    assert member.sent(TimeoutNow) == []  # nobody has ann yet
+    member.member.proposals.propose(batch(registration("bob")), reported.append)
+    assert [type(each) for each in reported] == [Dropped]  # definite: bob's is tried again
+    acknowledge(member, "n2")
+    ask(member, without)
+    assert member.sent(TimeoutNow, "n2")
+    for _ in range(5):  # n2 does not take over, so this one goes on
+        member.pass_time(0.2)
+        acknowledge(member, "n2")
+    member.member.proposals.propose(batch(registration("bob")), reported.append)
+    acknowledge(member, "n2")
+    assert [type(each) for each in reported] == [Dropped, Committed, Committed]
+
+
+def test_a_change_after_which_no_majority_works_is_refused_unless_forced(lone: MakeLone) -> None:
+    member = leader(lone)
+    member.member.disconnected("n3")
+    without = member.member.status.configuration.without("n2")
+    (reported,) = ask(member, without)
+    assert isinstance(reported, Dropped)
+    assert ask(member, without, forced=True) == []
+    assert member.member.status.configuration == without
+
+
+def test_a_follower_asks_the_leader(lone: MakeLone) -> None:
+    member = lone(0, 1, term=1)
+    member.follow("n2", 1)
+    reported = ask(member, ClusterConfig((ClusterMember("n1"), ClusterMember("n2")), 1, 3))
+    (question,) = member.sent(ProposeConfig, "n2")
+    member.receive("n2", NotProposed(question.id))
+    assert isinstance(reported[0], Dropped)
+
+
+def config_at(index: int, term: int, *names: str, number: int = 1) -> Entry:
+    config = ClusterConfig(tuple(ClusterMember(name, f"{name}:1") for name in names), number, 3)
+    return Entry(CONFIG_ENTRY + config.encode(), index, term)
+
+
+def test_a_configuration_that_is_dropped_from_the_log_was_never_in_effect(lone: MakeLone) -> None:
+    member = lone(0, 1, term=1)
+    own = ("n1", "n2", "n3")
+    member.receive("n2", AppendEntries(1, 2, 2, 1, (config_at(3, 1, *own),)))
+    member.receive("n2", AppendEntries(1, 3, 3, 1, (config_at(4, 1, *own[:2], number=2),)))
+    assert members(member) == ["n1", "n2"]
+    member.receive("n3", AppendEntries(2, 3, 3, 1, (Entry(b"\1", 4, 2),)))
+    assert members(member) == ["n1", "n2", "n3"]
+    member.reopen()
+    assert members(member) == ["n1", "n2", "n3"]
+
+
+def _replacement_of_n1(after: Entry) -> AppendEntries:
+    """Return how a leader sends and commits the first config, and one that admits n1 again."""
+    first = ClusterConfig(
+        (ClusterMember("n1"), ClusterMember("n2"), ClusterMember("n3")), 1, LATEST_FORMAT
+    )
+    configs = enumerate((first, first.with_member(ClusterMember("n1", since=2))), after.index + 1)
+    entries = tuple(Entry(CONFIG_ENTRY + config.encode(), index, 1) for index, config in configs)
+    return AppendEntries(1, entries[-1].index, after.index, after.term, entries)
+
+
+def test_a_disk_that_hears_of_its_own_replacement_ends_for_good(lone: MakeLone) -> None:
+    member = lone(0, 1, term=1)
+    with pytest.raises(Removed, match="its disk replaced"):
+        member.receive("n2", _replacement_of_n1(member.log[-1]))
+    with pytest.raises(RemovedError):
+        member.reopen()
+
+
+def test_the_disk_that_replaces_another_keeps_its_membership_whenever_it_starts_again(
+    lone: MakeLone,
+) -> None:
+    member = lone(standing=Standing.REPLACING)
+    sent = _replacement_of_n1(member.log[-1])
+    member.receive("n2", sent)
+    member.membership.caught_up()
+    member.reopen()  # it applies both configs once more
+    member.receive("n2", sent)
+    assert member.member.status.applied_index == sent.commit_index
+    assert member.member.status.votes
+
+
+def test_a_learner_does_not_stand_and_grants(lone: MakeLone) -> None:
+    member = lone(0, 1, term=1)
+    learner = ClusterConfig(
+        (ClusterMember("n1", votes=False), ClusterMember("n2"), ClusterMember("n3")), 1, 3
+    )
+    entry = Entry(CONFIG_ENTRY + learner.encode(), 3, 1)
+    member.receive("n2", AppendEntries(1, 3, 2, 1, (entry,)))
+    assert (member.member.status.votes, member.member.status.standing) == (False, "learner")
+    member.forget()
+    member.pass_time(5.0)
+    assert member.sent(RequestPreVote) == []
+    member.receive("n3", RequestPreVote(2, 3, 1))
+    assert member.sent(PreVote, "n3") == [PreVote(2)]
+
+
+def test_only_those_who_vote_are_asked_and_counted(lone: MakeLone) -> None:
+    member = lone(0, 1, term=1)
+    known = ClusterConfig(
+        (
+            ClusterMember("n1"),
+            ClusterMember("n2"),
+            ClusterMember("n3"),
+            ClusterMember("n4", votes=False),
+        ),
+        1,
+        3,
+    )
+    member.receive("n2", AppendEntries(1, 3, 2, 1, (Entry(CONFIG_ENTRY + known.encode(), 3, 1),)))
+    member.forget()
+    member.pass_time(3.0)
+    asked = {peer for peer, what in member.network.sent if isinstance(what, RequestPreVote)}
+    assert asked == {"n2", "n3"}
+    term = member.sent(RequestPreVote)[-1].term
+    member.receive("n4", PreVote(term))
+    member.receive("n4", Vote(term))
+    assert not member.member.raft.is_leader
+
+
+def test_a_snapshot_tells_who_the_members_are(lone: MakeLone) -> None:
+    member = leader(lone)
+    config = member.member.status.configuration
+    assert member.machine.state.cluster_config == config
+    assert member.machine.state.clock.members == config.voters
+
+
+# ------------------------------------------------------------------ who calls
+
+
+def test_a_member_that_lacks_what_it_has_acknowledged_is_rejected(lone: MakeLone) -> None:
+    member = leader(lone)
+    acknowledge(member, "n2")
+    end = member.member.raft.commit_index
+    assert greets(member, "n2", last_index=end - 1) == Rejected(RejectReason.OTHER_START)
+    assert isinstance(greets(member, "n2", last_index=end), Welcome)
+
+
+def test_where_to_look_comes_from_the_log_the_settings_and_the_callers(lone: MakeLone) -> None:
+    member = leader(lone)
+    greets(member, "n4", config_number=99)  # a peer that knows a newer config may be a member
+    whom = member.member.handshake.peers_to_dial()
+    assert whom is not None
+    assert whom["n2"] == ("localhost:1", "n2:7")
+    assert whom["n4"] == ("n4:7",)
+    assert member.member.handshake.peers_to_dial() is None  # nothing new

@@ -1,0 +1,72 @@
+"""What is read from the disk of a member that is down, when a majority of the others is lost."""
+
+import pytest
+
+from quorate_replication.errors import EngineStartError
+from quorate_replication.machine import ElectionMachine
+from quorate_replication.raft.bootstrap import salvage_node
+from quorate_replication.state.snapshot import digest
+from quorate_replication.storage.disk import OsDisk
+from quorate_replication.transport.messages import AppendEntries, Entry, RejectReason
+from support.single_raft_node import Lone, MakeLone, applied, batch, registration
+
+
+def state_in(member: Lone):
+    machine = ElectionMachine()
+    salvage_node(member.disk, machine)
+    return machine.state
+
+
+def names_in(member: Lone) -> list[str]:
+    return [voter.name for voter in state_in(member).roll]
+
+
+def test_the_whole_log_counts_committed_or_not(lone: MakeLone) -> None:
+    member = lone(0, term=1)
+    applied(member, 4)
+    last = member.log[-1]
+    uncommitted = Entry(b"\0" + batch(registration("zoe")), last.index + 1, 1)
+    member.receive("n2", AppendEntries(1, last.index, last.index, last.term, (uncommitted,)))
+    member.journal.close()
+    found = salvage_node(member.disk, ElectionMachine())
+    assert (found.member.name, found.index, found.term) == ("n1", uncommitted.index, 1)
+    assert (found.damage, found.counts) == ("", True)
+    assert names_in(member) == ["2", "3", "4", "5", "zoe"]
+
+
+def test_what_is_in_the_snapshot_is_not_done_twice(lone: MakeLone) -> None:
+    member = lone(0, term=1, snapshot_entries=5)
+    applied(member, 12)
+    member.later.finish()
+    assert member.store.header() is not None
+    applied(member, 2)
+    member.journal.close()
+    assert digest(state_in(member)) == digest(member.machine.state)
+
+
+def test_a_damaged_log_counts_up_to_the_damage(lone: MakeLone) -> None:
+    member = lone(0, term=1)
+    applied(member, 6)
+    member.journal.close()
+    (wal,) = member.folder.glob("journal-*")
+    data = bytearray(wal.read_bytes())
+    data[data.index(b"staff", data.index(b"staff") + 60)] ^= 4
+    wal.write_bytes(data)
+    found = salvage_node(member.disk, ElectionMachine())
+    assert f"{wal.name} is damaged at offset" in found.damage
+    assert 0 < len(names_in(member)) < 6
+
+
+def test_an_older_copy_counts_as_far_as_it_goes(lone: MakeLone) -> None:
+    member = lone(0, term=1)
+    applied(member, 4)
+    member.membership.record_rejection(RejectReason.OTHER_START)
+    member.journal.close()
+    found = salvage_node(member.disk, ElectionMachine())
+    assert found.counts
+    assert found.damage.endswith("is an older copy of the disk")
+
+
+def test_a_folder_without_a_member_is_refused(tmp_path_factory: pytest.TempPathFactory) -> None:
+    with pytest.raises(EngineStartError, match="no member's data"):
+        salvage_node(OsDisk(tmp_path_factory.mktemp("empty")), ElectionMachine())

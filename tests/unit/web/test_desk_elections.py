@@ -1,0 +1,225 @@
+"""The desk's way from an empty page to a result: settings, templates, next steps and the chart."""
+
+import re
+from dataclasses import replace
+from datetime import UTC, datetime, timedelta
+
+import pytest
+from starlette.testclient import TestClient
+
+from quorate_client import ElectionDetails, GetResultsOutcome, Results
+from quorate_counting.definition import Definition
+from quorate_counting.questions import Question
+from quorate_office import practice
+from quorate_office.mail_account import MailAccount
+from quorate_office.organisation import Organisation
+from quorate_proto.v1.election_pb2 import Election, ElectionState
+from quorate_proto.v1.roll_pb2 import Voter
+from quorate_web.desk import home, turnout, turnout_chart
+from quorate_web.desk.app import make_desk
+from quorate_web.desk.auth import DeskSecret
+from quorate_web.desk.election_form import QUESTION_TEMPLATES, fields_of, read_form
+from quorate_web.desk.turnout_chart import observe_turnout
+from support.cluster import eventually
+from support.fake_admin_cluster import OfficeStandIn
+from support.pages.election_form import shown
+from support.photos import portrait
+
+HERE = "http://127.0.0.1"
+NOON = datetime(2030, 1, 1, 12, tzinfo=UTC)
+ENDS_US = int(datetime(2030, 6, 1, 20, tzinfo=UTC).timestamp()) * 1_000_000
+LUNCH = Definition(
+    "Lunch", (Question("q1", "What?", ("soup", "pie"), "plurality"),), ("full",), ENDS_US
+)
+CLUB = {"name": "Hill <Club>", "time_zone": "Asia/Tokyo", "language": "en"}
+TYPED = {"title": "Board 2030!", "q0.text": "Who?", "sealed": "no", "do": "save"}
+
+
+@pytest.fixture
+def cluster():
+    return OfficeStandIn()
+
+
+@pytest.fixture
+def desk(cluster, tmp_path):
+    key = DeskSecret()
+    with TestClient(make_desk(cluster.office(tmp_path), key), HERE) as browser:
+        browser.headers["Origin"] = HERE
+        browser.post("/open", data={"secret": key.secret}, follow_redirects=False)
+        yield browser
+
+
+def enrol(cluster, *groups):
+    for group in groups:
+        name = f"Member {len(cluster.voters)}"
+        cluster.voters[name] = Voter(name=name, group=group)
+
+
+def next_task(desk):
+    """Return where the checklist's current step leads."""
+    return re.findall(r'<li aria-current="step">.*?href="(.*?)"', desk.get("/").text, re.DOTALL)
+
+
+def test_the_checklist_leads_from_nothing_to_the_invitations(desk, cluster):
+    cluster.voted = 0
+    assert next_task(desk) == ["/settings"]
+    assert desk.post("/settings", data=CLUB).url.path == "/"
+    enrol(cluster, practice.GROUP)
+    assert next_task(desk) == ["/roll"]
+    enrol(cluster, "full")
+    assert next_task(desk) == ["/draft/templates"]
+    cluster.drafts["lunch"] = LUNCH
+    assert next_task(desk) == ["/draft?name=lunch"]
+    cluster.elections["lunch"] = cluster.drafts.pop("lunch")
+    assert next_task(desk) == ["/mail?election=lunch"]
+    cluster.voted = 1
+    assert next_task(desk) == []
+
+
+def test_settings_are_remembered_and_used_on_every_page(desk, cluster, tmp_path):
+    account = MailAccount(server="mail.example.org", sender="vote@example.org")
+    Organisation(mail=account).save(tmp_path)
+    logo = portrait("red")
+    desk.post(
+        "/settings", data=CLUB | {"site": "vote.example.org"}, files={"logo": ("a.png", logo)}
+    )
+    stored = Organisation.load(tmp_path)
+    assert (stored.site, stored.mail) == ("https://vote.example.org", account)
+    assert desk.get("/looks/logo").content == logo
+    cluster.elections["lunch"] = LUNCH
+    page = desk.get("/election?name=lunch").text
+    assert "Hill &lt;Club&gt;" in page
+    assert "2 June 2030, 5:00" in page
+    assert shown(desk.get("/draft/new").text)["zone"] == ["Asia/Tokyo"]
+    desk.post("/settings", data=CLUB | {"remove_logo": "yes"})
+    assert desk.get("/looks/logo").status_code == 404
+
+
+def test_a_wrong_setting_is_shown_at_its_field_and_nothing_is_saved(desk, tmp_path):
+    for field, value in [
+        ("name", " "),
+        ("name", "a\nb"),
+        ("time_zone", "Mars"),
+        ("site", "ftp://x"),
+    ]:
+        answer = desk.post("/settings", data=CLUB | {field: value, "contact": "Ida"})
+        assert answer.status_code == 422
+        assert re.findall(r'id="flaw-(\w+)"', answer.text) == [field]
+        assert 'value="Ida"' in answer.text
+    assert (
+        'id="flaw-logo"' in desk.post("/settings", data=CLUB, files={"logo": ("a.exe", b"x")}).text
+    )
+    assert not list(tmp_path.iterdir())
+
+
+def test_a_damaged_settings_file_is_reported_and_not_overwritten(desk, tmp_path):
+    (file := tmp_path / "organisation.toml").write_text("name = ")
+    assert "Your settings cannot be read" in desk.get("/").text
+    assert desk.post("/settings", data=CLUB).status_code == 422
+    assert file.read_text() == "name = "
+
+
+def test_a_template_needs_only_words_and_offers_the_rolls_groups(desk, cluster):
+    enrol(cluster, "full", "full", "youth", practice.GROUP)
+    counted = {}
+    for template in QUESTION_TEMPLATES:
+        form = shown(desk.get(f"/draft/new?template={template}").text) | TYPED
+        form["q0.choices"] = "" if template == "motion" else "Ann\nBen\nCyn\nDee"
+        assert "3 members" in desk.post("/draft/write", data=form).text
+        draft = cluster.drafts.pop("board-2030")
+        assert draft.groups == ("full", "youth")
+        counted[template] = draft.questions[0].counting_method.name, draft.questions[0].seats
+    assert counted == {
+        "person": ("plurality", 1),
+        "board": ("plurality", 3),
+        "motion": ("motion", 1),
+        "ranked": ("irv", 1),
+    }
+
+
+def test_a_copy_has_the_same_ballot_with_a_free_name_and_new_dates(desk, cluster):
+    cluster.elections["lunch"] = replace(LUNCH, revote=True, opens_us=ENDS_US - 60_000_000)
+    desk.post("/draft/write", data=shown(desk.get("/draft/new?copy=lunch").text) | {"do": "save"})
+    in_a_week = int(datetime(2030, 1, 8, 19, tzinfo=UTC).timestamp()) * 1_000_000
+    assert cluster.drafts == {"lunch-2": replace(LUNCH, revote=True, ends_us=in_a_week)}
+
+
+def test_the_preview_shows_an_unfinished_ballot_and_stores_nothing(desk, cluster):
+    form = {"title": "<i>", "q0.choices": "<b>\nBen\nCyn", "q0.seats": "2", "q1.choices": "a\na"}
+    paper = desk.post("/draft/preview", data=form).text
+    for words in ("&lt;i&gt;", "&lt;b&gt;", "There are 2 seats.", "This appears twice."):
+        assert words in paper
+    assert not cluster.drafts
+
+
+@pytest.mark.parametrize(
+    ("command", "field"),
+    [("add", "q1.text"), ("add-motion", "q1.text"), ("details-0", "q0.c0_statement")],
+)
+def test_a_button_of_the_form_continues_where_it_was_pressed(desk, command, field):
+    page = desk.post("/draft/write", data={**fields_of("x", LUNCH, "UTC"), "do": command}).text
+    assert re.findall(r'<\w+ id="([^"]*)"[^>]* autofocus', page) == [field]
+
+
+def test_each_state_has_one_next_step(desk, cluster):
+    def step():
+        return re.findall(r'<h2 id="next-step">(.*?)<', desk.get("/election?name=lunch").text)
+
+    cluster.elections["lunch"], cluster.voted = replace(LUNCH, publish_by_hand=True), 0
+    assert step() == ["Invite the members"]
+    cluster.state = ElectionState.ELECTION_STATE_CLOSED
+    assert step() == ["Publish the result"]
+    assert "Publish the result" in desk.get("/").text
+    counted = b'{"questions":[{"blank":0,"counts":[1,2],"id":"q1"}],"voted":3}'
+    cluster.results = Results(GetResultsOutcome.AVAILABLE, (), "", counted)
+    assert step() == []
+    desk.post("/settings", data=CLUB)
+    for path in ("/result", "/certificate"):
+        assert '<a href="/" aria-current=true>' in desk.get(path, params={"name": "lunch"}).text
+    assert '<dd><bdi translate="no">Hill &lt;Club&gt;' in desk.get("/certificate?name=lunch").text
+
+
+def test_every_election_is_on_the_first_page_however_many_there_are(desk, cluster):
+    cluster.elections = {f"e{number}": LUNCH for number in range(home.MAX_DETAILED + 2)}
+    assert set(re.findall(r'"/election\?name=(\w+)"', desk.get("/").text)) == set(cluster.elections)
+
+
+def seen(minutes, voted):
+    """Return an open election of 40 voters with a quorum of a quarter, some minutes after noon."""
+    written, _ = read_form({**fields_of("lunch", LUNCH, "UTC"), "quorum": ["1/4"]})
+    election = Election(name="lunch", state=ElectionState.ELECTION_STATE_OPEN)
+    election.announce_time.FromDatetime(NOON)
+    election.end_time.FromMicroseconds(ENDS_US)
+    election.turnout.voted, election.turnout.eligible = voted, 40
+    return ElectionDetails(election, written.definition, NOON + timedelta(minutes=minutes))
+
+
+def test_the_chart_joins_what_the_desk_has_seen_and_draws_the_quorum(tmp_path):
+    for minutes, voted in ((10, 4), (20, 4), (30, 4), (50, 20)):
+        observe_turnout(tmp_path, seen(minutes, voted))
+    now = seen(100, 30)
+    chart = turnout_chart.turnout_chart(observe_turnout(tmp_path, now), now)
+    assert sorted(set(chart.points)) == [(0, 100), (10, 90), (30, 90), (50, 50), (100, 25)]
+    assert chart.quorums == [(10, 75)]
+
+
+def test_the_history_is_bounded_and_survives_damage(tmp_path, monkeypatch):
+    monkeypatch.setattr(turnout_chart, "MAX_SAMPLES", 6)
+    assert max(len(observe_turnout(tmp_path, seen(n, n))) for n in range(20)) <= 7
+    [file] = tmp_path.glob("turnout/*")
+    for damage in (b"", b"\xff", b"{}", b"[[1]]", b"[[1e999, 1]]", b"[[-9e18, 1]]", b"7"):
+        file.write_bytes(damage)
+        assert [each.voted for each in observe_turnout(tmp_path, seen(30, 25))] == [0, 25]
+
+
+def test_the_turnout_is_sampled_while_no_page_is_open(cluster, tmp_path, monkeypatch):
+    monkeypatch.setattr(turnout, "SAMPLE_EVERY_S", 0.01)
+    cluster.elections["lunch"] = LUNCH
+    with TestClient(make_desk(cluster.office(tmp_path), DeskSecret())):
+        eventually(lambda: list(tmp_path.glob("turnout/*.json")), "there is a sample")
+
+
+@pytest.mark.parametrize("template", ["person", "board", "ranked", "motion"])
+def test_people_are_elected_by_secret_ballot_unless_the_officer_chooses_otherwise(desk, template):
+    chosen = shown(desk.get(f"/draft/new?template={template}").text).get("sealed")
+    assert chosen == (None if template == "motion" else ["officer"])

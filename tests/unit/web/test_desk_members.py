@@ -1,0 +1,206 @@
+"""The desk's pages about members: importing a list by choosing, and changing one member."""
+
+import re
+from dataclasses import replace
+from html import unescape
+
+import pytest
+from starlette.testclient import TestClient
+
+from quorate_office.organisation import Organisation, load_password
+from quorate_office.roll.credentials import CodeList
+from quorate_proto.v1.election_pb2 import Election, ElectionState
+from quorate_proto.v1.roll_pb2 import Voter
+from quorate_web.desk.app import make_desk
+from quorate_web.desk.auth import DeskSecret
+from support.cluster import eventually
+from support.fake_admin_cluster import OfficeStandIn
+from support.trust.stages import DEFINITION_READ
+from support.workbooks import xlsx
+
+HERE = "http://127.0.0.1"
+ROWS = [
+    ["Members 2030"],
+    ["Surname", "First name", "E-Mail", "Kind", "Paid", "Shares"],
+    ["Ash", "Ada", "ada@example.org", "full", "yes", 3],
+    ["<b>Birch</b>", "Bob\nBcc: x", "", "junior", "Y", 0],
+    ["Cedar", "Cy", "cy@example.org", "full", "no", 0],
+    ["Dale", "Di", "di@example.org", "full", "", 0],
+]
+
+
+@pytest.fixture(scope="module")
+def renderer(tmp_path_factory):
+    """Compiling the templates takes longer than a test, so they are shared."""
+    return OfficeStandIn().office(tmp_path_factory.mktemp("desk")).renderer
+
+
+@pytest.fixture
+def cluster():
+    return OfficeStandIn()
+
+
+@pytest.fixture
+def desk(cluster, renderer, tmp_path):
+    key, site = DeskSecret(), replace(cluster.office(tmp_path), renderer=renderer)
+    with TestClient(make_desk(site, key), HERE, headers={"Origin": HERE}) as browser:
+        browser.cookies.set(key.cookie, key.value)
+        yield browser
+
+
+def text(response):
+    return " ".join(unescape(re.sub("</?bdi[^>]*>", "", response.text)).split())
+
+
+def form(response, action):
+    """Return a form's fields as a browser would send them."""
+    [html] = re.findall(rf'<form[^>]* action="{action}".*?</form>', response.text, re.DOTALL)
+    filled = {}
+    for tag in re.findall("<input[^>]*>", html):
+        found = dict(re.findall(r'(\w+)="([^"]*)"', tag))
+        if found["type"] not in {"checkbox", "radio"} or " checked" in tag:
+            filled.setdefault(found["name"], []).append(unescape(found.get("value", "")))
+    for name, options in re.findall(r'<select id="([^"]*)"(.*?)</select>', html, re.DOTALL):
+        filled[name] = list(map(unescape, re.findall('value="([^"]*)" selected', options))) or [""]
+    return filled
+
+
+def apply(desk, plan):
+    desk.post("/roll/begin", data=form(plan, "/roll/begin"))
+    eventually(lambda: desk.get("/roll/progress/now").json()["over"], "the import has ended")
+
+
+def test_a_workbook_is_mapped_and_filtered_by_choosing(desk, cluster, tmp_path):
+    book = xlsx({"Notes": [["Ask Ida"]], "Members": ROWS})
+    columns = desk.post("/roll/upload", files={"file": ("members.xlsx", book)})
+    assert "<b>Birch" not in columns.text
+    filled = form(columns, "/roll/look")
+    assert (filled["column-name"], filled["column-name-2"]) == (["First name"], ["Surname"])
+    refused = desk.post("/roll/look", data=filled)
+    assert text(refused).count("is not a whole number") == 1
+    assert "The same applies to 2 more lines: 5, 6" in text(refused)
+
+    unpaid = re.findall(r'value="([0-9.]+)" checked><span>(?:<em>|<bdi[^>]*>no<)', columns.text)
+    filled["keep"] = [key for key in filled["keep"] if key not in unpaid]
+    filled |= {"column-weight": [""], "column-group": ["Kind"]}
+    plan = desk.post("/roll/look", data=filled)
+    assert form(desk.get("/roll/columns"), "/roll/look") == filled
+    assert not cluster.voters
+    apply(desk, plan)
+    imported = [(each.group, each.weight) for each in cluster.voters.values()]
+    assert imported == [("full", 1), ("junior", 1)]
+    assert CodeList(tmp_path / "letters.csv").get("Ada Ash").email == "ada@example.org"
+    by_post = desk.get("/roll?email=none")
+    assert "Bob Bcc: x &lt;b&gt;Birch" in by_post.text
+    assert "Ada Ash" not in by_post.text
+    again = desk.post("/roll/upload", files={"file": ("members.xlsx", book)})
+    assert form(again, "/roll/look")["column-group"] == ["Kind"]
+
+
+def test_a_name_that_may_be_a_correction_is_confirmed_during_an_election(
+    desk, cluster, monkeypatch
+):
+    def look(content):
+        return desk.post("/roll/look", files={"file": ("members.csv", content)})
+
+    first = look(b"Name\nAnn Lee\nBob Ray\n")
+    assert re.search('href="/roll" aria-current', first.text)
+    apply(desk, first)
+    assert "new-people" not in look(b"Name\nAnne Lee\nBob Ray\n").text
+    lunch = Election(name="lunch", groups=["members"], state=ElectionState.ELECTION_STATE_OPEN)
+    monkeypatch.setattr(
+        "support.fake_admin_cluster._Threaded.list_elections", lambda *_, **__: [lunch]
+    )
+    plan = look(b"Name\nAnne Lee\nBob Ray\n")
+    assert "New:</strong> Anne Lee<br><strong>Missing:</strong> Ann Lee" in text(plan)
+    filled = form(plan, "/roll/begin")
+    assert desk.post("/roll/begin", data=filled).status_code == 422
+    assert "Anne Lee" not in cluster.voters
+    desk.post("/roll/begin", data=filled | {"new-people": "yes"})
+    eventually(lambda: desk.get("/roll/progress/now").json()["over"], "the import has ended")
+    assert "Anne Lee" in cluster.voters
+
+
+def test_a_file_and_typed_headings_may_come_in_one_form(desk):
+    sent = {"file": ("members.xlsx", xlsx({"Members": ROWS}))}
+    typed = {"column-name": "Surname+First name", "group": "staff", "where": "Shares=3"}
+    plan = text(desk.post("/roll/look", files=sent, data=typed))
+    assert "Import 1 member<" in plan
+    assert "Ash Ada" in plan
+    assert "staff, 3 votes" in plan
+    refused = desk.post("/roll/look", data=typed | {"column-name": "Person"})
+    assert (refused.status_code, "Choose the column with the names" in refused.text) == (422, True)
+
+
+def test_the_encoding_is_chosen_by_how_the_names_look(desk):
+    content = "Name;Vorname\nMüller;Jørg\n".encode("cp1252")
+    asked = text(desk.post("/roll/upload", files={"file": ("mitglieder.csv", content)}))
+    assert 'value="cp1252" checked><span>Müller, Jørg' in asked
+    assert 'value="cp1250"><span>Müller, Jřrg' in asked
+    columns = desk.get("/roll/columns?encoding=cp1252")
+    assert "Jørg Müller" in desk.post("/roll/look", data=form(columns, "/roll/look")).text
+
+
+@pytest.mark.parametrize("content", [b"", b"%PDF-1.7\n", b"PK\x03\x04", b"Ada,ada@example.org\n"])
+def test_a_file_that_is_no_member_list_is_refused_at_the_upload(desk, content):
+    refused = desk.post("/roll/upload", files={"file": ("members.csv", content)})
+    assert (refused.status_code, 'id="flaw-file"' in refused.text) == (422, True)
+
+
+def test_the_list_is_paged_and_searched(desk, cluster):
+    for number in range(1, 61):
+        name, group = f"Member {number:02}", "staff" if number > 5 else "board"
+        cluster.voters[name] = Voter(name=name, group=group, number=1000 + number)
+
+    def names(query):
+        return re.findall(r">Member (\d+)<", desk.get(f"/roll?{query}").text)
+
+    assert 'staff <span class="count">55<' in text(desk.get("/roll"))
+    assert (len(names("")), names("page=2")[0], names("page=99")[0]) == (50, "51", "51")
+    assert names("page=%C2%B2") == names("")
+    assert names("group=board&q=member+0") == ["01", "02", "03", "04", "05"]
+
+
+def test_a_namesake_is_added_only_when_confirmed_and_a_correction_keeps_the_code(
+    desk, cluster, tmp_path
+):
+    ada = {"display_name": "Ada Ash", "email": "ada@example.org", "group": "members"}
+    page = desk.post("/voter/save", data=ada)
+    assert desk.post("/voter/save", data=ada).status_code == 422
+    other = ada | {"email": "ash@example.org"}
+    assert 'name="namesake"' in desk.post("/voter/save", data=other).text
+    assert len(cluster.voters) == 1
+    desk.post("/voter/save", data=other | {"namesake": "yes"})
+    assert len(cluster.voters) == 2
+
+    before, filled = CodeList(tmp_path / "letters.csv").get("Ada Ash"), form(page, "/voter/save")
+    refused = desk.post("/voter/save", data=filled | {"email": "ada@example,org"})
+    assert 'id="flaw-email"' in refused.text
+    desk.post("/voter/save", data=filled | {"display_name": "Ada Oak"})
+    after = CodeList(tmp_path / "letters.csv").get("Ada Ash")
+    assert (after.display_name, after.code) == ("Ada Oak", before.code)
+
+
+def test_a_frozen_roll_says_until_when_and_offers_no_removal(desk, cluster):
+    desk.post("/voter/save", data={"display_name": "Ada", "group": "members"})
+    assert "/voter/strike" in desk.get("/voter?name=Ada").text
+    cluster.open_ballots(DEFINITION_READ, {})
+    cluster.state = ElectionState.ELECTION_STATE_OPEN
+    for path in ("/roll", "/voter?name=Ada"):
+        assert re.search(r"is frozen until \w+, \d+ \w+ \d{4}", text(desk.get(path)))
+    assert "/voter/strike" not in desk.get("/voter?name=Ada").text
+
+
+def test_the_mail_password_is_kept_for_its_server_and_never_shown(desk, tmp_path):
+    filled = {"provider": "gmail", "sender": "ida@example.org", "password": "s3cret", "do": "save"}
+    pages = [desk.post("/settings/mail", data=filled | {"rate": "x"})]
+    assert (pages[0].status_code, load_password(tmp_path)) == (422, "")
+    pages.append(desk.post("/settings/mail", data=filled))
+    account = Organisation.load(tmp_path).mail
+    assert (account.host, account.daily_limit) == ("smtp.gmail.com", 500)
+    again = form(pages[-1], "/settings/mail") | {"do": "save"}
+    pages.append(desk.post("/settings/mail", data=again))
+    pages.append(desk.post("/settings/mail", data=again | {"provider": "gmx"}))
+    assert "Enter the password" in pages[-1].text
+    assert (Organisation.load(tmp_path).mail, load_password(tmp_path)) == (account, "s3cret")
+    assert not any("s3cret" in page.text for page in pages)

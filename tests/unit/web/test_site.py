@@ -1,0 +1,54 @@
+"""Static files: the booth's manifest, compression and browsers' caches."""
+
+import re
+from pathlib import Path
+
+import pytest
+from starlette.testclient import TestClient
+
+from quorate_office.page_check import installed_manifest
+from quorate_record.formats.booth_manifest import PageFile, read_manifest
+from quorate_web.app import make_app
+from quorate_web.settings import Settings
+from support.fake_voter_cluster import StandIn
+
+
+@pytest.fixture(scope="module")
+def browser():
+    settings = Settings(cluster=Path("cluster.toml"))
+    return TestClient(make_app(settings, StandIn(("Ann", "Ben"), "x").client), "http://localhost")
+
+
+def test_the_manifest_is_that_of_the_installation_and_covers_the_bundles(browser):
+    listed = browser.get("/booth/files.json")
+    assert listed.content == installed_manifest()
+    files = read_manifest(listed.content)
+    assert any(file.name.endswith(".bundle.js") for file in files)
+    for file in files:
+        assert PageFile.of(file.name, browser.get(f"/booth/{file.name}").content) == file
+    assert browser.get("/booth/").content == browser.get("/booth/index.html").content
+    assert browser.get("/booth").url.path == "/booth/"
+    again = browser.get("/booth/files.json", headers={"If-None-Match": listed.headers["ETag"]})
+    assert again.status_code == 304
+
+
+@pytest.mark.parametrize(
+    ("accepted", "used"),
+    [("gzip, br", "br"), ("gzip, br;q=0", "gzip"), ("GZIP;q=0.5", "gzip"), ("identity", None)],
+)
+def test_files_are_compressed_as_the_browser_accepts(browser, accepted, used):
+    plain = browser.get("/booth/style.css", headers={"Accept-Encoding": ""})
+    response = browser.get("/booth/style.css", headers={"Accept-Encoding": accepted})
+    assert response.headers.get("Content-Encoding") == used
+    assert response.headers["Vary"] == "Accept-Encoding"
+    assert response.content == plain.content
+
+
+def test_a_page_names_versions_that_browsers_keep_and_no_other_version_is_kept(browser):
+    addresses = re.findall(r'<(?:link|script) [^>]*(?:href|src)="([^"]+)"', browser.get("/").text)
+    assert len(addresses) >= 4
+    for address in addresses:
+        response = browser.get(address)
+        assert "immutable" in response.headers["Cache-Control"], address
+        assert not re.search(r"^import ", response.text, re.MULTILINE), address
+        assert browser.get(f"{address}0").headers["Cache-Control"] == "no-cache"

@@ -1,0 +1,82 @@
+"""The translation catalogues are complete, and the booth's files are generated from them."""
+
+import json
+import re
+from datetime import UTC, datetime
+
+import pytest
+from babel.messages.catalog import Catalog
+
+from quorate_office.i18n import LANGUAGES, read_catalogue
+from quorate_web.i18n.locales import Localizer
+from quorate_web.i18n.update import BOOTH, booth_files, booth_texts, source_texts, updated_catalogue
+
+TRANSLATED = LANGUAGES[1:]
+PLACEHOLDER = re.compile(r"%\(\w+\)s|\{\w*(?=[:}])|</?\w+>")
+BOOTH_KEY = re.compile(r'"([a-z]+\.[\w.-]+)"')
+HINT = "run: python -m quorate_web.i18n.update"
+
+
+@pytest.fixture(scope="module")
+def source() -> Catalog:
+    return source_texts()
+
+
+def ids(catalogue: Catalog) -> set[tuple[object, object]]:
+    return {(message.context, message.id) for message in catalogue if message.id}
+
+
+@pytest.mark.parametrize("language", TRANSLATED)
+def test_a_catalogue_has_exactly_the_texts_of_the_source(language: str, source: Catalog) -> None:
+    assert ids(read_catalogue(language)) == ids(source), HINT
+
+
+@pytest.mark.parametrize("language", TRANSLATED)
+def test_every_text_is_translated_with_the_same_placeholders(language: str) -> None:
+    for message in read_catalogue(language):
+        if not message.id:
+            continue
+        english = message.id[-1] if message.pluralizable else message.id
+        wanted = sorted(PLACEHOLDER.findall(english))
+        for text in message.string if message.pluralizable else [message.string]:
+            assert text, english
+            found = sorted(PLACEHOLDER.findall(text))
+            if (message.context or "").startswith("booth:"):
+                assert set(found) <= set(wanted), text
+            else:
+                assert found == wanted, text
+
+
+def test_the_booth_files_are_those_that_the_catalogues_generate() -> None:
+    generated = booth_files({language: read_catalogue(language) for language in TRANSLATED})
+    assert {path: path.read_text("utf-8") for path in generated} == generated, HINT
+    assert {path.stem for path in (BOOTH / "locales").iterdir()} == set(LANGUAGES)
+    assert sum(key.startswith("error.") for key in booth_texts()) > 20
+
+
+def test_a_new_language_starts_as_english_and_is_listed_in_the_booth(source: Catalog) -> None:
+    assert "eo" not in LANGUAGES, "this test needs a language without a catalogue"
+    esperanto = updated_catalogue("eo", source)
+    assert ids(esperanto) == ids(source)
+    esperanto.get("Need help?", "booth:help").string = "Ĉu helpi?"
+    generated = booth_files({"eo": esperanto})
+    texts = json.loads(generated[BOOTH / "locales/eo.json"])
+    assert texts == booth_texts() | {"help": "Ĉu helpi?"}
+    assert '"eo": "Esperanto"' in generated[BOOTH / "ui/i18n.js"]
+
+
+def test_every_key_that_the_booth_uses_has_a_text() -> None:
+    known = booth_texts()
+    prefixes = {key.partition(".")[0] for key in known if "." in key}
+    scripts = [
+        each for part in ("api", "form", "ui", "views") for each in BOOTH.glob(f"{part}/*.js")
+    ]
+    used = {key for script in scripts for key in BOOTH_KEY.findall(script.read_text())}
+    assert len(used) > 100
+    assert {key for key in used if key.partition(".")[0] in prefixes} <= known.keys()
+
+
+def test_a_day_is_written_as_its_language_does() -> None:
+    at = datetime(2027, 1, 1, 20, tzinfo=UTC)
+    assert Localizer("de", UTC).format_timestamp(at).startswith("Freitag, 1. Januar 2027, ")
+    assert Localizer("en", UTC).format_timestamp(at).startswith("Friday, 1 January 2027, ")
