@@ -17,11 +17,11 @@ from pathlib import Path
 
 from beside_etcd.states import Large, beginning_with, running
 from quorate_client import Client
-from quorate_node.sealed.record.documents import Board
-from quorate_node.sealed.record.store import File
-from quorate_proto.signing.writing import digest
-from quorate_record.files import names
-from quorate_record.papers.definition import printed
+from quorate_node.sealed.record.blobs import Blob
+from quorate_node.sealed.record.documents import StoredBoard
+from quorate_proto.signing.encoding import digest
+from quorate_record.formats import archive
+from quorate_record.formats.definition import format_fingerprint
 from support.sealed.people import authority, signing_key
 
 SAMPLE = 5000
@@ -46,7 +46,15 @@ def _measure(client: Client, held: Large, file: Path) -> None:
     e, began = held.definition.e, time.monotonic()
     client.fetch_record(e, file)
     fetched_s = time.monotonic() - began
-    audit = [sys.executable, "-m", "quorate_record", "audit", str(file), "--election", printed(e)]
+    audit = [
+        sys.executable,
+        "-m",
+        "quorate_record",
+        "audit",
+        str(file),
+        "--election",
+        format_fingerprint(e),
+    ]
     subprocess.run(audit, stdout=subprocess.DEVNULL, check=True)
     whole_s = time.monotonic() - began
     print(
@@ -65,9 +73,9 @@ def _beside_the_log(held: Large) -> Iterator[tuple[str, bytes]]:
     """Yield what nodes that had held the election would have on their disks."""
     files, definition = held.files(), held.definition
     yield from ((digest(content).hex(), content) for content in files.values())
-    rows = files[names.BOARD_ROWS]
-    board = Board(File(digest(rows), len(rows)), held.board.ballots)
-    yield f"board-{definition.e.hex()}.note", board.noted
+    rows = files[archive.BOARD_ROWS]
+    board = StoredBoard(Blob(digest(rows), len(rows)), held.board.ballots)
+    yield f"board-{definition.e.hex()}.note", board.as_note
     yield f"authority-{definition.ca.hex()}.note", authority()[1]
 
 

@@ -44,26 +44,26 @@ def question(method: str, choices: int, seats: int) -> Question:
     return Question("q", "?", names, method, 1, choices, seats, grades=grades)
 
 
-def fill_in(asked: Question, ballots: int, dice: random.Random) -> dict[bytes, int]:
+def fill_in(asked: Question, ballots: int, rng: random.Random) -> dict[bytes, int]:
     """Make ballots; rankings name half of the choices or more."""
     choices = len(asked.choices)
     profile: dict[bytes, int] = {}
     for _ in range(ballots):
         if asked.kind == "scoring":
-            packed = bytes(dice.choices(range(1, asked.best + 2), k=choices))
+            packed = bytes(rng.choices(range(1, asked.best + 2), k=choices))
         else:
-            packed = bytes(dice.sample(range(choices), dice.randint((choices + 1) // 2, choices)))
+            packed = bytes(rng.sample(range(choices), rng.randint((choices + 1) // 2, choices)))
         if asked.kind == "choosing":
             packed = bytes(sorted(packed))
         profile[packed] = profile.get(packed, 0) + 1
     return profile
 
 
-def ward(dice: random.Random) -> dict[bytes, int]:
+def ward(rng: random.Random) -> dict[bytes, int]:
     """Make papers as a Scottish ward has them, most with two to four preferences."""
     profile: dict[bytes, int] = {}
-    for _ in range(dice.randint(4000, 10_000)):
-        packed = bytes(dice.sample(range(8), dice.choice((1, 2, 2, 3, 3, 3, 4, 4, 5, 8))))
+    for _ in range(rng.randint(4000, 10_000)):
+        packed = bytes(rng.sample(range(8), rng.choice((1, 2, 2, 3, 3, 3, 4, 4, 5, 8))))
         profile[packed] = profile.get(packed, 0) + 1
     return profile
 
@@ -71,24 +71,25 @@ def ward(dice: random.Random) -> dict[bytes, int]:
 def main() -> None:
     """Measure and print."""
     ballots = int(sys.argv[1]) if len(sys.argv) > 1 else 100_000
-    dice = random.Random(1)  # noqa: S311 - the same ballots each time
+    rng = random.Random(1)  # noqa: S311 - the same ballots each time
     print(f"{platform.machine()}, Python {platform.python_version()}, {ballots:,} ballots")
     for method, choices, seats in (
         ("plurality", 10, 1),
         ("approval", 20, 5),
         ("irv", 20, 1),
         ("scottish-stv", 20, 5),
+        ("meek", 30, 10),
         ("schulze", 40, 1),
         ("score", 40, 1),
         ("star", 40, 1),
         ("majority-judgment", 40, 1),
     ):
         asked = question(method, choices, seats)
-        profile = fill_in(asked, ballots, dice)
+        profile = fill_in(asked, ballots, rng)
         took = seconds(partial(count, asked, profile, b""))
         beside = seconds(partial(walk, profile))
         print(f"{method:18}{choices:3} choices{took:8.2f} s, {took / beside:5.1f} walks")
-    wards = [ward(dice) for _ in range(WARDS)]
+    wards = [ward(rng) for _ in range(WARDS)]
     asked = question("scottish-stv", 8, 4)
     took = seconds(lambda: [count(asked, profile, b"") for profile in wards])
     beside = seconds(lambda: [walk(profile) for profile in wards])

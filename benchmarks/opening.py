@@ -7,9 +7,9 @@ import argparse
 import os
 import time
 
-from quorate_proto.signing import trees
-from quorate_record.sealing import hpke, purposes
-from quorate_record.sealing.opening import Sealed, open_layer
+from quorate_proto.signing import merkle
+from quorate_record.crypto import hpke
+from quorate_record.crypto.onion import LayerInput, open_layer
 from support.trust.stages import DEFINITION_READ, desk_of
 
 
@@ -21,15 +21,15 @@ def main() -> None:
     given = [_ballot() for _ in range(asked.ballots)]
     worked = time.process_time()
     opened = open_layer(DEFINITION_READ, 1, 1, desk_of(1).keys.opening, given)
-    trees.root(each.box for each in given)
-    trees.root(opened.entries)
+    merkle.root(each.box for each in given)
+    merkle.root(opened.entries)
     print(f"{len(opened.entries):,} ballots: {time.process_time() - worked:.1f} s of one core")
 
 
-def _ballot() -> Sealed:
+def _ballot() -> LayerInput:
     d, key = DEFINITION_READ, os.urandom(32)
-    info, inner = purposes.ballot(d.e, 1, 1, key), os.urandom(d.entry_bytes(1))
-    return Sealed(hpke.seal(d.trustees[0].opening_key, info, inner, os.urandom(32)), key)
+    info, inner = hpke.ballot_info(d.e, 1, 1, key), os.urandom(d.entry_bytes(1))
+    return LayerInput(hpke.seal(d.trustees[0].opening_key, info, inner, os.urandom(32)), key)
 
 
 if __name__ == "__main__":

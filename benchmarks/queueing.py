@@ -5,9 +5,9 @@
 A node is a Python process: whatever its threads do, one of them runs at a time, and needs a core. A
 ballot is received at its node, gathers with others for an entry of the log while one is under way,
 costs the leader and both followers some work for the entry and a little for each ballot, and is
-answered once a follower and the leader have it on disk. docs/SCALING.md tells what follows.
+answered once a follower and the leader have it on disk. See docs/operations/scaling.md.
 
-The service times, in milliseconds of CPU, are of the size that docs/PERFORMANCE.md has, and fitted
+The service times, in milliseconds of CPU, come from docs/reference/performance.md, fitted
 to the rates there: the first table compares them.
 """
 
@@ -51,7 +51,7 @@ class Cluster:
         self._events: list[tuple[float, int, Done]] = []
         self._serial = itertools.count()
         self._nodes = [Node() for _ in range(NODES)]
-        self.dice = random.Random(seed)  # noqa: S311 - a simulation
+        self.rng = random.Random(seed)  # noqa: S311 - a simulation
 
     def after(self, delay: float, what: Done) -> None:
         """Let something happen."""
@@ -65,7 +65,7 @@ class Cluster:
 
     def cast(self, done: Done) -> None:
         """Let a ballot come to any node."""
-        number = self.dice.randrange(NODES)
+        number = self.rng.randrange(NODES)
         self._do(number, self._receive, 0, lambda: self._gather(number, done))
 
     def _do(self, number: int, step: float, more: float, done: Done) -> None:
@@ -82,7 +82,7 @@ class Cluster:
             if step != self._receive:  # what else has come for the log is the same step
                 some += [(more, done) for each, more, done in node.work if each == step]
                 node.work = deque(each for each in node.work if each[0] != step)
-            took = self.dice.gammavariate(4, step / 4) + sum(more for more, _ in some)
+            took = self.rng.gammavariate(4, step / 4) + sum(more for more, _ in some)
             self.after(took, partial(self._end, node, [done for _, done in some]))
 
     def _end(self, node: Node, some: list[Done]) -> None:
@@ -145,7 +145,7 @@ def opened(cores: int, rate: float, receive: float = RECEIVE) -> tuple[float, fl
         came = cluster.now
         cluster.cast(lambda: waits.append(cluster.now - came))
         if number:
-            cluster.after(cluster.dice.expovariate(rate / 1000), lambda: arrive(number - 1))
+            cluster.after(cluster.rng.expovariate(rate / 1000), lambda: arrive(number - 1))
 
     arrive(BALLOTS)
     cluster.run()

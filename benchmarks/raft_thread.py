@@ -1,4 +1,4 @@
-"""How long a real member's raft thread stands still while a large state is snapshotted.
+"""How long a real member's Raft thread stalls while a large state is snapshotted.
 
 A cluster of one, with its real thread, disk and TLS, is filled with voters. Then one small entry
 after another is proposed, each as soon as the one before is committed: the longest time between
@@ -22,15 +22,15 @@ from itertools import count
 from pathlib import Path
 from typing import Any
 
+from quorate_common.data_format import LATEST_FORMAT
 from quorate_operations.provision import plan_cluster, provision
 from quorate_proto.internal import command_pb2 as pb
-from quorate_replication.engine import Committed, Settled
-from quorate_replication.raft.running.thread import RaftEngine
-from quorate_replication.roster import Roster, Seat
-from quorate_replication.runtime.memory import calm_collector
-from quorate_replication.runtime.options import PeerTls, RaftOptions
-from quorate_replication.state.elections import BATCH_VERSION
-from quorate_replication.storage.os_disk import OsDisk
+from quorate_replication.engine import Committed, ProposalResult
+from quorate_replication.machine import ElectionMachine
+from quorate_replication.membership import ClusterConfig, ClusterMember
+from quorate_replication.raft.thread import RaftEngine
+from quorate_replication.runtime import PeerTls, RaftOptions, freeze_gc
+from quorate_replication.storage.disk import OsDisk
 from quorate_replication.storage.snapshots import SnapshotStore
 
 MAX_STALL_MS = 100.0
@@ -58,7 +58,7 @@ def options_in(folder: Path, entries: int) -> RaftOptions:
     return RaftOptions(
         cluster.cluster_id,
         "n1",
-        Roster((Seat("n1", plan.nodes[0].peer),)),
+        ClusterConfig((ClusterMember("n1", plan.nodes[0].peer),)),
         plan.nodes[0].peer,
         node / "data",
         PeerTls(node / "ca.pem", node / "node.pem", node / "node.key"),
@@ -66,11 +66,11 @@ def options_in(folder: Path, entries: int) -> RaftOptions:
     )
 
 
-async def commit(engine: RaftEngine, entry: bytes) -> None:
+async def commit(engine: RaftEngine[Any], entry: bytes) -> None:
     """Get an entry committed."""
     loop = asyncio.get_running_loop()
     while True:
-        settled: asyncio.Future[Settled] = loop.create_future()
+        settled: asyncio.Future[ProposalResult] = loop.create_future()
         engine.submit(entry, partial(_tell, loop, settled))
         if isinstance(await settled, Committed):
             return
@@ -78,7 +78,7 @@ async def commit(engine: RaftEngine, entry: bytes) -> None:
 
 
 def _tell(
-    loop: asyncio.AbstractEventLoop, settled: asyncio.Future[Settled], result: Settled
+    loop: asyncio.AbstractEventLoop, settled: asyncio.Future[ProposalResult], result: ProposalResult
 ) -> None:  # in the raft thread
     loop.call_soon_threadsafe(settled.set_result, result)
 
@@ -96,10 +96,10 @@ def batch(voters: int) -> bytes:
         )
         for _ in range(voters)
     ]
-    return pb.Batch(version=BATCH_VERSION, commands=commands).SerializeToString()
+    return pb.Batch(version=LATEST_FORMAT, commands=commands).SerializeToString()
 
 
-async def stall_while(engine: RaftEngine, waiting: asyncio.Future[Any]) -> Stall:
+async def stall_while(engine: RaftEngine[Any], waiting: asyncio.Future[Any]) -> Stall:
     """Commit small entries until `waiting` is done."""
     gaps, last = list[float](), time.perf_counter()
     while not waiting.done():
@@ -121,11 +121,11 @@ async def run(voters: int, folder: Path) -> tuple[Stall, Stall]:
     """Return the stalls beside nothing, and while a snapshot is written."""
     due_at = voters // VOTERS_AN_ENTRY + SMALL_ENTRIES
     options = options_in(folder, due_at)
-    engine = RaftEngine(options, lambda: None)
+    engine = RaftEngine(options, ElectionMachine(), lambda: None)
     await engine.start()
     for _ in range(voters // VOTERS_AN_ENTRY):
         await commit(engine, batch(VOTERS_AN_ENTRY))
-    calm_collector()  # as a node does at the end of its start
+    freeze_gc()  # as a node does at the end of its start
     quiet = await stall_while(engine, asyncio.ensure_future(asyncio.sleep(QUIET_S)))
     store = SnapshotStore(OsDisk(options.data))
     header = store.header()  # filling it made a large log, which was cut behind a snapshot

@@ -1,10 +1,10 @@
-"""What a client feels while the nodes of a cluster are restarted one after another.
+"""The pauses that a client sees while the nodes of a cluster are restarted one after another.
 
 A cluster of three nodes on this machine, with TLS; one client that registers voters, one request
 after the other, through the failover client. In each round every node is told to stop (SIGTERM),
 and started again when it has ended; the next one follows once it is ready. The *pause* of a restart
 is the longest time between two answers while it goes on. For comparison the leader is then killed
-(SIGKILL) as often as it was restarted: those pauses are what a client feels when nobody hands over.
+(SIGKILL) as often as it was restarted: those pauses are what a client sees when nobody hands over.
 And the leader and a follower are frozen (SIGSTOP) for FROZEN_S: those give no error at all.
 
     python benchmarks/rolling_restart.py --rounds 5 --json
@@ -30,9 +30,10 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 from quorate_client import AsyncClient, Profile
 from quorate_client.errors import QuorateError
-from quorate_operations.processes import NodeProcess, last_line, node_command, start_process
+from quorate_operations.processes.process_table import node_command
+from quorate_operations.processes.spawn import ChildProcess, last_line, start_process
 from quorate_operations.provision import plan_cluster, provision
-from quorate_operations.up.watch import leader_of
+from quorate_operations.supervisor.events import leader_of
 from quorate_proto.v1.cluster_pb2 import GetClusterStatusResponse
 
 NODES = 3
@@ -83,14 +84,14 @@ class Load:
 
 
 class Cluster:
-    """The nodes' processes, and what they say of themselves."""
+    """The nodes' processes and their status."""
 
     def __init__(self, folder: Path, first_port: int) -> None:
         self._folder = folder
         provision(folder, plan_cluster(nodes=NODES, client_port=first_port))
         self.profile = Profile.load(folder)
         self._client = AsyncClient(self.profile, timeout_s=5)
-        self._processes: dict[str, NodeProcess] = {}
+        self._processes: dict[str, ChildProcess] = {}
 
     async def start(self, name: str) -> None:
         """Start a node."""
@@ -139,7 +140,7 @@ class Cluster:
 
 
 async def measure(folder: Path, first_port: int, rounds: int, *, deaths: bool = True) -> Pauses:
-    """Restart every node `rounds` times, then kill and freeze the leader as often if told so."""
+    """Restart every node `rounds` times, then kill and freeze the leader as often if asked to."""
     pauses = Pauses()
     async with AsyncExitStack() as stack:
         cluster = Cluster(folder, first_port)
@@ -241,11 +242,11 @@ def main() -> None:
     given = parser.parse_args()
     with tempfile.TemporaryDirectory(prefix="quorate-rolling-") as scratch:
         pauses = asyncio.run(measure(Path(scratch) / "cluster", given.port, given.rounds))
-    told = document(pauses, given.rounds)
+    report = document(pauses, given.rounds)
     if given.json:
-        sys.stdout.write(json.dumps(told, indent=2) + "\n")
+        sys.stdout.write(json.dumps(report, indent=2) + "\n")
         return
-    lines = [f"longest pause that a client feels; {told['machine']}; {given.rounds} rounds"]
+    lines = [f"longest pause that a client sees; {report['machine']}; {given.rounds} rounds"]
     lines += [
         f"  {what.replace('_', ' '):20} median {told_of['median_ms']:7.1f} ms"
         f"   range {told_of['least_ms']:.1f} to {told_of['most_ms']:.1f} ms"
@@ -260,7 +261,7 @@ def main() -> None:
         )
         if (told_of := summary(getattr(pauses, what))) is not None
     ]
-    lines.append(f"  leader restarted / leader killed: {told['leader_restarted_over_killed']}")
+    lines.append(f"  leader restarted / leader killed: {report['leader_restarted_over_killed']}")
     sys.stdout.write("\n".join(lines) + "\n")
 
 

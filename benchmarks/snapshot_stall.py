@@ -26,9 +26,9 @@ from itertools import pairwise
 from pathlib import Path
 
 from quorate_proto.internal import command_pb2 as pb
-from quorate_replication.runtime.memory import calm_collector
+from quorate_replication.runtime import freeze_gc
 from quorate_replication.state import snapshot
-from quorate_replication.state.elections import Elections, FrozenElections
+from quorate_replication.state.machine import Elections, FrozenElections
 from quorate_replication.state.outcome import Outcome
 
 MAX_STALL_MS = 100.0
@@ -73,7 +73,7 @@ class Load:
     def __init__(self, voters: int, small_elections: int) -> None:
         self.state = Elections()
         self._voters = voters
-        self._dice = random.Random(1)  # noqa: S311 - the same load each time
+        self._rng = random.Random(1)  # noqa: S311 - the same load each time
         self._reserve = iter(self._shuffled(voters, voters + voters // 10))
         self._fresh: Iterator[int] = iter(())
         self._live = 0
@@ -148,7 +148,7 @@ class Load:
 
     def _shuffled(self, start: int, stop: int) -> "array[int]":
         numbers = array("q", range(start, stop))  # a list would be walked through by the collector
-        self._dice.shuffle(numbers)
+        self._rng.shuffle(numbers)
         return numbers
 
 
@@ -307,7 +307,7 @@ def run(options: argparse.Namespace) -> Report:
     gc.collect()
     report.full_collection_ms = 1000 * (time.perf_counter() - began_s)
     if not options.no_calm:
-        calm_collector()
+        freeze_gc()
     sys.setswitchinterval(options.switch_ms / 1000)
     with tempfile.TemporaryDirectory(dir=options.folder) as folder:
         file = Path(folder, "snapshot")

@@ -1,9 +1,9 @@
-"""What an honest voter feels while strangers attack the voters' ports of all nodes.
+"""An honest voter's waiting time while unauthenticated clients attack every node.
 
 A cluster of three nodes on this machine, with TLS, each in 512 MB where a cgroup may be made. The
-voter casts her ballot over a connection that she keeps, over a new one with a new login each time,
+voter casts a ballot over an open connection, over a new one with a new login each time,
 and with the failover client, side by side. The attackers run on the same cores, as fast as these
-let them: so the times say what a voter may feel at worst, not what a lone node could do.
+let them: so the times are the worst case for a voter, not the limit of a node.
 
     PYTHONPATH=tests python -P benchmarks/under_attack.py --ballots 30 idle_connections silent_calls
 """
@@ -52,13 +52,13 @@ def measure(nodes: SmallNodes, attacks: tuple[str, ...], ballots: int) -> None:
         with nullcontext() if attack is None else attacked(nodes.folder, attack):
             times = voter.cast(ballots)
         peak = max(nodes.peak_bytes(name) for name in nodes.names) >> 20
-        cells = " | ".join(told(seconds) for seconds in times.values())
+        cells = " | ".join(median_and_range(seconds) for seconds in times.values())
         print(f"| {(attack or 'none').replace('_', ' ')} | {cells} | {peak} MB |", flush=True)
         nodes.wait_ready()
     voter.close()
 
 
-def told(seconds: list[float]) -> str:
+def median_and_range(seconds: list[float]) -> str:
     """Return the median and the range in milliseconds."""
     low, middle, high = min(seconds), statistics.median(seconds), max(seconds)
     return f"{middle * 1000:.0f} ({low * 1000:.0f} to {high * 1000:.0f})"

@@ -1,9 +1,9 @@
-"""How long a voter waits between "Cast my ballot" and her receipt while something dies under her.
+"""How long a voter waits between "Cast my ballot" and the receipt while a server fails.
 
     PYTHONPATH=tests python -P benchmarks/voters_wait.py [--rounds 7]
 
-Three nodes and three entrances on this machine, and a real Chromium with the pages' script. Each
-time it happens right before she presses the button, and is mended before the next one votes.
+Three nodes and three web servers on this machine, and a real Chromium with the pages' script. Each
+time it happens right before the voter presses the button, and is repaired before the next votes.
 """
 
 import argparse
@@ -21,7 +21,7 @@ from playwright.sync_api import Browser, sync_playwright
 
 from quorate_counting import Question
 from support.pages import Council
-from support.pages.deaths import DEATHS, Death
+from support.pages.faults import DEATHS, Death
 from support.pages.window import Window
 
 CHAIR = Question("chair", "Who shall chair?", ("Ann", "Ben"), "plurality")
@@ -50,8 +50,8 @@ def main() -> None:
         election = council.announce(CHAIR)
         for name, death in {"nothing happens": nothing, **DEATHS}.items():
             waits = [wait(council, browser, election, death) for _ in range(rounds)]
-            told = f"{statistics.median(waits):.1f} s ({min(waits):.1f} to {max(waits):.1f})"
-            print(f"| {name} | {told} |", flush=True)
+            seconds = f"{statistics.median(waits):.1f} s ({min(waits):.1f} to {max(waits):.1f})"
+            print(f"| {name} | {seconds} |", flush=True)
         browser.close()
 
 
@@ -61,8 +61,8 @@ def nothing(_: Council) -> AbstractContextManager[None]:
 
 
 def wait(council: Council, browser: Browser, election: str, death: Death) -> float:
-    """Return the seconds until somebody new has her receipt."""
-    window = Window(browser, council.entrances[0])
+    """Return the seconds until a new voter has a receipt."""
+    window = Window(browser, council.site_urls[0])
     window.open(f"/?next={election}")
     window.log_in(council.someone())
     window.press("text=Check my ballot")

@@ -1,6 +1,6 @@
-"""Quorate beside etcd, on this machine, in one run; docs/PERFORMANCE.md is made of it.
+"""Quorate beside etcd, on this machine, in one run; docs/reference/performance.md is made of it.
 
-make bench [ROUNDS=5] [PARTS="casting deaths restarts sizes sealed-size"]
+make bench [ROUNDS=5] [PARTS="voters casting start-up deaths restarts sizes sealed-size"]
 """
 
 import argparse
@@ -17,6 +17,7 @@ from contextlib import ExitStack
 from pathlib import Path
 
 from beside_etcd import etcd as etcds
+from beside_etcd import start_up, voters
 from beside_etcd.casting import MANY, rounds
 from beside_etcd.deaths import called, deaths
 from beside_etcd.etcd import Etcd
@@ -29,7 +30,7 @@ from chaos import namespace
 from rolling_restart import NODES, measure
 from support.cluster import free_ports
 
-PARTS = ("casting", "deaths", "restarts", "sizes", "sealed-size")
+PARTS = ("voters", "casting", "start-up", "deaths", "restarts", "sizes", "sealed-size")
 IDLE_S = 10.0
 PORTS = 300 + NODES  # the four kinds of a node's ports begin a hundred apart
 
@@ -53,10 +54,12 @@ def main() -> None:
     if why_not := etcds.why_not():
         sys.stderr.write(f"without etcd: {why_not}\n")
     with tempfile.TemporaryDirectory() as folder:
-        if set(given.parts) != {"restarts"}:
+        if set(given.parts) - {"restarts", "start-up"}:
             found |= _under_load(Path(folder), given, has_etcd=not why_not)
         if "restarts" in given.parts:
             found["restarts"] = _restarts(Path(folder) / "restarted", given.rounds)
+    if "start-up" in given.parts:
+        found["start-up"] = start_up.rounds(given.rounds)
     kept.write_text(json.dumps(found, indent=1) + "\n")
     write_report(found, given.out)
     print((given.out / "report.md").read_text())
@@ -71,6 +74,8 @@ def _under_load(folder: Path, given: argparse.Namespace, *, has_etcd: bool) -> d
     """Measure all that needs the load's program."""
     load = Load(folder)
     found: dict[str, object] = {}
+    if "voters" in given.parts:
+        found["voters"] = voters.rounds(load, folder, given.rounds, has_etcd=has_etcd)
     if {"casting", "deaths"} & set(given.parts):
         found |= _together(load, folder, given, has_etcd=has_etcd)
     if "sizes" in given.parts:

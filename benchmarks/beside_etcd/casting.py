@@ -21,6 +21,8 @@ ETCD, PLAIN, SEALED_BALLOT = "etcd: compare-and-put", "Quorate: ballot", "Quorat
 ETCD_100, QUORATE_100 = "etcd: transaction of 100", "Quorate: 100 ballots a call"
 STREAM, SEALED_STREAM = "Quorate: ballots over a stream", "Quorate: sealed, over a stream"
 
+CLIENT, CLIENT_BALLOTS = "Quorate: cast_ballot of one AsyncClient", 4000
+
 
 @dataclass(frozen=True, slots=True)
 class Round:
@@ -71,13 +73,13 @@ def rounds(load: Load, quorate: Quorate, etcds: Path | None, count: int) -> list
 
 def _of_etcd(load: Load, etcd: Etcd, number: int) -> Iterator[Round]:
     for outstanding, count in ONE_BY_ONE.items():
-        cast = partial(etcd.cast, load, outstanding, _keys(f"{number}/{outstanding}", count))
+        cast = partial(etcd.cast, load, outstanding, etcd_keys(f"{number}/{outstanding}", count))
         yield measured(ETCD, outstanding, etcd, count, cast)
-    cast = partial(etcd.cast, load, MESSAGES, _keys(f"{number}/many", MANY), TOGETHER)
+    cast = partial(etcd.cast, load, MESSAGES, etcd_keys(f"{number}/many", MANY), TOGETHER)
     yield measured(ETCD_100, MESSAGES, etcd, MANY, cast)
 
 
-def _keys(what: str, count: int) -> Sequence[bytes]:
+def etcd_keys(what: str, count: int) -> Sequence[bytes]:
     """Return keys as long as a voter's name and an election's together."""
     return [f"{what}/{number}".encode().ljust(40, b".") for number in range(count)]
 
@@ -90,6 +92,8 @@ def _of_quorate(load: Load, quorate: Quorate) -> Iterator[Round]:
         ballots = quorate.ballots(count)
         cast = partial(quorate.cast_many, load, Way.TALK, outstanding, ballots, 1)
         yield measured(STREAM, outstanding, quorate, count, cast)
+    cast = partial(quorate.cast_by_client, 64, quorate.ballots(CLIENT_BALLOTS))
+    yield measured(CLIENT, 64, quorate, CLIENT_BALLOTS, cast)
     cast = partial(quorate.cast_many, load, Way.CALLS, MESSAGES, quorate.ballots(MANY), TOGETHER)
     yield measured(QUORATE_100, MESSAGES, quorate, MANY, cast)
     for outstanding, count in SEALED.items():

@@ -32,10 +32,10 @@ class Mortal(Protocol):
     running_now: dict[int, subprocess.Popen[bytes]]
 
     def leader(self) -> int:
-        """Wait until all is well; return who leads."""
+        """Wait until the cluster is healthy, and return its leader."""
         ...
 
-    def strike(self, number: int, by: signal.Signals) -> None:
+    def send_signal(self, number: int, by: signal.Signals) -> None:
         """Send a member a signal."""
         ...
 
@@ -90,7 +90,7 @@ def _one(
         drops = by is signal.SIGSTOP and not namespace.why_not()
         ports = _ports_of(cluster.running_now[leader].pid) if drops else ()
         began = time.perf_counter()
-        cluster.strike(leader, by)
+        cluster.send_signal(leader, by)
         if drops:
             stack.enter_context(_dropping(ports))
         for attempt in cycle(tries):

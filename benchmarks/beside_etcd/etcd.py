@@ -26,7 +26,7 @@ TXN, STATUS = "/etcdserverpb.KV/Txn", "/etcdserverpb.Maintenance/Status"
 
 
 def why_not() -> str:
-    """Say why there is no etcd here, or nothing."""
+    """Return why etcd cannot run here, or ""."""
     return "" if shutil.which("etcd") else "etcd is not installed (Debian: apt install etcd-server)"
 
 
@@ -92,16 +92,16 @@ class Etcd(Processes):
     # ------------------------------------------------------------------ see `deaths.Mortal`
 
     def leader(self) -> int:
-        """Wait until all is well; return who leads."""
+        """Wait until the cluster is healthy, and return its leader."""
         self.wait_for_leader()
         for number, member in enumerate(self.clients):
             with grpc.secure_channel(member, self.credentials()) as channel:
-                told = _fields(unary(channel, STATUS)(b"", timeout=5))
-                if _fields(cast("bytes", told[1]))[2] == told[4]:
+                status = _fields(unary(channel, STATUS)(b"", timeout=5))
+                if _fields(cast("bytes", status[1]))[2] == status[4]:
                     return number
         raise SystemExit("etcd has no leader")
 
-    def strike(self, number: int, by: signal.Signals) -> None:
+    def send_signal(self, number: int, by: signal.Signals) -> None:
         """Send a member a signal."""
         self.running_now[number].send_signal(by)
 
@@ -141,7 +141,7 @@ def put_new(keys: Sequence[bytes]) -> bytes:
 
 
 def succeeded(answer: bytes) -> bool:
-    """Tell what a TxnResponse says: its second field, behind the header."""
+    """Read `succeeded` from a TxnResponse: its second field, after the header."""
     return answer[2 + answer[1] :].startswith(_number(2, 1))
 
 

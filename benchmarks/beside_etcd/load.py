@@ -24,7 +24,7 @@ class Way(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Answers:
-    """What came of a load.
+    """The responses to a load.
 
     `bodies` are in the order of the messages, `took_ms` in that of the answers; `lasted_s` is from
     the first message to the last answer, and `cpu_s` what the load itself cost.
@@ -59,28 +59,28 @@ class Load:
     ) -> Answers:
         """Send messages to a gRPC method, so many at a time; return when all are answered."""
         framed = b"".join(len(each).to_bytes(4, "little") + each for each in messages)
-        with tempfile.TemporaryFile() as given, tempfile.TemporaryFile() as told:
+        with tempfile.TemporaryFile() as given, tempfile.TemporaryFile() as output:
             given.write(framed)
             given.seek(0)
             command = [str(self._program), way, str(ca), path, str(outstanding), *servers]
             before = os.times()
-            subprocess.run(command, stdin=given, stdout=told, check=True)
+            subprocess.run(command, stdin=given, stdout=output, check=True)
             after = os.times()
-            told.seek(0)
-            answers = told.read()
+            output.seek(0)
+            answers = output.read()
         cpu_s = sum(after[2:4]) - sum(before[2:4])
         return _read(answers, cpu_s)
 
 
-def _read(told: bytes, cpu_s: float) -> Answers:
-    (lasted_us,) = struct.unpack_from("<I", told, len(told) - 4)
+def _read(output: bytes, cpu_s: float) -> Answers:
+    (lasted_us,) = struct.unpack_from("<I", output, len(output) - 4)
     bodies, took_ms, place = dict[int, bytes](), list[float](), 0
-    while place < len(told) - 4:
-        number, took_us, status, size = _HEAD.unpack_from(told, place)
+    while place < len(output) - 4:
+        number, took_us, status, size = _HEAD.unpack_from(output, place)
         place += _HEAD.size
         if status:
             raise SystemExit(f"message {number} was answered with gRPC's status {status}")
-        bodies[number] = told[place : place + size]
+        bodies[number] = output[place : place + size]
         took_ms.append(took_us / 1000)
         place += size
     in_order = tuple(bodies[number] for number in sorted(bodies))

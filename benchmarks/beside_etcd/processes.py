@@ -1,4 +1,4 @@
-"""What a cluster's servers use of the machine, and how they are made to die."""
+"""A cluster's server processes: their CPU time, their memory, and signals to them."""
 
 import os
 import signal
@@ -19,12 +19,12 @@ class Processes:
         self.running_now[number] = process
 
     def cpu_s(self) -> float:
-        """Return what those that run have used so far."""
-        return sum(_cpu_s(process.pid) for process in self.running_now.values())
+        """Return the CPU time of the running servers."""
+        return sum(cpu_s(process.pid) for process in self.running_now.values())
 
     def resident_bytes(self) -> list[int]:
-        """Return what each has in memory."""
-        return [_resident_bytes(process.pid) for process in self.running_now.values()]
+        """Return each server's resident memory."""
+        return [resident_bytes(process.pid) for process in self.running_now.values()]
 
     def kill(self, number: int) -> None:
         """SIGKILL one."""
@@ -38,11 +38,13 @@ class Processes:
             self.kill(number)
 
 
-def _cpu_s(pid: int) -> float:
+def cpu_s(pid: int) -> float:
+    """Return the CPU time of a process."""
     fields = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
     return (int(fields[11]) + int(fields[12])) * TICK_S
 
 
-def _resident_bytes(pid: int) -> int:
+def resident_bytes(pid: int) -> int:
+    """Return the resident memory of a process."""
     lines = Path(f"/proc/{pid}/status").read_text().splitlines()
     return next(int(line.split()[1]) * 1024 for line in lines if line.startswith("VmRSS"))

@@ -4,6 +4,7 @@ Voters have their tokens already: how they log in is not what is measured. So to
 with the cluster's secret.
 """
 
+import asyncio
 import itertools
 import os
 import signal
@@ -20,13 +21,20 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 from beside_etcd.load import Answers, Load, Way
 from beside_etcd.processes import Processes
-from quorate_client import Client, CreateElectionOutcome, VoterKey, new_request_id
-from quorate_node.identity.identity import Identity
-from quorate_node.settings.secrets_file import read_secrets
+from quorate_client import (
+    AsyncClient,
+    CastBallotOutcome,
+    Client,
+    CreateElectionOutcome,
+    VoterKey,
+    new_request_id,
+)
+from quorate_node.auth.secrets import read_secrets
+from quorate_node.auth.tokens import TokenIssuer
 from quorate_proto.v1 import ballot_pb2 as pb
 from quorate_proto.v1 import sealed_pb2 as sealed
-from quorate_record.papers import messages as papers
-from quorate_record.sealing.sealing import SEED_BYTES, seal_ballot
+from quorate_record.crypto.onion import SEED_BYTES, seal_ballot
+from quorate_record.formats import signed_messages as papers
 from support.cluster import LocalCluster
 from support.sealed.on_nodes import Announced, announce, enroll
 
@@ -85,18 +93,18 @@ class Quorate(Processes):
         own = self.cluster.folder / "nodes" / "n1"
         secrets = read_secrets(own / "cluster.secret")
         settings = tomllib.loads((own / "node.toml").read_text())
-        identity = Identity(secrets, settings["cluster_id"], None)
+        identity = TokenIssuer(secrets, settings["cluster_id"], None)
         now_us = time.time_ns() // 1000
         return {name: identity.token(name, KEY_VERSION, now_us)[0] for name in self.voters}
 
     # ------------------------------------------------------------------ see `deaths.Mortal`
 
     def leader(self) -> int:
-        """Wait until all is well; return who leads."""
+        """Wait until the cluster is healthy, and return its leader."""
         self.cluster.wait_ready()
         return self.cluster.names.index(self.cluster.leader())
 
-    def strike(self, number: int, by: signal.Signals) -> None:
+    def send_signal(self, number: int, by: signal.Signals) -> None:
         """Send a node a signal."""
         self.cluster.signal(self.cluster.names[number], by)
 
@@ -160,6 +168,26 @@ class Quorate(Processes):
             must_count(pb.CastBallotResponse.FromString(body))
         return answers
 
+    def cast_by_client(self, outstanding: int, ballots: Sequence[pb.CastBallotRequest]) -> Answers:
+        """Cast ballots by concurrent calls of one `AsyncClient`; all must count."""
+        waiting, took_ms = iter(ballots), list[float]()
+
+        async def one_after_another(client: AsyncClient) -> None:
+            for ballot in waiting:
+                sent = time.perf_counter()
+                cast = await client.cast_ballot(ballot.election_name, "Ann", by=ballot.token)
+                took_ms.append((time.perf_counter() - sent) * 1000)
+                if cast.outcome is not CastBallotOutcome.COUNTED:
+                    raise SystemExit(f"a ballot does not count: {cast.outcome}")
+
+        async def cast_all() -> None:
+            async with AsyncClient(self.cluster.folder) as client:
+                await asyncio.gather(*(one_after_another(client) for _ in range(outstanding)))
+
+        began, cpu_s = time.perf_counter(), time.process_time()
+        asyncio.run(cast_all())
+        return Answers((), tuple(took_ms), time.perf_counter() - began, time.process_time() - cpu_s)
+
     def sealed_ballots(self, count: int) -> list[sealed.CastSealedBallotRequest]:
         """Return sealed ballots of so many new voters, in an election of their own."""
         title = f"sealed {next(self._elections)}"
@@ -167,7 +195,7 @@ class Quorate(Processes):
         with Client(self.cluster.folder) as client:
             held = announce(client, title, names, seconds=86400)
         time.sleep(SETTLE_S)
-        return [_sealed(held, voter) for voter in held.voters.values()]
+        return [sealed_ballot(held, voter) for voter in held.voters.values()]
 
     def cast_sealed(
         self,
@@ -210,7 +238,8 @@ class Quorate(Processes):
         return answers
 
 
-def _sealed(held: Announced, voter: VoterKey) -> sealed.CastSealedBallotRequest:
+def sealed_ballot(held: Announced, voter: VoterKey) -> sealed.CastSealedBallotRequest:
+    """Return a voter's sealed and signed ballot."""
     e, key = held.definition.e, voter.public_pair[1]
     ballot = seal_ballot(held.definition, 1, key, [[0]], os.urandom(SEED_BYTES)).cast
     own = cast("Ed25519PrivateKey", voter.ballot_key)

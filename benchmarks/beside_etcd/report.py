@@ -1,4 +1,4 @@
-"""What a run has found, as tables, plots and one page: report.md, *.png, report.html."""
+"""Writes the tables and plots of a run: report.md, *.png, report.html."""
 
 import html
 import statistics
@@ -9,14 +9,30 @@ from typing import Any
 
 from beside_etcd import casting
 from beside_etcd.plots import bars, lines
+from beside_etcd.start_up import IMPORT, VERSION
+from beside_etcd.tables import median_and_range, table
+from beside_etcd.voters_report import goal_rows, voters_table
 
 Found = Mapping[str, Any]
+_CASTING_GOALS = (
+    (
+        "nodes' CPU for 64 concurrent casts of one `AsyncClient`, over etcd's",
+        casting.CLIENT,
+        "server_cpu_ms",
+        "0.8 or less",
+    ),
+    ("rate of 64 concurrent unary casts, over etcd's", casting.PLAIN, "per_s", "0.7 or more"),
+)
 
 
 def write_report(found: Found, folder: Path) -> None:
     """Write all of it into a folder."""
     parts = [f"{found['machine']}: `{found['command']}`; medians (range)\n"]
     pictures = dict[str, bytes]()
+    if goals := _goals(found):
+        parts.append(table(["goal", "measured", "wanted"], goals))
+    if "voters" in found:
+        parts.append(voters_table(found["voters"]))
     if "casting" in found:
         parts.append(_casting(found["casting"]))
         parts.append(_sealing(found["casting"]))
@@ -38,15 +54,17 @@ def write_report(found: Found, folder: Path) -> None:
     (folder / "report.html").write_text(_page(text, pictures))
 
 
-def _table(columns: Sequence[str], rows: Sequence[Sequence[str]]) -> str:
-    lines_of = [columns, ["---"] * len(columns), *rows]
-    return "".join(f"| {' | '.join(cells)} |\n" for cells in lines_of)
-
-
-def told(values: Sequence[float], digits: int = 2) -> str:
-    """Return median and range."""
-    low, middle, high = min(values), statistics.median(values), max(values)
-    return f"{middle:,.{digits}f} ({low:,.{digits}f}-{high:,.{digits}f})"
+def _goals(found: Found) -> list[list[str]]:
+    """Return the rows of the goals' table, for the parts that were measured."""
+    rows = goal_rows(found["voters"]) if "voters" in found else []
+    loads = _by_load(found.get("casting", ()))
+    for what, load, figure, goal in _CASTING_GOALS:
+        pairs = zip(loads.get((load, 64), ()), loads.get((casting.ETCD, 64), ()), strict=False)
+        if ratios := [mine[figure] / theirs[figure] for mine, theirs in pairs]:
+            rows.append([what, median_and_range(ratios), goal])
+    if ratios := [each[VERSION] / each[IMPORT] for each in found.get("start-up", ())]:
+        rows.append([f"`{VERSION}`, over `{IMPORT}`", median_and_range(ratios), "1.5 or less"])
+    return rows
 
 
 def _by_load(rounds: Sequence[Mapping[str, Any]]) -> dict[tuple[str, int], list[Mapping[str, Any]]]:
@@ -72,13 +90,13 @@ def _casting(rounds: Sequence[Mapping[str, Any]]) -> str:
             [
                 what,
                 str(outstanding),
-                told([one["per_s"] for one in each], 0),
-                told([one["p50_ms"] for one in each]),
-                told([one["p99_ms"] for one in each], 1),
-                told([one["server_cpu_ms"] for one in each]),
+                median_and_range([one["per_s"] for one in each], 0),
+                median_and_range([one["p50_ms"] for one in each]),
+                median_and_range([one["p99_ms"] for one in each], 1),
+                median_and_range([one["server_cpu_ms"] for one in each]),
                 f"{statistics.median(one['load_cpu_ms'] for one in each):.3f}",
-                told(ratios) if ratios and what[:4] != "etcd" else "",
-                told(cpu) if cpu and what[:4] != "etcd" else "",
+                median_and_range(ratios) if ratios and what[:4] != "etcd" else "",
+                median_and_range(cpu) if cpu and what[:4] != "etcd" else "",
             ]
         )
     columns = [
@@ -92,7 +110,7 @@ def _casting(rounds: Sequence[Mapping[str, Any]]) -> str:
         "rate / etcd's",
         "CPU / etcd's",
     ]
-    return _table(columns, rows)
+    return table(columns, rows)
 
 
 def _sealing(rounds: Sequence[Mapping[str, Any]]) -> str:
@@ -102,8 +120,8 @@ def _sealing(rounds: Sequence[Mapping[str, Any]]) -> str:
         pairs = list(zip(sealed, plain, strict=True))
         more = [one["server_cpu_ms"] - other["server_cpu_ms"] for one, other in pairs]
         longer = [one["p50_ms"] / other["p50_ms"] for one, other in pairs]
-        rows.append([str(outstanding), told(more), told(longer)])
-    return _table(["sealed beside plain, outstanding", "server CPU ms more", "p50, times"], rows)
+        rows.append([str(outstanding), median_and_range(more), median_and_range(longer)])
+    return table(["sealed beside plain, outstanding", "server CPU ms more", "p50, times"], rows)
 
 
 def _rival(what: str, outstanding: int) -> tuple[str, int]:
@@ -122,16 +140,16 @@ def _rates(rounds: Sequence[Mapping[str, Any]]) -> dict[str, dict[int, float]]:
 
 
 def _deaths(deaths: Mapping[str, Sequence[float]]) -> str:
-    rows = [[what, str(len(each)), told(each)] for what, each in deaths.items()]
-    return _table(["the leader dies", "times", "s until a ballot counts"], rows)
+    rows = [[what, str(len(each)), median_and_range(each)] for what, each in deaths.items()]
+    return table(["the leader dies", "times", "s until a ballot counts"], rows)
 
 
 def _restarts(pauses: Mapping[str, Sequence[float]]) -> str:
     rows = [
-        [who, str(len(each)), told([pause * 1000 for pause in each], 0)]
+        [who, str(len(each)), median_and_range([pause * 1000 for pause in each], 0)]
         for who, each in pauses.items()
     ]
-    return _table(["who is restarted", "times", "longest pause of a client, ms"], rows)
+    return table(["who is restarted", "times", "longest pause of a client, ms"], rows)
 
 
 def _sizes(sizes: Sequence[Mapping[str, float]]) -> str:
@@ -148,7 +166,7 @@ def _sizes(sizes: Sequence[Mapping[str, float]]) -> str:
         "MiB a node",
         "ready after s",
     ]
-    return _table(columns, rows)
+    return table(columns, rows)
 
 
 def _page(text: str, pictures: Mapping[str, bytes]) -> str:

@@ -8,17 +8,17 @@ from functools import partial
 from hashlib import sha256
 from pathlib import Path
 
-from quorate_node.sealed.memory import Memory
-from quorate_node.sealed.receipt_key import folder_in, keep
-from quorate_operations.provision import Beginning, provision
+from quorate_common.data_format import LATEST_FORMAT
+from quorate_node.sealed.receipt_key import receipts_dir, save_key
+from quorate_node.sealed.signed_log import SignedLog
+from quorate_operations.provision import InitialState, provision
 from quorate_proto.internal import command_pb2 as pb
 from quorate_proto.signing.roll import Add, batch_row
 from quorate_replication import Elections
-from quorate_replication.roster import Roster, Seat
-from quorate_replication.state.acts.sealed.casting import stored
-from quorate_replication.state.elections import BATCH_VERSION
+from quorate_replication.membership import ClusterConfig, ClusterMember
+from quorate_replication.state.commands.sealed import stored_ballot
 from quorate_replication.state.snapshot import dump
-from quorate_replication.storage.os_disk import OsDisk
+from quorate_replication.storage.disk import OsDisk
 from support.cluster import LocalCluster, eventually
 from support.sealed import SealedElection
 
@@ -37,10 +37,10 @@ def name_of(number: int) -> str:
 def plain(voters: int) -> Elections:
     """Return a state in which so many are on the roll, and all have voted once."""
     state, now_us = Elections(), time.time_ns() // 1000
-    state.take_roster(Roster((Seat("maker"),), 1))
+    state.set_cluster_config(ClusterConfig((ClusterMember("maker"),), 1))
     for commands in _history(voters, now_us):
         state.apply(
-            pb.Batch(version=BATCH_VERSION, proposer="maker", clock_us=now_us, commands=commands)
+            pb.Batch(version=LATEST_FORMAT, proposer="maker", clock_us=now_us, commands=commands)
         )
     return state
 
@@ -67,24 +67,24 @@ class Large(SealedElection):
             numbers = self.extras[at : at + BATCH]
             acts = [Add(each, "members", 1, some(32), some(32), some(32)) for each in numbers]
             for act in acts:
-                signed.standing.do(act, name_of(act.number))
+                signed.voters.apply(act, name_of(act.number))
             signed.log.append(batch_row([act.write() for act in acts], some(16), seq, some(71)))
 
     def let_extras_vote(self) -> None:
         """Give each a signature and a ballot."""
-        held = self.state.changing(self.state.elections[self.definition.title])
+        held = self.state.mutable(self.state.elections[self.definition.title])
         length = 64 + self.definition.entry_bytes(0)
         for number in self.extras:
             held.participation[name_of(number)] = os.urandom(length)
 
     def equip(self, cluster: LocalCluster) -> None:
         """Give the nodes the keys that the definition names, and the memory of all ballots."""
-        cast = [stored(self.state, self.definition.e, number) for number in self.extras]
+        cast = [stored_ballot(self.state, self.definition.e, number) for number in self.extras]
         for name, key in zip(cluster.names, self.nodes, strict=True):
-            keep(cluster.data(name), key)
-            memory = Memory(OsDisk(folder_in(cluster.data(name))))
+            save_key(cluster.data(name), key)
+            memory = SignedLog(OsDisk(receipts_dir(cluster.data(name))))
             memory.begin(())
-            memory.remember(filter(None, cast))
+            memory.append(filter(None, cast))
             memory.close()
 
 
@@ -93,7 +93,7 @@ def beginning_with(
 ) -> LocalCluster:
     """Lay out a cluster that has a state, and files beside it."""
     written = b"".join(dump(state))
-    beginning = Beginning(INDEX, TERM, sha256(written).digest(), written, tuple(files))
+    beginning = InitialState(INDEX, TERM, sha256(written).digest(), written, tuple(files))
     return LocalCluster(folder, make=lambda at, plan: provision(at, plan, beginning))
 
 

@@ -1,0 +1,95 @@
+"""The tables of the whole voter: what one costs, and the goals as ratios within each round."""
+
+import statistics
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+from beside_etcd.tables import median_and_range, table
+from beside_etcd.voters import BARE, FEW, MANY, PLAIN, SCRIPTS, SEALED
+
+Rounds = Sequence[Mapping[str, Any]]
+MAX_ETCD_WRITES = {PLAIN: 13, SCRIPTS: 13, SEALED: 20}
+MAX_CROWD_RATIO = 1.1
+
+
+def _of(rounds: Rounds, what: str, at_once: int) -> Rounds:
+    return [each for each in rounds if (each["what"], each["at_once"]) == (what, at_once)]
+
+
+def _cpu_ms(one: Mapping[str, Any]) -> float:
+    return float(sum(one["cpu_ms"].values()))
+
+
+def _in_etcd_writes(rounds: Rounds) -> str:
+    ratios = [_cpu_ms(one) / one["etcd_cpu_ms"] for one in rounds if one["etcd_cpu_ms"]]
+    return median_and_range(ratios, 1) if ratios else "no etcd"
+
+
+def _by_process(rounds: Rounds, kind: str) -> str:
+    """Return each process's median, the busiest first: the leader differs between rounds."""
+    ranked = [
+        sorted((ms for name, ms in one["cpu_ms"].items() if name.startswith(kind)), reverse=True)
+        for one in rounds
+    ]
+    return " + ".join(f"{statistics.median(each):.2f}" for each in zip(*ranked, strict=True))
+
+
+def goal_rows(rounds: Rounds) -> list[list[str]]:
+    """Return rows of the goals' table: what, measured, goal."""
+    rows = [
+        [
+            f"CPU for a whole voter ({what}), {FEW} at once, in etcd writes",
+            _in_etcd_writes(_of(rounds, what, FEW)),
+            f"{limit} or less",
+        ]
+        for what, limit in MAX_ETCD_WRITES.items()
+    ]
+    for what in MAX_ETCD_WRITES:
+        pairs = list(zip(_of(rounds, what, FEW), _of(rounds, what, MANY), strict=True))
+        ratios = [_cpu_ms(many) / _cpu_ms(few) for few, many in pairs]
+        refused = sum(few["refused"] + many["refused"] for few, many in pairs)
+        rows.append(
+            [
+                f"CPU for a voter ({what}) at {MANY:,} at once, over that at {FEW}",
+                f"{median_and_range(ratios)}; {refused or 'none'} refused",
+                f"{MAX_CROWD_RATIO}; none refused",
+            ]
+        )
+    return rows
+
+
+def voters_table(rounds: Rounds) -> str:
+    """Return the table of all loads."""
+    rows = list[list[str]]()
+    for what in (PLAIN, SCRIPTS, SEALED, BARE):
+        for at_once in (FEW, MANY):
+            each = _of(rounds, what, at_once)
+            rows.append(
+                [
+                    what,
+                    f"{at_once:,}",
+                    f"{each[0]['requests']:.0f}",
+                    median_and_range([one["per_s"] for one in each], 0),
+                    f"{statistics.median(one['p50_s'] for one in each):.2f}",
+                    median_and_range([_cpu_ms(one) for one in each]),
+                    _by_process(each, "node"),
+                    _by_process(each, "web"),
+                    _in_etcd_writes(each),
+                    f"{max(one['web_mib'] for one in each):.0f}",
+                ]
+            )
+    columns = [
+        "a whole voter",
+        "at once",
+        "requests",
+        "voters a second",
+        "p50 s",
+        "server CPU ms",
+        "of it nodes",
+        "of it web servers",
+        "in etcd writes",
+        "MiB a web server",
+    ]
+    writes = [one["etcd_cpu_ms"] for one in _of(rounds, PLAIN, FEW) if one["etcd_cpu_ms"]]
+    note = f"\nAn etcd write, {FEW} at once: {median_and_range(writes)} ms.\n" if writes else ""
+    return table(columns, rows) + note
