@@ -32,6 +32,7 @@ def compose_turn(
         language=organisation.language,
         subject=subject,
         organisation=sender,
+        logo="",
         title=title,
         paragraphs=paragraphs,
         button=button,

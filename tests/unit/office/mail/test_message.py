@@ -13,6 +13,9 @@ from quorate_office.letters.mailing import LetterElection, Mailing
 from quorate_office.mail import Kind, Words
 from quorate_office.mail.compose import Composer
 from quorate_office.mail.message import MAX_LOGO_BYTES, Sender, encode, logo_part
+from quorate_office.organisation import Organisation
+from quorate_office.relay.turn_mail import compose_turn
+from quorate_office.relay.turns import Task, Turn
 from quorate_office.roll.credentials import Letter
 from support import fake_sealed
 from support.mail_server import text_of
@@ -99,3 +102,14 @@ def test_a_logo_that_does_not_suit_mail_is_left_out(tmp_path):
     (tmp_path / "large.png").write_bytes(bytes(MAX_LOGO_BYTES + 1))
     assert not any(logo_part(tmp_path / name) for name in ("logo.svg", "large.png", "gone.png"))
     assert "<img" not in compose().html
+
+
+@pytest.mark.parametrize("language", LANGUAGES)
+@pytest.mark.parametrize("task", Task)
+def test_a_trustee_is_told_of_every_kind_of_turn(task, language):
+    club, link = Organisation("Sailing club", language=language), "https://vote.example.org/t"
+    mail = compose_turn(club, "The board", Turn("Ada", task), "ada@example.org", link)
+    assert "The board" in mail.subject
+    for part in (mail.text, mail.html):
+        assert "Ada" in part
+        assert link in part
