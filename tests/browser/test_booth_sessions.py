@@ -163,8 +163,7 @@ def test_two_voters_in_two_tabs_each_cast_their_own_ballot(club, browser, tmp_pa
 def plain_login(club, browser, letter):
     plain = browser.new_page()
     plain.goto(club.site)
-    for field in ("name", "code"):
-        plain.fill(f"[name={field}]", letter[field])
+    plain.fill("[name=code]", letter["code"])
     plain.keyboard.press("Enter")
     plain.wait_for_url("**/elections*")
     return plain
