@@ -84,7 +84,7 @@ def test_a_voter_finishes_at_whichever_step_the_web_server_dies(
     with DEATHS["this web server is killed"](site):
         for walk, window in zip(walks, windows, strict=True):
             list(walk)
-            assert window.page.url.startswith(site.site_urls[1])
+            assert window.page.url.startswith(tuple(site.site_urls[1:]))  # a slow one is skipped
     for window in windows:  # the log-out also holds at the server that was dead
         expect(window.open("/elections").locator("#entrance")).to_be_visible()
         assert window.open("/receipt").url.endswith("/check")

@@ -156,9 +156,13 @@ def test_a_real_prometheus_fills_the_dashboard_and_tells_of_a_dead_node(
     cluster: LocalCluster, tmp_path: Path
 ) -> None:
     with prometheus(cluster, tmp_path / "prometheus") as watching:
-        ask_without_a_token(cluster)  # a rejection more than at the first look
+
+        def has_data(expression: str) -> bool:
+            ask_without_a_token(cluster)  # a rate needs a rejection between two scrapes
+            return bool(watching.answers(expression))
+
         for expression in dashboard_expressions():
-            eventually(partial(watching.answers, expression), expression)
+            eventually(partial(has_data, expression), expression)
         assert not watching.fires("QuorateNodeDown")
         assert not watching.fires("QuorateNoBallots")
         first, second, _ = cluster.names
