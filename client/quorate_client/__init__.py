@@ -34,6 +34,24 @@ from quorate_client.errors import (
 )
 from quorate_client.files.backup import Backup
 from quorate_client.keys import load_private_key, load_public_key
+from quorate_client.meeting_models import (
+    AttendanceEvent,
+    AttendanceKind,
+    CheckInOutcome,
+    CheckInResult,
+    HeldProxy,
+    Meeting,
+    MeetingResult,
+    MeetingState,
+    MeetingSummary,
+    MeetingVote,
+    MyBallot,
+    MyMeeting,
+    OpenResult,
+    ProxyResult,
+    VoteResult,
+    VoteState,
+)
 from quorate_client.models import (
     ActionOutcome,
     ActionResult,
@@ -73,6 +91,7 @@ from quorate_client.sync import Client
 from quorate_client.tokens import Credential, VoterKey
 from quorate_client.validation import new_request_id
 from quorate_common.compat import install_old_paths
+from quorate_record.meetings import EntitledSet, MeetingTerms, Proxy, VoteDraft
 
 install_old_paths()
 
@@ -92,6 +111,8 @@ __all__ = [
     "ActionOutcome",
     "ActionResult",
     "AsyncClient",
+    "AttendanceEvent",
+    "AttendanceKind",
     "AuditLog",
     "AuditLogEntry",
     "AuditLogRow",
@@ -101,6 +122,8 @@ __all__ = [
     "CastBallotOutcome",
     "CastSealedBallotOutcome",
     "CheckBallotOutcome",
+    "CheckInOutcome",
+    "CheckInResult",
     "CheckedBallot",
     "Client",
     "CreateElectionOutcome",
@@ -108,20 +131,33 @@ __all__ = [
     "ElectionDetails",
     "ElectionNow",
     "ElectionState",
+    "EntitledSet",
     "Envelope",
     "ExtendElectionOutcome",
     "GetResultsOutcome",
+    "HeldProxy",
     "Interrupted",
     "InvalidRequest",
     "Listing",
     "LocalError",
+    "Meeting",
+    "MeetingResult",
+    "MeetingState",
+    "MeetingSummary",
+    "MeetingTerms",
+    "MeetingVote",
+    "MyBallot",
+    "MyMeeting",
     "Node",
     "NotDone",
     "NotFound",
     "Officer",
     "OfficerRole",
+    "OpenResult",
     "PermissionDenied",
     "Profile",
+    "Proxy",
+    "ProxyResult",
     "Purpose",
     "PutMember",
     "PutMemberOutcome",
@@ -146,6 +182,9 @@ __all__ = [
     "Untrusted",
     "UsageError",
     "Vote",
+    "VoteDraft",
+    "VoteResult",
+    "VoteState",
     "VoterKey",
     "WithdrawElectionOutcome",
     "Withdrawal",

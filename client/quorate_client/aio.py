@@ -3,6 +3,7 @@
 from quorate_client.api.attachments import AttachmentApi
 from quorate_client.api.cluster import ClusterApi
 from quorate_client.api.decisions import DecisionsApi
+from quorate_client.api.meetings import MeetingsApi
 from quorate_client.api.voting import VotingApi
 from quorate_client.sealed.admin import SealedAdminApi
 from quorate_client.sealed.relay import RelayApi
@@ -13,7 +14,14 @@ __all__ = ["AsyncClient", "new_request_id"]
 
 
 class AsyncClient(
-    VotingApi, SealedVotingApi, SealedAdminApi, DecisionsApi, ClusterApi, AttachmentApi, RelayApi
+    VotingApi,
+    SealedVotingApi,
+    SealedAdminApi,
+    DecisionsApi,
+    MeetingsApi,
+    ClusterApi,
+    AttachmentApi,
+    RelayApi,
 ):
     """An asynchronous client of a cluster. Use it with `async with`.
 

@@ -15,7 +15,8 @@ from quorate_client.errors import Unknown
 from quorate_counting.decision import check_quorum
 from quorate_counting.definition import Definition
 from quorate_counting.result import QuorumCheck
-from quorate_counting.rules import Headcount
+from quorate_counting.rules import Headcount, Presence
+from quorate_proto.signing.encoding import from_json
 from quorate_proto.v1.ballot_pb2 import Receipt
 from quorate_proto.v1.election_pb2 import ChoiceCount, Election
 from quorate_proto.v1.members_pb2 import Member
@@ -59,6 +60,7 @@ class CastBallotOutcome(Outcome):
     ELECTION_ANNULLED = 8
     ELECTION_NOT_OPEN = 9
     VOTE_INVALID = 10
+    NOT_ENTITLED = 11
 
 
 class CheckBallotOutcome(Outcome):
@@ -171,6 +173,21 @@ class ActionOutcome(Outcome):
     ALREADY_WITHDRAWN = 25
     NOT_TIED = 26
     CASTING_VOTE_GIVEN = 27
+    MEETING_NOT_FOUND = 28
+    MEETING_NOT_OPEN = 29
+    MEETING_ENDED = 30
+    MEETING_IN_USE = 31
+    VOTE_OPENED = 32
+    ANOTHER_VOTE_OPEN = 33
+    ATTENDANCE_DIFFERS = 34
+    NOBODY_ENTITLED = 35
+    NOT_A_MEMBER = 36
+    PROXY_LIMIT = 37
+    PROXY_CHAIN = 38
+    PROXY_EXISTS = 39
+    PROXY_NOT_FOUND = 40
+    CARD_INVALID = 41
+    MEETING_FULL = 42
 
 
 class SetCreatorsOutcome(Outcome):
@@ -328,8 +345,9 @@ class ElectionDetails:
         turnout = self.election.turnout
         voted = Headcount(turnout.voted, turnout.voted_weight)
         entitled = Headcount(turnout.eligible, turnout.eligible_weight)
+        presence = Presence.from_json(from_json(turnout.presence)) if turnout.presence else None
         return {
-            question.id: check_quorum(question.quorum, voted, entitled)
+            question.id: check_quorum(question.quorum, voted, entitled, presence)
             for question in self.definition.questions
             if question.quorum is not None
         }

@@ -7,6 +7,8 @@
    stay open go to a run-off, or are vacant.
 4. The run-off has the best of the other candidates. All who tie for its last place are in it.
 5. A question that has none of these rules keeps the result of its counter, without a `decision`.
+6. In a meeting a quorum is a share of all members, and excluded ones count towards it if they
+   attend. They are in no majority's base.
 """
 
 from collections.abc import Collection, Sequence
@@ -16,7 +18,7 @@ from itertools import takewhile
 from quorate_counting.methods.common import TieBreaker, fill_seats, group_by_value
 from quorate_counting.questions import NO, YES, Question, QuestionError
 from quorate_counting.result import Attendance, Decision, QuorumCheck, Result, Tie
-from quorate_counting.rules import Headcount, Majority, Quorum
+from quorate_counting.rules import Headcount, Majority, Presence, Quorum
 from quorate_counting.tie_break import Lot
 
 
@@ -31,6 +33,7 @@ class Context:
         weighted: the profile holds the voters' weights, not their number.
         invalid: the ballots that are not in the profile, in its measure.
         withdrawn: the candidates who withdrew.
+        presence: the attendance, if the election is a meeting's vote.
     """
 
     entitled: Headcount | None = None
@@ -38,6 +41,7 @@ class Context:
     weighted: bool = False
     invalid: int = 0
     withdrawn: Collection[int] = ()
+    presence: Presence | None = None
 
 
 def has_rules(question: Question) -> bool:
@@ -59,8 +63,21 @@ def needs_electorate(question: Question) -> bool:
     )
 
 
-def check_quorum(quorum: Quorum, voted: Headcount, entitled: Headcount) -> QuorumCheck:
+def needs_meeting(question: Question) -> bool:
+    """Return whether a rule of the question depends on who is present."""
+    return bool(
+        (question.quorum and question.quorum.counts != "ballots")
+        or (question.majority and question.majority.of == "present")
+    )
+
+
+def check_quorum(
+    quorum: Quorum, voted: Headcount, entitled: Headcount, presence: Presence | None = None
+) -> QuorumCheck:
     """Compare a turnout with a quorum. This also serves while voting is open."""
+    if presence is not None:
+        counted = {"ballots": voted, "present": presence.present, "represented": presence.attending}
+        voted, entitled = counted[quorum.counts], presence.members
     heads, weight = (
         Attendance(returned, quorum.threshold.needed(of), of)
         for returned, of in zip(voted, entitled, strict=True)
@@ -74,7 +91,9 @@ def decide(question: Question, result: Result, lot: Lot, context: Context) -> Re
     """Return a counter's result with the question's rules applied."""
     if not has_rules(question):
         return result
-    if context.entitled is None and needs_electorate(question):
+    if context.presence is None and needs_meeting(question):
+        raise QuestionError("present: only a meeting's vote can have a rule about those present")
+    if context.entitled is None and context.presence is None and needs_electorate(question):
         raise QuestionError("entitled: the rule needs the number of voters who were entitled")
     result = replace(result, void=result.void + context.invalid)
     if question.counting_method.is_motion:
@@ -89,7 +108,7 @@ def decide(question: Question, result: Result, lot: Lot, context: Context) -> Re
         return result
     returned = result.valid + result.blank + result.void
     voted = context.voted or Headcount(returned, returned)
-    quorum = check_quorum(question.quorum, voted, context.entitled or Headcount())
+    quorum = check_quorum(question.quorum, voted, context.entitled or Headcount(), context.presence)
     if quorum.met:
         return replace(result, quorum=quorum)
     return replace(
@@ -138,11 +157,14 @@ def runoff_question(question: Question, result: Result) -> Question:
 
 
 def _base(majority: Majority, for_or_against: int, result: Result, context: Context) -> int:
-    entitled = context.entitled or Headcount()
+    entitled = present = context.entitled or Headcount()
+    if context.presence is not None:
+        entitled, present = context.presence.entitled, context.presence.voting
     return {
         "yes+no": for_or_against,
         "yes+no+invalid": for_or_against + result.void,
         "ballots": result.valid + result.blank + result.void,
+        "present": present.weight if context.weighted else present.voters,
         "entitled": entitled.weight if context.weighted else entitled.voters,
     }[majority.of]
 
@@ -188,7 +210,7 @@ def _elect_by_yes_votes(question: Question, result: Result, lot: Lot, context: C
     fewer_no: TieBreaker = ("no-votes", lambda among: {each: -votes[each][0] for each in among})
     elected, ties = fill_seats(group_by_value(passed), question.seats, lot, [fewer_no])
     result = replace(result, elected=elected, ties=ties, grades=votes, needed_by_choice=needed)
-    if majority.of in {"ballots", "entitled"}:
+    if majority.of in {"ballots", "present", "entitled"}:
         return replace(result, base=bases[0], needed=needed[0])
     return result
 

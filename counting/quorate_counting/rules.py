@@ -8,7 +8,7 @@
 
 import re
 from dataclasses import dataclass
-from typing import Literal, NamedTuple
+from typing import Literal, NamedTuple, cast
 
 from quorate_counting.fields import Fields, QuestionError, read_table
 
@@ -17,12 +17,16 @@ _FRACTION = re.compile(r"([0-9]{1,6}) ?/ ?([0-9]{1,6})")
 _RATIO = re.compile(r"([1-9][0-9]{0,2}):([1-9][0-9]{0,2})")
 _COMPARISONS = ("at_least", "more_than")
 
-Base = Literal["yes+no", "yes+no+invalid", "ballots", "entitled"]
-"""What a majority is a share of. When electing people, "yes+no" means the valid ballots."""
+Base = Literal["yes+no", "yes+no+invalid", "ballots", "present", "entitled"]
+"""What a majority is a share of. When electing people, "yes+no" means the valid ballots.
+
+"present" exists only in a meeting: the members who may vote there, in person or by proxy.
+"""
 _BASES: dict[str, Base] = {
     "yes+no": "yes+no",
     "yes+no+invalid": "yes+no+invalid",
     "ballots": "ballots",
+    "present": "present",
     "entitled": "entitled",
 }
 _ELECTION_BASES: dict[str, Base] = {"valid": "yes+no", "valid+invalid": "yes+no+invalid"}
@@ -33,6 +37,46 @@ class Headcount(NamedTuple):
 
     voters: int = 0
     weight: int = 0
+
+
+class Presence(NamedTuple):
+    """The attendance of a meeting, for one vote.
+
+    Attributes:
+        members: everybody who could attend.
+        present: the members who are there in person.
+        represented: the absent members whose proxy's holder is there.
+        excluded: the members who are excluded from this vote, whether they attend or not.
+        voting: the members who are present or represented, and whose ballot may be cast.
+    """
+
+    members: Headcount = Headcount()
+    present: Headcount = Headcount()
+    represented: Headcount = Headcount()
+    excluded: Headcount = Headcount()
+    voting: Headcount = Headcount()
+
+    @property
+    def attending(self) -> Headcount:
+        """The members who are present or represented."""
+        present, represented = self.present, self.represented
+        return Headcount(present.voters + represented.voters, present.weight + represented.weight)
+
+    @property
+    def entitled(self) -> Headcount:
+        """The members who could vote if they attended."""
+        members, excluded = self.members, self.excluded
+        return Headcount(members.voters - excluded.voters, members.weight - excluded.weight)
+
+    def as_json(self) -> dict[str, object]:
+        """Return the canonical form: heads and weight for each field."""
+        return {name: list(each) for name, each in zip(self._fields, self, strict=True)}
+
+    @classmethod
+    def from_json(cls, value: object) -> "Presence":
+        """Parse the canonical form. Raises QuestionError."""
+        fields = read_table(value, "presence", cls._fields, "{ members = [40, 40], ... }")
+        return cls(*(_read_headcount(fields, f"presence.{name}") for name in cls._fields))
 
 
 @dataclass(frozen=True, slots=True)
@@ -100,20 +144,26 @@ class Majority:
 
 @dataclass(frozen=True, slots=True)
 class Quorum:
-    """The ballots that must be returned, blank and invalid ones included."""
+    """How many must take part.
+
+    It `counts` the ballots returned, blank and invalid ones included. In a meeting it may count the
+    members "present" in person instead, or those present or "represented".
+    """
 
     threshold: Threshold
     by: Literal["heads", "weight", "both"] = "heads"
+    counts: Literal["ballots", "present", "represented"] = "ballots"
 
     def as_json(self) -> dict[str, object]:
         """Return the canonical form."""
-        return self.threshold.as_json() | ({} if self.by == "heads" else {"by": self.by})
+        fields = self.threshold.as_json() | ({} if self.by == "heads" else {"by": self.by})
+        return fields | ({} if self.counts == "ballots" else {"counts": self.counts})
 
     @classmethod
     def from_json(cls, value: object) -> "Quorum":
         """Parse a quorum. Raises QuestionError."""
         example = '{ at_least = "1/3" } or { at_least = 20 }'
-        fields = read_table(value, "quorum", (*_COMPARISONS, "by"), example)
+        fields = read_table(value, "quorum", (*_COMPARISONS, "by", "counts"), example)
         threshold = _read_threshold(fields, "quorum", may_be_number=True)
         by = fields.get("quorum.by", "heads")
         if by not in ("heads", "weight", "both"):
@@ -123,7 +173,10 @@ class Quorum:
                 'quorum.by: "both" needs a fraction, such as "1/2", not a number',
                 code="quorum-needs-share",
             )
-        return cls(threshold, by)
+        counts = fields.get("quorum.counts", "ballots")
+        if counts not in ("ballots", "present", "represented"):
+            raise QuestionError('quorum.counts: must be "ballots", "present" or "represented"')
+        return cls(threshold, by, counts)
 
 
 def read_ratio(value: object, name: str) -> tuple[int, int]:
@@ -134,6 +187,14 @@ def read_ratio(value: object, name: str) -> tuple[int, int]:
             f'{name}: must be a ratio of at least 1:1, such as "3:1"', code="ratio-invalid"
         )
     return int(match[1]), int(match[2])
+
+
+def _read_headcount(fields: Fields, name: str) -> Headcount:
+    value = fields.get(name)
+    pair = cast("list[int]", value) if isinstance(value, list) else []
+    if [type(each) for each in pair] != [int, int] or not 0 <= pair[0] <= pair[1] <= MAX_NUMBER:
+        raise QuestionError(f"{name}: must be a number of members and their weight")
+    return Headcount(*pair)
 
 
 def _read_threshold(

@@ -158,8 +158,9 @@ class ElectionFeedApi(ClientBase):
     def watch_elections(self) -> AsyncIterator[WatchElectionsResponse]:
         """Yield whether any election may have `changed`: at least every two seconds, without end.
 
-        Ballots are not changes. The stream resumes at another node if one fails, and then begins
-        with `changed`. Raises NotDone after `timeout_s` without any node, or if all are too old.
+        Ballots are not changes, and check-ins at a meeting set only `attendance_changed`.
+        The stream resumes at another node if one fails, and then begins with `changed`.
+        Raises NotDone after `timeout_s` without any node, or if all are too old.
         """
         self._check_open()
         request = election_pb2.WatchElectionsRequest()

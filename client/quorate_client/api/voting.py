@@ -72,6 +72,7 @@ class Ballot:
         choice: the name of one choice.
         vote: the answers to all questions, as for `cast_vote`.
         request_id: the idempotency key. Reuse it to repeat the ballot.
+        card: in a meeting, the voting card of a proxy that the voter holds.
     """
 
     election: str
@@ -79,6 +80,7 @@ class Ballot:
     choice: str = ""
     vote: Vote | None = None
     request_id: bytes = field(default_factory=new_request_id)
+    card: int = 0
 
 
 class VotingApi(RegistrarCreation):
@@ -109,12 +111,13 @@ class VotingApi(RegistrarCreation):
         )
         return await self._cast(by, self._new_call(request_id, repeated=repeated), request)
 
-    async def cast_vote(
+    async def cast_vote(  # noqa: PLR0913 - a ballot, and how it is sent
         self,
         election: str,
         vote: Vote,
         *,
         by: Credential,
+        card: int = 0,
         request_id: bytes | None = None,
         repeated: bool = True,
     ) -> CastBallot:
@@ -122,10 +125,13 @@ class VotingApi(RegistrarCreation):
 
         Choices are numbered from 0. An answer is `[]` for blank, ascending choices such as `[0,
         3]`, a ranking such as `[[2], [0, 1]]` with the best first, or one score per choice with -1
-        for none.
+        for none. In a meeting, `card` is the voting card of a proxy that the voter holds. Check its
+        ballot under the name `quorate_record.meetings.card_name(card)`.
         """
         request = ballot_pb2.CastBallotRequest(
-            election_name=validation.text(election, "election"), vote=validation.json(vote, "vote")
+            election_name=validation.text(election, "election"),
+            vote=validation.json(vote, "vote"),
+            card=card,
         )
         return await self._cast(by, self._new_call(request_id, repeated=repeated), request)
 
@@ -374,6 +380,7 @@ def _request_for(ballot: Ballot) -> ballot_pb2.CastBallotRequest:
         election_name=validation.text(ballot.election, "election"),
         choice=validation.text(ballot.choice, "choice"),
         vote=b"" if ballot.vote is None else validation.json(ballot.vote, "vote"),
+        card=ballot.card,
     )
 
 

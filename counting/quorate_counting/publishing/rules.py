@@ -30,6 +30,7 @@ _BASES_OF_YES_VOTES = {
     "yes+no": _("{} of yes and no votes"),
     "yes+no+invalid": _("{} of yes, no and invalid votes"),
     "ballots": _("{} of all votes cast"),
+    "present": _("{} of the votes present or represented"),
     "entitled": _("{} of the votes of everybody entitled"),
 }
 _BASES_OF_CANDIDATES = _BASES_OF_YES_VOTES | {
@@ -41,7 +42,20 @@ _ABSTENTIONS = {
     "yes+no": _("Abstentions do not count for or against."),
     "yes+no+invalid": _("Abstentions do not count for or against."),
     "ballots": _("An abstention has the same effect as a no."),
+    "present": _("Abstaining or not voting has the same effect as a no."),
     "entitled": _("Abstaining or not voting has the same effect as a no."),
+}
+_ATTENDANCE = {  # by heads, by a share of the weight, and by a fixed weight
+    "present": (
+        _("{} of the members must be present"),
+        _("{} of the total weight must be present"),
+        _("a weight of {} must be present"),
+    ),
+    "represented": (
+        _("{} of the members must be present or represented"),
+        _("{} of the total weight must be present or represented"),
+        _("a weight of {} must be present or represented"),
+    ),
 }
 
 
@@ -79,6 +93,11 @@ def describe_quorum(
     """Return the sentences for a quorum. With `entitled`, they give the number needed."""
     threshold, rules = quorum.threshold, list[str]()
     amount = share(threshold, gettext)
+    if quorum.counts != "ballots":
+        heads, part, weight = _ATTENDANCE[quorum.counts]
+        weight = part if threshold.denominator else weight
+        wordings = {"heads": [heads], "weight": [weight], "both": [heads, weight]}[quorum.by]
+        return [gettext("Quorum: {}.").format(gettext(each).format(amount)) for each in wordings]
     if quorum.by != "weight":
         rule = gettext("{} of the voters must vote")
         rules.append(rule.format(amount))

@@ -10,10 +10,10 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from quorate_counting.publishing.rules import majority_share, share
-from quorate_counting.publishing.sentences import CountWording, capitalized, counts_label
+from quorate_counting.publishing.sentences import CountWording, Translate, capitalized, counts_label
 from quorate_counting.questions import NO, YES, Question
 from quorate_counting.result import Result
-from quorate_counting.rules import Majority
+from quorate_counting.rules import Majority, Quorum
 
 
 @dataclass(frozen=True, slots=True)
@@ -80,11 +80,26 @@ def _quorum(words: CountWording) -> Iterator[str]:
             "The quorum was {share} of the total weight of {of}, that is {needed}; "
             "{voted} was cast."
         )
+    if quorum.counts != "ballots":
+        heads, weight = _attendance_quorum(quorum, gettext)
     for sentence, attendance in ((heads, check.heads), (weight, check.weight)):
         if attendance:
             voted, needed, of = map(words.figure, attendance)
             amount = share(quorum.threshold, gettext, short=True)
             yield sentence.format(share=amount, of=of, needed=needed, voted=voted)
+
+
+def _attendance_quorum(quorum: Quorum, gettext: Translate) -> tuple[str, str]:
+    """Return the sentences on a meeting's quorum, by heads and by weight."""
+    heads = gettext("The quorum was {needed} members.")
+    weight = gettext("The quorum was a weight of {needed}.")
+    if quorum.threshold.denominator:
+        heads = gettext("The quorum was {share} of {of} members, that is {needed}.")
+        weight = gettext("The quorum was {share} of the total weight of {of}, that is {needed}.")
+    there = gettext("Present or represented: {voted}.")
+    if quorum.counts == "present":
+        there = gettext("Present: {voted}.")
+    return f"{heads} {there}", f"{weight} {there}"
 
 
 def _majority(words: CountWording) -> Iterator[str]:

@@ -76,6 +76,7 @@ class Command(_message.Message):
     PUT_VOTER_DETAILS_FIELD_NUMBER: _builtins.int
     PUT_RELAY_FIELD_NUMBER: _builtins.int
     PUT_RELAY_FILE_FIELD_NUMBER: _builtins.int
+    CHECK_IN_FIELD_NUMBER: _builtins.int
     BY_FIELD_NUMBER: _builtins.int
     by: _builtins.bytes
     """For an officer's unsigned call: the first 16 bytes of their certificate's SHA-256. Empty in lab mode. Since
@@ -131,6 +132,10 @@ class Command(_message.Message):
 
     @_builtins.property
     def put_relay_file(self) -> Global___PutRelayFile: ...
+    @_builtins.property
+    def check_in(self) -> Global___CheckIn:
+        """since version 5"""
+
     def __init__(
         self,
         *,
@@ -154,13 +159,14 @@ class Command(_message.Message):
         put_voter_details: Global___PutVoterDetails | None = ...,
         put_relay: Global___PutRelay | None = ...,
         put_relay_file: Global___PutRelayFile | None = ...,
+        check_in: Global___CheckIn | None = ...,
         by: _builtins.bytes = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _typing.Literal["act", b"act", "attest", b"attest", "cast_ballot", b"cast_ballot", "cast_sealed", b"cast_sealed", "create_election", b"create_election", "enter_signer", b"enter_signer", "extend_election", b"extend_election", "kind", b"kind", "put_note", b"put_note", "put_relay", b"put_relay", "put_relay_file", b"put_relay_file", "put_roll_batch", b"put_roll_batch", "put_step", b"put_step", "put_voter_details", b"put_voter_details", "record_result", b"record_result", "register_voter", b"register_voter", "replace_keys", b"replace_keys", "set_creators", b"set_creators", "set_members", b"set_members", "unregister_voter", b"unregister_voter", "withdraw_election", b"withdraw_election"]  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["act", b"act", "attest", b"attest", "cast_ballot", b"cast_ballot", "cast_sealed", b"cast_sealed", "check_in", b"check_in", "create_election", b"create_election", "enter_signer", b"enter_signer", "extend_election", b"extend_election", "kind", b"kind", "put_note", b"put_note", "put_relay", b"put_relay", "put_relay_file", b"put_relay_file", "put_roll_batch", b"put_roll_batch", "put_step", b"put_step", "put_voter_details", b"put_voter_details", "record_result", b"record_result", "register_voter", b"register_voter", "replace_keys", b"replace_keys", "set_creators", b"set_creators", "set_members", b"set_members", "unregister_voter", b"unregister_voter", "withdraw_election", b"withdraw_election"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["act", b"act", "attest", b"attest", "by", b"by", "cast_ballot", b"cast_ballot", "cast_sealed", b"cast_sealed", "create_election", b"create_election", "enter_signer", b"enter_signer", "extend_election", b"extend_election", "kind", b"kind", "put_note", b"put_note", "put_relay", b"put_relay", "put_relay_file", b"put_relay_file", "put_roll_batch", b"put_roll_batch", "put_step", b"put_step", "put_voter_details", b"put_voter_details", "record_result", b"record_result", "register_voter", b"register_voter", "replace_keys", b"replace_keys", "set_creators", b"set_creators", "set_members", b"set_members", "unregister_voter", b"unregister_voter", "withdraw_election", b"withdraw_election"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["act", b"act", "attest", b"attest", "by", b"by", "cast_ballot", b"cast_ballot", "cast_sealed", b"cast_sealed", "check_in", b"check_in", "create_election", b"create_election", "enter_signer", b"enter_signer", "extend_election", b"extend_election", "kind", b"kind", "put_note", b"put_note", "put_relay", b"put_relay", "put_relay_file", b"put_relay_file", "put_roll_batch", b"put_roll_batch", "put_step", b"put_step", "put_voter_details", b"put_voter_details", "record_result", b"record_result", "register_voter", b"register_voter", "replace_keys", b"replace_keys", "set_creators", b"set_creators", "set_members", b"set_members", "unregister_voter", b"unregister_voter", "withdraw_election", b"withdraw_election"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
-    _WhichOneofReturnType_kind: _TypeAlias = _typing.Literal["set_members", "register_voter", "unregister_voter", "create_election", "extend_election", "cast_ballot", "withdraw_election", "set_creators", "act", "record_result", "enter_signer", "put_roll_batch", "replace_keys", "cast_sealed", "attest", "put_step", "put_note", "put_voter_details", "put_relay", "put_relay_file"]  # noqa: Y015
+    _WhichOneofReturnType_kind: _TypeAlias = _typing.Literal["set_members", "register_voter", "unregister_voter", "create_election", "extend_election", "cast_ballot", "withdraw_election", "set_creators", "act", "record_result", "enter_signer", "put_roll_batch", "replace_keys", "cast_sealed", "attest", "put_step", "put_note", "put_voter_details", "put_relay", "put_relay_file", "check_in"]  # noqa: Y015
     _WhichOneofArgType_kind: _TypeAlias = _typing.Literal["kind", b"kind"]  # noqa: Y015
     def WhichOneof(self, oneof_group: _WhichOneofArgType_kind) -> _WhichOneofReturnType_kind | None: ...
 
@@ -400,11 +406,14 @@ class CastBallot(_message.Message):
     ELECTION_NAME_FIELD_NUMBER: _builtins.int
     CHOICE_FIELD_NUMBER: _builtins.int
     VOTE_FIELD_NUMBER: _builtins.int
+    CARD_FIELD_NUMBER: _builtins.int
     request_id: _builtins.bytes
     election_name: _builtins.str
     choice: _builtins.str
     vote: _builtins.bytes
     """since version 4: the answers to all questions, in place of a choice"""
+    card: _builtins.int
+    """since version 5: the voting card of a proxy that the bearer holds"""
     @_builtins.property
     def bearer(self) -> Global___Bearer: ...
     def __init__(
@@ -415,14 +424,52 @@ class CastBallot(_message.Message):
         election_name: _builtins.str = ...,
         choice: _builtins.str = ...,
         vote: _builtins.bytes = ...,
+        card: _builtins.int = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _typing.Literal["bearer", b"bearer"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["bearer", b"bearer", "choice", b"choice", "election_name", b"election_name", "request_id", b"request_id", "vote", b"vote"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["bearer", b"bearer", "card", b"card", "choice", b"choice", "election_name", b"election_name", "request_id", b"request_id", "vote", b"vote"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
 Global___CastBallot: _TypeAlias = CastBallot  # noqa: Y015
+
+@_typing.final
+class CheckIn(_message.Message):
+    """A member arrives at a meeting, or leaves."""
+
+    DESCRIPTOR: _descriptor.Descriptor
+
+    REQUEST_ID_FIELD_NUMBER: _builtins.int
+    MEETING_FIELD_NUMBER: _builtins.int
+    PRESENT_FIELD_NUMBER: _builtins.int
+    BEARER_FIELD_NUMBER: _builtins.int
+    MEMBER_FIELD_NUMBER: _builtins.int
+    request_id: _builtins.bytes
+    meeting: _builtins.str
+    present: _builtins.bool
+    member: _builtins.int
+    """at the door; the proposing node has checked the registrar's certificate"""
+    @_builtins.property
+    def bearer(self) -> Global___Bearer: ...
+    def __init__(
+        self,
+        *,
+        request_id: _builtins.bytes = ...,
+        meeting: _builtins.str = ...,
+        present: _builtins.bool = ...,
+        bearer: Global___Bearer | None = ...,
+        member: _builtins.int = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _typing.Literal["bearer", b"bearer", "member", b"member", "who", b"who"]  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["bearer", b"bearer", "meeting", b"meeting", "member", b"member", "present", b"present", "request_id", b"request_id", "who", b"who"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    _WhichOneofReturnType_who: _TypeAlias = _typing.Literal["bearer", "member"]  # noqa: Y015
+    _WhichOneofArgType_who: _TypeAlias = _typing.Literal["who", b"who"]  # noqa: Y015
+    def WhichOneof(self, oneof_group: _WhichOneofArgType_who) -> _WhichOneofReturnType_who | None: ...
+
+Global___CheckIn: _TypeAlias = CheckIn  # noqa: Y015
 
 @_typing.final
 class WithdrawElection(_message.Message):

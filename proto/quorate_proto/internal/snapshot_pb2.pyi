@@ -46,6 +46,8 @@ class SnapshotRecord(_message.Message):
     FREEZE_FIELD_NUMBER: _builtins.int
     FORMER_FIELD_NUMBER: _builtins.int
     RELAY_FIELD_NUMBER: _builtins.int
+    MEETING_FIELD_NUMBER: _builtins.int
+    MEETING_PART_FIELD_NUMBER: _builtins.int
     roster: _builtins.bytes
     """since version 4: a Roster (command.proto)"""
     roll_row: _builtins.bytes
@@ -98,6 +100,12 @@ class SnapshotRecord(_message.Message):
     def relay(self) -> Global___RelayState:
         """since version 6"""
 
+    @_builtins.property
+    def meeting(self) -> Global___MeetingRecord:
+        """since version 6, as is the next"""
+
+    @_builtins.property
+    def meeting_part(self) -> Global___MeetingPart: ...
     def __init__(
         self,
         *,
@@ -122,12 +130,14 @@ class SnapshotRecord(_message.Message):
         freeze: Global___FreezeState | None = ...,
         former: Global___FormerChunk | None = ...,
         relay: Global___RelayState | None = ...,
+        meeting: Global___MeetingRecord | None = ...,
+        meeting_part: Global___MeetingPart | None = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _typing.Literal["acts", b"acts", "answers", b"answers", "clock", b"clock", "creators", b"creators", "draft", b"draft", "election", b"election", "footer", b"footer", "former", b"former", "freeze", b"freeze", "header", b"header", "kind", b"kind", "late", b"late", "participation", b"participation", "profile", b"profile", "relay", b"relay", "replaced", b"replaced", "roll_row", b"roll_row", "roster", b"roster", "signed_roll", b"signed_roll", "signer", b"signer", "voter", b"voter", "withdrawal", b"withdrawal"]  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["acts", b"acts", "answers", b"answers", "clock", b"clock", "creators", b"creators", "draft", b"draft", "election", b"election", "footer", b"footer", "former", b"former", "freeze", b"freeze", "header", b"header", "kind", b"kind", "late", b"late", "meeting", b"meeting", "meeting_part", b"meeting_part", "participation", b"participation", "profile", b"profile", "relay", b"relay", "replaced", b"replaced", "roll_row", b"roll_row", "roster", b"roster", "signed_roll", b"signed_roll", "signer", b"signer", "voter", b"voter", "withdrawal", b"withdrawal"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["acts", b"acts", "answers", b"answers", "clock", b"clock", "creators", b"creators", "draft", b"draft", "election", b"election", "footer", b"footer", "former", b"former", "freeze", b"freeze", "header", b"header", "kind", b"kind", "late", b"late", "participation", b"participation", "profile", b"profile", "relay", b"relay", "replaced", b"replaced", "roll_row", b"roll_row", "roster", b"roster", "signed_roll", b"signed_roll", "signer", b"signer", "voter", b"voter", "withdrawal", b"withdrawal"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["acts", b"acts", "answers", b"answers", "clock", b"clock", "creators", b"creators", "draft", b"draft", "election", b"election", "footer", b"footer", "former", b"former", "freeze", b"freeze", "header", b"header", "kind", b"kind", "late", b"late", "meeting", b"meeting", "meeting_part", b"meeting_part", "participation", b"participation", "profile", b"profile", "relay", b"relay", "replaced", b"replaced", "roll_row", b"roll_row", "roster", b"roster", "signed_roll", b"signed_roll", "signer", b"signer", "voter", b"voter", "withdrawal", b"withdrawal"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
-    _WhichOneofReturnType_kind: _TypeAlias = _typing.Literal["header", "clock", "voter", "election", "participation", "footer", "late", "creators", "withdrawal", "roster", "acts", "draft", "answers", "profile", "replaced", "signer", "signed_roll", "roll_row", "freeze", "former", "relay"]  # noqa: Y015
+    _WhichOneofReturnType_kind: _TypeAlias = _typing.Literal["header", "clock", "voter", "election", "participation", "footer", "late", "creators", "withdrawal", "roster", "acts", "draft", "answers", "profile", "replaced", "signer", "signed_roll", "roll_row", "freeze", "former", "relay", "meeting", "meeting_part"]  # noqa: Y015
     _WhichOneofArgType_kind: _TypeAlias = _typing.Literal["kind", b"kind"]  # noqa: Y015
     def WhichOneof(self, oneof_group: _WhichOneofArgType_kind) -> _WhichOneofReturnType_kind | None: ...
 
@@ -895,6 +905,171 @@ class RelayFileState(_message.Message):
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
 Global___RelayFileState: _TypeAlias = RelayFileState  # noqa: Y015
+
+@_typing.final
+class MeetingRecord(_message.Message):
+    """A general meeting. By name, after the elections."""
+
+    DESCRIPTOR: _descriptor.Descriptor
+
+    NAME_FIELD_NUMBER: _builtins.int
+    TERMS_FIELD_NUMBER: _builtins.int
+    STAGE_FIELD_NUMBER: _builtins.int
+    BEGAN_US_FIELD_NUMBER: _builtins.int
+    ENDED_US_FIELD_NUMBER: _builtins.int
+    name: _builtins.str
+    terms: _builtins.bytes
+    """canonical JSON"""
+    stage: _builtins.int
+    """as quorate.v1.MeetingState"""
+    began_us: _builtins.int
+    ended_us: _builtins.int
+    def __init__(
+        self,
+        *,
+        name: _builtins.str = ...,
+        terms: _builtins.bytes = ...,
+        stage: _builtins.int = ...,
+        began_us: _builtins.int = ...,
+        ended_us: _builtins.int = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["began_us", b"began_us", "ended_us", b"ended_us", "name", b"name", "stage", b"stage", "terms", b"terms"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___MeetingRecord: _TypeAlias = MeetingRecord  # noqa: Y015
+
+@_typing.final
+class MeetingPart(_message.Message):
+    """A part of the meeting before this record: each of its votes, then its journal, then its requests."""
+
+    DESCRIPTOR: _descriptor.Descriptor
+
+    VOTE_FIELD_NUMBER: _builtins.int
+    EVENTS_FIELD_NUMBER: _builtins.int
+    REQUESTS_FIELD_NUMBER: _builtins.int
+    @_builtins.property
+    def vote(self) -> Global___MeetingVoteState:
+        """in the order of the agenda"""
+
+    @_builtins.property
+    def events(self) -> _containers.RepeatedCompositeFieldContainer[Global___AttendanceState]:
+        """in order"""
+
+    @_builtins.property
+    def requests(self) -> _containers.RepeatedCompositeFieldContainer[Global___CheckInRequests]:
+        """by member"""
+
+    def __init__(
+        self,
+        *,
+        vote: Global___MeetingVoteState | None = ...,
+        events: _abc.Iterable[Global___AttendanceState] | None = ...,
+        requests: _abc.Iterable[Global___CheckInRequests] | None = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _typing.Literal["vote", b"vote"]  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["events", b"events", "requests", b"requests", "vote", b"vote"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___MeetingPart: _TypeAlias = MeetingPart  # noqa: Y015
+
+@_typing.final
+class MeetingVoteState(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    NAME_FIELD_NUMBER: _builtins.int
+    DRAFT_FIELD_NUMBER: _builtins.int
+    ENTITLED_FIELD_NUMBER: _builtins.int
+    TURN_FIELD_NUMBER: _builtins.int
+    OPENED_US_FIELD_NUMBER: _builtins.int
+    name: _builtins.str
+    draft: _builtins.bytes
+    """canonical JSON, as is the next"""
+    entitled: _builtins.bytes
+    """empty, like the next two, until it is opened"""
+    turn: _builtins.int
+    """its place in the order of opening"""
+    opened_us: _builtins.int
+    def __init__(
+        self,
+        *,
+        name: _builtins.str = ...,
+        draft: _builtins.bytes = ...,
+        entitled: _builtins.bytes = ...,
+        turn: _builtins.int = ...,
+        opened_us: _builtins.int = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["draft", b"draft", "entitled", b"entitled", "name", b"name", "opened_us", b"opened_us", "turn", b"turn"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___MeetingVoteState: _TypeAlias = MeetingVoteState  # noqa: Y015
+
+@_typing.final
+class AttendanceState(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    KIND_FIELD_NUMBER: _builtins.int
+    MEMBER_FIELD_NUMBER: _builtins.int
+    HOLDER_FIELD_NUMBER: _builtins.int
+    CARD_FIELD_NUMBER: _builtins.int
+    AT_US_FIELD_NUMBER: _builtins.int
+    AT_DOOR_FIELD_NUMBER: _builtins.int
+    kind: _builtins.int
+    """as quorate.v1.AttendanceEvent.Kind"""
+    member: _builtins.int
+    holder: _builtins.int
+    card: _builtins.int
+    at_us: _builtins.int
+    at_door: _builtins.bool
+    def __init__(
+        self,
+        *,
+        kind: _builtins.int = ...,
+        member: _builtins.int = ...,
+        holder: _builtins.int = ...,
+        card: _builtins.int = ...,
+        at_us: _builtins.int = ...,
+        at_door: _builtins.bool = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["at_door", b"at_door", "at_us", b"at_us", "card", b"card", "holder", b"holder", "kind", b"kind", "member", b"member"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___AttendanceState: _TypeAlias = AttendanceState  # noqa: Y015
+
+@_typing.final
+class CheckInRequests(_message.Message):
+    """Short hashes of the latest requests that checked a member in or out, oldest first."""
+
+    DESCRIPTOR: _descriptor.Descriptor
+
+    MEMBER_FIELD_NUMBER: _builtins.int
+    HASHES_FIELD_NUMBER: _builtins.int
+    member: _builtins.int
+    @_builtins.property
+    def hashes(self) -> _containers.RepeatedScalarFieldContainer[_builtins.bytes]: ...
+    def __init__(
+        self,
+        *,
+        member: _builtins.int = ...,
+        hashes: _abc.Iterable[_builtins.bytes] | None = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["hashes", b"hashes", "member", b"member"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___CheckInRequests: _TypeAlias = CheckInRequests  # noqa: Y015
 
 @_typing.final
 class AnswerState(_message.Message):

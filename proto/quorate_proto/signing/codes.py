@@ -14,7 +14,7 @@ from typing import NamedTuple
 from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.kdf.hkdf import HKDF
 
-from quorate_proto.signing.encoding import digest, tag, text
+from quorate_proto.signing.encoding import digest, tag, text, u64
 
 ALPHABET = "0123456789ABCDEFGHJKMNPQRSTVWXYZ"
 """Crockford's base32: no I, L, O, U."""
@@ -29,6 +29,7 @@ _MINUS = "\u2212"  # looks like a dash, but Unicode calls it a symbol
 _CHECK = tag("voter-code")
 _LOGIN, _BALLOT = tag("login-key"), tag("ballot-key")
 _LOOKUP = tag("code-lookup")
+_CARD = tag("card-code")
 
 
 class Seeds(NamedTuple):
@@ -100,6 +101,14 @@ def derive_seeds(code: str, cluster: bytes, name: str) -> Seeds:
 def derive_lookup(code: str) -> bytes:
     """Return the lookup key of a code, as `read_code` returns it. It reveals nothing of the keys."""
     return digest(_LOOKUP + code[:-1].encode())[:LOOKUP_BYTES]
+
+
+def derive_card_code(holder_code: str, card: int) -> str:
+    """Return the code of a voting card, from its number and its holder's code.
+
+    `holder_code` is as `read_code` returns it. The card's code reveals nothing of it.
+    """
+    return make_code(digest(_CARD + holder_code[:-1].encode() + u64(card))[:RANDOM_BYTES])
 
 
 def normalize_name(name: str) -> str:

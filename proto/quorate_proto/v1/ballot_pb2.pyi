@@ -40,6 +40,8 @@ class _CastBallotOutcomeEnumTypeWrapper(_enum_type_wrapper._EnumTypeWrapper[_Cas
     """announced, but not open yet"""
     CAST_BALLOT_OUTCOME_VOTE_INVALID: _CastBallotOutcome.ValueType  # 10
     """No part of the ballot is counted. `flaw` names the invalid answer."""
+    CAST_BALLOT_OUTCOME_NOT_ENTITLED: _CastBallotOutcome.ValueType  # 11
+    """A meeting's vote: the voter, or the card in their hands, is not in the set that was fixed at its opening."""
 
 class CastBallotOutcome(_CastBallotOutcome, metaclass=_CastBallotOutcomeEnumTypeWrapper):
     """In the order of checking, up to CHOICE_NOT_FOUND."""
@@ -58,6 +60,8 @@ CAST_BALLOT_OUTCOME_ELECTION_NOT_OPEN: CastBallotOutcome.ValueType  # 9
 """announced, but not open yet"""
 CAST_BALLOT_OUTCOME_VOTE_INVALID: CastBallotOutcome.ValueType  # 10
 """No part of the ballot is counted. `flaw` names the invalid answer."""
+CAST_BALLOT_OUTCOME_NOT_ENTITLED: CastBallotOutcome.ValueType  # 11
+"""A meeting's vote: the voter, or the card in their hands, is not in the set that was fixed at its opening."""
 Global___CastBallotOutcome: _TypeAlias = CastBallotOutcome  # noqa: Y015
 
 class _CheckBallotOutcome:
@@ -103,6 +107,7 @@ class CastBallotRequest(_message.Message):
     CHOICE_FIELD_NUMBER: _builtins.int
     TOKEN_FIELD_NUMBER: _builtins.int
     VOTE_FIELD_NUMBER: _builtins.int
+    CARD_FIELD_NUMBER: _builtins.int
     request_id: _builtins.bytes
     """16 to 64 bytes, unguessable, chosen by the client once for all retries."""
     election_name: _builtins.str
@@ -114,6 +119,10 @@ class CastBallotRequest(_message.Message):
     count together or not at all. [] is blank. Choosing: choices by number, from 0, ascending. Ranking:
     ranks, the best first, each an ascending array of choices. Scoring: a number for each choice, -1 for none.
     """
+    card: _builtins.int
+    """In a meeting's vote: the voting card of a proxy that the voter holds. 0: the voter's own ballot. CheckBallot
+    finds a card's ballot under the voter name "quorate-card:NUMBER".
+    """
     def __init__(
         self,
         *,
@@ -122,10 +131,11 @@ class CastBallotRequest(_message.Message):
         choice: _builtins.str = ...,
         token: _builtins.bytes = ...,
         vote: _builtins.bytes = ...,
+        card: _builtins.int = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["choice", b"choice", "election_name", b"election_name", "request_id", b"request_id", "token", b"token", "vote", b"vote"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["card", b"card", "choice", b"choice", "election_name", b"election_name", "request_id", b"request_id", "token", b"token", "vote", b"vote"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

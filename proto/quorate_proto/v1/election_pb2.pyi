@@ -319,6 +319,7 @@ class Election(_message.Message):
     WARNING_CODES_FIELD_NUMBER: _builtins.int
     WITHDRAWN_FIELD_NUMBER: _builtins.int
     ANNOUNCE_TIME_FIELD_NUMBER: _builtins.int
+    MEETING_FIELD_NUMBER: _builtins.int
     name: _builtins.str
     creator: _builtins.str
     state: Global___ElectionState.ValueType
@@ -330,6 +331,8 @@ class Election(_message.Message):
     """SHA-256 of what an officer announced; empty: CreateElection made it"""
     sealed: _builtins.bytes
     """The election hash E, if its ballots are sealed: see SealedBallotService and RecordService."""
+    meeting: _builtins.str
+    """the name of the meeting whose vote it is; see MeetingService"""
     @_builtins.property
     def groups(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]: ...
     @_builtins.property
@@ -383,10 +386,11 @@ class Election(_message.Message):
         warning_codes: _abc.Iterable[Global___Election.WarningCode] | None = ...,
         withdrawn: _abc.Mapping[_builtins.str, Global___Withdrawn] | None = ...,
         announce_time: _timestamp_pb2.Timestamp | None = ...,
+        meeting: _builtins.str = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _typing.Literal["announce_time", b"announce_time", "end_time", b"end_time", "open_time", b"open_time", "turnout", b"turnout"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["announce_time", b"announce_time", "annulled_because", b"annulled_because", "choices", b"choices", "creator", b"creator", "definition_hash", b"definition_hash", "end_time", b"end_time", "groups", b"groups", "name", b"name", "open_time", b"open_time", "sealed", b"sealed", "state", b"state", "title", b"title", "turnout", b"turnout", "warning_codes", b"warning_codes", "warnings", b"warnings", "withdrawn", b"withdrawn"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["announce_time", b"announce_time", "annulled_because", b"annulled_because", "choices", b"choices", "creator", b"creator", "definition_hash", b"definition_hash", "end_time", b"end_time", "groups", b"groups", "meeting", b"meeting", "name", b"name", "open_time", b"open_time", "sealed", b"sealed", "state", b"state", "title", b"title", "turnout", b"turnout", "warning_codes", b"warning_codes", "warnings", b"warnings", "withdrawn", b"withdrawn"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -430,10 +434,13 @@ class Turnout(_message.Message):
     VOTED_FIELD_NUMBER: _builtins.int
     ELIGIBLE_WEIGHT_FIELD_NUMBER: _builtins.int
     VOTED_WEIGHT_FIELD_NUMBER: _builtins.int
+    PRESENCE_FIELD_NUMBER: _builtins.int
     eligible: _builtins.int
     voted: _builtins.int
     eligible_weight: _builtins.int
     voted_weight: _builtins.int
+    presence: _builtins.bytes
+    """In a meeting's vote, whose electorate is fixed at its opening: canonical JSON, as in MeetingVote."""
     def __init__(
         self,
         *,
@@ -441,10 +448,11 @@ class Turnout(_message.Message):
         voted: _builtins.int = ...,
         eligible_weight: _builtins.int = ...,
         voted_weight: _builtins.int = ...,
+        presence: _builtins.bytes = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["eligible", b"eligible", "eligible_weight", b"eligible_weight", "voted", b"voted", "voted_weight", b"voted_weight"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["eligible", b"eligible", "eligible_weight", b"eligible_weight", "presence", b"presence", "voted", b"voted", "voted_weight", b"voted_weight"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -742,10 +750,13 @@ class WatchElectionsResponse(_message.Message):
 
     CHANGED_FIELD_NUMBER: _builtins.int
     CLUSTER_TIME_FIELD_NUMBER: _builtins.int
+    ATTENDANCE_CHANGED_FIELD_NUMBER: _builtins.int
     changed: _builtins.bool
     """False: apart from turnout, every election, the roll and the members are as they were at the previous message.
     True in the first message of a stream.
     """
+    attendance_changed: _builtins.bool
+    """Somebody may have checked in or out of a meeting. Every other change of a meeting sets `changed`."""
     @_builtins.property
     def cluster_time(self) -> _timestamp_pb2.Timestamp: ...
     def __init__(
@@ -753,10 +764,11 @@ class WatchElectionsResponse(_message.Message):
         *,
         changed: _builtins.bool = ...,
         cluster_time: _timestamp_pb2.Timestamp | None = ...,
+        attendance_changed: _builtins.bool = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _typing.Literal["cluster_time", b"cluster_time"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["changed", b"changed", "cluster_time", b"cluster_time"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["attendance_changed", b"attendance_changed", "changed", b"changed", "cluster_time", b"cluster_time"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

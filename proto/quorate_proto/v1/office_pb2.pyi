@@ -42,7 +42,7 @@ class _ActOutcomeEnumTypeWrapper(_enum_type_wrapper._EnumTypeWrapper[_ActOutcome
     ACT_OUTCOME_NOT_BY_HAND: _ActOutcome.ValueType  # 9
     """the definition does not allow it"""
     ACT_OUTCOME_NAME_TAKEN: _ActOutcome.ValueType  # 10
-    """by an election"""
+    """by an election, a meeting or a meeting's vote"""
     ACT_OUTCOME_DRAFT_NOT_FOUND: _ActOutcome.ValueType  # 11
     ACT_OUTCOME_DRAFT_CHANGED: _ActOutcome.ValueType  # 12
     """another officer changed it: read it again"""
@@ -75,6 +75,33 @@ class _ActOutcomeEnumTypeWrapper(_enum_type_wrapper._EnumTypeWrapper[_ActOutcome
     """the result does not wait for a casting vote"""
     ACT_OUTCOME_CASTING_VOTE_GIVEN: _ActOutcome.ValueType  # 27
     """by another action, which stands"""
+    ACT_OUTCOME_MEETING_NOT_FOUND: _ActOutcome.ValueType  # 28
+    ACT_OUTCOME_MEETING_NOT_OPEN: _ActOutcome.ValueType  # 29
+    """it has not begun"""
+    ACT_OUTCOME_MEETING_ENDED: _ActOutcome.ValueType  # 30
+    ACT_OUTCOME_MEETING_IN_USE: _ActOutcome.ValueType  # 31
+    """meeting: the change would outdate its attendance, its proxies, its votes or its links"""
+    ACT_OUTCOME_VOTE_OPENED: _ActOutcome.ValueType  # 32
+    """by another action"""
+    ACT_OUTCOME_ANOTHER_VOTE_OPEN: _ActOutcome.ValueType  # 33
+    """close it first"""
+    ACT_OUTCOME_ATTENDANCE_DIFFERS: _ActOutcome.ValueType  # 34
+    """meeting-open: read the entitled set again"""
+    ACT_OUTCOME_NOBODY_ENTITLED: _ActOutcome.ValueType  # 35
+    """meeting-open: nobody could vote"""
+    ACT_OUTCOME_NOT_A_MEMBER: _ActOutcome.ValueType  # 36
+    """not on the signed roll, or in none of the meeting's groups"""
+    ACT_OUTCOME_PROXY_LIMIT: _ActOutcome.ValueType  # 37
+    """the holder has as many proxies as the meeting allows"""
+    ACT_OUTCOME_PROXY_CHAIN: _ActOutcome.ValueType  # 38
+    """the member holds a proxy, the holder has given one, or both are the same"""
+    ACT_OUTCOME_PROXY_EXISTS: _ActOutcome.ValueType  # 39
+    """the member has given a proxy already"""
+    ACT_OUTCOME_PROXY_NOT_FOUND: _ActOutcome.ValueType  # 40
+    ACT_OUTCOME_CARD_INVALID: _ActOutcome.ValueType  # 41
+    """not an unused card of this meeting with the member's weight"""
+    ACT_OUTCOME_MEETING_FULL: _ActOutcome.ValueType  # 42
+    """1,000 meetings, 100 votes or 1 MiB of drafts in one, or 128 MiB in all"""
 
 class ActOutcome(_ActOutcome, metaclass=_ActOutcomeEnumTypeWrapper): ...
 
@@ -95,7 +122,7 @@ ACT_OUTCOME_ELECTION_OPEN: ActOutcome.ValueType  # 8
 ACT_OUTCOME_NOT_BY_HAND: ActOutcome.ValueType  # 9
 """the definition does not allow it"""
 ACT_OUTCOME_NAME_TAKEN: ActOutcome.ValueType  # 10
-"""by an election"""
+"""by an election, a meeting or a meeting's vote"""
 ACT_OUTCOME_DRAFT_NOT_FOUND: ActOutcome.ValueType  # 11
 ACT_OUTCOME_DRAFT_CHANGED: ActOutcome.ValueType  # 12
 """another officer changed it: read it again"""
@@ -128,6 +155,33 @@ ACT_OUTCOME_NOT_TIED: ActOutcome.ValueType  # 26
 """the result does not wait for a casting vote"""
 ACT_OUTCOME_CASTING_VOTE_GIVEN: ActOutcome.ValueType  # 27
 """by another action, which stands"""
+ACT_OUTCOME_MEETING_NOT_FOUND: ActOutcome.ValueType  # 28
+ACT_OUTCOME_MEETING_NOT_OPEN: ActOutcome.ValueType  # 29
+"""it has not begun"""
+ACT_OUTCOME_MEETING_ENDED: ActOutcome.ValueType  # 30
+ACT_OUTCOME_MEETING_IN_USE: ActOutcome.ValueType  # 31
+"""meeting: the change would outdate its attendance, its proxies, its votes or its links"""
+ACT_OUTCOME_VOTE_OPENED: ActOutcome.ValueType  # 32
+"""by another action"""
+ACT_OUTCOME_ANOTHER_VOTE_OPEN: ActOutcome.ValueType  # 33
+"""close it first"""
+ACT_OUTCOME_ATTENDANCE_DIFFERS: ActOutcome.ValueType  # 34
+"""meeting-open: read the entitled set again"""
+ACT_OUTCOME_NOBODY_ENTITLED: ActOutcome.ValueType  # 35
+"""meeting-open: nobody could vote"""
+ACT_OUTCOME_NOT_A_MEMBER: ActOutcome.ValueType  # 36
+"""not on the signed roll, or in none of the meeting's groups"""
+ACT_OUTCOME_PROXY_LIMIT: ActOutcome.ValueType  # 37
+"""the holder has as many proxies as the meeting allows"""
+ACT_OUTCOME_PROXY_CHAIN: ActOutcome.ValueType  # 38
+"""the member holds a proxy, the holder has given one, or both are the same"""
+ACT_OUTCOME_PROXY_EXISTS: ActOutcome.ValueType  # 39
+"""the member has given a proxy already"""
+ACT_OUTCOME_PROXY_NOT_FOUND: ActOutcome.ValueType  # 40
+ACT_OUTCOME_CARD_INVALID: ActOutcome.ValueType  # 41
+"""not an unused card of this meeting with the member's weight"""
+ACT_OUTCOME_MEETING_FULL: ActOutcome.ValueType  # 42
+"""1,000 meetings, 100 votes or 1 MiB of drafts in one, or 128 MiB in all"""
 Global___ActOutcome: _TypeAlias = ActOutcome  # noqa: Y015
 
 @_typing.final

@@ -69,6 +69,21 @@ class OfficeServiceStub:
                                                                   Decides a tied motion, once. If it is sealed: after
                                                                   "outcome" and before "confirm".
 
+    About general meetings (docs/internals/meetings.md); they need data format 5. All but the first also have
+    "meeting", its id, and "name". Members and cards are numbers on the signed roll.
+    meeting         {"name", "replaces": hash, "terms": hash}     Like "draft", for a meeting's terms.
+    meeting-begin   {}                                            Lets members check in, and votes open.
+    meeting-end     {}                                            Ends the meeting for good.
+    meeting-vote    {"draft": hash, "position", "replaces": hash, "vote": its name}
+                                                                  Like "draft", for a vote. "position" is its place
+                                                                  on the agenda, from 1; 0 keeps it or appends.
+    meeting-open    {"definition": hash, "draft": hash, "ends": time, "entitled": hash, "revision", "vote"}
+                                                                  Fixes the entitled set as of that revision, and
+                                                                  opens the vote. A secret one has "definition": "",
+                                                                  and opens with its sealed "announce".
+    meeting-proxy   {"card", "holder", "member"}                  Records a proxy. The card is on the roll already.
+    meeting-revoke  {"card", "member"}                            Ends a proxy.
+
     About sealed elections (docs/security/sealed-elections.md).
     Until one is announced its object has its id, 16 bytes; from
     then on "election", which is E, the hash that names it, 32 bytes.
@@ -153,6 +168,21 @@ class OfficeServiceAsyncStub(OfficeServiceStub):
     casting-vote  {"name", "question": its id, "vote": "yes" or "no"}
                                                                   Decides a tied motion, once. If it is sealed: after
                                                                   "outcome" and before "confirm".
+
+    About general meetings (docs/internals/meetings.md); they need data format 5. All but the first also have
+    "meeting", its id, and "name". Members and cards are numbers on the signed roll.
+    meeting         {"name", "replaces": hash, "terms": hash}     Like "draft", for a meeting's terms.
+    meeting-begin   {}                                            Lets members check in, and votes open.
+    meeting-end     {}                                            Ends the meeting for good.
+    meeting-vote    {"draft": hash, "position", "replaces": hash, "vote": its name}
+                                                                  Like "draft", for a vote. "position" is its place
+                                                                  on the agenda, from 1; 0 keeps it or appends.
+    meeting-open    {"definition": hash, "draft": hash, "ends": time, "entitled": hash, "revision", "vote"}
+                                                                  Fixes the entitled set as of that revision, and
+                                                                  opens the vote. A secret one has "definition": "",
+                                                                  and opens with its sealed "announce".
+    meeting-proxy   {"card", "holder", "member"}                  Records a proxy. The card is on the roll already.
+    meeting-revoke  {"card", "member"}                            Ends a proxy.
 
     About sealed elections (docs/security/sealed-elections.md).
     Until one is announced its object has its id, 16 bytes; from
@@ -241,6 +271,21 @@ class OfficeServiceServicer(metaclass=_abc_1.ABCMeta):
         casting-vote  {"name", "question": its id, "vote": "yes" or "no"}
                                                                       Decides a tied motion, once. If it is sealed: after
                                                                       "outcome" and before "confirm".
+
+        About general meetings (docs/internals/meetings.md); they need data format 5. All but the first also have
+        "meeting", its id, and "name". Members and cards are numbers on the signed roll.
+        meeting         {"name", "replaces": hash, "terms": hash}     Like "draft", for a meeting's terms.
+        meeting-begin   {}                                            Lets members check in, and votes open.
+        meeting-end     {}                                            Ends the meeting for good.
+        meeting-vote    {"draft": hash, "position", "replaces": hash, "vote": its name}
+                                                                      Like "draft", for a vote. "position" is its place
+                                                                      on the agenda, from 1; 0 keeps it or appends.
+        meeting-open    {"definition": hash, "draft": hash, "ends": time, "entitled": hash, "revision", "vote"}
+                                                                      Fixes the entitled set as of that revision, and
+                                                                      opens the vote. A secret one has "definition": "",
+                                                                      and opens with its sealed "announce".
+        meeting-proxy   {"card", "holder", "member"}                  Records a proxy. The card is on the roll already.
+        meeting-revoke  {"card", "member"}                            Ends a proxy.
 
         About sealed elections (docs/security/sealed-elections.md).
         Until one is announced its object has its id, 16 bytes; from

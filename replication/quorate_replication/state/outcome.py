@@ -114,6 +114,25 @@ class Outcome(enum.IntEnum):
     ACT_REFUSED = 75
     """The action breaks a rule of sealed elections. The node explains which."""
 
+    # Meetings. `quorate/v1/office.proto` and `meeting.proto` explain each.
+    MEETING_NOT_FOUND = 80
+    MEETING_NOT_OPEN = 81
+    MEETING_ENDED = 82
+    MEETING_IN_USE = 83
+    VOTE_OPENED = 84
+    ANOTHER_VOTE_OPEN = 85
+    ATTENDANCE_DIFFERS = 86
+    NOBODY_ENTITLED = 87
+    NOT_A_MEMBER = 88
+    PROXY_LIMIT = 89
+    PROXY_CHAIN = 90
+    PROXY_EXISTS = 91
+    PROXY_NOT_FOUND = 92
+    CARD_INVALID = 93
+    MEETING_FULL = 94
+    AT_DOOR_ONLY = 95
+    NOT_ENTITLED = 96
+
     @property
     def is_acceptance(self) -> bool:
         """Whether the command changed the state, now or when it was first applied."""

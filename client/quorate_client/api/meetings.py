@@ -1,0 +1,448 @@
+"""General meetings: officers' actions, check-ins and queries.
+
+An opened vote is an ordinary election. Cast, close and read it by its name.
+"""
+
+import secrets
+from collections.abc import Mapping, Sequence
+from functools import lru_cache
+from itertools import count
+
+from quorate_client import validation
+from quorate_client.api.admin import AdminApi
+from quorate_client.api.base import Listing
+from quorate_client.api.roll import RollApi, RollChange
+from quorate_client.errors import LocalError, NotDone, NotFound, Unauthenticated
+from quorate_client.meeting_models import (
+    AttendanceEvent,
+    AttendanceKind,
+    CheckInOutcome,
+    CheckInResult,
+    HeldProxy,
+    Meeting,
+    MeetingResult,
+    MeetingState,
+    MeetingSummary,
+    MeetingVote,
+    MyBallot,
+    MyMeeting,
+    OpenResult,
+    ProxyResult,
+    VoteResult,
+    VoteState,
+)
+from quorate_client.models import ActionOutcome, PutRollBatchOutcome
+from quorate_client.tokens import Credential, VoterKey
+from quorate_counting.rules import Presence
+from quorate_proto.signing.codes import RANDOM_BYTES, derive_card_code, make_code, read_code
+from quorate_proto.signing.encoding import digest, from_json, to_base64, to_json
+from quorate_proto.signing.roll import SALT_BYTES, Add, hash_name
+from quorate_proto.v1 import meeting_pb2 as pb
+from quorate_proto.v1.meeting_pb2_grpc import MeetingServiceStub
+from quorate_record.meetings import (
+    MAX_VOTE_US,
+    EntitledSet,
+    MeetingTerms,
+    Proxy,
+    VoteDraft,
+    card_group,
+    card_name,
+)
+
+MAX_ATTEMPTS = 5  # of an action that another officer's change has outdated
+FIRST_CARD = 10**12
+"""Cards have 13 digits, one more than the numbers that a roll import gives to people."""
+
+# A meeting is read several times a second, and these parts of it rarely change.
+_read_terms = lru_cache(16)(MeetingTerms.read)
+_read_draft = lru_cache(256)(VoteDraft.read)
+_read_entitled = lru_cache(8)(EntitledSet.read)
+
+
+class MeetingsApi(RollApi, AdminApi):
+    """Calls about meetings. Members are named by their numbers on the signed roll."""
+
+    # ------------------------------------------------------------------ reading
+
+    async def get_meeting(self, name: str, *, numbers: bool = False) -> Meeting:
+        """Return a meeting with its votes and its live attendance. Raises NotFound.
+
+        With `numbers`, it also says who is present, represented and entitled to the current vote.
+        """
+        answer = await self._query(
+            lambda channel: MeetingServiceStub(channel).GetMeeting,
+            pb.GetMeetingRequest(name=validation.text(name, "name"), numbers=numbers),
+        )
+        try:
+            return _meeting(name, answer)
+        except ValueError as error:
+            raise LocalError(f"{name}: {error}; a newer quorate may know it") from error
+
+    def list_meetings(self, *, page_size: int = 100) -> Listing[MeetingSummary]:
+        """Return every meeting, in name order."""
+        size = validation.page_size(page_size)
+
+        async def fetch(token: str) -> tuple[Sequence[MeetingSummary], str]:
+            page = await self._query(
+                lambda channel: MeetingServiceStub(channel).ListMeetings,
+                pb.ListMeetingsRequest(page_size=size, page_token=token),
+            )
+            return list(map(_summary, page.meetings)), page.next_page_token
+
+        return Listing(fetch)
+
+    async def get_entitled(self, meeting: str, vote: str) -> EntitledSet:
+        """Return a vote's entitled set; before its opening, as it would be now. Raises NotFound."""
+        return _read_entitled((await self._get_entitled(meeting, vote, current=False)).entitled)
+
+    def list_attendance(self, meeting: str, *, page_size: int = 1000) -> Listing[AttendanceEvent]:
+        """Return every arrival, departure and change of a proxy, oldest first (any officer)."""
+        name, size = validation.text(meeting, "meeting"), validation.page_size(page_size)
+
+        async def fetch(token: str) -> tuple[Sequence[AttendanceEvent], str]:
+            page = await self._query(
+                lambda channel: MeetingServiceStub(channel).ListAttendance,
+                pb.ListAttendanceRequest(meeting=name, page_size=size, page_token=token),
+                as_officer=True,
+            )
+            return list(map(_event, page.events)), page.next_page_token
+
+        return Listing(fetch)
+
+    # ------------------------------------------------------------------ members
+
+    async def my_meeting(self, meeting: str, by: Credential) -> MyMeeting:
+        """Return a voter's attendance, proxies and ballots. Raises NotFound and Unauthenticated."""
+        name, call = validation.text(meeting, "meeting"), self._new_call()
+
+        async def send(token: bytes) -> pb.GetMyMeetingResponse | Unauthenticated:
+            try:
+                return await call.run(
+                    self._routes.clients(),
+                    lambda channel: MeetingServiceStub(channel).GetMyMeeting,
+                    pb.GetMyMeetingRequest(meeting=name, token=token),
+                    mutates=False,
+                )
+            except Unauthenticated as refusal:
+                return refusal
+
+        answer = await self._tokens.send_as(
+            by, call, send, lambda answer: isinstance(answer, Unauthenticated)
+        )
+        if isinstance(answer, Unauthenticated):
+            raise answer
+        return _mine(answer.mine)
+
+    async def check_in(
+        self,
+        meeting: str,
+        by: Credential,
+        *,
+        present: bool = True,
+        request_id: bytes | None = None,
+    ) -> CheckInResult:
+        """Check a member in with their own login, or out. Arriving takes their proxy back."""
+        outcome, answer = await self._send_as(
+            by,
+            self._new_call(request_id),
+            lambda channel: MeetingServiceStub(channel).CheckIn,
+            pb.CheckInRequest(
+                meeting=validation.text(meeting, "meeting"),
+                present=validation.flag(present, "present"),
+            ),
+            CheckInOutcome,
+        )
+        return CheckInResult(outcome, _mine(answer.mine) if answer.HasField("mine") else None)
+
+    async def set_attendance(
+        self, meeting: str, number: int, *, present: bool = True, request_id: bytes | None = None
+    ) -> CheckInResult:
+        """Check a member in or out at the door (registrar)."""
+        outcome, _ = await self._send_as_registrar(
+            self._new_call(request_id),
+            lambda channel: MeetingServiceStub(channel).SetAttendance,
+            pb.SetAttendanceRequest(
+                meeting=validation.text(meeting, "meeting"),
+                member=number,
+                present=validation.flag(present, "present"),
+            ),
+            CheckInOutcome,
+        )
+        return CheckInResult(outcome)
+
+    # ------------------------------------------------------------------ the meeting
+
+    async def put_meeting(
+        self, name: str, terms: MeetingTerms, *, replaces: bytes = b"", act_id: bytes | None = None
+    ) -> MeetingResult:
+        """Create a meeting, or replace the terms whose `digest` is `replaces` (registrar)."""
+        fields = {
+            "name": validation.text(name, "name"),
+            "replaces": to_base64(replaces),
+            "terms": to_base64(terms.digest),
+        }
+        return await self._act("meeting", fields, act_id, terms.written)
+
+    async def delete_meeting(self, name: str) -> MeetingResult:
+        """Delete a meeting in which no vote has opened (registrar)."""
+        try:
+            replaces = (await self.get_meeting(name)).terms.digest
+        except NotFound:
+            return MeetingResult(ActionOutcome.MEETING_NOT_FOUND)
+        fields = {"name": name, "replaces": to_base64(replaces), "terms": ""}
+        return await self._act("meeting", fields)
+
+    async def begin_meeting(self, name: str, *, act_id: bytes | None = None) -> MeetingResult:
+        """Let members check in, and votes open (registrar)."""
+        return await self._act_on_meeting("meeting-begin", name, act_id)
+
+    async def end_meeting(self, name: str, *, act_id: bytes | None = None) -> MeetingResult:
+        """End a meeting for good, once no vote is open (registrar)."""
+        return await self._act_on_meeting("meeting-end", name, act_id)
+
+    # ------------------------------------------------------------------ votes
+
+    async def put_vote(  # noqa: PLR0913 - a vote and its place
+        self,
+        meeting: str,
+        draft: VoteDraft,
+        *,
+        name: str = "",
+        replaces: bytes = b"",
+        position: int = 0,
+        act_id: bytes | None = None,
+    ) -> VoteResult:
+        """Prepare a vote, or reword the one whose draft has the `digest` `replaces` (registrar).
+
+        Without a `name`, it is called MEETING-1, MEETING-2 and so on. `position` is its place on
+        the agenda, from 1. With 0, a new vote comes last and a reworded one stays.
+        """
+        try:
+            found = await self.get_meeting(meeting)
+        except NotFound:
+            return VoteResult(ActionOutcome.MEETING_NOT_FOUND)
+        fields = _naming(meeting, found.terms.meeting_id) | {
+            "draft": to_base64(draft.digest),
+            "position": position,
+            "replaces": to_base64(replaces),
+        }
+        numbered = (f"{meeting}-{number}" for number in count(len(found.votes) + 1))
+        free = (each for each in numbered if found.vote(each) is None)
+        for _ in range(MAX_ATTEMPTS):
+            vote = name or next(free)
+            result = await self._act("meeting-vote", fields | {"vote": vote}, act_id, draft.written)
+            if not name and result.outcome is ActionOutcome.ID_TAKEN:  # by an earlier attempt?
+                same = [each for each in found.votes if each.draft.digest == draft.digest]
+                if same:
+                    return VoteResult(ActionOutcome.DONE, name=same[-1].name)
+            is_taken = result.outcome in (ActionOutcome.NAME_TAKEN, ActionOutcome.DRAFT_CHANGED)
+            if name or not is_taken:
+                break
+        return VoteResult(result.outcome, warnings=result.warnings, name=vote)
+
+    async def delete_vote(self, meeting: str, name: str) -> MeetingResult:
+        """Delete a vote that has not opened (registrar)."""
+        try:
+            found = await self.get_meeting(meeting)
+        except NotFound:
+            return MeetingResult(ActionOutcome.MEETING_NOT_FOUND)
+        if (vote := found.vote(name)) is None:
+            return MeetingResult(ActionOutcome.DRAFT_NOT_FOUND)
+        fields = {"draft": "", "position": 0, "replaces": to_base64(vote.draft.digest)}
+        named = _naming(meeting, found.terms.meeting_id)
+        return await self._act("meeting-vote", named | fields | {"vote": name})
+
+    async def open_vote(self, meeting: str, name: str, *, draft: bytes = b"") -> OpenResult:
+        """Fix who is entitled to a vote, and open it (registrar).
+
+        `draft` is the digest of the wording that the chair has seen. A secret vote is only OPENING
+        afterwards, until its sealed election is announced. It is safe to repeat: the outcome is
+        VOTE_OPENED if this or another officer has opened it.
+        """
+        for _ in range(MAX_ATTEMPTS):
+            try:
+                now = await self._get_entitled(meeting, name, current=True)
+            except NotFound:
+                return OpenResult(await self._what_is_missing(meeting))
+            entitled = _read_entitled(now.entitled)
+            fields = _opening(now, entitled) | {"vote": name}
+            fields["draft"] = to_base64(draft or digest(now.draft))
+            result = await self._act("meeting-open", _naming(meeting, entitled.meeting_id) | fields)
+            if result.outcome is not ActionOutcome.ATTENDANCE_DIFFERS:
+                break
+        return OpenResult(result.outcome, entitled=entitled if result else None)
+
+    # ------------------------------------------------------------------ proxies
+
+    async def give_proxy(
+        self, meeting: str, member: int, holder: int, *, holder_code: str = ""
+    ) -> ProxyResult:
+        """Record a member's proxy, and add its voting card to the roll (registrar).
+
+        The card's code is derived from `holder_code`, if that is the holder's current code, so that
+        their phone can cast the card's secret ballots. It is safe to repeat.
+        """
+        check = await self._new_call().run(
+            self._routes.officers("registrar"),
+            lambda channel: MeetingServiceStub(channel).CheckProxy,
+            pb.CheckProxyRequest(
+                meeting=validation.text(meeting, "meeting"), member=member, holder=holder
+            ),
+            mutates=False,
+        )
+        if not check.card and check.outcome != ActionOutcome.DONE:
+            return ProxyResult(ActionOutcome(check.outcome))
+        cluster = (await self.get_roll_head()).cluster
+        derived = bool(holder_code) and (
+            VoterKey.from_code(check.holder_name, holder_code, cluster).public_bytes
+            == check.holder_key
+        )
+        card = check.card or FIRST_CARD + secrets.randbelow(9 * FIRST_CARD)
+        code = derive_card_code(read_code(holder_code), card) if derived else ""
+        if check.card:
+            return ProxyResult(ActionOutcome.DONE, card=card, code=code, derived=derived)
+        code = code or make_code(secrets.token_bytes(RANDOM_BYTES))
+        await self._add_card(VoterKey.from_code(card_name(card), code, cluster), card, check)
+        fields = {"card": card, "holder": holder, "member": member}
+        result = await self._act("meeting-proxy", _naming(meeting, check.meeting_id) | fields)
+        if not result:
+            return ProxyResult(result.outcome)
+        return ProxyResult(result.outcome, card=card, code=code, derived=derived)
+
+    async def revoke_proxy(self, meeting: str, member: int) -> MeetingResult:
+        """End a member's proxy (registrar). Its holder keeps the ballot of an open vote."""
+        try:
+            found = await self.get_meeting(meeting, numbers=True)
+        except NotFound:
+            return MeetingResult(ActionOutcome.MEETING_NOT_FOUND)
+        card = next((each.card for each in found.proxies if each.member == member), None)
+        if card is None:
+            return MeetingResult(ActionOutcome.PROXY_NOT_FOUND)
+        named = _naming(meeting, found.terms.meeting_id)
+        return await self._act("meeting-revoke", named | {"card": card, "member": member})
+
+    async def _add_card(self, keys: VoterKey, card: int, check: pb.CheckProxyResponse) -> None:
+        name = hash_name(keys.name, card, bytes(SALT_BYTES))  # a card's name is no secret
+        entry = Add(card, card_group(check.meeting_id), check.weight, *keys.public_pair, name)
+        added = await self.change_roll([RollChange(entry, keys.name)])
+        if added.outcome is not PutRollBatchOutcome.DONE:
+            raise NotDone(f"the voting card was not added to the roll ({added.outcome}); try again")
+
+    # ------------------------------------------------------------------ helpers
+
+    async def _get_entitled(
+        self, meeting: str, vote: str, *, current: bool
+    ) -> pb.GetEntitledResponse:
+        return await self._new_call().run(
+            self._routes.most_privileged(),
+            lambda channel: MeetingServiceStub(channel).GetEntitled,
+            pb.GetEntitledRequest(
+                meeting=validation.text(meeting, "meeting"),
+                vote=validation.text(vote, "vote"),
+                current=current,
+            ),
+            mutates=False,
+        )
+
+    async def _what_is_missing(self, meeting: str) -> ActionOutcome:
+        try:
+            await self.get_meeting(meeting)
+        except NotFound:
+            return ActionOutcome.MEETING_NOT_FOUND
+        return ActionOutcome.DRAFT_NOT_FOUND
+
+    async def _act_on_meeting(self, what: str, name: str, act_id: bytes | None) -> MeetingResult:
+        try:
+            terms = (await self.get_meeting(name)).terms
+        except NotFound:
+            return MeetingResult(ActionOutcome.MEETING_NOT_FOUND)
+        return await self._act(what, _naming(name, terms.meeting_id), act_id)
+
+    async def _act(
+        self,
+        what: str,
+        fields: Mapping[str, object],
+        act_id: bytes | None = None,
+        attachment: bytes = b"",
+    ) -> MeetingResult:
+        async with self._needing_format_5():
+            result = await self.submit_action(what, fields, attachment=attachment, act_id=act_id)
+        return MeetingResult(result.outcome, warnings=result.warnings)
+
+
+def _naming(name: str, meeting_id: bytes) -> dict[str, object]:
+    """Return the fields by which an action names its meeting."""
+    return {"meeting": to_base64(meeting_id), "name": name}
+
+
+def _opening(now: pb.GetEntitledResponse, entitled: EntitledSet) -> dict[str, object]:
+    """Return the fields by which an opening commits to its entitled set and its definition."""
+    draft, ends_us = _read_draft(now.draft), now.cluster_time.ToMicroseconds() + MAX_VOTE_US
+    definition = to_json(draft.definition(_read_terms(now.terms), ends_us).as_json())
+    return {
+        "definition": "" if draft.secret else to_base64(digest(definition)),
+        "ends": ends_us,
+        "entitled": to_base64(entitled.digest),
+        "revision": entitled.revision,
+    }
+
+
+def _meeting(name: str, answer: pb.GetMeetingResponse) -> Meeting:
+    votes = tuple(map(_vote, answer.votes))
+    return Meeting(
+        name=name,
+        terms=_read_terms(answer.terms),
+        state=MeetingState(answer.state),
+        revision=answer.revision,
+        presence=Presence.from_json(from_json(answer.presence)),
+        votes=votes,
+        current=next((each for each in votes if each.name == answer.current), None),
+        began_us=answer.begin_time.ToMicroseconds(),
+        ended_us=answer.end_time.ToMicroseconds(),
+        present=frozenset(answer.present),
+        proxies=tuple(Proxy(each.member, each.holder, each.card) for each in answer.proxies),
+        entitled=_read_entitled(answer.entitled) if answer.entitled else None,
+    )
+
+
+def _vote(vote: pb.MeetingVote) -> MeetingVote:
+    return MeetingVote(
+        name=vote.name,
+        draft=_read_draft(vote.draft),
+        state=VoteState(vote.state),
+        presence=Presence.from_json(from_json(vote.presence)) if vote.presence else None,
+        ballots=vote.ballots,
+        opened_us=vote.open_time.ToMicroseconds(),
+        closed_us=vote.close_time.ToMicroseconds(),
+        sealed=vote.sealed,
+    )
+
+
+def _summary(listed: pb.MeetingSummary) -> MeetingSummary:
+    state, starts_us = MeetingState(listed.state), listed.start_time.ToMicroseconds()
+    return MeetingSummary(listed.name, listed.title, state, starts_us, tuple(listed.groups))
+
+
+def _event(event: pb.AttendanceEvent) -> AttendanceEvent:
+    kind, at_us = AttendanceKind(event.kind), event.time.ToMicroseconds()
+    return AttendanceEvent(kind, event.member, event.holder, event.card, at_us, event.at_door)
+
+
+def _mine(mine: pb.MyMeeting) -> MyMeeting:
+    ends = validation.from_microseconds(mine.token_expire_time.ToMicroseconds())
+    return MyMeeting(
+        number=mine.number,
+        name=mine.name,
+        display_name=mine.display_name,
+        is_member=mine.is_member,
+        present=mine.present,
+        represented_by=mine.represented_by,
+        holds=tuple(HeldProxy(each.member, each.card, each.display_name) for each in mine.holds),
+        vote=mine.vote,
+        ballots=tuple(
+            MyBallot(each.member, each.card, each.display_name, each.weight, each.voted)
+            for each in mine.ballots
+        ),
+        token=mine.token,
+        token_ends=ends if mine.token else None,
+    )

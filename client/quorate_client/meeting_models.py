@@ -1,0 +1,226 @@
+"""What the client's calls about general meetings return.
+
+Members and voting cards are named by their numbers on the signed roll. Times are microseconds since
+1970 UTC, and 0 where there is none.
+"""
+
+from dataclasses import dataclass, field
+from datetime import datetime
+
+from quorate_client.models import ActionOutcome, ActionResult, Outcome
+from quorate_counting.decision import check_quorum
+from quorate_counting.result import QuorumCheck
+from quorate_counting.rules import Presence
+from quorate_record.meetings import EntitledSet, MeetingTerms, Proxy, VoteDraft
+
+
+class MeetingState(Outcome):
+    """A meeting's state. Members check in and vote only while it is OPEN."""
+
+    PLANNED = 1
+    OPEN = 2
+    ENDED = 3
+
+
+class VoteState(Outcome):
+    """A vote's state. A secret vote is OPENING until the nodes have signed its announcement."""
+
+    PREPARED = 1
+    OPENING = 2
+    OPEN = 3
+    CLOSED = 4
+    PUBLISHED = 5
+    ANNULLED = 6
+
+
+class CheckInOutcome(Outcome):
+    """Whether a member was checked in or out, or why not."""
+
+    DONE = 1
+    INVALID_TOKEN = 2
+    MEETING_NOT_FOUND = 3
+    MEETING_NOT_OPEN = 4
+    MEETING_ENDED = 5
+    NOT_A_MEMBER = 6
+    AT_DOOR_ONLY = 7
+    MEETING_FULL = 8
+
+
+class AttendanceKind(Outcome):
+    """The kind of an `AttendanceEvent`."""
+
+    ARRIVED = 1
+    LEFT = 2
+    PROXY_GIVEN = 3
+    PROXY_ENDED = 4
+
+
+@dataclass(frozen=True, slots=True)
+class MeetingResult(ActionResult):
+    """The result of a signed action on a meeting. It is true if the outcome is DONE."""
+
+    def __bool__(self) -> bool:
+        return self.outcome is ActionOutcome.DONE
+
+
+@dataclass(frozen=True, slots=True)
+class VoteResult(MeetingResult):
+    """The result of `put_vote`. `name` is the vote's, and later its election's."""
+
+    name: str = ""
+
+
+@dataclass(frozen=True, slots=True)
+class OpenResult(MeetingResult):
+    """The result of `open_vote`, with the `entitled` set that it fixed."""
+
+    entitled: EntitledSet | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class ProxyResult(MeetingResult):
+    """The result of `give_proxy`: the voting card's number and code.
+
+    `derived` says that the holder's phone can derive the code. If it cannot, the holder needs
+    `code` for secret votes. `code` is empty if the proxy existed already and it cannot be derived.
+    """
+
+    card: int = 0
+    code: str = field(default="", repr=False)
+    derived: bool = False
+
+
+@dataclass(frozen=True, slots=True)
+class HeldProxy:
+    """A proxy that a voter holds. `display_name` is the member's."""
+
+    member: int
+    card: int
+    display_name: str
+
+
+@dataclass(frozen=True, slots=True)
+class MyBallot:
+    """A ballot that a voter may cast. `card` is 0 for their own."""
+
+    member: int
+    card: int
+    display_name: str
+    weight: int
+    voted: bool
+
+
+@dataclass(frozen=True, slots=True)
+class MyMeeting:
+    """A voter's part in a meeting.
+
+    Attributes:
+        represented_by: the display name of the holder of their proxy, if they have given one.
+        vote: the name of the vote that was opened last. `ballots` are those in it.
+        token: lasts until `token_ends`, 12 hours after the login. Empty for somebody who is not a
+            member, and once the meeting has ended.
+    """
+
+    number: int
+    name: str
+    display_name: str
+    is_member: bool
+    present: bool
+    represented_by: str = ""
+    holds: tuple[HeldProxy, ...] = ()
+    vote: str = ""
+    ballots: tuple[MyBallot, ...] = ()
+    token: bytes = field(default=b"", repr=False)
+    token_ends: datetime | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class CheckInResult:
+    """The result of a check-in. It is true if the outcome is DONE. The door gets no `mine`."""
+
+    outcome: CheckInOutcome
+    mine: MyMeeting | None = None
+
+    def __bool__(self) -> bool:
+        return self.outcome is CheckInOutcome.DONE
+
+
+@dataclass(frozen=True, slots=True)
+class MeetingVote:
+    """A vote of a meeting.
+
+    Attributes:
+        name: the name of its election, for `cast_vote`, `close_election` and `get_results`.
+        presence: as fixed at its opening.
+        ballots: how many were cast so far.
+        sealed: the election hash of a secret vote, once it is announced.
+    """
+
+    name: str
+    draft: VoteDraft
+    state: VoteState
+    presence: Presence | None = None
+    ballots: int = 0
+    opened_us: int = 0
+    closed_us: int = 0
+    sealed: bytes = b""
+
+
+@dataclass(frozen=True, slots=True)
+class Meeting:
+    """A meeting as it is now. The last three fields are set only if `numbers` was asked for.
+
+    Attributes:
+        revision: how often attendance and proxies have changed.
+        votes: in the order of the agenda.
+        current: the vote that was opened last.
+        proxies: all that stand, also those whose holder is absent.
+        entitled: the entitled set of `current`.
+    """
+
+    name: str
+    terms: MeetingTerms
+    state: MeetingState
+    revision: int
+    presence: Presence
+    votes: tuple[MeetingVote, ...] = ()
+    current: MeetingVote | None = None
+    began_us: int = 0
+    ended_us: int = 0
+    present: frozenset[int] = frozenset()
+    proxies: tuple[Proxy, ...] = ()
+    entitled: EntitledSet | None = None
+
+    @property
+    def quorum(self) -> QuorumCheck | None:
+        """The attendance against the meeting's quorum. For one of ballots: those who could vote."""
+        if (quorum := self.terms.quorum) is None:
+            return None
+        return check_quorum(quorum, self.presence.voting, self.presence.members, self.presence)
+
+    def vote(self, name: str) -> MeetingVote | None:
+        """Return the vote of that name."""
+        return next((each for each in self.votes if each.name == name), None)
+
+
+@dataclass(frozen=True, slots=True)
+class MeetingSummary:
+    """A meeting in a list. `starts_us` is its planned start."""
+
+    name: str
+    title: str
+    state: MeetingState
+    starts_us: int
+    groups: tuple[str, ...]
+
+
+@dataclass(frozen=True, slots=True)
+class AttendanceEvent:
+    """One change of attendance or of a proxy. `at_door` says that an officer recorded it."""
+
+    kind: AttendanceKind
+    member: int
+    holder: int
+    card: int
+    at_us: int
+    at_door: bool

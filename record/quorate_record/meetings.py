@@ -1,0 +1,347 @@
+"""The documents of a general meeting: its terms, the draft of a vote, and a vote's entitled set.
+
+Each is canonical JSON that omits fields with their default, and officers sign its SHA-256. Members
+and voting cards are named by their numbers on the signed roll.
+
+Rule 1: an entitled set has a member in person or by a card, never both.
+Rule 2: a card's holder is present in person, so proxies form no chains.
+Rule 3: an excluded member casts no ballot, for themselves or others, and nobody casts theirs.
+"""
+
+from collections.abc import Callable, Iterable, Mapping
+from dataclasses import dataclass, field, replace
+from functools import cached_property
+from typing import NamedTuple, Self, TypeVar, cast
+
+from quorate_counting.definition import (
+    MAX_GROUPS,
+    MAX_QUESTIONS,
+    MAX_TITLE_BYTES,
+    Definition,
+)
+from quorate_counting.questions import MAX_NAME_BYTES, MAX_TEXT_BYTES, Question, QuestionError
+from quorate_counting.rules import Presence, Quorum
+from quorate_proto.signing.encoding import (
+    MAX_JSON_INT,
+    FieldReader,
+    MemberError,
+    digest,
+    from_json,
+    to_base64,
+    to_json,
+)
+
+VERSION = 1
+ID_BYTES = 16
+MAX_CHARTER_BYTES = 32 << 10
+MAX_PROXIES_HELD = 100
+MAX_EXCLUDED = 1000
+MAX_VOTE_US = 24 * 3600 * 1_000_000
+"""A vote that nobody closes ends after this time."""
+
+_CARD = "quorate-card:"
+
+T = TypeVar("T")
+
+
+def card_name(number: int) -> str:
+    """Return the login id of a voting card."""
+    return f"{_CARD}{number}"
+
+
+def card_group(meeting_id: bytes) -> str:
+    """Return the group that a meeting's voting cards have on the roll."""
+    return _CARD + meeting_id.hex()
+
+
+def is_card_group(group: str) -> bool:
+    """Return whether the group's entries on the roll are voting cards and not people."""
+    return group.startswith(_CARD)
+
+
+@dataclass(frozen=True)
+class _Document:
+    """A document with one encoding."""
+
+    @cached_property
+    def written(self) -> bytes:
+        """Its canonical JSON."""
+        return to_json(self._as_json() | {"version": VERSION})
+
+    @property
+    def digest(self) -> bytes:
+        """The SHA-256 of `written`."""
+        return digest(self.written)
+
+    @classmethod
+    def read(cls, written: bytes) -> Self:
+        """Parse canonical JSON. Raises ValueError, which names the invalid field."""
+        fields = FieldReader(from_json(written))
+        fields.integer("version", VERSION, VERSION)
+        document = cls._read(fields)
+        fields.finish()
+        if document.written != written:
+            raise MemberError("object", "is not in canonical form; leave out default values")
+        return document
+
+    def _as_json(self) -> dict[str, object]:
+        raise NotImplementedError
+
+    @classmethod
+    def _read(cls, fields: FieldReader) -> Self:
+        raise NotImplementedError
+
+
+@dataclass(frozen=True)
+class MeetingTerms(_Document):
+    """The rules of a meeting.
+
+    Attributes:
+        meeting_id: 16 random bytes, which never change.
+        groups: the groups of the signed roll whose voters are its members.
+        quorum: applies to every question that has none of its own.
+        max_proxies: how many proxies one member may hold.
+        self_check_in: members may check in with their own login, and not only at the door.
+        starts_us: the planned start in microseconds since 1970 UTC, or 0. It is only displayed.
+        charter: a canonical JSON object that pins the keys for secret votes. It is set only once.
+    """
+
+    meeting_id: bytes
+    title: str
+    groups: tuple[str, ...]
+    quorum: Quorum | None = None
+    max_proxies: int = 0
+    self_check_in: bool = True
+    starts_us: int = 0
+    description: str = ""
+    charter: bytes = b""
+
+    def _as_json(self) -> dict[str, object]:
+        optional = {
+            "at_door_only": not self.self_check_in,
+            "charter": self.charter and from_json(self.charter),
+            "description": self.description,
+            "max_proxies": self.max_proxies,
+            "quorum": self.quorum and self.quorum.as_json(),
+            "starts": self.starts_us,
+        }
+        named = {"groups": sorted(set(self.groups)), "id": to_base64(self.meeting_id)}
+        return {"title": self.title, **named, **_given(optional)}
+
+    @classmethod
+    def _read(cls, fields: FieldReader) -> Self:
+        groups = tuple(
+            FieldReader({"groups": each}).text("groups", MAX_NAME_BYTES, least=1)
+            for each in fields.array("groups", 1, MAX_GROUPS)
+        )
+        if any(map(is_card_group, groups)):
+            raise fields.error("groups", "voting cards cannot be members")
+        charter = to_json(fields.mapping("charter")) if fields.has("charter") else b""
+        if len(charter) > MAX_CHARTER_BYTES:
+            raise fields.error("charter", f"has more than {MAX_CHARTER_BYTES} bytes")
+        has_quorum, has_limit = fields.has("quorum"), fields.has("max_proxies")
+        return cls(
+            meeting_id=fields.data("id", ID_BYTES),
+            title=fields.text("title", MAX_TITLE_BYTES, least=1),
+            groups=groups,
+            quorum=_rule(Quorum.from_json, fields.mapping("quorum")) if has_quorum else None,
+            max_proxies=fields.integer("max_proxies", 0, MAX_PROXIES_HELD) if has_limit else 0,
+            self_check_in=not _flag(fields, "at_door_only"),
+            starts_us=fields.integer("starts") if fields.has("starts") else 0,
+            description=_description(fields),
+            charter=charter,
+        )
+
+
+@dataclass(frozen=True)
+class VoteDraft(_Document):
+    """A vote before it opens.
+
+    Attributes:
+        secret: its ballots are sealed.
+        excluded: the members who take no part in it.
+        weighted: as in `Definition`, as is `publish_by_hand`.
+    """
+
+    title: str
+    questions: tuple[Question, ...]
+    secret: bool = False
+    excluded: tuple[int, ...] = ()
+    description: str = ""
+    weighted: bool = False
+    publish_by_hand: bool = False
+
+    def definition(self, terms: MeetingTerms, ends_us: int) -> Definition:
+        """Return the definition of its election, with the meeting's groups and quorum."""
+        return Definition(
+            title=self.title,
+            questions=tuple(
+                replace(each, quorum=each.quorum or terms.quorum) for each in self.questions
+            ),
+            groups=tuple(sorted(set(terms.groups))),
+            ends_us=ends_us,
+            close_by_hand=True,
+            publish_by_hand=self.publish_by_hand,
+            weighted=self.weighted,
+            description=self.description,
+        )
+
+    def _as_json(self) -> dict[str, object]:
+        optional = {
+            "description": self.description,
+            "excluded": sorted(set(self.excluded)),
+            "publish_by_hand": self.publish_by_hand,
+            "secret": self.secret,
+            "weighted": self.weighted,
+        }
+        questions = [each.as_json() for each in self.questions]
+        return {"questions": questions, "title": self.title, **_given(optional)}
+
+    @classmethod
+    def _read(cls, fields: FieldReader) -> Self:
+        questions = tuple(
+            _rule(Question.from_json, each, f"questions[{at}].")
+            for at, each in enumerate(fields.array("questions", 1, MAX_QUESTIONS))
+        )
+        if len({each.id for each in questions}) < len(questions):
+            raise fields.error("questions", "two have the same id")
+        if any(each.attachments for each in questions):
+            raise fields.error("questions", "a meeting's votes have no photos or statement files")
+        excluded = fields.array("excluded", 1, MAX_EXCLUDED) if fields.has("excluded") else []
+        return cls(
+            title=fields.text("title", MAX_TITLE_BYTES, least=1),
+            questions=questions,
+            secret=_flag(fields, "secret"),
+            excluded=_numbers(excluded, "excluded"),
+            description=_description(fields),
+            weighted=_flag(fields, "weighted"),
+            publish_by_hand=_flag(fields, "publish_by_hand"),
+        )
+
+
+class Proxy(NamedTuple):
+    """A member's proxy: its holder casts the member's ballots with a voting card."""
+
+    member: int
+    holder: int
+    card: int
+
+
+@dataclass(frozen=True)
+class EntitledSet(_Document):
+    """Who takes part in one vote. Numbers ascend.
+
+    Attributes:
+        revision: the number of changes of attendance that it reflects.
+        present: the members who are present in person, excluded ones too.
+        proxies: the proxies that count: the holder is present, and the member is not.
+        excluded: the members who are excluded, present or not.
+        presence: the totals, for quorums and majorities.
+        weights: the weights of the members present or represented, where they are not 1.
+    """
+
+    meeting_id: bytes
+    revision: int
+    present: tuple[int, ...]
+    proxies: tuple[Proxy, ...]
+    excluded: tuple[int, ...]
+    presence: Presence
+    weights: Mapping[int, int] = field(default_factory=dict[int, int], hash=False)
+
+    @cached_property
+    def voters(self) -> Mapping[int, int]:
+        """By the number of each member or card that may cast a ballot, whose ballot it is."""
+        excluded = set(self.excluded)
+        own = {member: member for member in self.present if member not in excluded}
+        return own | {
+            each.card: each.member
+            for each in self.proxies
+            if each.holder not in excluded and each.member not in excluded
+        }
+
+    def cards_of(self, holder: int) -> tuple[Proxy, ...]:
+        """Return the proxies with which a member may cast ballots."""
+        return self._cards.get(holder, ())
+
+    def weight_of(self, number: int) -> int:
+        """Return the weight of a member's or a card's ballot; 0 if it may cast none."""
+        return self.weights.get(self.voters[number], 1) if number in self.voters else 0
+
+    @cached_property
+    def _cards(self) -> Mapping[int, tuple[Proxy, ...]]:
+        held: dict[int, tuple[Proxy, ...]] = {}
+        for proxy in self.proxies:
+            if proxy.card in self.voters:
+                held[proxy.holder] = (*held.get(proxy.holder, ()), proxy)
+        return held
+
+    def _as_json(self) -> dict[str, object]:
+        return {
+            "excluded": list(self.excluded),
+            "meeting": to_base64(self.meeting_id),
+            "presence": self.presence.as_json(),
+            "present": list(self.present),
+            "proxies": [list(each) for each in self.proxies],
+            "revision": self.revision,
+            "weights": [list(each) for each in sorted(self.weights.items())],
+        }
+
+    @classmethod
+    def _read(cls, fields: FieldReader) -> Self:
+        present = _numbers(fields.array("present"), "present")
+        proxies = tuple(Proxy(*_row(each, "proxies", 3)) for each in fields.array("proxies"))
+        represented = _numbers((each.member for each in proxies), "proxies")
+        everybody = [*present, *represented, *(each.card for each in proxies)]
+        if len(set(everybody)) < len(everybody):
+            raise fields.error("proxies", "a member or a card takes part twice")
+        if not {each.holder for each in proxies}.issubset(present):
+            raise fields.error("proxies", "a holder is not present")
+        weights = (_row(each, "weights", 2) for each in fields.array("weights"))
+        return cls(
+            meeting_id=fields.data("meeting", ID_BYTES),
+            revision=fields.integer("revision"),
+            present=present,
+            proxies=proxies,
+            excluded=_numbers(fields.array("excluded"), "excluded"),
+            presence=_rule(Presence.from_json, fields.mapping("presence")),
+            weights={row[0]: row[1] for row in weights},
+        )
+
+
+def _given(fields: Mapping[str, object]) -> dict[str, object]:
+    return {name: value for name, value in fields.items() if value}
+
+
+def _flag(fields: FieldReader, name: str) -> bool:
+    return fields.has(name) and fields.flag(name)
+
+
+def _description(fields: FieldReader) -> str:
+    return fields.text("description", MAX_TEXT_BYTES) if fields.has("description") else ""
+
+
+def _rule(parse: Callable[[object], T], value: object, where: str = "") -> T:
+    """Parse a value of the counting package, whose errors begin with the field's name."""
+    try:
+        return parse(value)
+    except QuestionError as error:
+        member, _, reason = str(error).partition(": ")
+        raise MemberError(where + member, reason) from None
+
+
+def _positive(values: Iterable[object], name: str) -> tuple[int, ...]:
+    numbers = tuple(values)
+    if not all(type(each) is int and 0 < each <= MAX_JSON_INT for each in numbers):
+        raise MemberError(name, "must have only positive whole numbers")
+    return cast("tuple[int, ...]", numbers)
+
+
+def _numbers(values: Iterable[object], name: str) -> tuple[int, ...]:
+    numbers = _positive(values, name)
+    if list(numbers) != sorted(set(numbers)):
+        raise MemberError(name, "must ascend, none of them twice")
+    return numbers
+
+
+def _row(value: object, name: str, length: int) -> tuple[int, ...]:
+    return _positive(FieldReader({name: value}).array(name, length, length), name)
