@@ -4,6 +4,7 @@ BATCHED_METHODS = {
     "AuthService": ("GetChallenge", "Authenticate", "GetMyEntry"),
     "BallotService": ("CastBallot", "CheckBallot"),
     "ElectionService": ("GetElection", "ListMyElections"),
+    "MeetingService": ("CheckIn", "GetMyMeeting"),
     "SealedBallotService": ("CastSealedBallot",),
 }
 """By service of `quorate.v1`, the calls that a web server makes for each voter."""

@@ -14,6 +14,7 @@ from typing import NamedTuple, cast
 from quorate_common.data_format import DataFormat
 from quorate_proto.signing.confusables import MAX_NAME_BYTES
 from quorate_proto.signing.encoding import MAX_JSON_INT, FieldReader, MemberError, from_json
+from quorate_record.meetings import ID_BYTES
 
 MAX_OBJECT_BYTES = 16 << 10
 MAX_SEALED_OBJECT_BYTES = 2 * MAX_OBJECT_BYTES
@@ -21,6 +22,7 @@ MAX_SEALED_OBJECT_BYTES = 2 * MAX_OBJECT_BYTES
 MAX_REASON_BYTES = 500
 MAX_GROUPS = 200
 _HASH_BYTES = 32
+_MAX_POSITION = 1000
 
 Fields = Mapping[str, object]
 
@@ -95,6 +97,64 @@ class CastingVote(NamedTuple):
     yes: bool
 
 
+class PutMeeting(NamedTuple):
+    """Store a meeting's terms in place of those with hash `replaces`. Empty `terms` delete it."""
+
+    name: str
+    terms: bytes
+    replaces: bytes
+
+
+class ChangeStage(NamedTuple):
+    """Begin or end a meeting."""
+
+    name: str
+    meeting_id: bytes
+
+
+class PutVote(NamedTuple):
+    """Store a vote's draft in place of that with hash `replaces`. An empty `draft` deletes it."""
+
+    name: str
+    meeting_id: bytes
+    vote: str
+    draft: bytes
+    replaces: bytes
+    position: int
+
+
+class OpenVote(NamedTuple):
+    """Fix a vote's entitled set as of an attendance `revision`. The bytes are hashes."""
+
+    name: str
+    meeting_id: bytes
+    vote: str
+    draft: bytes
+    definition: bytes
+    entitled: bytes
+    revision: int
+    ends_us: int
+
+
+class GiveProxy(NamedTuple):
+    """Link a voting card to a member and a holder, all by their numbers on the roll."""
+
+    name: str
+    meeting_id: bytes
+    member: int
+    holder: int
+    card: int
+
+
+class RevokeProxy(NamedTuple):
+    """End a member's proxy."""
+
+    name: str
+    meeting_id: bytes
+    member: int
+    card: int
+
+
 class SealedAction(NamedTuple):
     """Any action on a sealed election."""
 
@@ -103,7 +163,11 @@ class SealedAction(NamedTuple):
 
 ElectionAction = Extend | Close | Publish | TakeOver | WithdrawCandidate | CastingVote
 """The actions that change an announced election, which is not sealed."""
-UnsealedAction = PutDraft | Announce | Annul | SetCreators | ElectionAction
+MeetingAction = ChangeStage | PutVote | OpenVote | GiveProxy | RevokeProxy
+"""The actions that change an existing meeting, whose `name` and id they have."""
+UnsealedAction = (
+    PutDraft | Announce | Annul | SetCreators | ElectionAction | PutMeeting | MeetingAction
+)
 
 
 class ActionType(NamedTuple):
@@ -180,6 +244,46 @@ def _word_creators(fields: Fields) -> str:
     return _("allowed only officers to create elections")
 
 
+def _meeting(fields: FieldReader) -> tuple[str, bytes]:
+    return _name(fields), fields.data("meeting", ID_BYTES)
+
+
+def _parse_put_vote(fields: FieldReader) -> PutVote:
+    hashes = _optional_hash(fields, "draft"), _optional_hash(fields, "replaces")
+    position = fields.integer("position", 0, _MAX_POSITION)
+    return PutVote(*_meeting(fields), _name(fields, "vote"), *hashes, position)
+
+
+def _parse_open_vote(fields: FieldReader) -> OpenVote:
+    return OpenVote(
+        *_meeting(fields),
+        vote=_name(fields, "vote"),
+        draft=fields.data("draft", _HASH_BYTES),
+        definition=_optional_hash(fields, "definition"),
+        entitled=fields.data("entitled", _HASH_BYTES),
+        revision=fields.integer("revision"),
+        ends_us=fields.integer("ends"),
+    )
+
+
+def _word_meeting(fields: Fields) -> str:
+    if fields.get("terms"):
+        return _("saved the meeting %(name)s")
+    return _("deleted the meeting %(name)s")
+
+
+def _word_vote(fields: Fields) -> str:
+    if fields.get("draft"):
+        return _("prepared the vote %(vote)s of the meeting %(name)s")
+    return _("deleted the vote %(vote)s of the meeting %(name)s")
+
+
+def _of_meetings(
+    wording: str | Callable[[Fields], str], parse: Callable[[FieldReader], UnsealedAction]
+) -> ActionType:
+    return ActionType(wording, parse, since=DataFormat.ELECTORATES)
+
+
 ACTION_TYPES: Mapping[str, ActionType] = {
     "draft": ActionType(
         _word_draft,
@@ -219,6 +323,31 @@ ACTION_TYPES: Mapping[str, ActionType] = {
         lambda f: CastingVote(_name(f), *read_casting_vote(f)),
         sealed=True,
         since=DataFormat.ELECTORATES,
+    ),
+    # General meetings.
+    "meeting": _of_meetings(
+        _word_meeting,
+        lambda f: PutMeeting(_name(f), _optional_hash(f, "terms"), _optional_hash(f, "replaces")),
+    ),
+    "meeting-begin": _of_meetings(
+        _("began the meeting %(name)s"), lambda f: ChangeStage(*_meeting(f))
+    ),
+    "meeting-end": _of_meetings(
+        _("ended the meeting %(name)s"), lambda f: ChangeStage(*_meeting(f))
+    ),
+    "meeting-vote": _of_meetings(_word_vote, _parse_put_vote),
+    "meeting-open": _of_meetings(
+        _("opened the vote %(vote)s of the meeting %(name)s"), _parse_open_vote
+    ),
+    "meeting-proxy": _of_meetings(
+        _("recorded that voter %(holder)s represents voter %(member)s at the meeting %(name)s"),
+        lambda f: GiveProxy(
+            *_meeting(f), f.integer("member", 1), f.integer("holder", 1), f.integer("card", 1)
+        ),
+    ),
+    "meeting-revoke": _of_meetings(
+        _("ended the proxy of voter %(member)s at the meeting %(name)s"),
+        lambda f: RevokeProxy(*_meeting(f), f.integer("member", 1), f.integer("card", 1)),
     ),
     # Sealed elections only.
     "freeze": ActionType(_("froze the roll for a sealed election"), sealed=True),

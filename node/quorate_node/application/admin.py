@@ -3,10 +3,11 @@
 import functools
 from collections.abc import Callable, Coroutine, Mapping, Sequence
 from hashlib import sha256
-from typing import Any, NamedTuple, ParamSpec, cast
+from typing import Any, NamedTuple, ParamSpec, TypeVar, cast
 
 from quorate_common.data_format import NEEDS_FORMAT_5, DataFormat
 from quorate_common.messages import Message
+from quorate_counting.decision import needs_meeting
 from quorate_counting.definition import MAX_TITLE_BYTES, Definition, DefinitionError
 from quorate_counting.pitfalls import find_pitfalls
 from quorate_node.application import validation
@@ -18,7 +19,15 @@ from quorate_node.errors import invalid_field
 from quorate_proto.internal import command_pb2 as pb
 from quorate_proto.signing.actions import row_signer
 from quorate_proto.signing.encoding import MemberError, from_base64
-from quorate_record.action_types import PutDraft, SealedAction, SetCreators, parse_action
+from quorate_record.action_types import (
+    PutDraft,
+    PutMeeting,
+    PutVote,
+    SealedAction,
+    SetCreators,
+    parse_action,
+)
+from quorate_record.meetings import MeetingTerms, VoteDraft
 from quorate_replication import Elections, NotCommitted, Outcome, Replica
 from quorate_replication.state import limits
 from quorate_replication.state.ballot_box.contest import parse_definition
@@ -30,6 +39,7 @@ from quorate_replication.state.election import Election
 DRAFT_BYTES = limits.MAX_NAME_BYTES + MAX_TITLE_BYTES + 50  # the most that a list entry takes
 
 P = ParamSpec("P")
+T = TypeVar("T")
 
 
 def reports_outcome(
@@ -88,12 +98,26 @@ class AdminApplication:
         if await self._replica.read(lambda state: needs_newer_format(state, act, enabled)):
             raise NotCommitted(NEEDS_FORMAT_5)
         action = parse_action(act.what, act.object)
+        await self._check_meeting_document(action, act.attachment, timeout_s)
         if act.what == "casting-vote" and isinstance(action, SealedAction):
             rejection = await self.results.check_sealed_tie(action.fields, timeout_s)
             if rejection is not None:
                 return rejection
         act.by = await self._enter_signer(signer, timeout_s)
         return await self._replica.propose(pb.Command(act=act), timeout_s)
+
+    async def _check_meeting_document(
+        self, action: object, attachment: bytes, timeout_s: float
+    ) -> None:
+        """Refuse a meeting's terms or a vote's draft that is invalid, or could be misread."""
+        if isinstance(action, PutMeeting) and action.terms:
+            terms = _read_attachment(attachment, "terms", action.terms, MeetingTerms.read)
+            planned = Definition(terms.title, (), terms.groups, 0)
+            await self._confusables.check_definition(action.name, planned, timeout_s)
+        elif isinstance(action, PutVote) and action.draft:
+            draft = _read_attachment(attachment, "draft", action.draft, VoteDraft.read)
+            planned = Definition(draft.title, draft.questions, (), 0)
+            await self._confusables.check_definition(action.vote, planned, timeout_s)
 
     async def why_refused(self, act: pb.Act) -> str:
         """Return the rule of sealed elections that an action violates."""
@@ -265,14 +289,24 @@ def _definition_in(act: pb.Act) -> tuple[str, Definition] | None:
         raise invalid_field(error.member, error.reason) from None
     if not isinstance(parsed, PutDraft) or not parsed.definition:
         return None
-    if len(act.attachment) > limits.MAX_DEFINITION_BYTES:
-        size, most = len(act.attachment), limits.MAX_DEFINITION_BYTES
+    definition = _read_attachment(act.attachment, "definition", parsed.definition, parse_definition)
+    for number, question in enumerate(definition.questions):
+        if needs_meeting(question):
+            why = "only a meeting's vote can have a majority or a quorum of those present"
+            raise invalid_field(f"questions[{number}]", why)
+    return parsed.name, definition
+
+
+def _read_attachment(attachment: bytes, field: str, named: bytes, read: Callable[[bytes], T]) -> T:
+    """Parse the attachment whose hash is `named` in a field. Raises Refusal."""
+    if len(attachment) > limits.MAX_DEFINITION_BYTES:
+        size, most = len(attachment), limits.MAX_DEFINITION_BYTES
         raise invalid_field("attachment", f"has {size} bytes, {most} are allowed")
-    if sha256(act.attachment).digest() != parsed.definition:
-        raise invalid_field("definition", "is not the hash of the attachment")
+    if sha256(attachment).digest() != named:
+        raise invalid_field(field, "is not the hash of the attachment")
     try:
-        return parsed.name, parse_definition(act.attachment)
-    except DefinitionError as error:
+        return read(attachment)
+    except (DefinitionError, MemberError) as error:
         raise invalid_field(error.member, error.reason) from None
     except ValueError as error:
         raise invalid_field("attachment", str(error)) from None

@@ -28,7 +28,7 @@ from quorate_counting.answers import unpack
 from quorate_counting.decision import awaits_casting_vote
 from quorate_counting.definition import Definition
 from quorate_counting.questions import Question
-from quorate_counting.rules import Headcount
+from quorate_counting.rules import Headcount, Presence
 from quorate_node.counting.cache import ResultCache
 from quorate_node.counting.child import encode_result, result_of
 from quorate_node.errors import Refusal, invalid_field
@@ -111,6 +111,9 @@ class ElectionView:
     """The candidates who withdrew, by question id. Empty in lists."""
     announced_us: int = 0
     """When an officer announced it; 0 in lists, and if a voter created it."""
+    meeting: str = ""
+    """The name of the meeting whose vote it is. `presence` is then set too."""
+    presence: Presence | None = None
 
     @property
     def groups(self) -> Sequence[str]:
@@ -159,6 +162,7 @@ class BallotView:
 
 def view_of(state: Elections, election: Election) -> ElectionView:
     """Return the view of an election."""
+    meeting = state.meetings.of_vote(election.name)
     return ElectionView(
         name=election.name,
         creator=election.creator,
@@ -169,6 +173,8 @@ def view_of(state: Elections, election: Election) -> ElectionView:
         cluster_us=state.clock.now_us,
         voted=election.voted,
         opens_us=election.box.opens_us,
+        meeting="" if meeting is None else meeting.name,
+        presence=election.presence,
     )
 
 

@@ -9,6 +9,7 @@ from typing import NamedTuple
 from quorate_counting.questions import Question
 from quorate_node.application import feed, queries, validation
 from quorate_node.application.admin import AdminApplication, reports_outcome
+from quorate_node.application.meetings import MeetingApplication
 from quorate_node.application.queries import (
     AnswerPage,
     BallotView,
@@ -43,6 +44,7 @@ class Ballot(NamedTuple):
     election: str
     choice: str
     vote: bytes = b""
+    card: int = 0
 
 
 class BallotForm(NamedTuple):
@@ -77,7 +79,7 @@ class BallotForm(NamedTuple):
         command = Command()
         cast = command.cast_ballot
         choice, cast.vote = self.truncate(ballot.choice, ballot.vote)
-        cast.request_id = ballot.request_id
+        cast.request_id, cast.card = ballot.request_id, ballot.card
         cast.election_name, cast.choice = validation.name(ballot.election), validation.name(choice)
         sender = cast.bearer
         sender.voter_name, sender.key_version = bearer
@@ -149,6 +151,7 @@ class Application(AdminApplication):
         )
         self._forms = BallotFormCache(replica)
         self.relay = RelayApplication(replica, clock_is_sane)
+        self.meetings = MeetingApplication(replica, tokens, clock_us, self._check_clock)
         self.signed_roll = SignedRollApplication(replica, tokens, clock_us, self._check_clock)
 
     # ------------------------------------------------------------------ authentication
@@ -267,8 +270,8 @@ class Application(AdminApplication):
         """Wait until the state changes."""
         await self._replica.wait_for_change()
 
-    def changes(self) -> AsyncIterator[bool]:
-        """Yield whether any election may have changed; see `feed.py`."""
+    def changes(self) -> AsyncIterator[feed.Changes]:
+        """Yield what may have changed; see `feed.py`."""
         return feed.changes(self._replica)
 
     def now_us(self) -> int:

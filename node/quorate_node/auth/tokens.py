@@ -94,12 +94,13 @@ def _keyed(secret: bytes, cluster_id: str, purpose: bytes) -> HMAC:
 
 
 TOKEN_LIFETIME_US = 3_600_000_000
+MEETING_TOKEN_LIFETIME_US = 12 * TOKEN_LIFETIME_US  # one login lasts the evening
 CHALLENGE_WINDOW_US = 60_000_000  # the current and the previous window are accepted
 SIGNATURE_BYTES = 64
 MAX_TOKEN_BYTES = 1024
 
 _TOKEN = Struct(">BQQ")  # version, expiry (microseconds since 1970), key version
-_TOKEN_VERSION = 1
+_TOKEN_VERSION, _MEETING_TOKEN_VERSION = 1, 2
 EXPIRED = 0
 _MAC_BYTES = 32
 
@@ -211,6 +212,29 @@ class TokenIssuer:
         body = _TOKEN.pack(_TOKEN_VERSION, expiry_us, key_version) + name.encode()
         return body + mac(self._ring.current(now_us).token, body), expiry_us
 
+    def for_meeting(self, token: bytes) -> tuple[bytes, int]:
+        """Return a valid token in a form that lasts 12 hours from its login, and that expiry.
+
+        Such a token is never extended again, so only a login with the voter's key renews it. It
+        keeps its secret, so a rotation ends it as it ends any other.
+        """
+        version, expiry_us, key_version = _TOKEN.unpack_from(token)
+        made_with = self._keys_of(token)
+        if version == _MEETING_TOKEN_VERSION or made_with is None:
+            return token, expiry_us
+        expiry_us += MEETING_TOKEN_LIFETIME_US - TOKEN_LIFETIME_US
+        name = token[_TOKEN.size : -_MAC_BYTES]
+        body = _TOKEN.pack(_MEETING_TOKEN_VERSION, expiry_us, key_version) + name
+        return body + mac(made_with.token, body), min(expiry_us, made_with.until_us)
+
+    def _keys_of(self, token: bytes) -> MacKeys | None:
+        """Return the keys that made a token's MAC."""
+        body, proof = token[:-_MAC_BYTES], token[-_MAC_BYTES:]
+        for keys in self._ring:
+            if bytes_eq(proof, mac(keys.token, body)):
+                return keys
+        return None
+
     def bearer(self, token: bytes, now_us: int) -> Bearer | None:
         """Return the bearer of a token, or None if this cluster did not issue it.
 
@@ -219,14 +243,11 @@ class TokenIssuer:
         """
         if not _TOKEN.size + _MAC_BYTES < len(token) <= MAX_TOKEN_BYTES:
             return None
-        body, proof = token[:-_MAC_BYTES], token[-_MAC_BYTES:]
-        for made_with in self._ring:
-            if bytes_eq(proof, mac(made_with.token, body)):
-                break
-        else:
+        body, made_with = token[:-_MAC_BYTES], self._keys_of(token)
+        if made_with is None:
             return None
         version, expiry_us, key_version = _TOKEN.unpack_from(body)
-        if version != _TOKEN_VERSION:
+        if version not in (_TOKEN_VERSION, _MEETING_TOKEN_VERSION):
             return None
         name = body[_TOKEN.size :].decode()
         good = now_us < min(expiry_us, made_with.until_us)

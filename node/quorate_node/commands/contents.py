@@ -114,7 +114,7 @@ def _summary(state: Elections) -> dict[str, object]:
         "members": clock.members,
         "cluster_time": _time(clock.now_us),
         "newest_time": _time(max(clock.readings.values(), default=NEVER_US)),
-        "voters": sum(voter.registered for voter in state.roll),
+        "voters": state.roll.groups.of(state.roll.groups.names).voters,
         "names": sum(1 for _ in state.roll),
         "rights": _rights(state).hex(),
         "elections": [_election(state, election) for election in state.in_order()],

@@ -3,6 +3,7 @@
 Rule 1: every node counts independently. The first committed result is authoritative. A node that
 counts a different one stops with status 70 rather than answer.
 Rule 2: a child process counts, one election at a time. 100,000 rankings take seconds.
+Only a meeting's simple vote is counted at once, because the hall would wait for the child's start.
 Rule 3: the state holds only the hashes of results. After a restart a node recounts on demand.
 """
 
@@ -16,7 +17,7 @@ from contextlib import asynccontextmanager, suppress
 from hashlib import sha256
 from typing import NamedTuple
 
-from quorate_node.counting.child import LENGTH
+from quorate_node.counting.child import LENGTH, result_of
 from quorate_node.timers import wait_for_change
 from quorate_proto.internal import command_pb2 as pb
 from quorate_replication import ClusterError, Elections, Outcome, Replica
@@ -29,6 +30,8 @@ log = logging.getLogger(__name__)
 
 MAX_CACHED_RESULTS = 100
 """A result takes a few kilobytes, or hundreds if it has many rounds."""
+MAX_ANSWERS_AT_ONCE = 1000
+"""Distinct answers that a count by totals adds up in a few milliseconds."""
 COUNT_TIMEOUT_S = 3600.0
 PAUSE_S = 1.0  # after a child process failed
 RETRY_S = 0.25
@@ -105,6 +108,13 @@ def _freeze(state: Elections, name: str) -> _Frozen | None:
 
 async def _count(frozen: _Frozen) -> bytes:
     """Count in a child process, retrying until it succeeds."""
+    box = frozen.contest
+    if frozen.facts.presence is not None and _is_quick(box):
+        profiles = [
+            {packed.encode("latin-1"): votes for packed, votes in profile.in_order()}
+            for profile in box.profiles
+        ]
+        return result_of(box.definition, box.terms, profiles, frozen.facts)
     while True:
         async with child_process("quorate_node.counting.child", COUNT_TIMEOUT_S) as child:
             result, _ = await asyncio.gather(_read(child), _feed(child, frozen))
@@ -112,6 +122,12 @@ async def _count(frozen: _Frozen) -> bytes:
                 return result
         log.warning("counting an election failed with status %s: trying again", child.returncode)
         await asyncio.sleep(PAUSE_S)
+
+
+def _is_quick(box: ContestBox) -> bool:
+    counters = {question.counting_method.counter for question in box.terms.questions}
+    is_small = sum(map(len, box.profiles)) <= MAX_ANSWERS_AT_ONCE
+    return is_small and counters <= {"plurality", "yes_or_no"}
 
 
 @asynccontextmanager

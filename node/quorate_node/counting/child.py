@@ -18,7 +18,7 @@ from typing import BinaryIO
 from quorate_counting.answers import Profile
 from quorate_counting.counter import count
 from quorate_counting.definition import Definition
-from quorate_counting.rules import Headcount
+from quorate_counting.rules import Headcount, Presence
 from quorate_proto.internal.snapshot_pb2 import ProfileChunk
 from quorate_proto.signing.encoding import to_base64, to_json
 from quorate_replication.state.ballot_box.contest import CountFacts, parse_definition
@@ -82,8 +82,9 @@ def _read_facts(written: bytes) -> CountFacts:
     # the number of ballots, which is all that its elections need.
     if written.isdigit():
         return CountFacts(Headcount(int(written), int(written)), Headcount(), {})
-    voted, electorate, withdrawn = json.loads(written)
-    return CountFacts(Headcount(*voted), Headcount(*electorate), withdrawn)
+    voted, electorate, withdrawn, attendance = json.loads(written)
+    presence = Presence(*(Headcount(*each) for each in attendance)) if attendance else None
+    return CountFacts(Headcount(*voted), Headcount(*electorate), withdrawn, presence)
 
 
 def _parts(stream: BinaryIO) -> Iterator[bytes]:

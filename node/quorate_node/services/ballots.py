@@ -132,7 +132,9 @@ class BallotService(ballot_pb2_grpc.BallotServiceServicer):
 def _ballot(request: pb.CastBallotRequest) -> Ballot:
     """Convert a request. Raises Refusal if its request id is invalid."""
     request_id = check_request_id(request.request_id)
-    return Ballot(request.token, request_id, request.election_name, request.choice, request.vote)
+    return Ballot(
+        request.token, request_id, request.election_name, request.choice, request.vote, request.card
+    )
 
 
 _CAST_SEALED = outcome_table(sealed_pb2.CastSealedBallotOutcome)

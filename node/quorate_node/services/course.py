@@ -36,6 +36,7 @@ _CAST = {
     Outcome.INVALID_TOKEN: 1,
     Outcome.ELECTION_NOT_FOUND: 2,
     Outcome.GROUP_NOT_ALLOWED: 3,
+    Outcome.NOT_ENTITLED: 3,
     Outcome.ELECTION_CLOSED: 2,
     Outcome.ELECTION_ANNULLED: 2,
     Outcome.ALREADY_CAST: 4,

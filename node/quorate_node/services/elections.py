@@ -30,6 +30,7 @@ from quorate_node.services.common import (
     write_within,
 )
 from quorate_proto.internal import command_pb2 as commands
+from quorate_proto.signing.encoding import to_json
 from quorate_proto.v1 import election_pb2 as pb
 from quorate_proto.v1 import election_pb2_grpc
 from quorate_replication import Outcome
@@ -52,6 +53,7 @@ def election_message(view: ElectionView, *, officer: bool = False) -> pb.Electio
         creator=view.creator,
         state=_state(view),
         annulled_because=view.annulled_because,
+        meeting=view.meeting,
         withdrawn={key: pb.Withdrawn(choices=each) for key, each in view.withdrawn.items()},
     )
     if view.box.definition or view.box.e:
@@ -120,6 +122,7 @@ def _turnout(view: ElectionView, eligible: Headcount) -> pb.Turnout:
         voted=voted.voters,
         eligible_weight=eligible.weight if weighted else 0,
         voted_weight=voted.weight if weighted else 0,
+        presence=b"" if view.presence is None else to_json(view.presence.as_json()),
     )
 
 
@@ -243,9 +246,13 @@ class ElectionService(election_pb2_grpc.ElectionServiceServicer):
         self, request: pb.WatchElectionsRequest, context: Context
     ) -> None:
         async with self._watches.slot(context):
-            async for changed in self._application.changes():
+            async for changes in self._application.changes():
                 now = timestamp(self._application.now_us())
-                message = pb.WatchElectionsResponse(changed=changed, cluster_time=now)
+                message = pb.WatchElectionsResponse(
+                    changed=changes.elections,
+                    attendance_changed=changes.attendance,
+                    cluster_time=now,
+                )
                 await write_within(context, message, WRITE_TIMEOUT_S, NOT_READ)
 
     def end_watches(self) -> None:

@@ -39,6 +39,7 @@ from quorate_node.services.common import OfficerAuthorizer
 from quorate_node.services.course import CourseService
 from quorate_node.services.elections import ElectionService
 from quorate_node.services.health import Health, HealthService
+from quorate_node.services.meetings import MeetingService
 from quorate_node.services.records import RecordService
 from quorate_node.services.relay import RelayService
 from quorate_node.services.roll import RollService
@@ -50,6 +51,7 @@ from quorate_proto.v1 import (
     ballot_pb2_grpc,
     cluster_pb2_grpc,
     election_pb2_grpc,
+    meeting_pb2_grpc,
     members_pb2_grpc,
     office_pb2_grpc,
     record_pb2_grpc,
@@ -72,6 +74,7 @@ _NAMES = (
     "quorate.v1.RecordService",
     "quorate.v1.AttachmentService",
     "quorate.v1.RelayService",
+    "quorate.v1.MeetingService",
     "quorate.v1.BackupService",
     "grpc.health.v1.Health",
 )
@@ -102,6 +105,7 @@ class ServiceSet:
         self._office = OfficeService(application, officers, sealed.record_store.attachments)
         self._attachments = AttachmentService(sealed.record_store.attachments, officers)
         self._relay = RelayService(application.relay, officers)
+        self._meetings = MeetingService(application, officers)
         self._roll = RollService(application, officers)
         self._cluster = ClusterService(config.cluster_id, officers, own, peers)
         self._members = MemberService(MembershipAdmin(own, peers), officers)
@@ -113,6 +117,7 @@ class ServiceSet:
             "AuthService": self._auth,
             "BallotService": self._ballots,
             "ElectionService": self._new_elections(),
+            "MeetingService": self._meetings,
             "SealedBallotService": self._sealed_ballots,
         }
         find = descriptor_pool.Default().FindServiceByName
@@ -137,6 +142,7 @@ class ServiceSet:
         record_pb2_grpc.add_RecordServiceServicer_to_server(self._new_records(), server)
         attachment_pb2_grpc.add_AttachmentServiceServicer_to_server(self._attachments, server)
         relay_pb2_grpc.add_RelayServiceServicer_to_server(self._relay, server)
+        meeting_pb2_grpc.add_MeetingServiceServicer_to_server(self._meetings, server)
         backup_pb2_grpc.add_BackupServiceServicer_to_server(self._backups, server)
         add_health = cast(Any, health_pb2_grpc).add_HealthServicer_to_server  # half-typed stubs
         add_health(HealthService(self.health), server)

@@ -6,6 +6,8 @@ Rule 1: a name counts once, however often it leaves and returns, as it has only 
 Rule 2: it counts with the greatest weight that it had while entitled, so the ballots never weigh
         more than the electorate.
 Rule 3: after the end the electorate never changes.
+
+In a meeting's vote the electorate is fixed at the opening instead; see `commands/meetings.py`.
 """
 
 from dataclasses import dataclass, field, replace
@@ -14,10 +16,12 @@ from typing import Generic, Self, TypeGuard
 from typing_extensions import TypeVar
 
 from quorate_counting.questions import Question
-from quorate_counting.rules import Headcount
+from quorate_counting.rules import Headcount, Presence
+from quorate_record.meetings import EntitledSet
 from quorate_replication.state import limits
 from quorate_replication.state.ballot_box import BallotBox, VoteError, read_vote
 from quorate_replication.state.collections import SortedMap
+from quorate_replication.state.meetings.meeting import parse_entitled
 from quorate_replication.state.outcome import Outcome
 
 
@@ -94,6 +98,9 @@ class Election(Generic[Box_co]):
     """The creator's `Voter.since`, because the name may later belong to another person."""
     electorate: Electorate | None = None
     """None until the cluster writes format 5."""
+    entitled: bytes = b""
+    """The entitled set, if it is a meeting's vote. The meeting stores it, and the next field."""
+    presence: Presence | None = None
 
     def copy(self) -> Self:
         """Return an independent copy. Large maps are copied on write."""
@@ -110,6 +117,11 @@ class Election(Generic[Box_co]):
     def questions(self) -> tuple[Question, ...]:
         """The questions on the ballot."""
         return self.box.questions(self.name)
+
+    @property
+    def entitlement(self) -> EntitledSet | None:
+        """The parsed entitled set, if it is a meeting's vote."""
+        return parse_entitled(self.entitled) if self.entitled else None
 
     @property
     def text_bytes(self) -> int:

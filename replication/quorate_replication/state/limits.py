@@ -44,6 +44,19 @@ MAX_ANNOUNCEMENT_BYTES = 160 << 10
 """A sealed election's definition, plus the signed documents of seven trustees."""
 MAX_DRAFTS = 100
 
+MAX_MEETINGS = 1000
+MAX_MEETINGS_BYTES = 128 << 20
+"""All meetings with their drafts, entitled sets and journals."""
+MAX_MEETING_VOTES = 100
+MAX_AGENDA_BYTES = 1 << 20
+"""The drafts of one meeting, which one response holds."""
+MAX_PRESENT = 10_000
+"""Members who are present at one meeting, and also its proxies. An entitled set is one record."""
+MAX_EVENTS = 100_000
+"""Changes of one meeting's attendance. After that, members can only leave."""
+MAX_OWN_CHECK_INS = 50
+"""One member's own arrivals and departures, so that nobody can fill the journal."""
+
 MAX_REPLACED_BALLOTS = 15
 """For one voter in one election. After that, the last ballot stands."""
 

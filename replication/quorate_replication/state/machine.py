@@ -10,7 +10,7 @@ from quorate_replication.state import limits
 from quorate_replication.state.ballot_box import BoxSummary
 from quorate_replication.state.ballot_box.contest import ContestBox
 from quorate_replication.state.ballot_box.sealed import SealedBox
-from quorate_replication.state.commands import audit_rows, sealed
+from quorate_replication.state.commands import audit_rows, meetings, sealed
 from quorate_replication.state.commands.officers import apply_action
 from quorate_replication.state.commands.sealed import cast_sealed, close_sealed
 from quorate_replication.state.commands.voters import (
@@ -53,6 +53,8 @@ class Elections(StateStore):
         for command in batch.commands:
             if command.HasField("cast_ballot"):  # nearly all are
                 outcomes.append(self._cast_ballot(command.cast_ballot, batch))
+            elif command.HasField("check_in"):
+                outcomes.append(self._check_in(command.check_in, batch))
             else:
                 outcomes.append(self._apply_command(command, batch))
                 self.electorates.settle(may_start=may_start)
@@ -243,6 +245,11 @@ class Elections(StateStore):
         if not _is_request_id(command.request_id):
             return Outcome.MALFORMED
         return cast_ballot(self, command, batch)
+
+    def _check_in(self, command: pb.CheckIn, batch: pb.Batch) -> Outcome:
+        if batch.version < DataFormat.ELECTORATES or not _is_request_id(command.request_id):
+            return Outcome.MALFORMED
+        return meetings.check_in(self, command, batch)
 
 
 def _is_request_id(request_id: bytes) -> bool:

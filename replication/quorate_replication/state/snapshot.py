@@ -13,9 +13,9 @@ without repeats. So each state has exactly one stream.
 
 from collections.abc import Callable, Generator, Iterable, Iterator, Sequence
 from dataclasses import asdict
-from functools import reduce
+from functools import partial, reduce
 from hashlib import sha256
-from itertools import groupby
+from itertools import chain, groupby
 from operator import attrgetter, lt, methodcaller
 from struct import Struct
 from typing import TypeVar
@@ -37,6 +37,7 @@ from quorate_replication.state.ballot_box.sealed import (
 )
 from quorate_replication.state.ballot_box.simple import SimpleBox, pack_ballot_paper
 from quorate_replication.state.clock import ClusterClock
+from quorate_replication.state.commands.meetings import attach
 from quorate_replication.state.election import Election, Electorate
 from quorate_replication.state.limits import (
     PARTICIPANTS_PER_RECORD,
@@ -46,6 +47,7 @@ from quorate_replication.state.limits import (
     late_chunk,
 )
 from quorate_replication.state.machine import Elections, FrozenElections
+from quorate_replication.state.meetings.meeting import Meeting
 from quorate_replication.state.outcome import Outcome
 from quorate_replication.state.quotas import Creators
 from quorate_replication.state.roll.signed import Freeze, Signer
@@ -71,6 +73,8 @@ _RECORD_ORDER = {
     "answers": 12,
     "profile": 12,
     "relay": 13,
+    "meeting": 14,
+    "meeting_part": 14,
 }
 _ONCE = {"clock", "roster", "creators", "signed_roll"}
 
@@ -81,6 +85,7 @@ class SnapshotLoader:
     def __init__(self) -> None:
         self.state = Elections()
         self._election: Election | None = None
+        self._meeting: Meeting | None = None
         self._section = 0
         self._has_header = False
         self._last_voter = self._last_election = self._last_draft = ""
@@ -117,6 +122,8 @@ class SnapshotLoader:
                 self.state.freezes.begin(record.freeze.election_id, _freeze(record.freeze))
             case "relay":
                 self.state.relays.load(record.relay)
+            case "meeting" | "meeting_part":
+                self._meeting_record(record)
             case "election":
                 self._begin_election(record.election)
             case _:
@@ -198,6 +205,19 @@ class SnapshotLoader:
             signed.log.begin(begins.cluster, begins.seq, begins.before)
         else:
             _parsed(signed.load_row, record.roll_row)
+
+    def _meeting_record(self, record: pb.SnapshotRecord) -> None:
+        """Load a meeting or a part of it. An opened vote gives its election the entitled set."""
+        meetings, last = self.state.meetings, self._meeting
+        if record.HasField("meeting"):
+            _next("" if last is None else last.name, record.meeting.name)
+            self._meeting = _parsed(meetings.load, record.meeting)
+            return
+        if last is None:
+            raise SnapshotError("snapshot: a part of no meeting")
+        _parsed(partial(meetings.load_part, last), record.meeting_part)
+        if (election := self.state.elections.get(record.meeting_part.vote.name)) is not None:
+            attach(self.state, election)
 
     def _begin_election(self, record: pb.ElectionState) -> None:
         self._last_election = _next(self._last_election, record.name)
@@ -461,6 +481,7 @@ def _frames_of(frozen: FrozenElections) -> Iterator[bytes]:
         yield from map(_frame, election.box.extra_records())
     for relay in frozen.relays:
         yield _frame(pb.SnapshotRecord(relay=relay.save()))
+    yield from map(_frame, chain.from_iterable(map(Meeting.records, frozen.meetings)))
 
 
 def _acts_frames(frozen: FrozenElections) -> Iterator[bytes]:

@@ -23,6 +23,7 @@ from quorate_replication.state.collections import (
 )
 from quorate_replication.state.election import Box_co, Election, holds
 from quorate_replication.state.electorates import Electorates
+from quorate_replication.state.meetings.meeting import Meeting, Meetings
 from quorate_replication.state.quotas import Creators, Quotas
 from quorate_replication.state.relays import Relay, Relays
 from quorate_replication.state.roll.signed import (
@@ -53,6 +54,7 @@ class FrozenElections:
     freezes: tuple[tuple[bytes, Freeze], ...]
     elections: SortedView[Election]
     relays: tuple[Relay, ...] = ()
+    meetings: tuple[Meeting, ...] = ()
 
     def dismantle(self) -> Iterator[None]:
         """Free the view in short steps. It is unusable afterwards; shared data is not affected."""
@@ -70,7 +72,7 @@ class FrozenElections:
 
 
 class StateStore:
-    """The roll, the elections, the cluster clock and the officers' settings."""
+    """The roll, the elections and meetings, the cluster clock and the officers' settings."""
 
     def __init__(self) -> None:
         self.clock = ClusterClock()
@@ -86,10 +88,13 @@ class StateStore:
         """Definitions of elections that are not announced yet, by name."""
         self.elections = SortedMap[Election]()
         self.relays = Relays(self._is_over)
+        self.meetings = Meetings()
         self.listing_version = object()
         """Replaced whenever an election is added or removed, to invalidate caches by name."""
         self.version = object()
-        """Replaced by every command other than a ballot, and by a new cluster configuration."""
+        """Replaced by every command but ballots and check-ins, and by a new configuration."""
+        self.attendance_version = object()
+        """Replaced by every check-in that changes who is present."""
         self.quotas = Quotas()
         self.cast: list[AcceptedBallot] = []
         """Sealed ballots that the last batch accepted. Nodes sign receipts for them."""
@@ -129,11 +134,12 @@ class StateStore:
         self._queue_for_count(election)
 
     def remove_election(self, election: Election) -> None:
-        """Remove an election without a trace."""
+        """Remove an election without a trace. A meeting's vote can then be opened again."""
         del self.elections[election.name]
         self.listing_version = object()
         self._unshared.discard(election.name)
         self.electorates.forget(election.name)
+        self.meetings.reset_vote(election.name)
         self.quotas.release(election.creator, election.name, election.text_bytes)
 
     def mutable(self, election: Election[Box_co]) -> Election[Box_co]:
@@ -201,6 +207,10 @@ class StateStore:
 
     # ------------------------------------------------------------------ reading
 
+    def has_name(self, name: str) -> bool:
+        """Return whether an election, a meeting or a meeting's vote has the name."""
+        return name in self.elections or self.meetings.uses_name(name)
+
     def sealed(self, e: bytes) -> Election[SealedBox] | None:
         """Return the sealed election with this election hash."""
         return self._sealed_named(self._sealed.get(e, ""))
@@ -243,6 +253,7 @@ class StateStore:
             self.freezes.frozen(),
             self.elections.freeze(),
             self.relays.freeze(),
+            self.meetings.freeze(),
         )
 
     def is_closed(self, election: Election) -> bool:
@@ -251,7 +262,8 @@ class StateStore:
 
     def count_facts(self, election: Election[ContestBox]) -> CountFacts:
         """Return what an election's count needs besides its box. The close fixes all of it."""
-        return CountFacts(election.voted, self.electorates.size(election), election.box.withdrawn)
+        size = self.electorates.size(election)
+        return CountFacts(election.voted, size, election.box.withdrawn, election.presence)
 
     def open_until(self, name: str) -> int | None:
         """Return the end of the election of that name; None if it is over, or there is none."""

@@ -17,11 +17,13 @@ from quorate_replication.state.commands.officers import HANDLERS, SEALED_HANDLER
 
 COMMON = {"name": "board", "reason": "why", "ends": 0, "opening_days": 3}
 COMMON |= {"layer": 1, "node": 1, "auditor": 1, "question": "fee", "withdrawn": "Ann"}
+COMMON |= {"vote": "no", "member": 1, "holder": 2}
 VARIANTS = [
     {},
     {"definition": "x", "to": "ada", "groups": ["staff"]},
     {"everyone": True},
     {"vote": "yes"},
+    {"terms": "x", "draft": "x"},
 ]
 
 

@@ -15,7 +15,7 @@ from quorate_counting.answers import pack
 from quorate_counting.decision import Context
 from quorate_counting.definition import Definition
 from quorate_counting.questions import Question
-from quorate_counting.rules import Headcount
+from quorate_counting.rules import Headcount, Presence
 from quorate_proto.internal import snapshot_pb2 as pb
 from quorate_proto.signing.encoding import from_json, to_json
 from quorate_replication.state import limits
@@ -54,6 +54,7 @@ class CountFacts(NamedTuple):
     voted: Headcount
     electorate: Headcount
     withdrawn: Mapping[str, Sequence[int]]
+    presence: Presence | None = None
 
     def context(self, terms: Definition, question: Question) -> Context:
         """Return the facts as the count of one question takes them."""
@@ -62,6 +63,7 @@ class CountFacts(NamedTuple):
             voted=self.voted,
             weighted=terms.is_weighted(question),
             withdrawn=self.withdrawn.get(question.id, ()),
+            presence=self.presence,
         )
 
 

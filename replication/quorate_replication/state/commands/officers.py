@@ -10,6 +10,7 @@ from hashlib import sha256
 from typing import Any, TypeVar
 
 from quorate_common.data_format import DataFormat
+from quorate_counting.decision import needs_meeting
 from quorate_proto.internal import command_pb2 as pb
 from quorate_proto.signing.actions import ID_BYTES
 from quorate_proto.signing.ed25519 import MAX_OFFICER_SIGNATURE_BYTES
@@ -30,7 +31,7 @@ from quorate_record.action_types import (
 from quorate_record.formats.definition import RULES_VERSION
 from quorate_replication.state import limits
 from quorate_replication.state.ballot_box.contest import ContestBox, parse_definition
-from quorate_replication.state.commands import decisions, sealed
+from quorate_replication.state.commands import decisions, meetings, sealed
 from quorate_replication.state.commands.audit_rows import action_row
 from quorate_replication.state.commands.voters import extend, withdraw
 from quorate_replication.state.election import Election, holds
@@ -141,7 +142,7 @@ def _extend(
 
 def _put_draft(state: StateStore, action: PutDraft, act: pb.Act, _: pb.Batch) -> Outcome:
     definition = act.attachment
-    if action.name in state.elections:
+    if state.has_name(action.name):
         return Outcome.NAME_TAKEN
     present = state.drafts.get(action.name)
     if action.replaces != (b"" if present is None else sha256(present).digest()):
@@ -151,11 +152,11 @@ def _put_draft(state: StateStore, action: PutDraft, act: pb.Act, _: pb.Batch) ->
             return Outcome.DRAFT_NOT_FOUND
         del state.drafts[action.name]
         return Outcome.ACCEPTED
-    if sha256(definition).digest() != action.definition:
-        return Outcome.MALFORMED
     try:
-        parse_definition(definition)
+        questions = parse_definition(definition).questions
     except ValueError:
+        return Outcome.MALFORMED
+    if sha256(definition).digest() != action.definition or any(map(needs_meeting, questions)):
         return Outcome.MALFORMED
     if present is None and len(state.drafts) >= limits.MAX_DRAFTS:
         return Outcome.TOO_MANY_DRAFTS
@@ -231,6 +232,13 @@ HANDLERS: Mapping[str, Handler[Any]] = {
     "creators": _set_creators,
     "withdraw-candidate": _on_election(decisions.withdraw_candidate),
     "casting-vote": _on_election(decisions.give_casting_vote),
+    "meeting": meetings.put_meeting,
+    "meeting-begin": meetings.on_meeting(meetings.begin),
+    "meeting-end": meetings.on_meeting(meetings.end),
+    "meeting-vote": meetings.on_meeting(meetings.put_vote),
+    "meeting-open": meetings.on_meeting(meetings.open_vote),
+    "meeting-proxy": meetings.on_meeting(meetings.give_proxy),
+    "meeting-revoke": meetings.on_meeting(meetings.revoke_proxy),
 }
 SEALED_HANDLERS: Mapping[str, sealed.Handler] = {
     "freeze": sealed.freeze_roll,

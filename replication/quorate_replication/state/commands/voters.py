@@ -6,6 +6,7 @@ in which they are checked.
 
 from quorate_common.data_format import DataFormat
 from quorate_proto.internal import command_pb2 as pb
+from quorate_record.meetings import card_name, is_card_group
 from quorate_replication.state import limits
 from quorate_replication.state.audit_log import Withdrawal
 from quorate_replication.state.ballot_box.simple import (
@@ -15,6 +16,7 @@ from quorate_replication.state.ballot_box.simple import (
 )
 from quorate_replication.state.election import Election, was_late
 from quorate_replication.state.outcome import Outcome
+from quorate_replication.state.roll.voters import VoterSummary
 from quorate_replication.state.store import StateStore
 
 
@@ -78,10 +80,11 @@ def cast_ballot(state: StateStore, command: pb.CastBallot, batch: pb.Batch) -> O
     """Count a ballot, or reject it."""
     election = state.elections.get(command.election_name)
     bearer, request_id = command.bearer, command.request_id
-    name = bearer.voter_name
+    card = command.card if batch.version >= DataFormat.ELECTORATES else 0
+    name = card_name(card) if card else bearer.voter_name
     if election is not None and election.has_counted(name, request_id):
         return Outcome.ACCEPTED
-    voter = state.roll.summary(name, bearer.key_version)
+    voter = state.roll.summary(bearer.voter_name, bearer.key_version)
     if voter is None:
         return Outcome.INVALID_TOKEN
     if election is None:
@@ -90,12 +93,25 @@ def cast_ballot(state: StateStore, command: pb.CastBallot, batch: pb.Batch) -> O
         return Outcome.ELECTION_ANNULLED
     if election.box.is_sealed:  # it takes sealed ballots only
         return Outcome.VOTE_INVALID if command.vote else Outcome.CHOICE_NOT_FOUND
-    if voter.group not in election.box.groups:
-        return Outcome.GROUP_NOT_ALLOWED
+    if not (weight := _weight_of(election, voter, card)):
+        return Outcome.NOT_ENTITLED if election.entitled or card else Outcome.GROUP_NOT_ALLOWED
     if (rejection := _check_timing(state, election, name, request_id, batch)) is not None:
         return rejection
     vote = command.vote if batch.version >= DataFormat.OFFICERS else b""
-    return state.mutable(election).count(name, command.choice, request_id, vote, voter.weight)
+    return state.mutable(election).count(name, command.choice, request_id, vote, weight)
+
+
+def _weight_of(election: Election, voter: VoterSummary, card: int) -> int:
+    """Return the weight of the voter's own ballot, or of a card's; 0 if they may not cast it."""
+    entitled = election.entitlement
+    if entitled is None:
+        is_allowed = voter.group in election.box.groups and not is_card_group(voter.group)
+        return voter.weight if is_allowed and not card else 0
+    if not card:
+        return entitled.weight_of(voter.number)
+    is_own = card == voter.number and is_card_group(voter.group)
+    is_held = is_own or any(proxy.card == card for proxy in entitled.cards_of(voter.number))
+    return entitled.weight_of(card) if is_held else 0
 
 
 def _check_timing(
@@ -126,7 +142,7 @@ def create_election(state: StateStore, command: pb.CreateElection, batch: pb.Bat
     creator = state.roll.bearer(command.bearer.voter_name, command.bearer.key_version)
     if creator is None:
         return Outcome.INVALID_TOKEN
-    if not state.creators.allows(creator.group):
+    if not state.creators.allows(creator.group) or is_card_group(creator.group):
         return Outcome.NOT_A_CREATOR
     error = check_ballot_paper(command.name, groups, choices, bounded=bounded)
     if error is not Outcome.ACCEPTED:
@@ -166,7 +182,7 @@ def _add_election(state: StateStore, election: Election, *, bounded: bool) -> Ou
     """Add a new election if its end, its name and the quotas allow it."""
     if not limits.is_time(election.end_us):
         return Outcome.END_TIME_INVALID
-    if election.name in state.elections:
+    if state.has_name(election.name):
         return Outcome.NAME_TAKEN
     if bounded:
         room = state.quotas.check(

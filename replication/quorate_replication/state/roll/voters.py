@@ -4,6 +4,8 @@ Each voter is stored as the bytes of their snapshot record. Compared with a doze
 takes a third of the memory, gives the garbage collector nothing to walk, and needs no encoding for
 a snapshot. The group counts, the Bloom filter and the index of codes follow from the roll, so
 snapshots omit them.
+
+A meeting's voting cards are entries too, but no group counts them and no page lists them.
 """
 
 from collections import Counter, defaultdict
@@ -16,6 +18,7 @@ from typing import NamedTuple
 from quorate_counting.rules import Headcount
 from quorate_proto.internal import snapshot_pb2 as pb
 from quorate_proto.internal.snapshot_pb2 import VoterState
+from quorate_record.meetings import is_card_group
 from quorate_replication.state import limits
 from quorate_replication.state.collections import Page, SortedMap, SortedView, paginate
 from quorate_replication.state.outcome import Outcome
@@ -123,6 +126,7 @@ class VoterSummary(NamedTuple):
 
     group: str
     weight: int
+    number: int
 
 
 def unpack_summary(packed: bytes, key_version: int) -> VoterSummary | None:
@@ -130,7 +134,7 @@ def unpack_summary(packed: bytes, key_version: int) -> VoterSummary | None:
     record = pb.SnapshotRecord.FromString(packed).voter
     if not record.registered or record.key_version != key_version:
         return None
-    return VoterSummary(record.group, record.weight or 1)
+    return VoterSummary(record.group, record.weight or 1, record.number)
 
 
 class SealedVoter(NamedTuple):
@@ -188,6 +192,8 @@ class GroupCounts:
 
     def add(self, group: str, weight: int, count: int = 1) -> None:
         """Count `count` voters of one weight who join a group."""
+        if is_card_group(group):
+            return
         totals = self._by_name.get(group)
         if totals is None:
             totals, self._weights[group] = self._by_name.setdefault(group, [0, 0]), {}
@@ -198,6 +204,8 @@ class GroupCounts:
 
     def remove(self, group: str, weight: int) -> None:
         """Stop counting a voter who leaves a group."""
+        if is_card_group(group):
+            return
         totals, held = self._by_name[group], self._weights[group]
         held[weight] -= 1
         if not held[weight]:
@@ -359,7 +367,7 @@ class Roll:
         return paginate(
             ((voter.name, voter, len(packed)) for packed, voter in entries),
             size,
-            lambda voter: voter.registered,
+            lambda voter: voter.registered and not is_card_group(voter.group),
         )
 
     def register(  # noqa: PLR0913 - two are rules of former versions

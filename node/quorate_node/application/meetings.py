@@ -1,0 +1,308 @@
+"""Check-ins, and the queries about general meetings.
+
+Rule 1: no query reveals a tally. The public ones reveal no name.
+Rule 2: reading a meeting costs the same however many attend, unless the attendance has changed
+since the last read.
+"""
+
+from collections.abc import Callable, Sequence
+from typing import NamedTuple, TypeVar
+
+import grpc
+
+from quorate_common.data_format import DataFormat
+from quorate_counting.rules import Presence
+from quorate_node.auth.tokens import Bearer, TokenIssuer
+from quorate_node.errors import Refusal, invalid_token
+from quorate_proto.internal import command_pb2 as commands
+from quorate_proto.signing.encoding import to_json
+from quorate_proto.v1 import meeting_pb2 as pb
+from quorate_record.meetings import EntitledSet, VoteDraft, card_name
+from quorate_replication import Elections, NotCommitted, Outcome, Replica
+from quorate_replication.state import limits
+from quorate_replication.state.ballot_box.sealed import SealedBox
+from quorate_replication.state.collections import Page, paginate
+from quorate_replication.state.commands.meetings import check_proxy, entitled_set, member_weight
+from quorate_replication.state.election import Election, holds
+from quorate_replication.state.meetings.attendance import Event
+from quorate_replication.state.meetings.meeting import Meeting, Stage, Vote, parse_entitled
+from quorate_replication.state.roll.voters import Voter
+
+NEEDS_FORMAT_5 = (
+    "meetings need data format 5, which the cluster enables once every node runs version 0.3 or "
+    "newer; nothing was done"
+)
+MAX_CACHED_MEETINGS = 16
+
+T = TypeVar("T")
+
+
+class _Live(NamedTuple):
+    """A meeting's attendance, and the versions of the state that it was computed from."""
+
+    versions: tuple[object, int]
+    presence: bytes
+    numbers: pb.GetMeetingResponse
+
+
+class MeetingApplication:
+    """Serves meetings. Methods raise Refusal and ClusterError."""
+
+    def __init__(
+        self,
+        replica: Replica,
+        tokens: TokenIssuer,
+        clock_us: Callable[[], int],
+        check_clock: Callable[[], None],
+    ) -> None:
+        self._replica, self._tokens = replica, tokens
+        self._clock_us, self._check_clock = clock_us, check_clock
+        self._live: dict[str, _Live] = {}  # used only in queries, which run in one thread
+
+    async def check_in(self, command: commands.CheckIn, token: bytes, timeout_s: float) -> Outcome:
+        """Check the bearer of a token in or out."""
+        bearer = self._bearer(token)
+        if bearer is None:
+            return Outcome.INVALID_TOKEN
+        command.bearer.voter_name, command.bearer.key_version = bearer
+        return await self.propose(command, timeout_s)
+
+    async def propose(self, command: commands.CheckIn, timeout_s: float) -> Outcome:
+        """Check in or out the member that the command names."""
+        self._check_clock()
+        if self._replica.status.configuration.format < DataFormat.ELECTORATES:
+            raise NotCommitted(NEEDS_FORMAT_5)
+        return await self._replica.propose(commands.Command(check_in=command), timeout_s)
+
+    async def mine(self, name: str, token: bytes, timeout_s: float) -> pb.MyMeeting:
+        """Return a voter's part in a meeting, by a linearizable read."""
+        bearer = self._bearer(token)
+        if bearer is None:
+            raise invalid_token()
+        found = await self._query(name, lambda *args: _mine(*args, bearer), timeout_s)
+        if found is None:
+            raise invalid_token()
+        return self._with_token(*found, token)
+
+    async def mine_after_write(self, name: str, token: bytes) -> pb.MyMeeting | None:
+        """Like `mine`, from the local state, which has applied the voter's own check-in."""
+        bearer = self._tokens.bearer(token, self._clock_us())
+
+        def query(state: Elections) -> tuple[pb.MyMeeting, Stage] | None:
+            meeting = state.meetings.get(name)
+            return None if meeting is None or bearer is None else _mine(state, meeting, bearer)
+
+        found = await self._replica.read(query)
+        return None if found is None else self._with_token(*found, token)
+
+    async def meeting(self, name: str, timeout_s: float, *, numbers: bool) -> pb.GetMeetingResponse:
+        """Return a meeting."""
+
+        def query(state: Elections, meeting: Meeting) -> pb.GetMeetingResponse:
+            live, current = self._attendance(state, meeting), meeting.current
+            answer = pb.GetMeetingResponse(
+                terms=meeting.terms.written,
+                state=pb.MeetingState.ValueType(meeting.stage),
+                revision=meeting.attendance.revision,
+                presence=live.presence,
+                votes=[_vote(state, vote) for vote in meeting.votes],
+                current="" if current is None else current.name,
+            )
+            if meeting.began_us:
+                answer.begin_time.FromMicroseconds(meeting.began_us)
+            if meeting.ended_us:
+                answer.end_time.FromMicroseconds(meeting.ended_us)
+            if numbers:
+                answer.MergeFrom(live.numbers)
+                answer.entitled = b"" if current is None else current.entitled
+            return answer
+
+        return await self._query(name, query, timeout_s)
+
+    async def meetings(self, after: str, size: int, timeout_s: float) -> Page[pb.MeetingSummary]:
+        """Return a page of meetings by name."""
+
+        def query(state: Elections) -> Page[pb.MeetingSummary]:
+            listed = map(_summary, state.meetings.by_name.after(after))
+            return paginate(((each.name, each, each.ByteSize() + 4) for each in listed), size)
+
+        return await self._replica.read_latest(query, timeout_s)
+
+    async def entitled(
+        self, request: pb.GetEntitledRequest, timeout_s: float
+    ) -> pb.GetEntitledResponse:
+        """Return a vote's entitled set, and what else an opening needs."""
+
+        def query(state: Elections, meeting: Meeting) -> pb.GetEntitledResponse:
+            vote = meeting.vote(request.vote)
+            if vote is None:
+                raise Refusal(grpc.StatusCode.NOT_FOUND, "the meeting has no vote of that name")
+            entitled = vote.entitled
+            if request.current or not entitled:
+                entitled = entitled_set(state, meeting, VoteDraft.read(vote.draft).excluded).written
+            terms = meeting.terms.written
+            return pb.GetEntitledResponse(entitled=entitled, terms=terms, draft=vote.draft)
+
+        answer = await self._query(request.meeting, query, timeout_s)
+        answer.cluster_time.FromMicroseconds(self._clock_us())
+        return answer
+
+    async def events(
+        self, name: str, start: int, size: int, timeout_s: float
+    ) -> tuple[Sequence[Event], int]:
+        """Return a page of the journal, and the start of the next page or 0."""
+
+        def query(_: Elections, meeting: Meeting) -> tuple[Sequence[Event], int]:
+            journal, end = meeting.attendance.journal, start + size
+            return journal[start:end], end if end < len(journal) else 0
+
+        return await self._query(name, query, timeout_s)
+
+    async def check_proxy(
+        self, request: pb.CheckProxyRequest, timeout_s: float
+    ) -> tuple[Outcome, pb.CheckProxyResponse]:
+        """Return whether a proxy could be given, and what its card needs."""
+
+        def query(state: Elections) -> tuple[Outcome, pb.CheckProxyResponse]:
+            meeting, holder = state.meetings.get(request.meeting), request.holder
+            if meeting is None:
+                return Outcome.MEETING_NOT_FOUND, pb.CheckProxyResponse()
+            outcome = check_proxy(state, meeting, request.member, holder)
+            answer = pb.CheckProxyResponse(
+                meeting_id=meeting.terms.meeting_id,
+                weight=member_weight(state, meeting, request.member),
+            )
+            if (voter := state.signed.voters.voter(holder)) is not None:
+                answer.holder_name, answer.holder_key = voter.name, voter.public_key
+            given = meeting.attendance.proxies.get(request.member)
+            if outcome is Outcome.PROXY_EXISTS and given is not None and given.holder == holder:
+                answer.card = given.card
+            return outcome, answer
+
+        return await self._replica.read_latest(query, timeout_s)
+
+    async def _query(
+        self, name: str, query: Callable[[Elections, Meeting], T], timeout_s: float
+    ) -> T:
+        """Run a linearizable query on a meeting. Raises Refusal if there is none."""
+
+        def find(state: Elections) -> T:
+            meeting = state.meetings.get(name) if limits.is_name(name) else None
+            if meeting is None:
+                raise Refusal(grpc.StatusCode.NOT_FOUND, "there is no meeting of that name")
+            return query(state, meeting)
+
+        return await self._replica.read_latest(find, timeout_s)
+
+    def _attendance(self, state: Elections, meeting: Meeting) -> _Live:
+        """Return the live attendance. Every change of the roll replaces `state.version`."""
+        versions = state.version, meeting.attendance.revision
+        live = self._live.get(meeting.name)
+        if live is None or live.versions != versions:
+            now = entitled_set(state, meeting)
+            proxies = (
+                pb.Proxy(**of._asdict()) for of in sorted(meeting.attendance.proxies.values())
+            )
+            numbers = pb.GetMeetingResponse(present=now.present, proxies=proxies)
+            if len(self._live) >= MAX_CACHED_MEETINGS:
+                self._live.clear()
+            live = self._live[meeting.name] = _Live(versions, _written(now.presence), numbers)
+        return live
+
+    def _bearer(self, token: bytes) -> Bearer | None:
+        self._check_clock()
+        return self._tokens.bearer(token, self._clock_us())
+
+    def _with_token(self, mine: pb.MyMeeting, stage: Stage, token: bytes) -> pb.MyMeeting:
+        if mine.is_member and stage is not Stage.ENDED:
+            mine.token, expiry_us = self._tokens.for_meeting(token)
+            mine.token_expire_time.FromMicroseconds(expiry_us)
+        return mine
+
+
+def _written(presence: Presence | None) -> bytes:
+    return b"" if presence is None else to_json(presence.as_json())
+
+
+def _summary(meeting: Meeting) -> pb.MeetingSummary:
+    terms, state = meeting.terms, pb.MeetingState.ValueType(meeting.stage)
+    listed = pb.MeetingSummary(
+        name=meeting.name, title=terms.title, state=state, groups=terms.groups
+    )
+    if terms.starts_us:
+        listed.start_time.FromMicroseconds(terms.starts_us)
+    return listed
+
+
+def _vote(state: Elections, vote: Vote) -> pb.MeetingVote:
+    shown = pb.MeetingVote(name=vote.name, draft=vote.draft, presence=_written(vote.presence))
+    shown.state = pb.VOTE_STATE_OPENING if vote.turn else pb.VOTE_STATE_PREPARED
+    if vote.turn:
+        shown.open_time.FromMicroseconds(vote.opened_us)
+    if (election := state.elections.get(vote.name)) is not None:
+        shown.state, shown.ballots = _state_of(state, election), len(election.participation)
+        if holds(election, SealedBox):
+            shown.sealed = election.box.e
+        if shown.state in (pb.VOTE_STATE_CLOSED, pb.VOTE_STATE_PUBLISHED):
+            shown.close_time.FromMicroseconds(election.end_us)
+    return shown
+
+
+def _state_of(state: Elections, election: Election) -> pb.VoteState.ValueType:
+    if election.annulled_because:
+        return pb.VOTE_STATE_ANNULLED
+    if state.is_closed(election):
+        is_published = state.summary_of(election).published
+        return pb.VOTE_STATE_PUBLISHED if is_published else pb.VOTE_STATE_CLOSED
+    waits = holds(election, SealedBox) and not election.box.is_announced
+    return pb.VOTE_STATE_OPENING if waits else pb.VOTE_STATE_OPEN
+
+
+def _mine(state: Elections, meeting: Meeting, bearer: Bearer) -> tuple[pb.MyMeeting, Stage] | None:
+    """Return a voter's part in a meeting and its stage, or None if their token is revoked."""
+    voter = state.roll.bearer(*bearer)
+    if voter is None:
+        return None
+    attendance, number = meeting.attendance, voter.number
+    is_member = bool(number) and voter.group in meeting.terms.groups
+    mine = pb.MyMeeting(
+        number=number,
+        name=voter.name,
+        display_name=voter.display_name or voter.name,
+        is_member=is_member,
+        present=is_member and number in attendance.present,
+    )
+    if number in attendance.proxies:
+        mine.represented_by = _display_name(state, attendance.proxies[number].holder)
+    for member, _, card in attendance.held.get(number, ()):
+        mine.holds.add(member=member, card=card, display_name=_display_name(state, member))
+    if (vote := meeting.current) is not None:
+        mine.vote = vote.name
+        election = state.elections.get(vote.name)
+        mine.ballots.extend(_ballots(state, voter, parse_entitled(vote.entitled), election))
+    return mine, meeting.stage
+
+
+def _ballots(
+    state: Elections, voter: Voter, entitled: EntitledSet, election: Election | None
+) -> list[pb.MyBallot]:
+    """Return a voter's ballots in a vote. Somebody who logs in with a card has that card's."""
+    own = [voter.number] if voter.number in entitled.voters else []
+    ballots = list[pb.MyBallot]()
+    for number in (*own, *(proxy.card for proxy in entitled.cards_of(voter.number))):
+        member = entitled.voters[number]
+        name = voter.name if number == member else card_name(number)
+        ballot = pb.MyBallot(
+            member=member,
+            card=0 if number == member else number,
+            display_name=_display_name(state, member),
+            weight=entitled.weight_of(number),
+            voted=election is not None and name in election.participation,
+        )
+        ballots.append(ballot)
+    return ballots
+
+
+def _display_name(state: Elections, number: int) -> str:
+    voter = state.signed.voters.voter(number)
+    return str(number) if voter is None else voter.display_name or voter.name

@@ -1,0 +1,439 @@
+"""Commands on general meetings: officers' actions, check-ins, and who may cast in a vote.
+
+Rule 1: an opening fixes the entitled set for good. Every ballot is checked against that set only,
+so a member and their proxy's holder never both vote, whoever arrives or leaves meanwhile.
+Rule 2: the chair signs the set of a revision that they have read. It is replayed and compared here,
+so check-ins since then do not fail the opening. They count from the next vote on.
+Rule 3: that revision was current less than a minute ago, and is not older than the last vote's.
+Rule 4: at most one vote of a meeting is open.
+Rule 5: check-ins leave no row in the audit log.
+"""
+
+from collections.abc import Callable, Iterable, Sequence
+from dataclasses import replace
+from hashlib import sha256
+from typing import TypeVar
+from unicodedata import normalize
+
+from quorate_counting.decision import needs_meeting
+from quorate_counting.questions import Question
+from quorate_proto.internal import command_pb2 as pb
+from quorate_proto.signing.encoding import MAX_JSON_INT, to_json
+from quorate_record.action_types import (
+    GiveProxy,
+    MeetingAction,
+    OpenVote,
+    PutMeeting,
+    PutVote,
+    RevokeProxy,
+)
+from quorate_record.meetings import (
+    MAX_VOTE_US,
+    EntitledSet,
+    MeetingTerms,
+    VoteDraft,
+    card_group,
+    card_name,
+    is_card_group,
+)
+from quorate_replication.state import limits
+from quorate_replication.state.ballot_box.contest import ContestBox
+from quorate_replication.state.election import Election, Electorate
+from quorate_replication.state.meetings.attendance import Event, Kind
+from quorate_replication.state.meetings.meeting import Meeting, Stage, Vote
+from quorate_replication.state.outcome import Outcome
+from quorate_replication.state.store import StateStore
+
+MAX_STALE_US = 60_000_000
+_REQUEST_HASH_BYTES = 8
+
+A = TypeVar("A", bound=MeetingAction)
+
+
+def on_meeting(
+    change: Callable[[StateStore, Meeting, A, pb.Act, int], Outcome],
+) -> Callable[[StateStore, A, pb.Act, pb.Batch], Outcome]:
+    """Make a handler that first finds the meeting, which must not have ended."""
+
+    def handle(state: StateStore, action: A, act: pb.Act, batch: pb.Batch) -> Outcome:
+        meeting = state.meetings.get(action.name)
+        if meeting is None or meeting.terms.meeting_id != action.meeting_id:
+            return Outcome.MEETING_NOT_FOUND
+        if meeting.stage is Stage.ENDED:
+            return Outcome.MEETING_ENDED
+        return change(state, meeting, action, act, _now_us(state, batch))
+
+    return handle
+
+
+def _now_us(state: StateStore, batch: pb.Batch) -> int:
+    """Return the time as the audit log has it. The cluster clock lags while the cluster is idle."""
+    return min(max(state.clock.now_us, batch.clock_us, 0), MAX_JSON_INT)
+
+
+def _hash(written: bytes) -> bytes:
+    return sha256(written).digest()
+
+
+def _is_taken(state: StateStore, name: str) -> bool:
+    return state.has_name(name) or name in state.drafts
+
+
+def _has_room(state: StateStore, size: int) -> bool:
+    return state.meetings.size_bytes + size <= limits.MAX_MEETINGS_BYTES
+
+
+# ---------------------------------------------------------------------- the meeting
+
+
+def put_meeting(state: StateStore, action: PutMeeting, act: pb.Act, _: pb.Batch) -> Outcome:
+    """Create a meeting, change its terms, or delete it."""
+    meeting = state.meetings.get(action.name)
+    if meeting is None and (action.replaces or not action.terms):
+        return Outcome.MEETING_NOT_FOUND
+    if not action.replaces and _is_taken(state, action.name):
+        return Outcome.NAME_TAKEN
+    if meeting is not None and action.replaces != meeting.terms.digest:
+        return Outcome.DRAFT_CHANGED
+    if meeting is not None and not action.terms:
+        return _delete_meeting(state, meeting)
+    try:
+        terms = MeetingTerms.read(act.attachment)
+    except ValueError:
+        return Outcome.MALFORMED
+    if terms.digest != action.terms:
+        return Outcome.MALFORMED
+    if meeting is None:
+        return _add_meeting(state, Meeting(action.name, terms))
+    return _change_terms(state, meeting, terms)
+
+
+def _add_meeting(state: StateStore, meeting: Meeting) -> Outcome:
+    others = state.meetings.by_name.values()
+    if any(other.terms.meeting_id == meeting.terms.meeting_id for other in others):
+        return Outcome.MEETING_IN_USE
+    if len(others) >= limits.MAX_MEETINGS or not _has_room(state, meeting.size_bytes):
+        return Outcome.MEETING_FULL
+    state.meetings.add(meeting)
+    return Outcome.ACCEPTED
+
+
+def _change_terms(state: StateStore, meeting: Meeting, terms: MeetingTerms) -> Outcome:
+    if meeting.stage is Stage.ENDED:
+        return Outcome.MEETING_ENDED
+    before, attendance = meeting.terms, meeting.attendance
+    if (
+        terms.meeting_id != before.meeting_id
+        or before.charter not in (b"", terms.charter)
+        or (attendance.revision and terms.groups != before.groups)
+        or any(len(held) > terms.max_proxies for held in attendance.held.values())
+    ):
+        return Outcome.MEETING_IN_USE
+    state.meetings.mutable(meeting).terms = terms
+    return Outcome.ACCEPTED
+
+
+def _delete_meeting(state: StateStore, meeting: Meeting) -> Outcome:
+    if any(vote.name in state.elections for vote in meeting.votes):
+        return Outcome.MEETING_IN_USE
+    state.meetings.remove(meeting)
+    return Outcome.ACCEPTED
+
+
+def begin(state: StateStore, meeting: Meeting, _: object, __: pb.Act, now_us: int) -> Outcome:
+    """Let members check in, and votes open. A meeting that has begun stays as it is."""
+    if meeting.stage is Stage.PLANNED:
+        meeting = state.meetings.mutable(meeting)
+        meeting.stage, meeting.began_us = Stage.OPEN, now_us
+    return Outcome.ACCEPTED
+
+
+def end(state: StateStore, meeting: Meeting, _: object, __: pb.Act, now_us: int) -> Outcome:
+    """End a meeting for good."""
+    if meeting.stage is Stage.PLANNED:
+        return Outcome.MEETING_NOT_OPEN
+    if _has_open_vote(state, meeting):
+        return Outcome.ANOTHER_VOTE_OPEN
+    meeting = _drop_unannounced(state, meeting)
+    meeting.stage, meeting.ended_us = Stage.ENDED, now_us
+    return Outcome.ACCEPTED
+
+
+# ---------------------------------------------------------------------- votes
+
+
+def put_vote(state: StateStore, meeting: Meeting, action: PutVote, act: pb.Act, _: int) -> Outcome:
+    """Prepare, reword, move or delete a vote that has not opened."""
+    before = meeting.vote(action.vote)
+    if (rejection := _check_replacement(state, before, action)) is not None:
+        return rejection
+    votes = [each for each in meeting.votes if each is not before]
+    if action.draft:
+        try:
+            draft = VoteDraft.read(act.attachment)
+        except ValueError:
+            return Outcome.MALFORMED
+        if draft.digest != action.draft:
+            return Outcome.MALFORMED
+        place = len(votes) if before is None else meeting.votes.index(before)
+        place = action.position - 1 if action.position else place
+        votes.insert(place, Vote(action.vote, act.attachment))
+        if (
+            len(votes) > limits.MAX_MEETING_VOTES
+            or sum(len(each.draft) for each in votes) > limits.MAX_AGENDA_BYTES
+            or not _has_room(state, len(act.attachment))
+        ):
+            return Outcome.MEETING_FULL
+    state.meetings.set_votes(meeting, tuple(votes))
+    return Outcome.ACCEPTED
+
+
+def _check_replacement(state: StateStore, before: Vote | None, action: PutVote) -> Outcome | None:
+    if before is None and (action.replaces or not action.draft):
+        return Outcome.DRAFT_NOT_FOUND
+    if not action.replaces:
+        return Outcome.NAME_TAKEN if _is_taken(state, action.vote) else None
+    if action.vote in state.elections:
+        return Outcome.VOTE_OPENED
+    return None if before and action.replaces == _hash(before.draft) else Outcome.DRAFT_CHANGED
+
+
+def open_vote(
+    state: StateStore, meeting: Meeting, action: OpenVote, act: pb.Act, now_us: int
+) -> Outcome:
+    """Fix a vote's entitled set. A vote that is not secret also gets its election."""
+    vote = meeting.vote(action.vote)
+    if vote is None:
+        return Outcome.DRAFT_NOT_FOUND
+    if (rejection := _check_opening(state, meeting, vote, action, now_us)) is not None:
+        return rejection
+    draft = VoteDraft.read(vote.draft)
+    entitled = entitled_set(state, meeting, draft.excluded, action.revision)
+    if entitled.digest != action.entitled:
+        return Outcome.ATTENDANCE_DIFFERS
+    if not entitled.presence.voting.voters:
+        return Outcome.NOBODY_ENTITLED
+    if not _has_room(state, len(entitled.written)):
+        return Outcome.MEETING_FULL
+    election = None if draft.secret else _plain_election(state, meeting, draft, action, act)
+    if isinstance(election, Outcome):
+        return election
+    meeting = _drop_unannounced(state, meeting)
+    turn = 1 + max(each.turn for each in meeting.votes)
+    meeting.update(Vote(vote.name, vote.draft, entitled.written, entitled.presence, turn, now_us))
+    if election is not None:
+        attach(state, election)
+        state.add_election(election)
+    return Outcome.ACCEPTED
+
+
+def _check_opening(
+    state: StateStore, meeting: Meeting, vote: Vote, action: OpenVote, now_us: int
+) -> Outcome | None:
+    if vote.name in state.elections:
+        return Outcome.VOTE_OPENED
+    if meeting.stage is not Stage.OPEN:
+        return Outcome.MEETING_NOT_OPEN
+    if _has_open_vote(state, meeting):
+        return Outcome.ANOTHER_VOTE_OPEN
+    if action.draft != _hash(vote.draft):
+        return Outcome.DRAFT_CHANGED
+    if not now_us < action.ends_us <= now_us + 2 * MAX_VOTE_US:
+        return Outcome.END_TIME_INVALID
+    return None if _is_recent(meeting, action.revision, now_us) else Outcome.ATTENDANCE_DIFFERS
+
+
+def _is_recent(meeting: Meeting, revision: int, now_us: int) -> bool:
+    """Return whether a vote may open with the attendance of this revision (rule 3)."""
+    journal, last = meeting.attendance.journal, meeting.current
+    if revision >= len(journal):
+        return revision == len(journal)
+    if last is not None and revision < EntitledSet.read(last.entitled).revision:
+        return False
+    return now_us - journal[revision].at_us <= MAX_STALE_US
+
+
+def _plain_election(
+    state: StateStore, meeting: Meeting, draft: VoteDraft, action: OpenVote, act: pb.Act
+) -> Election | Outcome:
+    """Return the election of a vote that is not secret, or the rejection."""
+    definition = to_json(draft.definition(meeting.terms, action.ends_us).as_json())
+    if _hash(definition) != action.definition:
+        return Outcome.DRAFT_CHANGED  # the meeting's quorum has changed
+    try:
+        box = ContestBox.create(definition)
+    except ValueError:
+        return Outcome.MALFORMED
+    election: Election = Election(action.vote, "", act.id, box, action.ends_us, born_closed=False)
+    room = state.quotas.check_all(election.text_bytes)
+    return election if room is Outcome.ACCEPTED else room
+
+
+def _has_open_vote(state: StateStore, meeting: Meeting) -> bool:
+    return any(state.open_until(vote.name) is not None for vote in meeting.votes)
+
+
+def _drop_unannounced(state: StateStore, meeting: Meeting) -> Meeting:
+    """Undo the opening of a secret vote that was never announced. Return the mutable meeting."""
+    meeting = state.meetings.mutable(meeting)
+    for vote in meeting.votes:
+        if vote.turn and vote.name not in state.elections:
+            meeting.update(vote.prepared())
+    return meeting
+
+
+def entitled_set(
+    state: StateStore, meeting: Meeting, excluded: Iterable[int] = (), revision: int | None = None
+) -> EntitledSet:
+    """Return who would take part in a vote, by the roll as it is now."""
+    terms, attendance = meeting.terms, meeting.attendance
+    return attendance.as_of(attendance.revision if revision is None else revision).entitled(
+        terms.meeting_id,
+        state.roll.signed_groups.of(terms.groups),
+        lambda number: member_weight(state, meeting, number),
+        excluded,
+    )
+
+
+def member_weight(state: StateStore, meeting: Meeting, number: int) -> int:
+    """Return the weight of the member with this number; 0 if there is no such member."""
+    voter = state.signed.voters.sealed_voter(number)
+    return voter.weight if voter is not None and voter.group in meeting.terms.groups else 0
+
+
+def check_announcement(
+    state: StateStore, name: str, entitled: bytes | None, questions: Sequence[Question]
+) -> Outcome:
+    """Return whether a sealed election may be announced, as far as meetings are concerned.
+
+    `entitled` is the hash of the entitled set in its definition, or None if it has none.
+    """
+    if entitled is None:
+        if state.meetings.uses_name(name):
+            return Outcome.NAME_TAKEN
+        return Outcome.MALFORMED if any(map(needs_meeting, questions)) else Outcome.ACCEPTED
+    meeting = state.meetings.of_vote(name)
+    vote = None if meeting is None else meeting.vote(name)
+    if meeting is None or vote is None:
+        return Outcome.DRAFT_NOT_FOUND
+    if name in state.elections:
+        return Outcome.VOTE_OPENED
+    if _hash(vote.entitled) != entitled:  # also if it is not fixed
+        return Outcome.ATTENDANCE_DIFFERS
+    drafted = VoteDraft.read(vote.draft).definition(meeting.terms, 0).questions
+    return Outcome.ACCEPTED if _wording(drafted) == _wording(questions) else Outcome.DRAFT_CHANGED
+
+
+def _wording(questions: Iterable[Question]) -> str:
+    """Return what a sealed definition keeps of questions. It states weights, and is in NFC."""
+    written = to_json([replace(each, weighted=None).as_json() for each in questions])
+    return normalize("NFC", written.decode())
+
+
+def attach(state: StateStore, election: Election) -> None:
+    """Give a new election the entitled set of its vote. Any other election stays as it is."""
+    meeting = state.meetings.of_vote(election.name)
+    vote = None if meeting is None else meeting.vote(election.name)
+    if vote is not None and vote.presence is not None:
+        election.entitled, election.presence = vote.entitled, vote.presence
+        election.electorate = Electorate(final=vote.presence.voting)
+
+
+def may_cast(election: Election, number: int, group: str) -> bool:
+    """Return whether the roll's entry with this number and group has a ballot in an election."""
+    if (entitled := election.entitlement) is not None:
+        return number in entitled.voters
+    return group in election.box.groups and not is_card_group(group)
+
+
+# ---------------------------------------------------------------------- proxies
+
+
+def check_proxy(state: StateStore, meeting: Meeting, member: int, holder: int) -> Outcome:
+    """Return ACCEPTED if a member may give a proxy to a holder, or the rejection."""
+    if meeting.stage is Stage.ENDED:
+        return Outcome.MEETING_ENDED
+    if not (member_weight(state, meeting, member) and member_weight(state, meeting, holder)):
+        return Outcome.NOT_A_MEMBER
+    attendance = meeting.attendance
+    if attendance.revision >= limits.MAX_EVENTS or len(attendance.proxies) >= limits.MAX_PRESENT:
+        return Outcome.MEETING_FULL
+    return attendance.check_proxy(member, holder, meeting.terms.max_proxies)
+
+
+def give_proxy(
+    state: StateStore, meeting: Meeting, action: GiveProxy, _: pb.Act, now_us: int
+) -> Outcome:
+    """Link a voting card to a member and a holder."""
+    member, holder, number = action.member, action.holder, action.card
+    if (outcome := check_proxy(state, meeting, member, holder)) is not Outcome.ACCEPTED:
+        return outcome
+    card, weight = state.signed.voters.sealed_voter(number), member_weight(state, meeting, member)
+    expected = card_name(number), card_group(meeting.terms.meeting_id), weight
+    if card is None or (card.name, card.group, card.weight) != expected:
+        return Outcome.CARD_INVALID
+    if number in meeting.attendance.cards:
+        return Outcome.CARD_INVALID
+    event = Event(Kind.PROXY_GIVEN, member, now_us, at_door=True, holder=holder, card=number)
+    state.meetings.mutable(meeting).attendance.append(event)
+    return Outcome.ACCEPTED
+
+
+def revoke_proxy(
+    state: StateStore, meeting: Meeting, action: RevokeProxy, _: pb.Act, now_us: int
+) -> Outcome:
+    """End a member's proxy."""
+    proxy = meeting.attendance.proxies.get(action.member)
+    if proxy is None or proxy.card != action.card:
+        return Outcome.PROXY_NOT_FOUND
+    state.meetings.mutable(meeting).attendance.end_proxy(action.member, now_us, at_door=True)
+    return Outcome.ACCEPTED
+
+
+# ---------------------------------------------------------------------- check-ins
+
+
+def check_in(state: StateStore, command: pb.CheckIn, batch: pb.Batch) -> Outcome:
+    """Record that a member arrives or leaves. A repeated request changes nothing."""
+    meeting, at_door = state.meetings.get(command.meeting), command.HasField("member")
+    bearer = command.bearer
+    voter = None if at_door else state.roll.get(bearer.voter_name)
+    number = command.member if voter is None else voter.number
+    request = _hash(bytes([command.present]) + command.request_id)[:_REQUEST_HASH_BYTES]
+    known = () if meeting is None else meeting.requests.get(number, ())
+    if request in known:
+        return Outcome.ACCEPTED
+    if not at_door and (voter is None or voter.key_version != bearer.key_version):
+        return Outcome.INVALID_TOKEN
+    if meeting is None:
+        return Outcome.MEETING_NOT_FOUND
+    outcome = _check_move(state, meeting, number, present=command.present, at_door=at_door)
+    if outcome is not Outcome.ACCEPTED:
+        return outcome
+    meeting = state.meetings.mutable(meeting)
+    meeting.requests[number] = (*known, request)[-limits.MAX_REMEMBERED_REQUESTS :]
+    if command.present != (number in meeting.attendance.present):
+        now_us = _now_us(state, batch)
+        meeting.attendance.move(number, now_us, present=command.present, at_door=at_door)
+        state.attendance_version = object()
+    return Outcome.ACCEPTED
+
+
+def _check_move(
+    state: StateStore, meeting: Meeting, number: int, *, present: bool, at_door: bool
+) -> Outcome:
+    if meeting.stage is not Stage.OPEN:
+        return Outcome.MEETING_ENDED if meeting.stage is Stage.ENDED else Outcome.MEETING_NOT_OPEN
+    attendance = meeting.attendance
+    if not member_weight(state, meeting, number):
+        return Outcome.NOT_A_MEMBER
+    if present == (number in attendance.present):
+        return Outcome.ACCEPTED
+    if not at_door:
+        is_allowed = meeting.terms.self_check_in or not present  # anybody may say that they leave
+        if not is_allowed or attendance.own_changes[number] >= limits.MAX_OWN_CHECK_INS:
+            return Outcome.AT_DOOR_ONLY
+    is_full = len(attendance.present) >= limits.MAX_PRESENT
+    if present and (is_full or attendance.revision >= limits.MAX_EVENTS):
+        return Outcome.MEETING_FULL
+    return Outcome.ACCEPTED

@@ -1,0 +1,1 @@
+"""General meetings: `attendance` of one meeting, and the `meeting` with its votes."""

@@ -1,0 +1,205 @@
+"""A meeting with its agenda, and the copy-on-write table of all meetings.
+
+A vote keeps its draft, and from its opening the entitled set. Everything else about it is in the
+election of the same name.
+"""
+
+from collections.abc import Iterator
+from dataclasses import dataclass, field, replace
+from enum import IntEnum
+from functools import lru_cache
+from typing import NamedTuple
+
+from quorate_counting.rules import Presence
+from quorate_proto.internal import snapshot_pb2 as pb
+from quorate_record.meetings import EntitledSet, MeetingTerms, VoteDraft
+from quorate_replication.state.collections import SortedMap
+from quorate_replication.state.limits import PARTICIPANTS_PER_RECORD, batched
+from quorate_replication.state.meetings.attendance import Attendance, Event, Kind
+
+EVENT_BYTES = 300
+"""The memory that an event takes with its indexes and its request, for the quota."""
+
+
+class Stage(IntEnum):
+    """A meeting's stage. The numbers are stored, and are those of `quorate.v1`."""
+
+    PLANNED = 1
+    OPEN = 2
+    ENDED = 3
+
+
+@lru_cache(16)
+def parse_entitled(written: bytes) -> EntitledSet:
+    """Parse an entitled set, which every ballot of an open vote needs. Raises ValueError."""
+    return EntitledSet.read(written)
+
+
+class Vote(NamedTuple):
+    """One item of the agenda. All fields after `draft` are set by the opening."""
+
+    name: str
+    draft: bytes
+    entitled: bytes = b""
+    presence: Presence | None = None
+    """Copied from `entitled`, so that showing the agenda parses no sets."""
+    turn: int = 0
+    """Its place in the order of opening, from 1."""
+    opened_us: int = 0
+
+    def prepared(self) -> "Vote":
+        """Return the vote as it was before its opening."""
+        return Vote(self.name, self.draft)
+
+
+@dataclass(slots=True)
+class Meeting:
+    """One meeting. Times are microseconds since 1970 UTC."""
+
+    name: str
+    terms: MeetingTerms
+    stage: Stage = Stage.PLANNED
+    began_us: int = 0
+    ended_us: int = 0
+    votes: tuple[Vote, ...] = ()
+    attendance: Attendance = field(default_factory=Attendance)
+    requests: dict[int, tuple[bytes, ...]] = field(default_factory=dict[int, tuple[bytes, ...]])
+    """By member, short hashes of the latest requests that checked them in or out."""
+
+    def copy(self) -> "Meeting":
+        """Return an independent copy."""
+        return replace(self, attendance=self.attendance.copy(), requests=self.requests.copy())
+
+    def vote(self, name: str) -> Vote | None:
+        """Return the vote of that name."""
+        return next((each for each in self.votes if each.name == name), None)
+
+    @property
+    def current(self) -> Vote | None:
+        """The vote that was opened last."""
+        opened = (each for each in self.votes if each.turn)
+        return max(opened, key=lambda each: each.turn, default=None)
+
+    def update(self, vote: Vote) -> None:
+        """Replace the vote that has the same name."""
+        self.votes = tuple(vote if each.name == vote.name else each for each in self.votes)
+
+    @property
+    def size_bytes(self) -> int:
+        """Its approximate size, for the quota."""
+        votes = sum(len(each.draft) + len(each.entitled) for each in self.votes)
+        return len(self.terms.written) + votes + self.attendance.revision * EVENT_BYTES
+
+    def records(self) -> Iterator[pb.SnapshotRecord]:
+        """Yield its snapshot records."""
+        yield pb.SnapshotRecord(
+            meeting=pb.MeetingRecord(
+                name=self.name,
+                terms=self.terms.written,
+                stage=self.stage,
+                began_us=self.began_us,
+                ended_us=self.ended_us,
+            )
+        )
+        for part in self._parts():
+            yield pb.SnapshotRecord(meeting_part=part)
+
+    def _parts(self) -> Iterator[pb.MeetingPart]:
+        for name, draft, entitled, _, turn, opened_us in self.votes:
+            yield pb.MeetingPart(
+                vote=pb.MeetingVoteState(
+                    name=name, draft=draft, entitled=entitled, turn=turn, opened_us=opened_us
+                )
+            )
+        for events in batched(iter(self.attendance.journal), PARTICIPANTS_PER_RECORD):
+            yield pb.MeetingPart(events=(pb.AttendanceState(**each._asdict()) for each in events))
+        for members in batched(iter(sorted(self.requests)), PARTICIPANTS_PER_RECORD):
+            known = (pb.CheckInRequests(member=n, hashes=self.requests[n]) for n in members)
+            yield pb.MeetingPart(requests=known)
+
+
+class Meetings:
+    """All meetings. Every change of one must start with `mutable`."""
+
+    def __init__(self) -> None:
+        self.by_name = SortedMap[Meeting]()
+        self._of_vote: dict[str, str] = {}
+        self._unshared: set[str] = set()  # meetings that no frozen state has
+
+    def get(self, name: str) -> Meeting | None:
+        """Return the meeting of that name."""
+        return self.by_name.get(name)
+
+    def of_vote(self, name: str) -> Meeting | None:
+        """Return the meeting that has a vote of that name."""
+        return self.by_name[self._of_vote[name]] if name in self._of_vote else None
+
+    def uses_name(self, name: str) -> bool:
+        """Return whether a meeting or a vote has the name."""
+        return name in self._of_vote or name in self.by_name
+
+    @property
+    def size_bytes(self) -> int:
+        """The approximate size of all meetings."""
+        return sum(meeting.size_bytes for meeting in self.by_name.values())
+
+    def add(self, meeting: Meeting) -> None:
+        """Add a meeting without votes, whose name is free."""
+        self.by_name[meeting.name] = meeting
+        self._unshared.add(meeting.name)
+
+    def remove(self, meeting: Meeting) -> None:
+        """Remove a meeting, and free the names of its votes."""
+        self.set_votes(meeting, ())
+        del self.by_name[meeting.name]
+        self._unshared.discard(meeting.name)
+
+    def mutable(self, meeting: Meeting) -> Meeting:
+        """Return the meeting for changing. It is copied first if a frozen view shares it."""
+        if meeting.name not in self._unshared:
+            self.add(meeting.copy())
+        return self.by_name[meeting.name]
+
+    def set_votes(self, meeting: Meeting, votes: tuple[Vote, ...]) -> None:
+        """Replace a meeting's agenda."""
+        meeting = self.mutable(meeting)
+        for vote in meeting.votes:
+            del self._of_vote[vote.name]
+        meeting.votes = votes
+        self._of_vote.update((vote.name, meeting.name) for vote in votes)
+
+    def reset_vote(self, name: str) -> None:
+        """Undo a vote's opening, because it has no election. Any other name changes nothing."""
+        meeting = self.of_vote(name)
+        if meeting is not None and (vote := meeting.vote(name)) is not None:
+            self.mutable(meeting).update(vote.prepared())
+
+    def freeze(self) -> tuple[Meeting, ...]:
+        """Return all meetings by name. They do not change any more."""
+        self._unshared.clear()
+        return tuple(self.by_name.values())
+
+    def load(self, record: pb.MeetingRecord) -> Meeting:
+        """Add a meeting from a snapshot. Raises ValueError."""
+        terms, stage = MeetingTerms.read(record.terms), Stage(record.stage)
+        meeting = Meeting(record.name, terms, stage, record.began_us, record.ended_us)
+        self.add(meeting)
+        return meeting
+
+    def load_part(self, meeting: Meeting, part: pb.MeetingPart) -> None:
+        """Add a vote, events or requests from a snapshot. Raises ValueError."""
+        if part.HasField("vote"):
+            saved = part.vote
+            if self.uses_name(saved.name):
+                raise ValueError(f"the vote {saved.name!r} appears twice")
+            VoteDraft.read(saved.draft)
+            presence = EntitledSet.read(saved.entitled).presence if saved.entitled else None
+            fixed = saved.entitled, presence, saved.turn, saved.opened_us
+            self.set_votes(meeting, (*meeting.votes, Vote(saved.name, saved.draft, *fixed)))
+        try:
+            for each in part.events:
+                details = each.member, each.at_us, each.at_door, each.holder, each.card
+                meeting.attendance.append(Event(Kind(each.kind), *details))
+        except KeyError:
+            raise ValueError("a proxy ends that was never given") from None
+        meeting.requests.update((each.member, tuple(each.hashes)) for each in part.requests)
