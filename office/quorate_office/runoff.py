@@ -22,6 +22,16 @@ def needs_runoff(publication: Publication) -> bool:
     return any(result.decision == "run-off" for result in publication.results)
 
 
+def require_runoff(publication: Publication) -> None:
+    """Raise LocalError unless a question has gone to a run-off."""
+    if not needs_runoff(publication):
+        raise local_error(
+            f"{publication.name}: no question needs a run-off",
+            code="no-runoff",
+            name=publication.name,
+        )
+
+
 def default_name(election: str) -> str:
     """Return a name for an election's run-off."""
     return f"{election} run-off" if " " in election else f"{election}-runoff"
@@ -44,12 +54,7 @@ def plan_runoff(
         title: the default follows the first round's. A sealed election's title is its name.
         sealed: the first round, if it was sealed.
     """
-    if not needs_runoff(publication):
-        raise local_error(
-            f"{publication.name}: no question needs a run-off",
-            code="no-runoff",
-            name=publication.name,
-        )
+    require_runoff(publication)
     first = publication.definition
     has_title = first.title != publication.name
     definition = replace(

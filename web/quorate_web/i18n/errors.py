@@ -18,6 +18,13 @@ ERROR_TEXTS: Mapping[str, Text] = {
     ),
     "practice-group": lazy("Nobody can join or leave the group of the sample members."),
     "practice-refused": lazy("A step of the practice failed (%(outcome)s). Try again."),
+    # A meeting's members and votes
+    "member-unknown": lazy("No member of the meeting matches “%(text)s”."),
+    "member-ambiguous": lazy(
+        "“%(text)s” matches several members, such as %(names)s. Write one of them in full."
+    ),
+    "vote-unknown": lazy("This vote has been deleted."),
+    "vote-uncounted": lazy("Nothing is counted yet."),
     # A voter list that cannot be read
     "csv-malformed": lazy(
         "Line %(line)s cannot be read as CSV. Check it for a single quotation mark."

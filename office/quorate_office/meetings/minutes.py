@@ -1,0 +1,55 @@
+"""Collects what a meeting's minutes state: attendance, proxies, and each vote with its result."""
+
+from collections.abc import Mapping, Sequence
+from typing import NamedTuple
+
+from quorate_client import Client, Meeting, MeetingVote, VoteState
+from quorate_counting.publishing.publication import Publication
+from quorate_office.i18n import SOURCE_LANGUAGE
+from quorate_office.meetings.attendance import Attendee, read_attendance
+from quorate_office.meetings.votes import read_result
+from quorate_office.roll.credentials import CodeList
+
+
+class VoteRecord(NamedTuple):
+    """One vote. `number` is its place from 1, and `excluded` has the members' names."""
+
+    number: int
+    vote: MeetingVote
+    excluded: tuple[str, ...] = ()
+    publication: Publication | None = None
+    annulled_because: str = ""
+
+
+class Minutes(NamedTuple):
+    """A meeting so far. `attendance` has all its members, and `votes` also those never opened."""
+
+    meeting: Meeting
+    attendance: Sequence[Attendee]
+    votes: Sequence[VoteRecord]
+
+
+def read_minutes(
+    client: Client, letters: CodeList | None, name: str, *, language: str = SOURCE_LANGUAGE
+) -> Minutes:
+    """Return a meeting's minutes. `letters` adds the members' own numbers. Raises NotFound."""
+    meeting = client.get_meeting(name)
+    attendance = read_attendance(client, letters, meeting)
+    names = {each.member.number: each.member.display_name for each in attendance}
+    votes = [
+        _record(client, number, vote, names, language)
+        for number, vote in enumerate(meeting.votes, 1)
+    ]
+    return Minutes(meeting, attendance, votes)
+
+
+def _record(
+    client: Client, number: int, vote: MeetingVote, names: Mapping[int, str], language: str
+) -> VoteRecord:
+    excluded = tuple(sorted(names.get(each, str(each)) for each in vote.draft.excluded))
+    record = VoteRecord(number, vote, excluded)
+    if vote.state == VoteState.PUBLISHED:
+        return record._replace(publication=read_result(client, vote.name, language))
+    if vote.state == VoteState.ANNULLED:
+        return record._replace(annulled_because=client.get_election(vote.name).annulled_because)
+    return record
