@@ -104,12 +104,16 @@ class Booth:
             entry = client.get_my_entry(by=by)
             check_ballot_key(entry, by)
             weights = {of.weight for of in definition.classes}
-            if entry.group not in definition.groups or entry.weight not in weights:
+            is_entitled = entry.group in definition.groups and entry.weight in weights
+            if definition.meeting:
+                is_entitled = bool(definition.meeting.weight_of(entry.number))
+            if not is_entitled:
                 raise rejected("GROUP_NOT_ALLOWED")
             console.print_note(*heading(self.election))
             if not self.election.is_identified:
                 _confirm_fingerprint()
-            console.print_note(*introduction(definition, entry.weight, path))
+            weight = definition.ballot_weight(entry.number, entry.weight)
+            console.print_note(*introduction(definition, weight, path))
             seed, withdrawn = f"{definition.title}\0{by.name}", self.election.withdrawn
             paper = Paper(definition.description, seed, withdrawn, client.get_attachment)
             vote = source.vote(definition.questions, title=definition.title, paper=paper)

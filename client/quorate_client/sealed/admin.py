@@ -23,11 +23,18 @@ from quorate_client.errors import NotDone, NotFound, Unknown, local_error
 from quorate_client.keys import load_officer_key
 from quorate_client.models import ActionResult, WrittenElection
 from quorate_client.profile import OFFICER_ROLES
-from quorate_client.sealed.definition import ClusterFacts, build_definition, names_authority
+from quorate_client.sealed.definition import (
+    ClusterFacts,
+    VoteFacts,
+    build_definition,
+    build_secret_vote,
+    names_authority,
+)
 from quorate_client.transport.call import Failure, classify_error, trailing_metadata
 from quorate_client.transport.channels import NotConnected
 from quorate_client.transport.routes import Route
 from quorate_client.validation import new_request_id
+from quorate_counting.definition import Definition as PlainDefinition
 from quorate_proto.signing.actions import ID_BYTES
 from quorate_proto.signing.encoding import FieldReader, from_json, to_base64, to_json
 from quorate_proto.signing.x509 import ca_fingerprint, has_issued
@@ -36,9 +43,11 @@ from quorate_proto.v1.record_pb2 import PutOpeningRequest
 from quorate_proto.v1.record_pb2_grpc import RecordServiceStub
 from quorate_record.formats import audit_log
 from quorate_record.formats.archive import account_name, layers_in, list_name
+from quorate_record.formats.charter import Charter
 from quorate_record.formats.definition import RULES_VERSION, Definition, Trustee, read_head
 from quorate_record.formats.setup import Accept
 from quorate_record.formats.signed_messages import Head, Signed, Signer, signatures_json
+from quorate_record.meetings import EntitledSet
 
 CHUNK_BYTES = 64 << 10
 MIN_UPLOAD_TIMEOUT_S = 60.0  # a node audits the upload, and a majority stores it
@@ -60,18 +69,47 @@ class SealedAdminApi(AuditLogApi, RollApi, ElectionQueries, AdminApi):
         if (frozen := await self._frozen_head(election_id)) is not None:
             rows = rows[: frozen.count]
         cluster = (await self.get_roll_head()).cluster
-        own = self._authority()
+        ca = ca_fingerprint(self._authority())
         await self._check_audit_log(cluster)
-        others = tuple(
-            each.public_bytes(Encoding.DER)
-            for each in load_authorities(self._profile.all_cas)
-            if each != own
-        )
-        now_us = validation.timestamp(await self.cluster_clock(), "now").ToMicroseconds()
-        facts = ClusterFacts(
-            cluster, ca_fingerprint(own), await self._signers(), rows, now_us, others
-        )
+        now_us = await self._now_us()
+        facts = ClusterFacts(cluster, ca, await self._signers(), rows, now_us, self._other_cas(ca))
         return build_definition(written, election_id, trustees, facts)
+
+    async def make_charter(
+        self, meeting_id: bytes, chair: bytes, trustees: Sequence[Trustee]
+    ) -> Charter:
+        """Build the charter for a meeting's secret votes (registrar). `chair` is a public key.
+
+        Raises LocalError if a node is unreachable: the charter needs every node's receipt key.
+        """
+        ca, cluster = ca_fingerprint(self._authority()), (await self.get_roll_head()).cluster
+        await self._check_audit_log(cluster)
+        return Charter(
+            ca=ca,
+            chair=chair,
+            cluster=cluster,
+            meeting_id=meeting_id,
+            nodes=await self._signers(),
+            trustees=tuple(trustees),
+        )
+
+    async def define_secret_vote(
+        self, charter: Charter, name: str, asked: PlainDefinition, entitled: EntitledSet
+    ) -> Definition:
+        """Build the definition of a meeting's vote, for its chair to sign. Raises LocalError."""
+        now_us, head = await self._now_us(), await self.get_roll_head()
+        facts = VoteFacts(Head(head.rows, head.root), now_us, self._other_cas(charter.ca))
+        return build_secret_vote(charter, name, asked, entitled, facts)
+
+    async def _now_us(self) -> int:
+        return validation.timestamp(await self.cluster_clock(), "now").ToMicroseconds()
+
+    def _other_cas(self, ca: bytes) -> tuple[bytes, ...]:
+        """Return the certificates of this profile's CAs, but for the one with this fingerprint."""
+        known = load_authorities(self._profile.all_cas)
+        return tuple(
+            each.public_bytes(Encoding.DER) for each in known if ca_fingerprint(each) != ca
+        )
 
     async def officer_name(self) -> str:
         """Return the name in the registrar's certificate, which signs this client's actions."""

@@ -6,7 +6,7 @@ Rule 2. An election that would reveal how somebody voted, such as by a rare weig
 """
 
 from collections import Counter
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from secrets import token_bytes
 from unicodedata import normalize
@@ -16,25 +16,34 @@ from cryptography.hazmat.primitives.serialization import Encoding
 
 from quorate_client.errors import LocalError, local_error
 from quorate_client.models import SealedTerms, WrittenElection
+from quorate_counting.definition import Definition as PlainDefinition
 from quorate_counting.questions import Question
 from quorate_proto.signing.encoding import FieldReader, from_json, to_json
-from quorate_proto.signing.roll import Add, Change, Remove, parse_change
+from quorate_proto.signing.roll import Act, Add, Change, Remove, parse_change
 from quorate_proto.signing.x509 import ca_fingerprint
+from quorate_record.formats.charter import Charter
 from quorate_record.formats.definition import (
     ID_BYTES,
     MAX_CLASSES,
     MAX_PADDED,
+    OFFICER,
     PADDED_STEP,
     Definition,
     Trustee,
     WeightClass,
     max_ballot_bytes,
+    needs_weights,
+    weight_classes,
 )
+from quorate_record.formats.meeting_vote import MIN_BALLOTS, MeetingVote
 from quorate_record.formats.signed_messages import Head, Signer
+from quorate_record.meetings import MAX_VOTE_US, EntitledSet
 
 MIN_REISSUES, VOTERS_PER_REISSUE = 5, 50
 """The default limit on replacing lost letters: one per 50 voters, and at least 5."""
 MINUTE_US = 60_000_000
+MAX_VOTE_BYTES = 150 << 10
+"""Of the definition of a meeting's vote. It lists its voters, and must fit into one action."""
 _BATCH_PREFIX = b'{"acts"'
 
 
@@ -106,17 +115,100 @@ def build_definition(
     _check_weights(classes, terms, weighted=is_stated)
     if not plain.weighted and set(classes) != {1}:  # in a sealed election weights are the default
         questions = tuple(replace(each, weighted=plain.is_weighted(each)) for each in questions)
-    most = max(MIN_REISSUES, -(-len(voters) // VOTERS_PER_REISSUE))
     definition = replace(
         definition,
         classes=tuple(WeightClass(weight, classes[weight]) for weight in sorted(classes)),
         questions=questions,
-        reissues=most if terms.reissues is None else terms.reissues,
+        reissues=_reissues(len(voters)) if terms.reissues is None else terms.reissues,
     )
     try:
         return Definition.read(definition.written)
     except ValueError as error:
         raise LocalError(f"{written.name}: {error}") from None
+
+
+@dataclass(frozen=True, slots=True)
+class VoteFacts:
+    """The cluster's inputs to a meeting's vote: those that its charter does not fix."""
+
+    roll: Head
+    now_us: int
+    other_cas: tuple[bytes, ...] = ()
+
+
+def build_secret_vote(
+    charter: Charter, name: str, asked: PlainDefinition, entitled: EntitledSet, facts: VoteFacts
+) -> Definition:
+    """Return a meeting's secret vote, for its chair to sign. Raises LocalError."""
+    questions, members = asked.questions, entitled.presence.members
+    if not asked.weighted and members.weight != members.voters:  # see `build_definition`
+        questions = tuple(replace(each, weighted=asked.is_weighted(each)) for each in questions)
+    by_heads = bool(entitled.weights) and not needs_weights(questions)
+    meeting = MeetingVote(charter.chair, entitled, by_heads)
+    classes = weight_classes(map(meeting.weight_of, entitled.voters))
+    _check_vote_classes(classes)
+    terms = SealedTerms.held_by_officer()
+    definition = Definition(
+        auditors=(),
+        ca=charter.ca,
+        classes=classes,
+        close_by_hand=True,
+        cluster=charter.cluster,
+        complaints_s=0,
+        description=asked.description,
+        election_id=token_bytes(ID_BYTES),
+        ends_us=facts.now_us + MAX_VOTE_US,
+        groups=asked.groups,
+        key_holder="" if charter.has_tellers else OFFICER,
+        late_roll=False,
+        meeting=meeting,
+        min_cast=MIN_BALLOTS,
+        min_class=MIN_BALLOTS,
+        nodes=charter.nodes,
+        opening_days=terms.opening_days,
+        opens_us=facts.now_us - MINUTE_US,  # so that no node's clock finds a ballot too early
+        other_cas=facts.other_cas,
+        padded=_padded_length(questions),
+        page=b"",
+        questions=questions,
+        reissues=_reissues(members.voters),
+        roll=facts.roll,
+        salt=token_bytes(ID_BYTES),
+        small="withhold",
+        title=name,
+        trustees=charter.trustees,
+        wait_board_s=0,
+        wait_last_s=0,
+    )
+    if len(definition.written) > MAX_VOTE_BYTES:
+        raise local_error(
+            "a secret vote holds about 10,000 members, and fewer with proxies or long texts; "
+            "hold it as a sealed election of its own",
+            code="secret-vote-too-large",
+        )
+    return definition
+
+
+def _check_vote_classes(classes: Sequence[WeightClass]) -> None:
+    """Refuse a meeting's vote in which some ballots could never be opened."""
+    if sum(each.holders for each in classes) < MIN_BALLOTS:
+        raise local_error(
+            f"a secret vote needs at least {MIN_BALLOTS} members who are present or represented",
+            code="secret-vote-too-few",
+            least=MIN_BALLOTS,
+        )
+    if rare := ", ".join([str(of.weight) for of in classes if of.holders < MIN_BALLOTS][:5]):
+        raise local_error(
+            f"fewer than {MIN_BALLOTS} of those who may vote have the weight {rare}, which would "
+            "reveal their votes; give everybody one vote, or vote openly",
+            code="secret-vote-rare-weights",
+            least=MIN_BALLOTS,
+            weights=rare,
+        )
+
+
+def _reissues(voters: int) -> int:
+    return max(MIN_REISSUES, -(-voters // VOTERS_PER_REISSUE))
 
 
 def names_authority(authority: x509.Certificate, definition: Definition) -> bool:
@@ -131,16 +223,24 @@ def replay_roll(rows: Sequence[bytes]) -> dict[int, tuple[str, int]]:
     Signatures are not checked here: the nodes have checked them, and auditors will.
     """
     voters: dict[int, tuple[str, int]] = {}
-    for row in rows:
-        if not row.startswith(_BATCH_PREFIX):
-            continue  # a voter's new keys
-        for written in FieldReader(from_json(row)).array("acts"):
-            act = parse_change(to_json(written))
-            if isinstance(act, Add | Change):
-                voters[act.number] = act.group, act.weight
-            elif isinstance(act, Remove):
-                voters.pop(act.number, None)
+    for act in _changes(rows):
+        if isinstance(act, Add | Change):
+            voters[act.number] = act.group, act.weight
+        elif isinstance(act, Remove):
+            voters.pop(act.number, None)
     return voters
+
+
+def added_voters(rows: Sequence[bytes]) -> dict[int, tuple[str, int]]:
+    """Return the group and weight with which each number came on the roll, also if it has left."""
+    return {act.number: (act.group, act.weight) for act in _changes(rows) if isinstance(act, Add)}
+
+
+def _changes(rows: Sequence[bytes]) -> Iterator[Act]:
+    for row in rows:
+        if row.startswith(_BATCH_PREFIX):  # others are a voter's new keys
+            for written in FieldReader(from_json(row)).array("acts"):
+                yield parse_change(to_json(written))
 
 
 def _check_weights(classes: Mapping[int, int], terms: SealedTerms, *, weighted: bool) -> None:

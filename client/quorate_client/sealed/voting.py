@@ -96,7 +96,10 @@ class SealedVotingApi(RollApi):
             raise ValueError("no ballot key")  # never: it was checked
         key = entry.ballot_key
         definition, seed = election.definition, token_bytes(SEED_BYTES)
-        weight = await self._weight_of(by, definition, entry.weight)
+        if definition.meeting:
+            weight = definition.ballot_weight(entry.number, entry.weight)
+        else:
+            weight = await self._weight_of(by, definition, entry.weight)
         sealed = seal_ballot(definition, weight, key, vote, seed)
         signature = by.ballot_key.sign(signed_messages.ballot(definition.e, key, sealed.cast))
         ballot = BallotFile(definition, entry.number, weight, key, tuple(vote), seed, signature)

@@ -53,6 +53,8 @@ async def definition_problem(
         return "it names another cluster, or another authority"
     if Signer(own.name, key) not in definition.nodes:
         return "it lists this node with another name or key"
+    if definition.meeting:  # the state machine has compared its entitled set with the roll
+        return ""
     holders = {each.weight: each.holders for each in definition.classes}
     if await _holders(definition, replica) != holders:
         return "its numbers of voters by weight differ from the roll's"

@@ -90,12 +90,8 @@ class ElectionKey:
 
     def create(self, draft: Draft, passphrase: str) -> None:
         """Make the key for a draft's only trustee, unless it exists. Raises LocalError."""
-        if passphrase and len(re.findall("[a-z]", passphrase.lower())) < MIN_PASSPHRASE_LETTERS:
-            raise local_error(
-                f"a passphrase needs at least {MIN_PASSPHRASE_LETTERS} letters from a to z",
-                code="passphrase-short",
-                least=MIN_PASSPHRASE_LETTERS,
-            )
+        if passphrase:
+            check_passphrase(passphrase)
         with self._signing_log() as signing_log:
             if not self.exists:
                 signing_log.record_once(MADE, b"")
@@ -126,11 +122,15 @@ class ElectionKey:
             self._log.unlink(missing_ok=True)
         return existed
 
-    @contextmanager
-    def _signing_log(self) -> Generator[SigningLog]:
+    def make_folder(self) -> None:
+        """Create the private folder for keys, unless it exists. Raises LocalError."""
         with writing(self.path):
             self.path.parent.mkdir(PRIVATE_FOLDER, exist_ok=True)
             sync_folder(self.path.parent.parent)
+
+    @contextmanager
+    def _signing_log(self) -> Generator[SigningLog]:
+        self.make_folder()
         with ExitStack() as stack:
             try:
                 signing_log = stack.enter_context(open_signing_log(self._log))
@@ -148,6 +148,16 @@ class ElectionKey:
                 yield signing_log
             except RefusedError as refused:
                 raise local_error(str(refused), code="key-refused", reason=str(refused)) from None
+
+
+def check_passphrase(passphrase: str) -> None:
+    """Raise LocalError if a passphrase is too short."""
+    if len(re.findall("[a-z]", passphrase.lower())) < MIN_PASSPHRASE_LETTERS:
+        raise local_error(
+            f"a passphrase needs at least {MIN_PASSPHRASE_LETTERS} letters from a to z",
+            code="passphrase-short",
+            least=MIN_PASSPHRASE_LETTERS,
+        )
 
 
 def retire_key(folder: Path, definition: Definition) -> Path | None:

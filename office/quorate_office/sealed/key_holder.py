@@ -199,7 +199,7 @@ def check_and_publish(client: Client, election: SealedElection) -> ActionResult:
     election = _await(client, election, lambda it: it.stage == SealedStage.OPENING, "counted")
     if election.stage == SealedStage.ANNULLED:
         return ActionResult(ActionOutcome.ELECTION_ANNULLED, election.response.annulled_because)
-    if audited.turn <= _LAYER:
+    if audited.turn <= len(election.definition.trustees):
         raise NotDone("the record does not have the opened ballots yet; try again")
     head = Outcome.read(election.response.outcome).actions
     counted = count_record(audited.record, audited.history, head, audited.steps[-1])
@@ -214,8 +214,10 @@ def check_and_publish(client: Client, election: SealedElection) -> ActionResult:
 
 def _require_no_heavy_losses(audited: AuditedRecord) -> None:
     """Refuse to wait for a count that the nodes hold back until an officer decides."""
-    is_waived = any(each.layer > _LAYER for each in audited.history.overrides)
-    if not is_waived and any(map(has_many_losses, audited.record.openings.values())):
+    last = len(audited.record.definition.trustees)
+    is_waived = any(each.layer > last for each in audited.history.overrides)
+    accounts = (each for (layer, _), each in audited.record.openings.items() if layer == last)
+    if not is_waived and any(map(has_many_losses, accounts)):
         raise local_error(
             "many ballots could not be opened; let the count go on with "
             "`quorate election proceed`, or annul the election",

@@ -233,7 +233,8 @@ class ActionAuditor:
     def _announce(self, row: Action, _: FieldReader) -> Iterator[str]:
         if self.history.announced:
             yield "was announced already"
-        if not self.history.frozen or self.history.thawed:
+        # In a meeting, the announcement itself freezes the roll.
+        if not self._definition.meeting and (not self.history.frozen or self.history.thawed):
             yield "was announced without a freeze of the roll"
         self.history.announced = row.written
 

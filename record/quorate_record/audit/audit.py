@@ -13,6 +13,7 @@ show trustees when that became possible.
 """
 
 from collections.abc import Iterator, Mapping, Sequence
+from itertools import takewhile
 
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
@@ -27,12 +28,14 @@ from quorate_record.audit.layers import (
     step_hashes,
     unauthorized_substitutions,
 )
+from quorate_record.audit.meeting import count_members, log_problems, roll_problems
 from quorate_record.audit.outcome import audit_outcome, report_progress
 from quorate_record.audit.reader import Record, read_record
 from quorate_record.audit.report import Report
 from quorate_record.audit.roll import RollAuditor, RollEntry
 from quorate_record.formats import archive, signed_messages
 from quorate_record.formats.ballots import BoardRow
+from quorate_record.formats.charter import Charter, is_signed_by_chair
 from quorate_record.formats.definition import FINGERPRINT_BYTES, format_fingerprint
 from quorate_record.formats.setup import announcement_extras, announcement_gaps
 from quorate_record.formats.signed_messages import Head
@@ -56,11 +59,14 @@ def _ballot_problems(record: Record, row: BoardRow, person: RollEntry | None) ->
         return
     if row.key != person.ballot_key:
         yield f"the key is not the current key of number {row.number}"
-    if row.weight != person.weight:
-        yield f"number {row.number} has weight {person.weight}, not {row.weight}"
+    if row.weight != (weight := definition.ballot_weight(row.number, person.weight)):
+        yield f"number {row.number} has weight {weight}, not {row.weight}"
     late = person.since >= definition.roll.count
     weights = {each.weight for each in definition.classes}
-    if person.group not in definition.groups or person.weight not in weights:
+    if definition.meeting:
+        if not definition.meeting.weight_of(row.number):
+            yield f"number {row.number} is not in the entitled set"
+    elif person.group not in definition.groups or person.weight not in weights:
         yield f"number {row.number} may not vote here"
     elif late and not definition.late_roll:
         yield f"number {row.number} came on the roll too late"
@@ -101,9 +107,9 @@ def audit(
 ) -> tuple[Report, Record | None]:
     """Audit the files of an archive. Return the report, and the record unless it is unreadable.
 
-    `e` is the election hash, or the prefix of it that letters show. `ca`, the hash of the CA's key,
-    is a weaker trust anchor, since the CA can create officers. Without either, the audit shows only
-    that the record is self-consistent.
+    `e` is the election hash, or the prefix of it that letters show, or that of a meeting's hash.
+    `ca`, the hash of the CA's key, is a weaker trust anchor, since the CA can create officers.
+    Without either, the audit shows only that the record is self-consistent.
     """
     report = Report()
     record = read_record(files, report)
@@ -126,6 +132,7 @@ def audit(
         report.add_finding(name, "is missing, although the layer has other weights")
     history = _audit_actions(record, steps, roll, coverage, report)
     _audit_announcement(record, history, report)
+    _audit_meeting(record, history, coverage, report)
     audit_outcome(record, steps, history, coverage, report)
     report_progress(record, history, steps, report)
     if report.is_other:
@@ -142,7 +149,16 @@ def _anchor(record: Record, e: bytes, ca: bytes, report: Report) -> None:
             f"the cluster has changed its CA: the definition names "
             f"{len(definition.other_cas)} more, whose officers count as well"
         )
-    if e:
+    charter = Charter.of(definition)
+    if charter and len(e) >= FINGERPRINT_BYTES and charter.hash.startswith(e):
+        # Anybody can copy a charter's fields into a definition. Only the chair can sign it.
+        report.is_anchored = is_signed_by_chair(definition)
+        report.is_other = not report.is_anchored
+        report.anchor = "this is a vote of the meeting that you named"
+        if report.is_other:
+            report.anchor = "this is not a vote of the meeting that you named"
+            report.add_finding(archive.DEFINITION, "is not signed by the meeting's chair")
+    elif e:
         # A fingerprint is the first 20 bytes of E, which is enough against a second preimage.
         report.is_anchored = len(e) >= FINGERPRINT_BYTES and definition.e.startswith(e)
         report.is_other = not report.is_anchored
@@ -175,7 +191,13 @@ def _audit_roll(record: Record, coverage: Coverage, report: Report) -> RollAudit
             report.add_finding(f"{archive.ROLL}, row {place + 1}", problem, at_fault)
 
     check_rows(record.roll[: frozen.count], 0)
-    if roll.classes() != {each.weight: each.holders for each in record.definition.classes}:
+    if meeting := record.definition.meeting:
+        groups = record.definition.groups
+        people = {n: (of.group, of.weight) for n, of in roll.people.items() if not of.is_removed}
+        members = count_members(people.values(), groups)
+        for problem in roll_problems(meeting.entitled, groups, people.get, members):
+            report.add_finding(archive.DEFINITION, problem, coverage.board)
+    elif roll.classes() != {each.weight: each.holders for each in record.definition.classes}:
         report.add_finding(
             archive.DEFINITION, "has weights that do not match the roll", coverage.board
         )
@@ -285,7 +307,25 @@ def _audit_announcement(record: Record, history: ElectionHistory, report: Report
     if record.announcement.act.written != history.announced:
         report.add_finding(archive.ANNOUNCEMENT, "its action is not the one in the audit log")
     count = len(record.definition.trustees)
-    report.add_check("trustees", count, "each accepted, and checked what all had accepted")
+    if charter := Charter.of(record.definition):
+        report.add_check("trustees", count, f"those of the meeting {charter.fingerprint}")
+    else:
+        report.add_check("trustees", count, "each accepted, and checked what all had accepted")
+
+
+def _audit_meeting(
+    record: Record, history: ElectionHistory, coverage: Coverage, report: Report
+) -> None:
+    """Check a meeting's entitled set against the rows before the announcement."""
+    if (meeting := record.definition.meeting) is None:
+        return
+    before = takewhile(lambda row: row.written != history.announced, record.actions)
+    signed = [(row.what, row.payload) for row in before if row.signature]
+    for problem in log_problems(meeting.entitled, record.definition.title, signed):
+        report.add_finding(archive.DEFINITION, problem, coverage.board)
+    report.add_check(
+        "entitled", len(meeting.entitled.voters), "each is a member or their card, never both"
+    )
 
 
 def witness(record: Record, key: Ed25519PrivateKey, now_us: int) -> dict[str, object]:

@@ -109,6 +109,8 @@ class Record:
     def electorate(self) -> Headcount:
         """Return who could vote: the definition's voters, and late ones if it admits them."""
         d = self.definition
+        if d.meeting:
+            return d.meeting.entitled.presence.voting
         allowed = {each.weight for each in d.classes}
         weights = [
             person.weight

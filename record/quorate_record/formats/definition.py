@@ -6,16 +6,20 @@ Rule 2: it names every party that the election depends on, with their keys: trus
 auditors.
 Rule 3: its hash E is on every letter, as a fingerprint. A client encrypts a ballot for no other E.
 Rule 4: all ballots are padded to one length, so that the length reveals nothing.
+Rule 5: in a meeting's vote, the entitled set says who may cast, and `groups` who is a member.
 """
 
 from base64 import b32decode, b32encode
-from collections.abc import Iterator, Sequence
+from collections import Counter
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 
 from quorate_counting import Question, QuestionError
+from quorate_counting.decision import needs_meeting
 from quorate_counting.questions import MAX_TEXT_BYTES
 from quorate_proto.signing.ed25519 import is_of_small_order
 from quorate_proto.signing.encoding import FieldReader, MemberError, from_json, to_base64, to_json
+from quorate_record.formats.meeting_vote import MAX_TELLERS, MIN_BALLOTS, MeetingVote
 from quorate_record.formats.signed_messages import Head, Signer, election_hash
 from quorate_record.formats.x25519 import is_public_key
 
@@ -49,7 +53,7 @@ MAX_TRUSTEES, MAX_NODES, MAX_AUDITORS = 7, 25, 100
 MAX_CLASSES, MAX_GROUPS, MAX_QUESTIONS = 1000, 200, 100
 MAX_OTHER_CAS = 20
 RULES_VERSION = 3
-"""The version with decision rules, descriptions, early closing and a key holder.
+"""The version with decision rules, descriptions, early closing, a key holder and meetings.
 
 Its outcome states the electorate.
 """
@@ -79,6 +83,20 @@ class WeightClass:
 
     weight: int
     holders: int
+
+
+def weight_classes(weights: Iterable[int]) -> tuple[WeightClass, ...]:
+    """Return the classes of voters with these weights."""
+    return tuple(WeightClass(*each) for each in sorted(Counter(weights).items()))
+
+
+def needs_weights(questions: Sequence[Question]) -> bool:
+    """Return whether a count, or a quorum of ballots, depends on the ballots' weights."""
+    return any(
+        each.weighted is not False
+        or (each.quorum and each.quorum.counts == "ballots" and each.quorum.by != "heads")
+        for each in questions
+    )
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -118,6 +136,7 @@ class Definition:
     """Whether an officer may end the voting early."""
     key_holder: str = ""
     """`OFFICER` if the only trustee is the officer who runs the election, or else empty."""
+    meeting: MeetingVote | None = None
     version: int = field(init=False, compare=False)
     """The oldest version that can express it."""
     written: bytes = field(init=False, repr=False, compare=False)
@@ -128,7 +147,7 @@ class Definition:
     def __post_init__(self) -> None:
         """Compute the version, the encoding and the hash once."""
         version = 2 if self.other_cas else 1
-        has_new_field = self.description or self.close_by_hand or self.key_holder
+        has_new_field = self.description or self.close_by_hand or self.key_holder or self.meeting
         if has_new_field or any(question.version > 1 for question in self.questions):
             version = RULES_VERSION
         object.__setattr__(self, "version", version)
@@ -151,8 +170,12 @@ class Definition:
     @property
     def helpers(self) -> int:
         """The number of trustees needed to recover a lost key; 0 if recovery is impossible."""
-        count = len(self.trustees)
+        count = 0 if self.meeting else len(self.trustees)  # tellers deposit no shares
         return count // 2 + 1 if count > 2 else 0  # noqa: PLR2004 - sharing needs three
+
+    def ballot_weight(self, number: int, on_roll: int) -> int:
+        """Return the weight of an entitled voter's ballot, given their weight on the roll."""
+        return (self.meeting.weight_of(number) if self.meeting else 0) or on_roll
 
     def entry_bytes(self, layer: int) -> int:
         """Return the length of a ballot after `layer` layers are decrypted."""
@@ -171,7 +194,7 @@ class Definition:
             "late_roll": self.late_roll,
             "min_cast": self.min_cast,
             "min_class": self.min_class,
-            "nodes": [{"name": n.name, "receipt_key": to_base64(n.key)} for n in self.nodes],
+            "nodes": [node_json(each) for each in self.nodes],
             "opening_days": self.opening_days,
             "opens": self.opens_us,
             "padded": self.padded,
@@ -195,6 +218,8 @@ class Definition:
             members["close_by_hand"] = True
         if self.key_holder:
             members["key_holder"] = self.key_holder
+        if self.meeting:
+            members["meeting"] = self.meeting.as_json()
         return members | ({"page": to_base64(self.page)} if self.page else {})
 
 
@@ -223,6 +248,16 @@ read_printed = parse_fingerprint  # the released name
 def read_head(members: FieldReader) -> Head:
     """Parse a tree head."""
     return Head(members.integer("count"), members.data("root", HASH_BYTES))
+
+
+def node_json(node: Signer) -> dict[str, str]:
+    """Return a node as JSON values."""
+    return {"name": node.name, "receipt_key": to_base64(node.key)}
+
+
+def read_node(members: FieldReader) -> Signer:
+    """Parse a node's name and receipt key."""
+    return _signer(members, "receipt_key")
 
 
 def trustee_json(trustee: Trustee) -> dict[str, str]:
@@ -259,9 +294,10 @@ def _read(members: FieldReader) -> Definition:
         groups=tuple(_text(each, members) for each in members.array("groups", 1, MAX_GROUPS)),
         key_holder=OFFICER if has_key_holder else "",
         late_roll=members.flag("late_roll"),
+        meeting=members.inner("meeting", MeetingVote.read) if members.has("meeting") else None,
         min_cast=members.integer("min_cast", 1),
         min_class=members.integer("min_class", 1),
-        nodes=members.each("nodes", lambda each: _signer(each, "receipt_key"), 1, MAX_NODES),
+        nodes=members.each("nodes", read_node, 1, MAX_NODES),
         opening_days=members.integer("opening_days"),
         opens_us=members.integer("opens"),
         other_cas=tuple(FieldReader({"other_cas": each}).data("other_cas") for each in others),
@@ -351,6 +387,26 @@ def _inconsistencies(definition: Definition) -> Iterator[tuple[str, str]]:
     if d.padded < max_ballot_bytes(d.questions):
         yield "padded", f"a ballot may have {max_ballot_bytes(d.questions)} bytes"
     yield from _duplicates(d)
+    yield from _meeting_inconsistencies(d)
+
+
+def _meeting_inconsistencies(d: Definition) -> Iterator[tuple[str, str]]:
+    if (meeting := d.meeting) is None:
+        if any(map(needs_meeting, d.questions)):
+            yield "questions", "only a meeting's vote can have a rule about those present"
+        return
+    if d.classes != weight_classes(map(meeting.weight_of, meeting.entitled.voters)):
+        yield "classes", "must be those of the entitled set"
+    if meeting.by_heads and needs_weights(d.questions):
+        yield "meeting", "cannot be by heads: a question needs the weights"
+    if d.late_roll:
+        yield "late_roll", "must be false in a meeting"
+    if d.small != "withhold" or d.min_cast < MIN_BALLOTS:
+        yield "min_cast", f"fewer than {MIN_BALLOTS} ballots must stay sealed in a meeting"
+    if len(d.trustees) > MAX_TELLERS:
+        yield "trustees", f"must be at most {MAX_TELLERS} in a meeting"
+    if bool(d.key_holder) != ([each.signing_key for each in d.trustees] == [meeting.chair]):
+        yield "key_holder", "must be there exactly if the chair is the only trustee"
 
 
 def _duplicates(d: Definition) -> Iterator[tuple[str, str]]:

@@ -3,7 +3,7 @@
 An officer announces the election. Each trustee accepts it and deposits key shares. Each trustee
 then checks all acceptances and the shares received, and signs that. A majority of nodes signs that
 it holds this election and no other with its id. A client encrypts no ballot if any of these is
-missing.
+missing. In a meeting's vote, the signature of the chair's key takes the place of the trustees'.
 
 A deposit has the encrypted shares of a trustee's opening key, and commitments to them; see
 `crypto/trustee_keys.py`.
@@ -19,6 +19,7 @@ from quorate_proto.signing.encoding import FieldReader, to_base64, to_json
 from quorate_record.formats import audit_log, signed_messages
 from quorate_record.formats.archive import Document
 from quorate_record.formats.audit_log import Action
+from quorate_record.formats.charter import is_signed_by_chair
 from quorate_record.formats.definition import HASH_BYTES, MAX_TRUSTEES, Definition
 from quorate_record.formats.signed_messages import (
     Signed,
@@ -206,6 +207,10 @@ def announcement_extras(definition: Definition, announcement: Announcement) -> l
 
 def trustee_gaps(definition: Definition, announcement: Announcement) -> list[str]:
     """Return a message for each signature that a trustee still owes."""
+    if definition.meeting:
+        if announcement.accepts or announcement.checked:
+            return ["a meeting's vote has no acceptances"]
+        return [] if is_signed_by_chair(definition) else ["the chair's key has not signed it"]
     count = len(definition.trustees)
     gaps = acceptance_gaps(definition, announcement.accepts)
     signers = trustees_as_signers(definition)

@@ -57,6 +57,11 @@ def checked_by(e: bytes, all_accepts: bytes) -> Callable[[int], bytes]:
     return lambda trustee: checked(e, trustee, all_accepts)
 
 
+def meeting_vote(unsigned: bytes) -> bytes:
+    """A meeting's chair puts a vote. `unsigned` is E of its definition without this signature."""
+    return tag("meeting-vote") + unsigned
+
+
 def announced(election_id: bytes, e: bytes) -> bytes:
     """A node holds this election, and no other under its id."""
     return tag("announced") + election_id + e

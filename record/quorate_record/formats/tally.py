@@ -273,9 +273,9 @@ def tally(
         duplicates=tuple(sorted(tracker for tracker, times in trackers.items() if times > 1)),
         invalid=tuple(invalid),
         questions=tuple(
-            count(question, profile, definition.e, _context(question, profile, given)).as_json(
-                question
-            )
+            count(
+                question, profile, definition.e, _context(definition, question, profile, given)
+            ).as_json(question)
             for question, profile in zip(definition.questions, profiles, strict=True)
         ),
         step=step,
@@ -290,13 +290,16 @@ def is_weighted(question: Question) -> bool:
     return question.weighted is not False
 
 
-def _context(question: Question, profile: Mapping[bytes, int], given: Circumstances) -> Context:
+def _context(
+    definition: Definition, question: Question, profile: Mapping[bytes, int], given: Circumstances
+) -> Context:
     returned = given.voted.weight if is_weighted(question) else given.voted.voters
     return Context(
         entitled=given.electorate,
         voted=given.voted,
         weighted=is_weighted(question),
         invalid=max(0, returned - sum(profile.values())),  # a forged list may be the longer one
+        presence=definition.meeting.entitled.presence if definition.meeting else None,
         withdrawn=given.withdrawn.get(question.id, ()),
     )
 

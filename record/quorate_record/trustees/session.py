@@ -73,6 +73,33 @@ class SigningLog:
             self._entries[key] = value
         return self._entries[key]
 
+    def section(self, name: str) -> "SigningLog":
+        """Return a log of its own within this one, for one vote of a meeting."""
+        return _Section(self, f"{name} ")
+
+
+class _Section(SigningLog):
+    """The entries of another log that begin with a prefix."""
+
+    def __init__(self, whole: SigningLog, prefix: str) -> None:
+        super().__init__()
+        self._whole, self._prefix = whole, prefix
+
+    @property
+    def is_key_copy(self) -> bool:
+        return self._whole.is_key_copy
+
+    @property
+    def keys(self) -> list[str]:
+        own = (key for key in self._whole.keys if key.startswith(self._prefix))
+        return [key.removeprefix(self._prefix) for key in own]
+
+    def get(self, key: str) -> bytes | None:
+        return self._whole.get(self._prefix + key)
+
+    def record_once(self, key: str, value: bytes) -> bytes:
+        return self._whole.record_once(self._prefix + key, value)
+
 
 @contextmanager
 def open_signing_log(file: Path) -> Generator[SigningLog]:

@@ -6,7 +6,8 @@ Rule 1. A trustee's file is stored only under a link that the relay has now.
 Rule 2. A file replaces its sender's file of the same name. Public keys are never replaced, since
 the officer may have read them. Only a new link, before the definition, drops them.
 Rule 3. A closed relay has no trustees' files.
-Rule 4. At the limit, a new relay evicts the first whose election is over, or else is rejected.
+Rule 4. At the limit, a new relay evicts the first that is closed or whose election is over, or else
+is rejected.
 """
 
 from collections.abc import Callable, Mapping
@@ -96,7 +97,8 @@ class Relays:
             return Outcome.ACCEPTED
         before = self._by_id.get(election_id)
         if before is None and len(self._by_id) >= MAX_RELAYS:
-            over = next(filter(self._is_over, sorted(self._by_id)), None)
+            unused = (of for of in self.freeze() if of.closed or self._is_over(of.election_id))
+            over = next((of.election_id for of in unused), None)
             if over is None:
                 return Outcome.TOO_MANY_DRAFTS
             del self._by_id[over]

@@ -25,6 +25,25 @@ ERROR_TEXTS: Mapping[str, Text] = {
     ),
     "vote-unknown": lazy("This vote has been deleted."),
     "vote-uncounted": lazy("Nothing is counted yet."),
+    # Secret votes in a meeting
+    "meeting-no-charter": lazy("This meeting is not set up for secret votes. Do that first."),
+    "charter-unknown": lazy("This meeting's secret votes need a newer version of Quorate."),
+    "meeting-key-missing": lazy(
+        "The meeting's key is not on this computer. Restore it from its backup, under Secret votes."
+    ),
+    "tellers-not-ready": lazy("These tellers have not made their keys yet: %(names)s"),
+    "tellers-fixed": lazy("The tellers cannot change any more, because members' links name them."),
+    "tellers-invalid": lazy("Enter up to %(most)s different names, one on each line."),
+    "secret-vote-too-large": lazy(
+        "A secret vote in a meeting holds about 10,000 members. Hold this one as an election."
+    ),
+    "secret-vote-too-few": lazy(
+        "A secret vote needs at least %(least)s members who are present or represented."
+    ),
+    "secret-vote-rare-weights": lazy(
+        "Fewer than %(least)s of those who may vote have the weight %(weights)s, so the result "
+        "would show their votes. Give everybody one vote, or vote openly."
+    ),
     # A voter list that cannot be read
     "csv-malformed": lazy(
         "Line %(line)s cannot be read as CSV. Check it for a single quotation mark."

@@ -9,6 +9,7 @@ import { setLanguage } from "./ui/i18n.js";
 import { isSavedFile, showBusy, showNotice, showStep } from "./ui/page.js";
 
 const POLL_MS = 5000;
+const TELLER_POLL_MS = 1000; // a hall is waiting
 
 // A saved file keeps the whole link after its own `#`, so that it can be bookmarked.
 const link = readLink(isSavedFile() ? location.hash.slice(1) : location.href);
@@ -89,7 +90,7 @@ function act(action, input = () => undefined) {
 
 async function poll() {
   if (!shown || !document.hidden) await enqueue(refresh);
-  setTimeout(poll, POLL_MS);
+  setTimeout(poll, shown?.isTeller ? TELLER_POLL_MS : POLL_MS);
 }
 
 setLanguage(navigator.languages);

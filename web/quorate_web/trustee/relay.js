@@ -43,16 +43,21 @@ export class Relay {
     this.#link = link;
   }
 
-  /** Return the trustee's number, the election's small files, and whether there is a record. */
+  /**
+   * Return the trustee's number, the election's small files, and whether there is a record. A
+   * teller also gets the title of the `meeting`, and its `charter` once it has one.
+   */
   async files() {
     const { bytes } = await this.#call("files", FILES_TIMEOUT_MS);
-    const { trustee, files, definition, record, closed } = JSON.parse(new TextDecoder().decode(bytes));
+    const { trustee, files, definition, record, closed, meeting, charter } = JSON.parse(new TextDecoder().decode(bytes));
     return {
       number: Number(trustee),
       files: /** @type {string[]} */ (files).flatMap(readRelayed),
       definition: definition ? fromBase64(definition) : null,
       hasRecord: Boolean(record),
       isClosed: Boolean(closed),
+      meeting: String(meeting ?? ""),
+      charter: charter ? fromBase64(charter) : null,
     };
   }
 

@@ -49,6 +49,11 @@ export class SigningLog {
     this.#owner = toBase64(owner);
   }
 
+  /** Return a log of its own beside this one, for one vote of a meeting. @param {string} name */
+  section(name) {
+    return new SigningLog(utf8(`${this.#owner} ${name}`));
+  }
+
   /** @param {string} name @returns {Promise<Uint8Array | undefined>} */
   get(name) {
     return transact("readonly", (store) => {

@@ -7,6 +7,7 @@ Rule 2. No cookie counts here, so there is no CSRF check, and any origin may cal
 Rule 3. Nothing is kept here. Any web server can answer any call, and every call may be repeated.
 Rule 4. A record is served only if a majority of the nodes has the same, and never from a cache:
         its last rows can forbid an opening.
+Rule 5. For a meeting's tellers, the election is the secret vote whose ballots are being opened.
 """
 
 import asyncio
@@ -14,6 +15,7 @@ import logging
 import re
 import tempfile
 from collections.abc import Awaitable, Callable
+from contextlib import suppress
 from hashlib import sha256
 from pathlib import Path
 from typing import NamedTuple
@@ -23,14 +25,23 @@ from starlette.requests import Request
 from starlette.responses import JSONResponse, Response
 from starlette.types import ASGIApp, Receive, Scope, Send
 
-from quorate_client import InvalidRequest, LocalError, NotFound, QuorateError
+from quorate_client import (
+    InvalidRequest,
+    LocalError,
+    Meeting,
+    MeetingState,
+    MeetingVote,
+    NotFound,
+    QuorateError,
+    VoteState,
+)
 from quorate_client.sealed.files import read_record
 from quorate_office.sealed.actions import Opening, read_trustee_file
 from quorate_proto.signing.encoding import to_base64
 from quorate_proto.v1.relay_pb2 import GetRelayResponse
 from quorate_record.formats.archive import SUFFIX
 from quorate_record.formats.definition import Definition
-from quorate_record.trustees.files import LossObjection
+from quorate_record.trustees.files import Draft, LossObjection
 from quorate_record.trustees.relay import MAX_FILE_BYTES, TOKEN_PATTERN, kind_of
 from quorate_web.middleware.logs import ErrorMiddleware
 from quorate_web.middleware.security import BodyLimitMiddleware
@@ -56,16 +67,43 @@ _HEADERS = {
 
 
 class _Call(NamedTuple):
-    """A request whose token is valid, with its relay."""
+    """A request whose token is valid, with its relay. `written` is its election's definition."""
 
     ctx: RequestContext
     token: str
     relay: GetRelayResponse
+    meeting: Meeting | None
+    written: bytes
 
     def definition(self) -> Definition:
-        if not self.relay.definition:
+        if not self.written:
             raise NotFound("the roll is not frozen yet")
-        return Definition.read(self.relay.definition)
+        return Definition.read(self.written)
+
+
+async def _call_of(ctx: RequestContext, token: str) -> _Call:
+    """Return the call with this token. Raises NotFound if no relay has it."""
+    relay = await ctx.client.get_relay(token)
+    meeting = None if relay.definition else await _meeting_of(ctx, Draft.read(relay.draft))
+    if meeting is None:
+        return _Call(ctx, token, relay, None, relay.definition)
+    for vote in filter(_is_uncounted, meeting.votes):
+        election = await ctx.client.get_sealed_election("", e=vote.sealed)
+        if election.response.waits_for:
+            return _Call(ctx, token, relay, meeting, election.definition.written)
+    return _Call(ctx, token, relay, meeting, b"")
+
+
+async def _meeting_of(ctx: RequestContext, draft: Draft) -> Meeting | None:
+    with suppress(NotFound, InvalidRequest):
+        meeting = await ctx.client.get_meeting(draft.title)
+        if meeting.terms.meeting_id == draft.election_id:
+            return meeting
+    return None
+
+
+def _is_uncounted(vote: MeetingVote) -> bool:
+    return bool(vote.sealed) and vote.state is VoteState.CLOSED
 
 
 async def relay_files(call: _Call) -> Response:
@@ -77,15 +115,21 @@ async def relay_files(call: _Call) -> Response:
         is_announced = True
     except NotFound:
         is_announced = False
-    return JSONResponse(
-        {
-            "trustee": relay.trustee,
-            "files": [to_base64(each) for each in files if each],
-            "definition": to_base64(relay.definition),
-            "record": is_announced,
-            "closed": relay.closed,
+    answer = {
+        "trustee": relay.trustee,
+        "files": [to_base64(each) for each in files if each],
+        "definition": to_base64(call.written),
+        "record": is_announced,
+        "closed": relay.closed,
+    }
+    if meeting := call.meeting:
+        is_over = meeting.state is MeetingState.ENDED and not any(map(_is_uncounted, meeting.votes))
+        answer |= {
+            "meeting": meeting.terms.title,
+            "charter": to_base64(meeting.terms.charter),
+            "closed": relay.closed or is_over,
         }
-    )
+    return JSONResponse(answer)
 
 
 async def relay_upload(call: _Call) -> Response:
@@ -190,7 +234,7 @@ class RelayMiddleware:
         if (bearer := _BEARER.fullmatch(request.headers.get("authorization", ""))) is None:
             raise HTTPException(401, _UNKNOWN_LINK)
         try:
-            call = _Call(ctx, bearer[1], await ctx.client.get_relay(bearer[1]))
+            call = await _call_of(ctx, bearer[1])
         except NotFound:
             raise HTTPException(401, _UNKNOWN_LINK) from None
         if name == "files":

@@ -19,6 +19,7 @@ from quorate_node.sealed.record.blobs import Blob, BlobStore, StoreError
 from quorate_node.sealed.record.child import board_record
 from quorate_proto.signing.encoding import from_base64, to_base64, u64
 from quorate_record.formats.ballots import BoardRow, head_json
+from quorate_record.formats.definition import Definition
 from quorate_record.formats.signed_messages import Head
 from quorate_record.formats.tally import Opening
 from quorate_replication import Elections, Replica
@@ -128,7 +129,7 @@ class DocumentBuilder:
             name = f"board-{e.hex()}"
             known = StoredBoard.read(await asyncio.to_thread(self._store.read_note, name))
             if known is None or not await self._is_current(known, sealed):
-                known = await self._make_board(e)
+                known = await self._make_board(sealed.terms)
                 if sealed.ballots not in (None, known.head):
                     known = await self._fetch_board(name, sealed)
                 await asyncio.to_thread(self._store.write_note, name, known.as_note)
@@ -204,18 +205,19 @@ class DocumentBuilder:
             return False
         return await asyncio.to_thread(self._store.find, known.file.sha256) is not None
 
-    async def _make_board(self, e: bytes) -> StoredBoard:
+    async def _make_board(self, definition: Definition) -> StoredBoard:
+        e = definition.e
         cast = await self._replica.read(lambda state: _freeze_ballots(state, e))
-        rows = await asyncio.to_thread(self._write_rows, cast)
+        rows = await asyncio.to_thread(self._write_rows, definition, cast)
         result = await self.run_child("board", e=to_base64(e), rows=to_base64(rows.sha256))
         return StoredBoard(
             Blob(from_base64(result["file"]), result["size"]),
             Head(result["count"], from_base64(result["root"])),
         )
 
-    def _write_rows(self, cast: _FrozenBallots) -> Blob:
+    def _write_rows(self, definition: Definition, cast: _FrozenBallots) -> Blob:
         try:
-            return self._store.put(_rows(cast))
+            return self._store.put(_rows(definition, cast))
         finally:
             for view in cast:
                 deque(view.dismantle(), maxlen=0)
@@ -254,12 +256,13 @@ def _freeze_ballots(state: Elections, e: bytes) -> _FrozenBallots:
     return _FrozenBallots(ballots, state.roll.freeze())
 
 
-def _rows(cast: _FrozenBallots) -> Iterator[bytes]:
+def _rows(definition: Definition, cast: _FrozenBallots) -> Iterator[bytes]:
     """Yield the candidate rows of the board by voter number, with line ends."""
     numbers = ((unpack(cast.voters[name]).number, name) for name in cast.ballots)
     for number, name in sorted(numbers):
         voter, ballot = unpack(cast.voters[name]), cast.ballots[name]
         if number:
             signature, c_0 = ballot[:SIGNATURE_BYTES], ballot[SIGNATURE_BYTES:]
-            row = BoardRow(number, voter.ballot_key, c_0, signature, voter.weight)
+            weight = definition.ballot_weight(number, voter.weight)
+            row = BoardRow(number, voter.ballot_key, c_0, signature, weight)
             yield row.written + b"\n"

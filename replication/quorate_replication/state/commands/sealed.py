@@ -3,7 +3,8 @@
 A row enters an election's audit log only if `quorate_record.audit.actions` allows it. The audit's
 state follows from the rows, so snapshots omit it. It is built on first use and then kept current.
 
-An officer's action names the election by its hash, or by its id before it is announced.
+An officer's action names the election by its hash, or by its id before it is announced. A meeting's
+vote has no freeze of its own: its announcement freezes the roll.
 
 A ballot is cast in one call, without a login:
 
@@ -22,6 +23,7 @@ from functools import partial
 from itertools import islice
 from typing import Any, cast
 
+from quorate_counting.definition import Definition as PlainDefinition
 from quorate_proto.internal import command_pb2 as pb
 from quorate_proto.signing.ed25519 import is_signed
 from quorate_proto.signing.encoding import (
@@ -36,15 +38,19 @@ from quorate_record.audit.actions import ActionAuditor, ElectionHistory, cluster
 from quorate_record.formats import audit_log
 from quorate_record.formats.audit_log import Action
 from quorate_record.formats.audit_log import read as read_row
+from quorate_record.formats.charter import Charter
 from quorate_record.formats.definition import (
     HASH_BYTES,
     ID_BYTES,
     MAX_TRUSTEES,
     RULES_VERSION,
+    Definition,
     read_head,
 )
 from quorate_record.formats.setup import Accept, Announcement, trustee_gaps
 from quorate_record.formats.signed_messages import Head, read_signatures, signatures_json
+from quorate_record.formats.tally import is_weighted
+from quorate_record.meetings import EntitledSet, VoteDraft
 from quorate_replication.state import limits
 from quorate_replication.state.ballot_box.sealed import (
     SIGNATURE_BYTES,
@@ -56,6 +62,7 @@ from quorate_replication.state.ballot_box.sealed import (
     parse_sealed_definition,
     step_files,
 )
+from quorate_replication.state.commands import meetings
 from quorate_replication.state.commands.audit_rows import action_row, event_row, log_event
 from quorate_replication.state.election import Election
 from quorate_replication.state.outcome import Outcome
@@ -263,6 +270,10 @@ def _announcement_error(state: StateStore, attachment: bytes, row: bytes) -> str
     if freeze is not None and freeze.reissued > terms.reissues:
         lost = f"{freeze.reissued} letters were replaced since the freeze"
         errors.append(f"{lost}, and the definition allows {terms.reissues}")
+    if terms.meeting and not _has_meetings_charter(state, terms):
+        errors.append("its keys are not those of the meeting's charter")
+    if terms.meeting and state.freezes.is_full:
+        errors.append("the roll is already frozen for the maximum number of elections")
     return "; ".join(errors)
 
 
@@ -272,14 +283,13 @@ def announce(state: StateStore, act: pb.Act, row: Action) -> Outcome:
         return Outcome.MALFORMED
     definition, announcement = read_announcement(act.attachment, row.written)
     terms = parse_sealed_definition(definition)
-    freeze = state.freezes.get(terms.election_id)
     if from_base64(announcement.act.payload["election"]) != terms.e or not limits.is_name(
         terms.title
     ):
         return Outcome.MALFORMED
-    if freeze is None or freeze.roll != terms.roll or state.by_id(terms.election_id) is not None:
-        return Outcome.ROLL_DIFFERS
-    if freeze.reissued > terms.reissues or trustee_gaps(terms, announcement):
+    if (outcome := _check_setting(state, terms)) is not Outcome.ACCEPTED:
+        return outcome
+    if trustee_gaps(terms, announcement):
         return Outcome.ACT_REFUSED
     if terms.title in state.elections:
         return Outcome.NAME_TAKEN
@@ -300,8 +310,59 @@ def announce(state: StateStore, act: pb.Act, row: Action) -> Outcome:
     )
     room = state.quotas.check_all(election.text_bytes)
     if room is Outcome.ACCEPTED:
+        if terms.meeting:
+            state.freezes.begin(terms.election_id, Freeze(terms.roll))
+        meetings.attach(state, election)
         state.add_election(election)
     return room
+
+
+def _check_setting(state: StateStore, terms: Definition) -> Outcome:
+    """Check a definition against the roll, its freeze, and the meetings."""
+    if terms.meeting:
+        return _check_meeting_vote(state, terms, terms.meeting.entitled)
+    freeze = state.freezes.get(terms.election_id)
+    if freeze is None or freeze.roll != terms.roll or state.by_id(terms.election_id) is not None:
+        return Outcome.ROLL_DIFFERS
+    if freeze.reissued > terms.reissues:
+        return Outcome.ACT_REFUSED
+    return meetings.check_announcement(state, terms.title, None, terms.questions)
+
+
+def _check_meeting_vote(state: StateStore, terms: Definition, entitled: EntitledSet) -> Outcome:
+    """Check that a definition is the vote that was opened, on the roll as it is now."""
+    outcome = meetings.check_announcement(state, terms.title, entitled.digest, terms.questions)
+    meeting = state.meetings.of_vote(terms.title)
+    vote = None if meeting is None else meeting.vote(terms.title)
+    if outcome is not Outcome.ACCEPTED or meeting is None or vote is None:
+        return outcome
+    is_new = state.by_id(terms.election_id) is None and not _was_frozen(
+        state, {"id": to_base64(terms.election_id)}
+    )
+    if not is_new or state.freezes.is_full or not _has_meetings_charter(state, terms):
+        return Outcome.ACT_REFUSED
+    draft, log = VoteDraft.read(vote.draft), state.signed.log
+    if not _has_rules_of(terms, draft.definition(meeting.terms, 0), entitled):
+        return Outcome.DRAFT_CHANGED
+    now = meetings.entitled_set(state, meeting, draft.excluded, entitled.revision)
+    is_current = terms.roll == Head(len(log.rows), log.root) and now.digest == entitled.digest
+    return Outcome.ACCEPTED if is_current else Outcome.ROLL_DIFFERS
+
+
+def _has_meetings_charter(state: StateStore, terms: Definition) -> bool:
+    meeting, charter = state.meetings.of_vote(terms.title), Charter.of(terms)
+    return meeting is not None and charter is not None and charter.written == meeting.terms.charter
+
+
+def _has_rules_of(terms: Definition, drafted: PlainDefinition, entitled: EntitledSet) -> bool:
+    """Return whether a vote has its draft's members and weighting, and the chair can close it."""
+    members = entitled.presence.members
+    weighting = (
+        list(map(is_weighted, terms.questions)),
+        list(map(drafted.is_weighted, drafted.questions)),
+    )
+    is_weighted_alike = members.weight == members.voters or weighting[0] == weighting[1]
+    return terms.groups == drafted.groups and terms.close_by_hand and is_weighted_alike
 
 
 def log_if_allowed(state: StateStore, act: pb.Act, row: Action) -> Outcome:
@@ -396,7 +457,7 @@ def cast_sealed(state: StateStore, command: pb.CastSealed, batch: pb.Batch) -> O
         election = state.mutable(election)
         election.participation[voter.name] = cast
         if not present and election.box.terms.version >= RULES_VERSION:
-            election.box.weight += voter.weight
+            election.box.weight += election.box.terms.ballot_weight(command.number, voter.weight)
     state.cast.append(_cast_by(command))
     return Outcome.ACCEPTED
 
@@ -454,7 +515,8 @@ def _find_voter(
     weights = {each.weight for each in terms.classes}
     freeze = state.freezes.get(terms.election_id)
     late = freeze is not None and command.number in freeze.added
-    if voter.group not in terms.groups or voter.weight not in weights:
+    weight = terms.ballot_weight(command.number, voter.weight)
+    if not meetings.may_cast(election, command.number, voter.group) or weight not in weights:
         return Outcome.GROUP_NOT_ALLOWED
     if late and not terms.late_roll:
         return Outcome.GROUP_NOT_ALLOWED

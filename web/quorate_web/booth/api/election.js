@@ -4,6 +4,7 @@
 import { missingSignatures } from "../formats/announcement.js";
 import { equal, fromBase64, toBase64 } from "../formats/bytes.js";
 import { readDefinition } from "../formats/definition.js";
+import { ballotWeights } from "../formats/meeting.js";
 import { VoterError } from "../voter/voter_error.js";
 import { getJson } from "./http.js";
 
@@ -49,16 +50,27 @@ export function electionsOf({ elections, letter: { printed } }, name) {
  * @returns {Promise<Definition>}
  */
 export async function fetchElection(e, voter) {
+  const definition = await fetchDefinition(e);
+  const isOwn = definition.meeting
+    ? ballotWeights(definition.meeting).has(voter.number)
+    : definition.groups.includes(voter.group) && definition.classes.some((of) => of.weight === voter.weight);
+  if (!isOwn) throw new VoterError("election-not-yours");
+  names.set(e, voter.elections.find((each) => each.e === e)?.name ?? "");
+  return definition;
+}
+
+/**
+ * Return the definition with a hash, if it has all signatures. Throws CodedError and VoterError.
+ *
+ * @param {string} e base64url
+ * @returns {Promise<Definition>}
+ */
+export async function fetchDefinition(e) {
   const response = await getJson("/sealed/election", { e });
   const definition = await readDefinition(fromBase64(response.definition));
   if (toBase64(definition.e) !== e) throw new VoterError("election-other");
   const missing = await missingSignatures(definition, fromBase64(response.announcement));
   if (missing.length) throw new VoterError("election-unsigned", { missing: missing.join(", ") });
-  const isOwn =
-    definition.groups.includes(voter.group) &&
-    definition.classes.some((of) => of.weight === voter.weight);
-  if (!isOwn) throw new VoterError("election-not-yours");
-  names.set(e, voter.elections.find((each) => each.e === e)?.name ?? "");
   return definition;
 }
 

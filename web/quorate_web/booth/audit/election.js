@@ -10,6 +10,8 @@
 import { digest } from "../crypto/encoding.js";
 import { equal, toBase64 } from "../formats/bytes.js";
 import { fromJson, toJson } from "../formats/canonical_json.js";
+import { formatFingerprint } from "../formats/definition.js";
+import { charterHash, charterOf } from "../formats/meeting.js";
 import { checkOfficers } from "./officers.js";
 import { openRecord, readSteps } from "./record.js";
 import { recount } from "./recount.js";
@@ -23,10 +25,11 @@ const FILES = [
 ];
 
 /**
+ * `meeting`: the fingerprint of the vote's meeting, or "".
  * `reached`: as in a `Verdict`. `results`: see `recount`; null unless the record has an outcome.
  *
  * @typedef {{definition: import("../formats/definition.js").Definition, reached: string,
- *   findings: import("./reader.js").Finding[], ballots: number, closedEarly: Date | null,
+ *   findings: import("./reader.js").Finding[], ballots: number, closedEarly: Date | null, meeting: string,
  *   results: Awaited<ReturnType<typeof recount>> | null}} Report
  */
 
@@ -52,7 +55,9 @@ export async function verifyElection(record, progress = () => {}) {
   }
   const closedEarly = board && readEarlyClose(reader);
   if (board && !reader.findings.length) await checkContents(reader, board);
-  return { definition: reader.definition, reached, findings: reader.findings, ballots: board?.rows.length ?? 0, closedEarly, results };
+  const { definition, findings } = reader;
+  const meeting = definition.meeting ? formatFingerprint(await charterHash(charterOf(definition))) : "";
+  return { definition, reached, findings, ballots: board?.rows.length ?? 0, closedEarly, meeting, results };
 }
 
 /**
@@ -62,7 +67,7 @@ export async function verifyElection(record, progress = () => {}) {
  */
 function readEarlyClose(reader) {
   const rows = reader.read("actions.jsonl", () => /** @type {any[]} */ (reader.rows("actions.jsonl").map(fromJson)));
-  const row = rows?.find(({ what }) => what === "close-early");
+  const row = rows?.find(({ what, object }) => what === "close-early" && object?.election === toBase64(reader.definition.e));
   if (row && !reader.definition.close_by_hand) reader.report("close-forbidden");
   return row ? new Date(row.at / 1000) : null;
 }

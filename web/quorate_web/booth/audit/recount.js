@@ -20,10 +20,11 @@ const SPACE = 0x20;
  * @returns {Promise<(Record<string, any> | null)[]>} each question's result; null if it is not recounted
  */
 export async function recount(reader, board, lists, electorate) {
-  const { e, questions, version } = reader.definition;
+  const { e, meeting, questions, version } = reader.definition;
   const published = reader.json("outcome.json", (value) => /** @type {any} */ (value));
   const { votes, invalid, duplicates } = readVotes(questions, lists);
-  const [entitled, voted] = [headcount([...electorate.values()]), headcount(board.rows)];
+  const presence = meeting && presenceOf(meeting);
+  const [entitled, voted] = [presence?.voting ?? headcount([...electorate.values()]), headcount(board.rows)];
   const withheld = [...new Set(board.rows.map(({ weight }) => weight))].filter((weight) => !board.weights.includes(weight));
   const facts = { duplicates, invalid, withheld: withheld.sort((a, b) => a - b), ...(version >= 3 && { electorate: entitled, voted }) };
   const isSame = (/** @type {unknown} */ own, /** @type {unknown} */ other) => equal(toJson(own), toJson(other ?? ""));
@@ -39,13 +40,19 @@ export async function recount(reader, board, lists, electorate) {
     const profile = profileOf(votes, at, isWeighted);
     const missing = (isWeighted ? voted.weight : voted.voters) - sum(profile.map(({ weight }) => weight));
     const withdrawn = withdrawals.filter((each) => each.question === question.id).map((each) => question.choices.indexOf(each.withdrawn));
-    const context = { entitled, voted, withdrawn, invalid: missing > 0n ? missing : 0n };
+    const context = { entitled, presence, voted, withdrawn, invalid: missing > 0n ? missing : 0n };
     const result = canCount(question) ? await count(question, profile, e, context) : null;
     if (result && !isSame(result, published.questions[at])) reader.report("count-wrong", { question: question.text });
     results.push(result);
   }
   return results;
 }
+
+/** @param {import("../formats/meeting.js").Meeting} meeting @returns {import("../counting/count.js").Presence} */
+const presenceOf = ({ entitled }) =>
+  /** @type {any} */ (
+    Object.fromEntries(Object.entries(entitled.presence).map(([name, [voters, weight]]) => [name, { voters: BigInt(voters), weight: BigInt(weight) }]))
+  );
 
 /** @param {{weight: number}[]} voters */
 const headcount = (voters) => ({ voters: BigInt(voters.length), weight: sum(voters.map(({ weight }) => BigInt(weight))) });

@@ -6,7 +6,9 @@
 
 import { fromJson } from "../formats/canonical_json.js";
 import { entryBytes } from "../formats/definition.js";
+import { ballotWeights } from "../formats/meeting.js";
 import { isSignedByVoter } from "./board.js";
+import { isOpenedByOfficer, matchesRoll } from "./meeting.js";
 
 const BATCH_SIZE = 500;
 
@@ -19,7 +21,7 @@ const BATCH_SIZE = 500;
  * @returns {Promise<Electorate | null>}
  */
 export async function readElectorate(reader) {
-  const { classes, groups, late_roll, roll } = reader.definition;
+  const { classes, groups, late_roll, meeting, roll } = reader.definition;
   const rows = reader.rows("roll.jsonl");
   const items = reader.read("roll.jsonl", () => /** @type {any[]} */ (rows.map(fromJson)));
   if (!items || !(await reader.matchesPrefix("roll.jsonl", rows, roll))) return null;
@@ -32,8 +34,27 @@ export async function readElectorate(reader) {
       else if (change.act === "add" && (late_roll || index < roll.count)) voters.set(change.number, { ...change });
     }
   }
+  if (meeting) return readMeetingElectorate(reader, meeting, voters);
   const entitled = [...voters.values()].filter(({ group, weight }) => groups.includes(group) && classes.some((each) => each.weight === weight));
   return new Map(entitled.map(({ ballot_key, number, weight }) => [number, { key: ballot_key, weight }]));
+}
+
+/**
+ * Return the members and cards that could vote; null, and a finding, if they are named falsely.
+ *
+ * @param {import("./reader.js").RecordReader} reader
+ * @param {import("../formats/meeting.js").Meeting} meeting
+ * @param {Map<number, {ballot_key: string, group: string, weight: number}>} voters
+ * @returns {Promise<Electorate | null>}
+ */
+async function readMeetingElectorate(reader, meeting, voters) {
+  const rows = reader.read("actions.jsonl", () => /** @type {any[]} */ (reader.rows("actions.jsonl").map(fromJson)));
+  if (!rows) return null;
+  if (!matchesRoll(reader.definition, voters) || !(await isOpenedByOfficer(reader.definition, rows))) {
+    reader.report("entitled-wrong");
+    return null;
+  }
+  return new Map([...ballotWeights(meeting)].map(([number, weight]) => [number, { key: voters.get(number)?.ballot_key ?? "", weight }]));
 }
 
 /**

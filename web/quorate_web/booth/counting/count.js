@@ -15,7 +15,8 @@ import { STV_UNIT, countInstantRunoff, countScottishStv } from "./transfers.js";
 /** @typedef {import("../formats/questions.js").Question} Question */
 /** Each distinct valid answer with its total weight. @typedef {{answer: any[], weight: bigint}[]} Profile */
 /** @typedef {{voters: bigint, weight: bigint}} Headcount */
-/** `invalid`: the ballots that are not in the profile. @typedef {{entitled: Headcount, voted: Headcount, invalid: bigint, withdrawn: number[]}} Context */
+/** `invalid`: the ballots that are not in the profile. @typedef {{entitled: Headcount, voted: Headcount, invalid: bigint, withdrawn: number[], presence?: Presence}} Context */
+/** The attendance in a meeting. @typedef {Record<"members" | "present" | "represented" | "excluded" | "voting", Headcount>} Presence */
 /** @typedef {(question: Question, profile: Profile, lot: import("./seats.js").Lot) => Partial<Result>} Counter */
 /**
  * The fields of `quorate_counting.result.Result`.

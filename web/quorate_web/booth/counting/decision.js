@@ -64,11 +64,14 @@ function neededFor({ at_least, more_than }, base) {
 }
 
 /** @param {NonNullable<Question["quorum"]>} quorum @param {Context} context */
-function checkQuorum(quorum, { entitled, voted }) {
+function checkQuorum(quorum, { entitled, presence, voted }) {
+  const all = presence?.members ?? entitled;
+  const attending = { present: [presence?.present], represented: [presence?.present, presence?.represented] };
+  const counted = /** @type {import("./count.js").Headcount[]} */ (quorum.counts ? attending[quorum.counts] : [voted]);
   const attendance = (/** @type {"voters" | "weight"} */ by) => ({
-    entitled: entitled[by],
-    needed: neededFor(quorum, entitled[by]),
-    voted: voted[by],
+    entitled: all[by],
+    needed: neededFor(quorum, all[by]),
+    voted: sum(counted.map((each) => each[by])),
   });
   const measures = {
     ...(quorum.by !== "weight" && { heads: attendance("voters") }),
@@ -85,12 +88,14 @@ function checkQuorum(quorum, { entitled, voted }) {
  * @param {Result} result
  * @param {Context} context
  */
-function majorityOf({ majority, weighted }, forOrAgainst, result, { entitled }) {
+function majorityOf({ majority, weighted }, forOrAgainst, result, { entitled, presence }) {
+  const by = weighted === false ? "voters" : "weight";
   const base = {
     "yes+no": forOrAgainst,
     "yes+no+invalid": forOrAgainst + result.void,
     ballots: result.valid + result.blank + result.void,
-    entitled: weighted === false ? entitled.voters : entitled.weight,
+    present: (presence?.voting ?? entitled)[by],
+    entitled: presence ? presence.members[by] - presence.excluded[by] : entitled[by],
   }[majority?.of ?? "yes+no"];
   return { base, needed: neededFor(majority ?? MORE_THAN_HALF, base) };
 }
@@ -121,7 +126,7 @@ function electByYesVotes(question, result, lot, context) {
   const fewerNoVotes = { name: "no-votes", amounts: grades.map(([no]) => -no) };
   return {
     ...fillSeats(groupByAmount(result.counts, passed), question.seats ?? 1, lot, fewerNoVotes),
-    ...(["ballots", "entitled"].includes(question.majority?.of ?? "") && majorities[0]),
+    ...(["ballots", "present", "entitled"].includes(question.majority?.of ?? "") && majorities[0]),
     grades,
     needed_by_choice: majorities.map(({ needed }) => needed),
   };

@@ -67,6 +67,7 @@ function share({ at_least, more_than }) {
 /** @param {Question} question @param {string} base @param {string} amount */
 function ofBase(question, base, amount) {
   if (base === "entitled") return _("{} of the votes of everybody entitled", amount);
+  if (base === "present") return _("{} of the votes present or represented", amount);
   if (isYesOrNo(question)) {
     if (base === "ballots") return _("{} of all votes cast", amount);
     return base === "yes+no" ? _("{} of yes and no votes", amount) : _("{} of yes, no and invalid votes", amount);
@@ -93,7 +94,7 @@ function* majorityRules(question) {
     yield _("To be elected, a candidate's yes votes must be {}.", needed);
     yield _("Of the candidates who reach this, those with the most yes votes win.");
   }
-  if (base === "entitled") yield _("Abstaining or not voting has the same effect as a no.");
+  if (base === "entitled" || base === "present") yield _("Abstaining or not voting has the same effect as a no.");
   else if (base === "ballots") yield _("An abstention has the same effect as a no.");
   else yield _("Abstentions do not count for or against.");
   if (question.casting_vote) yield _("In a tie, the chair has a casting vote.");
@@ -124,16 +125,34 @@ function* choiceRules(question) {
   if (question.list_sizes) yield _("A list wins no more seats than it has candidates.");
 }
 
+/** A meeting's quorum by heads, by a share of the weight, and by a fixed weight. @param {string} amount */
+const attendanceRules = (amount) => ({
+  present: [
+    _("{} of the members must be present", amount),
+    _("{} of the total weight must be present", amount),
+    _("a weight of {} must be present", amount),
+  ],
+  represented: [
+    _("{} of the members must be present or represented", amount),
+    _("{} of the total weight must be present or represented", amount),
+    _("a weight of {} must be present or represented", amount),
+  ],
+});
+
 /** @param {Question} question */
 function* quorumRules({ quorum }) {
   if (!quorum) return;
   const amount = share(quorum);
+  const isNumber = typeof (quorum.at_least ?? quorum.more_than) === "number";
+  if (quorum.counts) {
+    const [heads, part, weight] = attendanceRules(amount)[quorum.counts];
+    if (quorum.by !== "weight") yield _("Quorum: {}.", heads);
+    if (quorum.by) yield _("Quorum: {}.", isNumber ? weight : part);
+    return;
+  }
   if (quorum.by !== "weight") yield _("Quorum: {}.", _("{} of the voters must vote", amount));
   if (quorum.by) {
-    const rule =
-      typeof (quorum.at_least ?? quorum.more_than) === "number"
-        ? _("ballots with a total weight of {} must be cast", amount)
-        : _("{} of the total weight must be cast", amount);
+    const rule = isNumber ? _("ballots with a total weight of {} must be cast", amount) : _("{} of the total weight must be cast", amount);
     yield _("Quorum: {}.", rule);
   }
   yield _("Abstentions and blank ballots count towards the quorum.");

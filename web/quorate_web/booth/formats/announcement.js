@@ -6,10 +6,13 @@
  * All these signatures cover E. A page that has E from the letter can leave two checks to `quorate
  * audit`: the officer's signature, which needs X.509, and the completeness of the key shares, which
  * each trustee has checked.
+ *
+ * In a meeting the charter fixes the trustees, and the chair's key signs each vote in their place.
  */
 
 import { toBase64 } from "./bytes.js";
 import { fromJson, toJson } from "./canonical_json.js";
+import { isSignedByChair } from "./meeting.js";
 import { anything, data, integer, list, object } from "./schema.js";
 import { signedBy, validSigners } from "./signatures.js";
 import * as messages from "./signed_messages.js";
@@ -35,7 +38,7 @@ const fields = object({
  *
  * `unreadable`; `action`: no officer has announced it; `accepts-2`: the second trustee has not
  * accepted, or not deposited the required key shares; `checked-2`: that trustee has not signed the
- * check; `nodes`: no majority has signed.
+ * check; `chair`: the key of the meeting's chair has not signed; `nodes`: no majority has signed.
  *
  * @param {import("./definition.js").Definition} definition
  * @param {Uint8Array} announcement `announcement.json`
@@ -51,6 +54,7 @@ export async function missingSignatures(definition, announcement) {
   } catch {
     return ["unreadable"];
   }
+  if (definition.meeting && parsed.accepts.length + parsed.checked.length) return ["unreadable"];
   const { e, election, trustees, nodes } = definition;
   const keys = trustees.map((trustee) => trustee.signing_key);
   const accepted = await validSigners(
@@ -69,11 +73,13 @@ export async function missingSignatures(definition, announcement) {
   const mustDeposit = trustees.length > 2;
   const hasAccepted = (/** @type {number} */ number) =>
     accepted.includes(number) && mustDeposit === depositOf(parsed.accepts, number).length > 0;
-  const numbers = trustees.map((_, at) => at + 1);
+  const numbers = definition.meeting ? [] : trustees.map((_, at) => at + 1);
+  const lacksChair = definition.meeting && !(await isSignedByChair(definition));
   return [
     ...(isAnnounced ? [] : ["act"]),
     ...numbers.filter((number) => !hasAccepted(number)).map((number) => `accepts-${number}`),
     ...numbers.filter((number) => !checked.includes(number)).map((number) => `checked-${number}`),
+    ...(lacksChair ? ["chair"] : []),
     ...(signed.length < definition.majority ? ["nodes"] : []),
   ];
 }

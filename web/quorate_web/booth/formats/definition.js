@@ -11,6 +11,7 @@ import { isPublicKey } from "../crypto/hpke.js";
 import { CodedError } from "../errors.js";
 import { regroupBits, toHex } from "./bytes.js";
 import { fromJson } from "./canonical_json.js";
+import { checkMeetingVote, meetingFields } from "./meeting.js";
 import { needsVersion3, question } from "./questions.js";
 import { data, fieldError, flag, integer, list, object, oneOf, text } from "./schema.js";
 import { electionHash } from "./signed_messages.js";
@@ -71,6 +72,7 @@ const fields = object(
     close_by_hand: oneOf(true),
     description: text(4000, 1),
     key_holder: oneOf("officer"),
+    meeting: meetingFields,
     other_cas: list(data(), 1, 20),
     page: data(32),
   },
@@ -94,11 +96,12 @@ const fields = object(
  */
 export async function readDefinition(written) {
   const read = fields(fromJson(written), "definition");
-  const hasNewField = read.close_by_hand || read.description || read.key_holder;
+  const hasNewField = read.close_by_hand || read.description || read.key_holder || read.meeting;
   const version = hasNewField || read.questions.some(needsVersion3) ? 3 : read.other_cas ? 2 : 1;
   if (read.version !== version) throw fieldError("definition.version", `must be ${version} for this content`);
   if (read.key_holder && read.trustees.length > 1) throw fieldError("definition.key_holder", "must be the only trustee");
   if (read.suite.join() !== "32,1,1") throw fieldError("definition.suite", "is not known here");
+  checkMeetingVote(read);
   const keys = [
     ...read.auditors.map((each) => each.key),
     ...read.nodes.map((each) => each.receipt_key),
@@ -107,7 +110,7 @@ export async function readDefinition(written) {
   if (new Set(keys.map(toHex)).size < keys.length) throw fieldError("definition", "has a key twice");
   const e = await electionHash(written);
   const majority = Math.floor(read.nodes.length / 2) + 1;
-  return Object.freeze({ ...read, e, printed: printed(e), written, majority });
+  return Object.freeze({ ...read, e, printed: formatFingerprint(e), written, majority });
 }
 
 /**
@@ -141,5 +144,5 @@ export const toBase32 = (bytes) =>
     .map((value) => BASE32[value])
     .join("");
 
-/** @param {Uint8Array} e */
-const printed = (e) => toBase32(e.subarray(0, PRINTED_BYTES)).replace(/(.{4})(?=.)/g, "$1-");
+/** Return the hash of an election or a charter as people compare it. @param {Uint8Array} hash */
+export const formatFingerprint = (hash) => toBase32(hash.subarray(0, PRINTED_BYTES)).replace(/(.{4})(?=.)/g, "$1-");

@@ -1,12 +1,8 @@
 // @ts-check
-/**
- * Sending a ballot until a majority of the nodes has signed for it.
- *
- * Every retry, through any web server, sends the same bytes, so the ballot counts once.
- */
+/** Casting a ballot, and showing the outcome. */
 
-import { Unavailable, postForm, serverOrigins } from "../api/http.js";
-import { toBase64 } from "../formats/bytes.js";
+import { sendBallot } from "../api/cast.js";
+import { Unavailable } from "../api/http.js";
 import { button, buttonRow, paragraph, title } from "../ui/components.js";
 import { saveBallot } from "../ui/downloads.js";
 import { showFinalStep, warnOnLeave } from "../ui/navigation.js";
@@ -14,8 +10,6 @@ import { OUTCOMES, Quorum } from "../voter/quorum.js";
 import { showStatus } from "./status.js";
 
 /** @typedef {import("../voter/ballot_store.js").BallotStore} BallotStore */
-
-const ROUNDS = 3;
 
 /** For each refusal, the keys of its heading and its paragraphs. @type {Record<number, string[]>} */
 const REFUSALS = {
@@ -38,48 +32,11 @@ export async function castBallot(ballot, wantedStore) {
   const store = (await wantedStore?.save(ballot)) ? wantedStore : undefined;
   warnOnLeave(!store);
   const quorum = new Quorum(ballot);
-  const failure = await send(quorum);
+  const failure = await sendBallot(quorum);
   if (quorum.result?.outcome === OUTCOMES.ALREADY_CAST) store?.remove();
   else await store?.save(quorum.ballot);
   if (quorum.isOver) warnOnLeave(false);
   showOutcome(quorum, failure, store);
-}
-
-/**
- * Try the web servers in turn, and return why the last one failed, if any did.
- *
- * @param {Quorum} quorum
- */
-async function send(quorum) {
-  let failure = null;
-  for (let round = 0; round < ROUNDS && !quorum.isOver; round++) {
-    // A web server may lie about all nodes, so after a refusal the next one is asked.
-    for (const server of serverOrigins()) {
-      try {
-        await relay(quorum, server);
-      } catch (error) {
-        failure = error;
-      }
-      if (quorum.result?.isCast) break;
-    }
-  }
-  return failure;
-}
-
-/**
- * @param {Quorum} quorum
- * @param {string} server
- */
-async function relay(quorum, server) {
-  const { definition, number, key, cast, signature } = quorum.ballot;
-  const { answers } = await postForm(server, "/sealed/cast", {
-    election: toBase64(definition.e),
-    number: String(number),
-    key: toBase64(key),
-    ballot: toBase64(cast),
-    signature: toBase64(signature),
-  });
-  for (const { node, ...answer } of answers) await quorum.add(node, answer);
 }
 
 /**

@@ -7,7 +7,7 @@ import { CodedError } from "../errors.js";
 import { choiceName } from "../form/rules.js";
 import { toBase64 } from "../formats/bytes.js";
 import { button, buttonRow, hint, paragraph, successBox, title } from "../ui/components.js";
-import { make, verbatim } from "../ui/dom.js";
+import { grouped, make, verbatim } from "../ui/dom.js";
 import { live, localized, translate } from "../ui/i18n.js";
 import { showFinalStep, showStep } from "../ui/navigation.js";
 import { fingerprintOf } from "../ui/notices.js";
@@ -44,7 +44,7 @@ export function showVerification(e) {
 
 /** @param {Report} report */
 function showReport(report) {
-  const { ballots, closedEarly, definition, findings, reached, results } = report;
+  const { ballots, closedEarly, definition, findings, meeting, reached, results } = report;
   const isSound = !findings.length;
   const item = (/** @type {string} */ key, values = {}) => make("li", {}, localized(key, values));
   const passed = (/** @type {string} */ key, values = {}) =>
@@ -54,9 +54,9 @@ function showReport(report) {
   showFinalStep(
     headingOf(report),
     verbatim("p", definition.title, { class: "lead" }),
-    fingerprintOf(definition),
-    hint("verify.compare"),
-    isSound && closedEarly && paragraph("verify.closed-early", { when: closedEarly }),
+    meeting ? make("p", {}, make("strong", {}, localized("verify.meeting"), ": "), grouped(meeting)) : fingerprintOf(definition),
+    hint(meeting ? "verify.compare-meeting" : "verify.compare"),
+    isSound && !meeting && closedEarly && paragraph("verify.closed-early", { when: closedEarly }),
     !isSound && findingsBox(findings),
     isSound && results && reached !== "annulled" && [
       make("h2", {}, localized("verify.checked")),
@@ -65,6 +65,7 @@ function showReport(report) {
         { class: "looks" },
         passed("verify.signatures"),
         passed("verify.officers"),
+        Boolean(meeting) && passed("verify.entitled"),
         passed("verify.ballots", { count: ballots }),
         passed("verify.lists"),
         results.some(Boolean) && passed(uncounted.length ? "verify.count-some" : "verify.count"),
@@ -80,7 +81,7 @@ function showReport(report) {
       item("verify.left-voters"),
     ),
     paragraph("verify.audit"),
-    make("p", { class: "code", translate: "no" }, `quorate audit election.qrecord --fingerprint ${definition.printed}`),
+    make("p", { class: "code", translate: "no" }, `quorate audit election.qrecord --fingerprint ${meeting || definition.printed}`),
     buttonRow(make("a", { class: "button plain", href: recordAddress, download: "election.qrecord" }, localized("verify.record"))),
   );
 }

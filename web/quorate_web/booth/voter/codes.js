@@ -8,9 +8,9 @@
  */
 
 import { createSigner } from "../crypto/ed25519.js";
-import { derive, digest, tag, text } from "../crypto/encoding.js";
+import { derive, digest, tag, text, u64 } from "../crypto/encoding.js";
 import { CodedError } from "../errors.js";
-import { concat, utf8 } from "../formats/bytes.js";
+import { concat, regroupBits, utf8 } from "../formats/bytes.js";
 
 /** Crockford's base32: no I, L, O, U. */
 export const ALPHABET = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";
@@ -31,9 +31,29 @@ export async function readCode(typed) {
   const invalid = [...new Set(code)].filter((letter) => !ALPHABET.includes(letter));
   if (invalid.length) throw new CodedError("code-letters", { letters: invalid.sort().join(" ") });
   if (code.length !== LENGTH) throw new CodedError("code-length", { count: code.length });
-  const [first] = await digest(concat(tag("voter-code"), utf8(code.slice(0, -1))));
-  if (ALPHABET[first >> 3] !== code.at(-1)) throw new CodedError("code-wrong");
+  if ((await checkCharacter(code.slice(0, -1))) !== code.at(-1)) throw new CodedError("code-wrong");
   return code;
+}
+
+/** @param {string} seed a code's first 25 characters */
+async function checkCharacter(seed) {
+  const [first] = await digest(concat(tag("voter-code"), utf8(seed)));
+  return ALPHABET[first >> 3];
+}
+
+/**
+ * Return the code of a voting card, from that of the member who holds it.
+ *
+ * @param {string} holderCode as `readCode` returns it
+ * @param {number} card its number on the roll
+ */
+export async function deriveCardCode(holderCode, card) {
+  const hash = await digest(concat(tag("card-code"), utf8(holderCode.slice(0, -1)), u64(card)));
+  const seed = regroupBits(hash, 8, 5)
+    .slice(0, LENGTH - 1)
+    .map((value) => ALPHABET[value])
+    .join("");
+  return seed + (await checkCharacter(seed));
 }
 
 /**

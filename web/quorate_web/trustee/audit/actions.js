@@ -104,8 +104,8 @@ const RULES = {
   ],
   announce: [
     {},
-    (_, { history, row, require }) => {
-      require(!history.announced && history.isFrozen && !history.isThawed);
+    (_, { definition, history, row, require }) => {
+      require(!history.announced && (definition.meeting || (history.isFrozen && !history.isThawed)));
       history.announced = row;
     },
   ],

@@ -7,6 +7,7 @@
  * know, such as a file, a kind of row or a certificate's algorithm, is a reason to refuse.
  */
 
+import { isOpenedByOfficer } from "../../booth/audit/meeting.js";
 import { digest } from "../../booth/crypto/encoding.js";
 import { merkleRoot } from "../../booth/crypto/merkle.js";
 import { missingSignatures } from "../../booth/formats/announcement.js";
@@ -102,6 +103,7 @@ export async function auditRecord(archive, definition) {
   const facts = { definition, steps, cast: ballotFinder(voters, rows) };
   const history = await auditActions(facts, officers, actions);
   ensure(!board || history.closed?.index === board.actions.count - 1, "board", { where: "board.json" });
+  ensure(!definition.meeting || (await isOpenedByOfficer(definition, actions.map(fromJson))), "actions", { where: "actions.jsonl" });
   ensure(!officers.unused.size, "certificates");
   const audited = {
     definition,
@@ -189,7 +191,7 @@ const auditAnnouncement = (record, definition, { announced }) =>
   checking("announcement", "announcement.json", async (require) => {
     const { accepts, act, checked, nodes: signed } = record.json("announcement.json", announcementFields);
     require(!(await missingSignatures(definition, record.bytes("announcement.json"))).length);
-    require(checked.length === accepts.length && (await areAllAcceptances(definition, accepts)));
+    require(definition.meeting || (checked.length === accepts.length && (await areAllAcceptances(definition, accepts))));
     require(await isAttested(definition, signed, messages.announced(definition.election, definition.e)));
     require(announced && equal(toJson(act), announced.written));
     return accepts;

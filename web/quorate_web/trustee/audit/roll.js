@@ -4,12 +4,14 @@
  * author subtract them from the result and read the rest.
  */
 
+import { matchesRoll } from "../../booth/audit/meeting.js";
 import { hasSmallOrder, isSigned } from "../../booth/crypto/ed25519.js";
 import { digest, tag, u64 } from "../../booth/crypto/encoding.js";
 import { merkleRoot } from "../../booth/crypto/merkle.js";
 import { concat, equal, toBase64 } from "../../booth/formats/bytes.js";
 import { fromJson, toJson } from "../../booth/formats/canonical_json.js";
 import { entryBytes } from "../../booth/formats/definition.js";
+import { ballotWeights } from "../../booth/formats/meeting.js";
 import { anything, data, integer, list, object, oneOf, text } from "../../booth/formats/schema.js";
 import * as messages from "../../booth/formats/signed_messages.js";
 import { mapInBatches } from "../batches.js";
@@ -75,9 +77,10 @@ class Roll {
     });
   }
 
-  /** Return whether the voters' weights are the definition's classes. */
+  /** Return whether the voters' weights are the definition's classes, or fit its entitled set. */
   matchesClasses() {
-    const { classes, groups } = this.definition;
+    const { classes, groups, meeting } = this.definition;
+    if (meeting) return matchesRoll(this.definition, new Map([...this.voters].filter(([, voter]) => !voter.isRemoved)));
     const held = new Map();
     for (const { group, weight, isRemoved } of this.voters.values()) {
       if (!isRemoved && groups.includes(group)) held.set(weight, (held.get(weight) ?? 0) + 1);
@@ -186,7 +189,8 @@ export async function auditRoll(definition, officers, lines) {
  * @param {Uint8Array[]} lines of `board.jsonl`
  */
 export function auditBallots(definition, voters, lines) {
-  const { e, groups, classes } = definition;
+  const { e, groups, classes, meeting } = definition;
+  const entitled = meeting && ballotWeights(meeting);
   let previous = 0;
   return mapInBatches(lines, (line, index) =>
     checking("ballots", `board.jsonl:${index + 1}`, async (require) => {
@@ -194,8 +198,9 @@ export function auditBallots(definition, voters, lines) {
       require(row.number > previous); // before the first await, so rows come in order
       previous = row.number;
       const voter = voters.get(row.number);
-      require(voter && !voter.isRemoved && equal(voter.key, row.key) && voter.weight === row.weight);
-      require(voter && groups.includes(voter.group) && (!voter.isLate || definition.late_roll));
+      require(voter && !voter.isRemoved && equal(voter.key, row.key));
+      require(entitled ? entitled.get(row.number) === row.weight : voter?.weight === row.weight && groups.includes(voter.group));
+      require(voter && (!voter.isLate || definition.late_roll));
       require(classes.some(({ weight }) => weight === row.weight));
       require(row.ballot.length === entryBytes(definition, 0));
       const message = messages.ballot(e, row.key, await digest(row.ballot));

@@ -18,8 +18,8 @@ import { BOX_OVERHEAD_BYTES, KEY_BYTES, unseal } from "./keys.js";
  */
 
 /** Return how many trustees can rebuild a key; 0 if none can. @param {Definition} definition */
-export const threshold = ({ trustees }) =>
-  trustees.length < 3 ? 0 : Math.floor(trustees.length / 2) + 1;
+export const threshold = ({ meeting, trustees }) =>
+  meeting || trustees.length < 3 ? 0 : Math.floor(trustees.length / 2) + 1;
 
 /** Return the trustees' numbers. @param {Definition} definition */
 export const trusteeNumbers = ({ trustees }) => trustees.map((_, at) => at + 1);

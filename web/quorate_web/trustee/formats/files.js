@@ -28,6 +28,16 @@ export const hereFields = {
   signature: data(64),
 };
 
+export const charterFields = object({
+  ca: data(32),
+  chair: data(32),
+  cluster: data(16),
+  meeting: data(16),
+  nodes: list(object({ name, receipt_key: data(32) }), 1, 25),
+  trustees: list(object({ deposit_key: data(32), name, opening_key: data(32), signing_key: data(32) }), 1, 3),
+  version: oneOf(1),
+});
+
 const FILES = {
   draft: { election: data(16), title: text(1000, 1), trustees: list(name, 1, 7) },
   "trustee-keys": {

@@ -50,7 +50,7 @@ export async function missingKeyStep(situation) {
   };
   const isReported = files.some(({ kind, trustee }) => kind === "lost-key" && trustee === number);
   const canRebuild = trustees.length >= MIN_TRUSTEES_FOR_RECOVERY;
-  const remedy = !hasRecord ? "start-again" : canRebuild ? "rebuild" : "none";
+  const remedy = situation.charter ? "meeting" : !hasRecord ? "start-again" : canRebuild ? "rebuild" : "none";
   return { view: "restore", facts: { isReported, remedy }, actions: { restore, report } };
 }
 

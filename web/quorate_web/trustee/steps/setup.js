@@ -52,7 +52,7 @@ export async function setupStep(key, situation) {
 }
 
 /** @param {import("../protocol/setup.js").Key} key @param {Situation} situation @returns {Promise<Step>} */
-async function awaitDefinition({ keys }, situation) {
+export async function awaitDefinition({ keys }, situation) {
   const { electionId, name, relay } = situation;
   const published = relayedKeys(situation);
   ensure(!published || hasKeys(keys, published), "not-in-definition");

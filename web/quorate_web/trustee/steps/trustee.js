@@ -13,11 +13,12 @@ import { KeyStore, SigningLog } from "../storage.js";
 import { backupStep, missingKeyStep } from "./key.js";
 import { openingStep } from "./opening.js";
 import { setupStep } from "./setup.js";
+import { tellerStep } from "./teller.js";
 
 /**
  * `view` and `facts` are all that the page shows. `actions` are what the trustee may do.
  *
- * @typedef {{view: string, facts?: Record<string, any>, title?: string, name?: string,
+ * @typedef {{view: string, facts?: Record<string, any>, title?: string, name?: string, isTeller?: boolean,
  *   actions?: Record<string, (input?: any) => Promise<unknown>>}} Step
  */
 /**
@@ -34,7 +35,7 @@ const describe = ({ view, facts }) => JSON.stringify([view, facts]);
 export class Trustee {
   #token;
   #relay;
-  /** @type {{archive: Uint8Array, audited: ReturnType<typeof auditRecord>} | null} */
+  /** @type {{archive: Uint8Array, e: Uint8Array, audited: ReturnType<typeof auditRecord>} | null} */
   #last = null;
 
   /** @param {import("../relay.js").Link} link */
@@ -49,14 +50,15 @@ export class Trustee {
     const draft = relayed.files.find(({ kind }) => kind === "draft");
     const name = draft?.trustees[relayed.number - 1];
     ensure(draft && name, "link-unknown");
-    const { election: electionId, title, trustees } = draft;
+    const { election: electionId, trustees } = draft;
+    const about = { title: relayed.meeting || draft.title, name, isTeller: Boolean(relayed.meeting) };
     const store = await KeyStore.open(this.#token, electionId);
     const situation = { ...relayed, relay: this.#relay, store, electionId, name, trustees };
     try {
-      return { title, name, ...(await this.#stepIn(situation)) };
+      return { ...about, ...(await this.#stepIn(situation)) };
     } catch (error) {
       if (!(error instanceof Refusal) || error.code === "offline") throw error;
-      return { title, name, view: "refused", facts: { code: error.code, details: error.details } };
+      return { ...about, view: "refused", facts: { code: error.code, details: error.details } };
     }
   }
 
@@ -82,6 +84,7 @@ export class Trustee {
     const key = { keys, log: new SigningLog(keys.signing.publicKey) };
     const backup = await backupStep(secret, key, situation);
     if (backup) return backup;
+    if (situation.meeting) return tellerStep(key, situation, async (vote) => this.#audit(await this.#relay.record(), vote));
     const next = await setupStep(key, situation);
     if ("view" in next) return next;
     const audited = await this.#audit(await this.#relay.record(), next.definition);
@@ -91,8 +94,8 @@ export class Trustee {
 
   /** @param {Uint8Array} archive @param {Parameters<typeof auditRecord>[1]} definition */
   async #audit(archive, definition) {
-    if (!this.#last || !equal(this.#last.archive, archive)) {
-      this.#last = { archive, audited: auditRecord(archive, definition) };
+    if (!this.#last || !equal(this.#last.archive, archive) || !equal(this.#last.e, definition.e)) {
+      this.#last = { archive, e: definition.e, audited: auditRecord(archive, definition) };
     }
     const audited = await this.#last.audited;
     ensure(equal(audited.definition.e, definition.e), "other-election");

@@ -1,7 +1,7 @@
 // @ts-check
 /** What each step looks like. */
 
-import { make, saveFile } from "../../booth/ui/dom.js";
+import { make, saveFile, verbatim } from "../../booth/ui/dom.js";
 import { button, bytesOf, codeBox, field, form, heading, hint, more, paragraph, plainButton, warning } from "./components.js";
 import { say } from "./i18n.js";
 import { summary } from "./summary.js";
@@ -78,6 +78,15 @@ export const VIEWS = {
       warning(isCopy ? "accept.copy" : "accept.warning"),
       button("accept.button", () => act("accept")),
     ],
+    "accept-meeting": ({ fingerprint, isCopy, servers, tellers }, { act }) => [
+      heading("accept-meeting"),
+      paragraph("accept-meeting.text", { servers, tellers }),
+      make("h2", {}, say("accept.compare")),
+      paragraph("accept-meeting.compare"),
+      codeBox("fingerprint.meeting", fingerprint),
+      warning(isCopy ? "accept-meeting.copy" : "accept.warning"),
+      button("accept.button", () => act("accept")),
+    ],
     "await-accepts": ({ fingerprint, names }) => [
       waiting("await-accepts"),
       names.length > 0 && paragraph("await-accepts.names", { names }),
@@ -97,6 +106,15 @@ export const VIEWS = {
     "await-close": ({ ends, fingerprint }) => [
       waiting("await-close", { ends: new Date(ends / 1000) }),
       fingerprintBox(fingerprint),
+    ],
+    "await-vote": ({ fingerprint }) => [heading("await-vote"), paragraph("await-vote.text"), codeBox("fingerprint.meeting", fingerprint)],
+    "await-teller": ({ name }) => [heading("await-teller", { name }), paragraph("await-vote.text")],
+    "open-vote": ({ count, entitled, questions }, { act }) => [
+      heading("open"),
+      questions.map((/** @type {string} */ text) => verbatim("h2", text)),
+      paragraph("open-vote.text", { count, entitled }),
+      warning("open-vote.warning"),
+      button("open-vote.button", () => act("open")),
     ],
     "await-turn": ({ next, hasOpened, offer, owners }, { act }) => {
       const offers = (/** @type {boolean} */ isReported) =>
@@ -150,6 +168,7 @@ export const VIEWS = {
       paragraph("destroy.text"),
       button("destroy.button", () => act("destroy")),
     ],
+    "destroy-meeting": (_, { act }) => [heading("destroy-meeting"), paragraph("destroy.text"), button("destroy.button", () => act("destroy"))],
     over: () => [heading("over"), paragraph("destroyed.text")],
     destroyed: () => [heading("destroyed"), paragraph("destroyed.text")],
   },

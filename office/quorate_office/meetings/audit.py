@@ -1,0 +1,28 @@
+"""The audit of a meeting's entitled sets: in every vote, a member or their card, never both."""
+
+from quorate_client import Client
+from quorate_client.sealed.definition import added_voters
+from quorate_record.audit.meeting import card_problems, log_problems
+from quorate_record.meetings import is_card_group
+
+
+def audit_meeting(client: Client, name: str) -> list[str]:
+    """Return what is wrong with the opened votes of a meeting (any officer). Raises NotFound.
+
+    Officers' signatures are verified on this machine. For a plain vote, weights and totals rest on
+    the nodes' word, like its ballots. `quorate audit` checks those of a secret vote.
+    """
+    opened = [vote.name for vote in client.get_meeting(name).votes if vote.presence]
+    sets = {vote: client.get_entitled(name, vote) for vote in opened}  # before the logs, which grow
+    log, roll = client.read_audit_log(), added_voters(client.get_roll_log())
+    findings = [] if log.is_complete else ["the audit log does not have the root that nodes report"]
+    rows = [(row.what, row.object) for row in log.actions if row.signed and not row.error]
+    for vote, entitled in sets.items():
+        problems = [*log_problems(entitled, vote, rows), *card_problems(entitled, roll.get)]
+        problems += (
+            f"number {number} is present or represented, and is not a person on the roll"
+            for number in (*entitled.present, *(each.member for each in entitled.proxies))
+            if number not in roll or is_card_group(roll[number][0])
+        )
+        findings += (f"{vote}: {problem}" for problem in problems)
+    return findings

@@ -1,0 +1,189 @@
+"""A meeting's key and charter, which are made before members get their links.
+
+The key signs each secret vote for the chair. Without tellers it also opens the ballots.
+
+Rule 1: on this machine only its file mode protects the key, so that a vote needs no passphrase.
+Rule 2: its backup is encrypted under six words. Restoring it lets another machine take over.
+Rule 3: the charter is set once. Tellers make their keys on the trustee's page, through the relay.
+"""
+
+from collections.abc import Generator, Sequence
+from contextlib import contextmanager, suppress
+from dataclasses import replace
+from pathlib import Path
+from typing import NamedTuple
+
+from quorate_client import ActionOutcome, Client, NotDone, NotFound
+from quorate_client.errors import local_error
+from quorate_client.files.io import write_file, writing
+from quorate_office.relay.links import Contact, Contacts
+from quorate_office.sealed.election_key import ElectionKey, check_passphrase, read_backup
+from quorate_record.formats.charter import Charter
+from quorate_record.formats.definition import MAX_NAME_BYTES, Trustee
+from quorate_record.formats.meeting_vote import MAX_TELLERS
+from quorate_record.meetings import MeetingTerms
+from quorate_record.trustees.files import Draft, PublicKeys
+from quorate_record.trustees.keystore import KeyFile, new_passphrase
+from quorate_record.trustees.session import TrusteeSession
+
+
+class Teller(NamedTuple):
+    """A teller, their link to the trustee's page, and their public keys once they exist."""
+
+    name: str
+    link: str
+    keys: Trustee | None
+
+
+def charter_of(terms: MeetingTerms) -> Charter:
+    """Return a meeting's charter. Raises LocalError if it has none."""
+    if not terms.charter:
+        raise local_error(
+            "the meeting is not set up for secret votes; do that first", code="meeting-no-charter"
+        )
+    try:
+        return Charter.read(terms.charter)
+    except ValueError as error:
+        raise local_error(f"{error}; a newer quorate may know it", code="charter-unknown") from None
+
+
+def needs_key(folder: Path, terms: MeetingTerms) -> bool:
+    """Return whether the meeting has secret votes, and its key is not on this machine."""
+    key = ElectionKey.at(folder, terms.meeting_id)
+    return bool(terms.charter) and not (
+        key.exists and key.read().trustee.signing_key == charter_of(terms).chair
+    )
+
+
+@contextmanager
+def unlock(folder: Path, terms: MeetingTerms) -> Generator[TrusteeSession]:
+    """Yield the meeting's private keys. Raises LocalError."""
+    charter_of(terms)
+    if needs_key(folder, terms):
+        raise local_error(
+            "the meeting's key is not on this computer; restore it from its backup",
+            code="meeting-key-missing",
+        )
+    with ElectionKey.at(folder, terms.meeting_id).unlock("") as session:
+        yield session
+
+
+def prepare(client: Client, folder: Path, meeting: str) -> Charter:
+    """Make the meeting's key and set its charter, unless it has one. Raises LocalError.
+
+    The trustees are the tellers who were invited from this folder, or else this machine alone.
+    """
+    terms = client.get_meeting(meeting).terms
+    if terms.charter:
+        return charter_of(terms)
+    invited = list_tellers(client, folder, terms)
+    if waiting := ", ".join(each.name for each in invited if each.keys is None):
+        raise local_error(
+            f"these tellers have not made their keys yet: {waiting}",
+            code="tellers-not-ready",
+            names=waiting,
+        )
+    key = ElectionKey.at(folder, terms.meeting_id)
+    key.create(Draft(terms.meeting_id, meeting, (client.officer_name(),)), "")
+    own = key.read().trustee
+    trustees = tuple(each.keys for each in invited if each.keys) or (own,)
+    charter = client.make_charter(terms.meeting_id, own.signing_key, trustees)
+    changed = replace(terms, charter=charter.written)
+    result = client.put_meeting(meeting, changed, replaces=terms.digest)
+    if result.outcome is not ActionOutcome.DONE:
+        raise NotDone(f"secret votes were not set up ({result.outcome}); try again")
+    return charter
+
+
+def key_backup(folder: Path, terms: MeetingTerms, words: str = "") -> tuple[bytes, str]:
+    """Return a backup of the key, and the six words that it is encrypted under. Raises LocalError.
+
+    Without `words`, new ones are drawn.
+    """
+    words = words or new_passphrase()
+    check_passphrase(words)
+    with unlock(folder, terms) as session:
+        file = ElectionKey.at(folder, terms.meeting_id).read()
+        return _locked(session.keys.seed, file, words), words
+
+
+def restore_key(folder: Path, terms: MeetingTerms, backup: bytes, words: str) -> None:
+    """Put the meeting's key on this machine. Raises LocalError."""
+    file = read_backup(backup)
+    if (file.election_id, file.trustee.signing_key) != (terms.meeting_id, charter_of(terms).chair):
+        raise local_error("this is the backup of another key", code="backup-foreign")
+    try:
+        seed = file.unlock(words).seed
+    except ValueError as error:
+        raise local_error(str(error), code="passphrase-wrong") from None
+    key = ElectionKey.at(folder, terms.meeting_id)
+    key.make_folder()
+    write_file(key.path, _locked(seed, file, ""))
+
+
+def _locked(seed: bytes, file: KeyFile, words: str) -> bytes:
+    return KeyFile.lock(seed, file.election_id, file.title, file.trustee.name, words).written
+
+
+def invite_tellers(
+    client: Client, folder: Path, meeting: str, names: Sequence[str], site: str
+) -> list[Teller]:
+    """Make a link for each teller, in the order in which they open ballots. Raises LocalError.
+
+    `site` is the address of the voting site. Links made before stop working. With no `names`, the
+    meeting has no tellers.
+    """
+    terms = client.get_meeting(meeting).terms
+    if terms.charter:
+        raise local_error(
+            "the meeting's trustees are fixed, since members' links depend on them",
+            code="tellers-fixed",
+        )
+    is_usable = all(0 < len(name.encode()) <= MAX_NAME_BYTES for name in names)
+    if len(names) > MAX_TELLERS or len(set(names)) < len(names) or not is_usable:
+        raise local_error(
+            f"name at most {MAX_TELLERS} different tellers, in {MAX_NAME_BYTES} bytes each",
+            code="tellers-invalid",
+            most=MAX_TELLERS,
+        )
+    contacts = Contacts(
+        f"{site.rstrip('/')}/", terms.meeting_id.hex(), {name: Contact() for name in names}
+    )
+    ElectionKey.at(folder, terms.meeting_id).make_folder()
+    contacts.save(_contacts_file(folder, terms))
+    _put_relay(client, meeting, terms, contacts)
+    return list_tellers(client, folder, terms)
+
+
+def list_tellers(client: Client, folder: Path, terms: MeetingTerms) -> list[Teller]:
+    """Return the tellers who were invited from this folder. Raises LocalError."""
+    contacts = Contacts.load(_contacts_file(folder, terms))
+    sent: dict[str, Trustee] = {}
+    with suppress(NotFound):  # the invitation was interrupted; making new links repeats it
+        for file in client.get_relay(contacts.tokens[0]).files if contacts.trustees else ():
+            with suppress(ValueError):
+                keys = PublicKeys.read(file.content).trustee
+                sent[keys.name] = keys
+    return [Teller(name, contacts.link(name), sent.get(name)) for name in contacts.trustees]
+
+
+def retire(client: Client, folder: Path, meeting: str, terms: MeetingTerms) -> None:
+    """Delete the meeting's key from this machine, and close the tellers' relay."""
+    file = _contacts_file(folder, terms)
+    if (contacts := Contacts.load(file)).trustees:
+        _put_relay(client, meeting, terms, contacts, closed=True)
+    with writing(file):
+        file.unlink(missing_ok=True)
+    ElectionKey.at(folder, terms.meeting_id).delete()
+
+
+def _put_relay(
+    client: Client, meeting: str, terms: MeetingTerms, contacts: Contacts, *, closed: bool = False
+) -> None:
+    """The draft has the meeting's id and name, by which web servers find its votes."""
+    draft = Draft(terms.meeting_id, meeting, tuple(contacts.trustees))
+    client.put_relay(terms.meeting_id, contacts.tokens, draft=draft.written, closed=closed)
+
+
+def _contacts_file(folder: Path, terms: MeetingTerms) -> Path:
+    return ElectionKey.at(folder, terms.meeting_id).path.with_suffix(".tellers")

@@ -1,0 +1,173 @@
+"""A meeting's secret votes: opening one, and taking it from the close to its published result.
+
+Each step first looks at the cluster's state. So any machine that has the meeting's key can repeat
+it, or continue what another one began.
+"""
+
+from contextlib import suppress
+from pathlib import Path
+from typing import Literal, NamedTuple
+
+from quorate_client import (
+    ActionOutcome,
+    ActionResult,
+    Client,
+    LocalError,
+    MeetingResult,
+    MeetingState,
+    QuorateError,
+    SealedElection,
+    SealedStage,
+    VoteState,
+    validation,
+)
+from quorate_common.messages import message_of
+from quorate_office.meetings.meeting_key import (
+    charter_of,
+    invite_tellers,
+    key_backup,
+    list_tellers,
+    needs_key,
+    prepare,
+    restore_key,
+    retire,
+    unlock,
+)
+from quorate_office.sealed import actions, key_holder
+from quorate_record.formats.charter import sign_as_chair
+from quorate_record.meetings import MeetingTerms
+from quorate_record.trustees.session import TrusteeSession
+
+__all__ = [
+    "Progress",
+    "advance_secret_vote",
+    "finish",
+    "invite_tellers",
+    "key_backup",
+    "list_tellers",
+    "needs_key",
+    "open_secret_vote",
+    "prepare",
+    "restore_key",
+]
+
+SLOW_BOARD_US = 5_000_000
+"""A board that takes longer may be waiting for a node."""
+_OUTDATED = {ActionOutcome.ROLL_DIFFERS, ActionOutcome.ATTENDANCE_DIFFERS}
+_VOTING = {SealedStage.ANNOUNCED, SealedStage.READY, SealedStage.OPEN}
+_OVER = {SealedStage.PROVISIONAL, SealedStage.FINAL, SealedStage.ANNULLED}
+_FOR_OFFICERS = {"many-unopened", "key-refused"}
+
+
+class Progress(NamedTuple):
+    """How far a secret vote is. It is `done` once it is published or annulled.
+
+    `name` is that of the teller or the missing nodes. An "officer" must let the count go on, or
+    annul the vote, because ballots are missing or do not open.
+    """
+
+    done: bool
+    waits_for: Literal["", "voting", "nodes", "missing-node", "teller", "officer"] = ""
+    name: str = ""
+
+
+def open_secret_vote(
+    client: Client, folder: Path, meeting: str, vote: str, draft: bytes = b""
+) -> ActionResult:
+    """Fix who is entitled and announce the vote, as `Client.open_vote` does for a plain one.
+
+    Raises LocalError if the key is missing, or if the result would reveal how somebody voted.
+    """
+    found = client.get_meeting(meeting)
+    if (prepared := found.vote(vote)) is None:
+        return MeetingResult(ActionOutcome.DRAFT_NOT_FOUND)
+    if prepared.sealed:
+        return MeetingResult(ActionOutcome.VOTE_OPENED)
+    charter, asked = charter_of(found.terms), prepared.draft.definition(found.terms, 0)
+    with unlock(folder, found.terms) as session:
+        chair = session.keys.signing
+    if prepared.state is VoteState.PREPARED and found.state is MeetingState.OPEN:
+        # A refusal must come before the vote is shown as opening.
+        client.define_secret_vote(charter, vote, asked, client.get_entitled(meeting, vote))
+    for _ in range(actions.MAX_ATTEMPTS):
+        opened = client.open_vote(meeting, vote, draft=draft or prepared.draft.digest)
+        if opened.entitled is None:
+            return opened
+        unsigned = client.define_secret_vote(charter, vote, asked, opened.entitled)
+        definition = sign_as_chair(unsigned, chair)
+        result = client.announce_sealed(definition, (), ())
+        if result.outcome not in _OUTDATED:
+            break
+    if result.outcome is ActionOutcome.NAME_TAKEN:  # by another officer's announcement of it
+        return MeetingResult(ActionOutcome.VOTE_OPENED)
+    if result.outcome is ActionOutcome.DONE:
+        actions.await_signatures(client, definition)
+    return MeetingResult(result.outcome, refused_because=result.refused_because)
+
+
+def advance_secret_vote(client: Client, folder: Path, meeting: str, vote: str) -> Progress:
+    """Take the next step towards the published result. Call it until it is `done`.
+
+    Raises LocalError if the key is needed and missing, or if the record fails its audit.
+    """
+    election = client.get_sealed_election(vote)
+    if election.stage in _OVER:
+        return Progress(done=True)
+    if election.stage in _VOTING:
+        return Progress(done=False, waits_for="voting")
+    if election.stage is SealedStage.CLOSED:
+        missing = _missing_nodes(client, election)
+        return Progress(done=False, waits_for="missing-node" if missing else "nodes", name=missing)
+    if (teller := election.response.waits_for) and not election.definition.key_holder:
+        return Progress(done=False, waits_for="teller", name=teller)
+    try:
+        if election.response.waits_for:
+            _open_ballots(client, folder, client.get_meeting(meeting).terms, election)
+        published = key_holder.check_and_publish(client, election)
+    except LocalError as error:
+        if getattr(message_of(error), "code", "") in _FOR_OFFICERS:
+            return Progress(done=False, waits_for="officer")
+        raise
+    if published.outcome is ActionOutcome.DONE:
+        return Progress(done=True)
+    return Progress(done=False, waits_for="nodes")
+
+
+def _missing_nodes(client: Client, election: SealedElection) -> str:
+    """Return the names of the nodes whose receipts the others cannot compare with the board."""
+    now_us = validation.timestamp(client.cluster_clock(), "now").ToMicroseconds()
+    if now_us < election.response.ends_us + SLOW_BOARD_US:
+        return ""
+    with suppress(QuorateError):
+        answering = {node.receipt_key for node in client.cluster_status().nodes}
+        return ", ".join(n.name for n in election.definition.nodes if n.key not in answering)
+    return ""
+
+
+def _open_ballots(
+    client: Client, folder: Path, terms: MeetingTerms, election: SealedElection
+) -> None:
+    """Open the ballots with the chair's key. A restored key has no paper to compare with."""
+    definition = election.definition
+    with unlock(folder, terms) as session:
+        signing_log = session.signing_log.section(definition.e.hex())
+        trustee = TrusteeSession(session.keys, definition.election_id, signing_log)
+        key_holder.open_ballots(client, election, trustee, never_opened=True)
+
+
+def finish(client: Client, folder: Path, meeting: str) -> list[str]:
+    """Confirm the published secret votes of a meeting that has ended, and delete its key.
+
+    Returns the votes that are not counted yet. The key stays until there is none.
+    """
+    found, uncounted = client.get_meeting(meeting), list[str]()
+    for vote in found.votes:
+        if vote.sealed:
+            election = client.get_sealed_election(vote.name, e=vote.sealed)
+            if election.stage is SealedStage.PROVISIONAL:
+                client.submit_action_once(*actions.confirmation(election))
+            elif election.stage not in _OVER:
+                uncounted.append(vote.name)
+    if found.state is MeetingState.ENDED and not uncounted:
+        retire(client, folder, meeting, found.terms)
+    return uncounted

@@ -1,0 +1,88 @@
+"""Checking a vote's entitled set against the signed roll and the audit log.
+
+`EntitledSet.read` refuses a set that has a member both in person and by a card, or by two cards.
+The checks here show that the set names its members and cards truthfully.
+
+Rule 1: whoever is present or represented is a member on the roll, with that weight. No card is.
+Rule 2: each card is on the roll as a card of this meeting, and an officer has signed that it stands
+for this member, in the hands of this holder, and for nobody else.
+Rule 3: the totals, on which quorums and majorities rest, follow from the set and the roll.
+Rule 4: an officer has signed the set's hash when opening the vote.
+
+Check-ins are not signed, so nothing here shows that a member was really there.
+"""
+
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+
+from quorate_counting.rules import Headcount, Presence
+from quorate_proto.signing.encoding import to_base64
+from quorate_record.meetings import EntitledSet, card_group
+
+Standing = tuple[str, int]
+"""A voter's group and weight on the roll."""
+SignedRow = tuple[str, Mapping[str, object]]
+"""`what` and `object` of a row that an officer has signed."""
+
+
+def count_members(roll: Iterable[Standing], groups: Collection[str]) -> Headcount:
+    """Return the members of a meeting with these groups."""
+    return _total(weight for group, weight in roll if group in groups)
+
+
+def roll_problems(
+    entitled: EntitledSet,
+    groups: Collection[str],
+    find: Callable[[int], Standing | None],
+    members: Headcount,
+) -> Iterator[str]:
+    """Yield each violation of rules 1 and 3, and the cards that are not on the roll as such."""
+    represented = [each.member for each in entitled.proxies]
+    weights: dict[int, int] = {}
+    for number in (*entitled.present, *represented, *entitled.excluded):
+        if (found := find(number)) is not None and found[0] in groups:
+            weights[number] = found[1]
+    attending = (*entitled.present, *represented)
+    if strangers := [number for number in attending if number not in weights]:
+        yield f"number {strangers[0]} is present or represented, and is not a member"
+        return
+    yield from card_problems(entitled, find)
+    if entitled.weights != {each: weights[each] for each in attending if weights[each] != 1}:
+        yield "the entitled set has other weights than the roll"
+    parts = (entitled.present, represented, entitled.excluded, entitled.voters.values())
+    totals = (_total(weights[each] for each in part if each in weights) for part in parts)
+    if entitled.presence != Presence(members, *totals):
+        yield "the entitled set has totals that do not follow from the roll"
+
+
+def card_problems(entitled: EntitledSet, find: Callable[[int], Standing | None]) -> Iterator[str]:
+    """Yield each card that is not on the roll as one of this meeting."""
+    for proxy in entitled.proxies:
+        if (found := find(proxy.card)) is None or found[0] != card_group(entitled.meeting_id):
+            yield f"number {proxy.card} is not a voting card of this meeting"
+
+
+def log_problems(entitled: EntitledSet, vote: str, rows: Sequence[SignedRow]) -> Iterator[str]:
+    """Yield each violation of rules 2 and 4. The last row that opens the vote counts."""
+    meeting = to_base64(entitled.meeting_id)
+    own = [(what, fields) for what, fields in rows if fields.get("meeting") == meeting]
+    opened = [
+        at
+        for at, (what, fields) in enumerate(own)
+        if what == "meeting-open" and fields.get("vote") == vote
+    ]
+    if not opened or own[opened[-1]][1].get("entitled") != to_base64(entitled.digest):
+        yield "no officer has opened the vote with this entitled set"
+        return
+    links: dict[str, list[object]] = {}
+    for what, fields in own[: opened[-1]]:
+        if what == "meeting-proxy":
+            link = fields.get("member"), fields.get("holder")
+            links.setdefault(repr(fields.get("card")), []).append(link)
+    for member, holder, card in entitled.proxies:
+        if links.get(repr(card)) != [(member, holder)]:
+            yield f"no officer has signed that card {card} stands for member {member} alone"
+
+
+def _total(weights: Iterable[int]) -> Headcount:
+    listed = list(weights)
+    return Headcount(len(listed), sum(listed))

@@ -1,0 +1,50 @@
+// @ts-check
+/**
+ * Sending a ballot until a majority of the nodes has signed for it.
+ *
+ * Every retry, through any web server, sends the same bytes, so the ballot counts once.
+ */
+
+import { toBase64 } from "../formats/bytes.js";
+import { postForm, serverOrigins } from "./http.js";
+
+/** @typedef {import("../voter/quorum.js").Quorum} Quorum */
+
+const ROUNDS = 3;
+
+/**
+ * Try the web servers in turn, and return why the last one failed, if any did.
+ *
+ * @param {Quorum} quorum
+ */
+export async function sendBallot(quorum) {
+  let failure = null;
+  for (let round = 0; round < ROUNDS && !quorum.isOver; round++) {
+    // A web server may lie about all nodes, so after a refusal the next one is asked.
+    for (const server of serverOrigins()) {
+      try {
+        await relay(quorum, server);
+      } catch (error) {
+        failure = error;
+      }
+      if (quorum.result?.isCast) break;
+    }
+  }
+  return failure;
+}
+
+/**
+ * @param {Quorum} quorum
+ * @param {string} server
+ */
+async function relay(quorum, server) {
+  const { definition, number, key, cast, signature } = quorum.ballot;
+  const { answers } = await postForm(server, "/sealed/cast", {
+    election: toBase64(definition.e),
+    number: String(number),
+    key: toBase64(key),
+    ballot: toBase64(cast),
+    signature: toBase64(signature),
+  });
+  for (const { node, ...answer } of answers) await quorum.add(node, answer);
+}
