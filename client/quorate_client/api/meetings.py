@@ -7,6 +7,7 @@ import secrets
 from collections.abc import Mapping, Sequence
 from functools import lru_cache
 from itertools import count
+from unicodedata import normalize
 
 from quorate_client import validation
 from quorate_client.api.admin import AdminApi
@@ -221,8 +222,9 @@ class MeetingsApi(RollApi, AdminApi):
             found = await self.get_meeting(meeting)
         except NotFound:
             return VoteResult(ActionOutcome.MEETING_NOT_FOUND)
+        written = normalize("NFC", draft.written.decode()).encode()  # as a sealed record needs it
         fields = _naming(meeting, found.terms.meeting_id) | {
-            "draft": to_base64(draft.digest),
+            "draft": to_base64(digest(written)),
             "position": position,
             "replaces": to_base64(replaces),
         }
@@ -230,9 +232,9 @@ class MeetingsApi(RollApi, AdminApi):
         free = (each for each in numbered if found.vote(each) is None)
         for _ in range(MAX_ATTEMPTS):
             vote = name or next(free)
-            result = await self._act("meeting-vote", fields | {"vote": vote}, act_id, draft.written)
+            result = await self._act("meeting-vote", fields | {"vote": vote}, act_id, written)
             if not name and result.outcome is ActionOutcome.ID_TAKEN:  # by an earlier attempt?
-                same = [each for each in found.votes if each.draft.digest == draft.digest]
+                same = [each for each in found.votes if each.draft.written == written]
                 if same:
                     return VoteResult(ActionOutcome.DONE, name=same[-1].name)
             is_taken = result.outcome in (ActionOutcome.NAME_TAKEN, ActionOutcome.DRAFT_CHANGED)

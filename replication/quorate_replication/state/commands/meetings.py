@@ -13,7 +13,6 @@ from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
 from hashlib import sha256
 from typing import TypeVar
-from unicodedata import normalize
 
 from quorate_counting.decision import needs_meeting
 from quorate_counting.questions import Question
@@ -324,10 +323,9 @@ def check_announcement(
     return Outcome.ACCEPTED if _wording(drafted) == _wording(questions) else Outcome.DRAFT_CHANGED
 
 
-def _wording(questions: Iterable[Question]) -> str:
-    """Return what a sealed definition keeps of questions. It states weights, and is in NFC."""
-    written = to_json([replace(each, weighted=None).as_json() for each in questions])
-    return normalize("NFC", written.decode())
+def _wording(questions: Iterable[Question]) -> list[Question]:
+    """Return what a sealed definition keeps of questions. It states weights in its own way."""
+    return [replace(each, weighted=None) for each in questions]
 
 
 def attach(state: StateStore, election: Election) -> None:
