@@ -292,3 +292,16 @@ def test_a_stolen_secret_is_useless_after_it_expires() -> None:
     response = KEY.sign(THIEF.course_challenge("ann", later))
     assert not node.verify_course_login("ann", PUBLIC, response, later)
     assert THIEF.bearer(node.token("ann", 1, end)[0], end) is None  # nor does it know the new one
+
+
+def test_a_meetings_token_lasts_twelve_hours_from_the_login_and_no_longer_than_its_secret(identity):
+    token, _ = identity.token("ann", 7, NOON)
+    longer, expiry_us = identity.for_meeting(token)
+    assert expiry_us == NOON + 12 * HOUR_US
+    assert identity.for_meeting(longer) == (longer, expiry_us)
+    assert identity.bearer(longer, expiry_us - 1) == Bearer("ann", 7)
+    assert identity.bearer(longer, expiry_us) == Bearer("ann", EXPIRED)
+    ending = ClusterSecret(SECRET.value, until_us=NOON + HOUR_US)
+    rotated = TokenIssuer([ending, ClusterSecret(bytes(32), NOON)], CLUSTER, AUTHORITY)
+    assert rotated.for_meeting(token) == (longer, NOON + HOUR_US)
+    assert rotated.bearer(longer, NOON + HOUR_US) == Bearer("ann", EXPIRED)
