@@ -8,10 +8,11 @@ code would cost somebody their vote.
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime, tzinfo
+from functools import lru_cache
 from pathlib import Path
 from urllib.parse import quote, urlencode, urlsplit
 
-from quorate_client import Client, ElectionState, LocalError
+from quorate_client import Client, ElectionState, LocalError, Meeting, MeetingState, NotFound
 from quorate_client.errors import local_error
 from quorate_client.files.io import read_file
 from quorate_client.validation import from_microseconds
@@ -20,11 +21,14 @@ from quorate_counting.definition import Definition as PlainDefinition
 from quorate_office.election_toml import read_election_file
 from quorate_office.roll.apply import public_keys_of
 from quorate_office.roll.credentials import Letter
-from quorate_office.roll.links import personal_link
+from quorate_office.roll.links import meeting_link, personal_link
 from quorate_office.sealed.setup_folder import SetupFolder
+from quorate_proto.v1.election_pb2 import ELECTION_STATE_CLOSED, ELECTION_STATE_OPEN, Election
 from quorate_proto.v1.roll_pb2 import Voter
 from quorate_record.formats.booth_manifest import PATH
+from quorate_record.formats.charter import Charter
 from quorate_record.formats.definition import Definition, format_fingerprint
+from quorate_record.meetings import MeetingTerms
 from quorate_record.trustees.files import MAX_BYTES
 
 PAPERS = {"a4": "A4", "letter": "letter"}
@@ -36,9 +40,10 @@ SMALL_PRINT_PATH = "small-print"
 
 @dataclass(frozen=True, slots=True)
 class LetterElection:
-    """The election that letters are for. Times are Unix times in microseconds.
+    """The election or meeting that letters are for. Times are Unix times in microseconds.
 
     `opens_us` is 0 if it opens when announced. `sealed` is its definition if it is sealed.
+    `meeting` has the terms of a meeting, whose `ends_us` is 0.
     """
 
     name: str
@@ -48,6 +53,12 @@ class LetterElection:
     ends_us: int
     weighted: bool
     sealed: Definition | None = None
+    meeting: MeetingTerms | None = None
+
+    @classmethod
+    def of_meeting(cls, name: str, terms: MeetingTerms) -> "LetterElection":
+        """Describe a meeting."""
+        return cls(name, terms.title, terms.groups, terms.starts_us, 0, False, meeting=terms)
 
     @classmethod
     def of_sealed(cls, definition: Definition, ends_us: int = 0) -> "LetterElection":
@@ -63,8 +74,15 @@ class LetterElection:
 
     @property
     def e(self) -> str:
-        """The election fingerprint in groups of four; empty if it is not sealed."""
+        """The fingerprint in groups of four; empty if no ballot is sealed."""
+        if self.meeting is not None and self.meeting.charter:
+            return _meeting_fingerprint(self.meeting.charter)
         return "" if self.sealed is None else format_fingerprint(self.sealed.e)
+
+
+@lru_cache(maxsize=8)
+def _meeting_fingerprint(charter: bytes) -> str:
+    return Charter.read(charter).fingerprint
 
 
 @dataclass(frozen=True, slots=True)
@@ -94,6 +112,8 @@ class Mailing:
     def link(self, letter: Letter) -> str:
         """Return the link that takes a voter to the ballot."""
         name, e = ("", "") if self.ballot is None else (self.ballot.name, self.ballot.e)
+        if self.ballot is not None and self.ballot.meeting is not None:
+            return meeting_link(self.sites[0], letter, name, fingerprint=e)
         return personal_link(self.sites[0], letter, election=name, fingerprint=e)
 
     @property
@@ -160,9 +180,17 @@ def election_from_cluster(client: Client, name: str) -> tuple[LetterElection, bo
     """Return an election from the cluster, and whether its fingerprint is trustworthy.
 
     It is if the definition's nodes match the profile; otherwise somebody must compare it. Raises
-    NotFound, LocalError if the election is over, and Untrusted if it lacks a signature.
+    NotFound, LocalError if the election is over, and Untrusted if it lacks a signature. `name` may
+    also be a meeting's.
     """
-    now = client.get_election_details(name)
+    try:
+        now = client.get_election_details(name)
+    except NotFound as error:
+        meeting = _meeting_instead(client, name, error)
+        if meeting.state == MeetingState.ENDED:
+            problem = f"{name}: the meeting has ended, so nobody is invited"
+            raise local_error(problem, code="meeting-over", name=name) from None
+        return LetterElection.of_meeting(name, meeting.terms), True
     if now.election.state in _OVER:
         raise local_error(
             f"{name}: the election is over, so no letters are needed",
@@ -176,6 +204,33 @@ def election_from_cluster(client: Client, name: str) -> tuple[LetterElection, bo
     sealed.check()
     found = LetterElection.of_sealed(sealed.definition, sealed.response.ends_us)
     return replace(found, name=name), sealed.is_identified
+
+
+def election_or_meeting(client: Client, name: str) -> Election:
+    """Return an election, or a meeting in the same form. Raises NotFound.
+
+    Of a meeting, the field `meeting` equals `name`, and the state is OPEN until it ends.
+    """
+    try:
+        return client.get_election(name)
+    except NotFound as error:
+        meeting = _meeting_instead(client, name, error)
+    has_ended = meeting.state == MeetingState.ENDED
+    return Election(
+        name=name,
+        meeting=name,
+        title=meeting.terms.title,
+        groups=meeting.terms.groups,
+        state=ELECTION_STATE_CLOSED if has_ended else ELECTION_STATE_OPEN,
+        definition_hash=meeting.terms.meeting_id,
+    )
+
+
+def _meeting_instead(client: Client, name: str, no_election: NotFound) -> Meeting:
+    try:
+        return client.get_meeting(name)
+    except NotFound:
+        raise no_election from None
 
 
 def election_from_file(file: Path) -> LetterElection:

@@ -74,7 +74,8 @@ def _common(mailing: Mailing, wording: Wording) -> dict[str, object]:
     """Return the template variables that all letters share."""
     ballot, pages = mailing.ballot, mailing.pages
     title = wording("letter.invitation") if ballot is None else ballot.title or ballot.name
-    opening = "" if ballot is None else wording("mail.invitation.text", title=title)
+    invitation = "meeting.text" if ballot and ballot.meeting else "mail.invitation.text"
+    opening = "" if ballot is None else wording(invitation, title=title)
     return {
         "organisation": mailing.organisation,
         "title": title,

@@ -13,7 +13,9 @@ from markupsafe import Markup
 from quorate_counting.display import visible
 from quorate_office.letters.mailing import LetterElection
 from quorate_office.letters.wording import Wording
+from quorate_record.formats.charter import Charter
 from quorate_record.formats.definition import Definition
+from quorate_record.meetings import MeetingTerms
 
 
 class Paragraph(NamedTuple):
@@ -29,6 +31,9 @@ def small_print(wording: Wording, ballot: LetterElection | None) -> Iterator[Par
     kind = "ahead" if ballot is None else "plain" if sealed is None else "sealed"
     own_keys = wording(f"code.{kind}", command=_command("quorate", "key", "replace", "--help"))
     yield Paragraph(wording("code.title"), wording("code.keep") + " " + own_keys)
+    if ballot is not None and ballot.meeting is not None:
+        yield from _meeting(wording, ballot.meeting)
+        return
     if ballot is not None:
         yield Paragraph(wording("page.title"), wording(f"page.{kind}"))
     if sealed is not None:
@@ -38,6 +43,15 @@ def small_print(wording: Wording, ballot: LetterElection | None) -> Iterator[Par
     command, key_file = _command(*_vote_command(ballot)), _command("--key", "FILE.pem")
     typed = wording("typed.text", command=command, code=_command("--code"), key_file=key_file)
     yield Paragraph(wording("typed.title"), typed)
+    yield Paragraph(wording("roll.title"), wording("roll.text"))
+
+
+def _meeting(wording: Wording, terms: MeetingTerms) -> Iterator[Paragraph]:
+    yield Paragraph(wording("page.title"), wording("page.meeting"))
+    if terms.charter:
+        names = wording.names([each.name for each in Charter.read(terms.charter).trustees])
+        yield Paragraph(wording("trustees.title"), wording("trustees.meeting", names=names))
+    yield Paragraph(wording("attendance.title"), wording("attendance.text"))
     yield Paragraph(wording("roll.title"), wording("roll.text"))
 
 

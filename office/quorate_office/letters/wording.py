@@ -58,6 +58,14 @@ TEXTS: Mapping[str, str] = {
     "letter.scan_label": "QR code with your voting link",
     "letter.weight": "Your weight",
     "letter.login": "Login name: {name}",
+    "meeting.subject": "Invitation: {title}",
+    "meeting.text": "You are invited to “{title}”.",
+    "meeting.starts": "The meeting begins on {starts}.",
+    "meeting.how": (
+        "Bring your phone, and open your link at the meeting. Each question appears by itself."
+    ),
+    "meeting.open": "Open the meeting",
+    "meeting.fingerprint": "Meeting fingerprint",
     "letter.entry": "Entry on the roll: {number} / {salt}",
     "trustee.button": "Open your trustee page",
     "trustee.keep": (
@@ -162,6 +170,20 @@ TEXTS: Mapping[str, str] = {
         "This election is not sealed. Anyone who runs the page or its servers, or has their "
         "disks, can find out how you voted, and could change your vote."
     ),
+    "page.meeting": (
+        "Unless a vote is secret, anyone who runs the page or its servers, or has their disks, "
+        "can find out how you voted, and could change your vote. A secret vote is sealed on your "
+        "phone, but the page's operator could send you a false page that reads or changes it."
+    ),
+    "attendance.title": "What is recorded.",
+    "attendance.text": (
+        "The minutes show when you arrived and left, and whom you represented or who represented "
+        "you. The numbers of those who were entitled to each vote are public."
+    ),
+    "trustees.meeting": (
+        "Secret votes are opened by {names}, who could find out, against the rules, how each of "
+        "you voted."
+    ),
     "trustees.title": "Who opens the ballots.",
     "trustees.one": "{names}, who could also find out how each of you voted.",
     "trustees.officer": (
@@ -257,6 +279,8 @@ class Wording:
         ballot = mailing.ballot
         if ballot is None:
             return self.plain("letter.ahead")
+        if ballot.meeting is not None:
+            return self._meeting_time(mailing, ballot.opens_us)
         ends = mailing.local(ballot.ends_us)
         until = self.format_time(ends).unescape()
         if not ballot.opens_us:
@@ -266,11 +290,20 @@ class Wording:
         start = self.format_time(opens, with_zone=moved).unescape()
         return self.plain("letter.period", opens=start, ends=until)
 
+    def _meeting_time(self, mailing: Mailing, starts_us: int) -> str:
+        how = self.plain("meeting.how")
+        if not starts_us:
+            return how
+        starts = self.format_time(mailing.local(starts_us)).unescape()
+        return f"{self.plain('meeting.starts', starts=starts)} {how}"
+
     def facts(self, ballot: LetterElection | None, letter: Letter) -> list[tuple[str, str]]:
         """Return the labelled values that a voter needs besides the code, without markup."""
         facts = []
         if ballot is not None and ballot.sealed is not None:
             facts = [("letter.election", ballot.e), ("letter.number", str(letter.number))]
+        elif ballot is not None and ballot.e:
+            facts = [("meeting.fingerprint", ballot.e)]
         if ballot is not None and ballot.weighted:
             facts.append(("letter.weight", str(self.number(letter.weight))))
         return [(self.plain(key), value) for key, value in facts]

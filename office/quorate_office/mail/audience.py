@@ -10,7 +10,12 @@ from quorate_client.errors import local_error
 from quorate_counting.definition import Definition
 from quorate_counting.publishing.publication import Publication
 from quorate_office.election_toml import read_election_file
-from quorate_office.letters.mailing import LetterElection, check_against_roll, election_from_cluster
+from quorate_office.letters.mailing import (
+    LetterElection,
+    check_against_roll,
+    election_from_cluster,
+    election_or_meeting,
+)
 from quorate_office.mail.queue import Kind
 from quorate_office.publishing import fetch_publication
 from quorate_office.roll.credentials import CodeList, Letter
@@ -60,13 +65,14 @@ def find_audience(
     if kind == Kind.NOTICE:
         election = _planned_election(client, name)
     else:
-        details = client.get_election_details(name)
-        identity = identity_of(details.election)
+        subject = election_or_meeting(client, name)
+        identity = identity_of(subject)
+        _check_meeting(subject, kind)
         if kind == Kind.RESULTS:
             publication = _publication(client, name, language)
-            election = LetterElection.of_plain(name, details.definition)
+            election = LetterElection.of_plain(name, client.get_election_details(name).definition)
         else:
-            _check_open(details.election, kind)
+            _check_open(subject, kind)
             election, is_verified = election_from_cluster(client, name)
     roll = client.list_voters(page_size=_PAGE_SIZE)
     found = check_against_roll(codes, roll, client.get_roll_head().cluster, election.groups)
@@ -74,6 +80,13 @@ def find_audience(
     if kind == Kind.REMINDER and election.sealed is None:
         letters, voted = _without_those_who_voted(client, name, letters)
     return Audience(election, identity, letters, found.others, voted, publication, is_verified)
+
+
+def _check_meeting(subject: Election, kind: Kind) -> None:
+    """A meeting has only invitations, and its votes have no mail of their own."""
+    if subject.meeting and (subject.meeting != subject.name or kind != Kind.INVITATION):
+        problem = f"{subject.meeting} is a meeting, whose only mail is its invitation"
+        raise local_error(problem, code="mail-meeting", name=subject.meeting)
 
 
 def _check_open(election: Election, kind: Kind) -> None:

@@ -18,6 +18,7 @@ from threading import Event, RLock, Thread
 from quorate_client import Client, LocalError, NotDone, QuorateError
 from quorate_client.files.io import read_file, write_file, writing
 from quorate_common.messages import message_of
+from quorate_office.letters.mailing import election_or_meeting
 from quorate_office.mail.mailer import QUEUE_FOLDER, Mailer, Request, describe_reason
 from quorate_office.mail.queue import Kind
 from quorate_office.mail.sending import Ending, Progress
@@ -141,7 +142,7 @@ class BackgroundSender:
 
         try:
             with self._connect() as client:
-                mailer = self._mailer(list(client.get_election(request.election).groups))
+                mailer = self._mailer(list(election_or_meeting(client, request.election).groups))
                 ending = mailer.send(client, request, stop=run.stop, wait=True, progress=report)
         except NotDone:
             return False

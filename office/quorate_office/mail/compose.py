@@ -78,12 +78,11 @@ class Composer:
         self._wording = Wording(language)
         self._say = cache(self._wording.plain)
         self._title = one_line(mailing.ballot.title or mailing.ballot.name)
-        self._subject = words.subject.strip() or self._say(
-            f"mail.{kind}.subject", title=self._title
-        )
+        about = "meeting" if mailing.ballot.meeting else f"mail.{kind}"
+        self._subject = words.subject.strip() or self._say(f"{about}.subject", title=self._title)
         own = [each.strip("\n") for each in words.text.split("\n\n") if each.strip()]
         self._opening = [
-            *(own or [self._say(f"mail.{kind}.text", title=self._title)]),
+            *(own or [self._say(f"{about}.text", title=self._title)]),
             *(self._period() if publication is None else _outcomes(publication, language)),
         ]
 
@@ -135,7 +134,8 @@ class Composer:
         """Return the label and the address of the mail's one link."""
         site, name = self._mailing.sites[0], self._ballot.name
         if self._kind.has_code:
-            return self._say("mail.vote"), self._mailing.link(letter)
+            label = "meeting.open" if self._ballot.meeting else "mail.vote"
+            return self._say(label), self._mailing.link(letter)
         if self._kind == Kind.RESULTS:
             query = urlencode({"name": name}, quote_via=quote)
             return self._say("mail.results.open"), f"{site}result?{query}"

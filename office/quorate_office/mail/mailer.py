@@ -62,7 +62,8 @@ class Request:
     """One kind of mail about one election.
 
     Attributes:
-        election: its name. For a notice also a draft's name, or the path of an election file.
+        election: its name. For an invitation also a meeting's name. For a notice also a draft's
+            name, or the path of an election file.
         kind: what the mail is for.
         again: begin a new batch, although everybody has had this mail lately.
         resend: the login ids of voters who get the mail once more. Nobody else gets any.
@@ -119,7 +120,7 @@ class Plan:
         """Whether the limits would keep some voters' codes until voting is over."""
         ends = self.audience.election.ends_us / 1e6
         is_result = self.audience.publication is not None
-        return bool(self.pending) and not is_result and time.time() + self.estimate_s > ends
+        return bool(self.pending) and not is_result and 0 < ends < time.time() + self.estimate_s
 
 
 class Report(NamedTuple):
@@ -343,7 +344,7 @@ class Mailer:
         try:
             return self._audience(client, request)
         except NotDone:
-            if request.kind.has_code and time.time() * 1e6 >= former.election.ends_us:
+            if request.kind.has_code and 0 < former.election.ends_us <= time.time() * 1e6:
                 raise
             return former
 

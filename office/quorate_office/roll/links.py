@@ -29,5 +29,16 @@ def personal_link(site: str, letter: Letter, *, election: str = "", fingerprint:
     return f"{page}{query and '?'}{query}{fragment and '#'}{fragment}"
 
 
+def meeting_link(site: str, letter: Letter, meeting: str, *, fingerprint: str = "") -> str:
+    """Return the link that takes a member to a meeting. Opening it does not check them in.
+
+    `fingerprint` is that of a meeting with secret votes. The phone checks each of them against it.
+    """
+    query = _encode(link="1" if letter.code else "", meeting=meeting)
+    personal = {"name": letter.name, "code": letter.code} if letter.code else {}
+    fragment = _encode(**personal, m=fingerprint.replace("-", ""))
+    return f"{site.rstrip('/')}/?{query}{fragment and '#'}{fragment}"
+
+
 def _encode(**fields: str) -> str:
     return urlencode({name: value for name, value in fields.items() if value}, quote_via=quote)

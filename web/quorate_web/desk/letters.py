@@ -28,7 +28,7 @@ from quorate_office.organisation import MAX_NAME_CHARS, Organisation
 from quorate_office.roll.credentials import CodeList
 from quorate_proto.signing.confusables import spellings
 from quorate_web.desk.fields import FieldError
-from quorate_web.desk.mail_state import site_for
+from quorate_web.desk.mail_state import site_for, subject_of
 from quorate_web.desk.request import DeskContext, DeskError, DeskSite, describe_error, desk_page
 from quorate_web.desk.roll import PAGE_SIZE, current_elections
 from quorate_web.forms import FormFields, form_value
@@ -56,7 +56,7 @@ class WrittenLetters(NamedTuple):
 async def letters(ctx: DeskContext) -> Response:
     """Show the form for letters, filled in from the organisation's settings."""
     organisation, name = ctx.desk.organisation, ctx.query("election")
-    groups = (await ctx.client.get_election(name)).groups if name else ()
+    groups = (await subject_of(ctx, name)).groups if name else ()
     fields = {
         "election": name,
         "only": ctx.query("only"),
@@ -71,7 +71,7 @@ async def letters(ctx: DeskContext) -> Response:
 
 async def _form(ctx: DeskContext, filled: FormFields, *errors: FieldError) -> Response:
     name, only = form_value(filled, "election"), form_value(filled, "only")
-    election = await ctx.client.get_election(name) if name else None
+    election = await subject_of(ctx, name) if name else None
     letter = CodeList(ctx.desk.letters).get(only) if only else None
     return ctx.render_desk(
         "mail/letters.html",

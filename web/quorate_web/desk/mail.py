@@ -21,7 +21,14 @@ from quorate_proto.signing.confusables import name_key
 from quorate_proto.v1.election_pb2 import Election
 from quorate_web.desk.election_form import moment_of
 from quorate_web.desk.fields import FieldError, FormError, read_paragraphs
-from quorate_web.desk.mail_state import SAMPLE_SITE, mail_state, mailer_for, sender_of, site_for
+from quorate_web.desk.mail_state import (
+    SAMPLE_SITE,
+    mail_state,
+    mailer_for,
+    sender_of,
+    site_for,
+    subject_of,
+)
 from quorate_web.desk.request import DeskContext, confirmed, describe_error, desk_page
 from quorate_web.desk.roll import CURRENT, PAGE_SIZE, paginate
 from quorate_web.forms import form_value
@@ -81,7 +88,7 @@ def _parameter(ctx: DeskContext, name: str) -> str:
 
 
 async def _topic(ctx: DeskContext) -> Topic:
-    election = await ctx.client.get_election(_parameter(ctx, "election"))
+    election = await subject_of(ctx, _parameter(ctx, "election"))
     is_decided = election.state == ElectionState.PUBLISHED and not ctx.filled
     usual = Kind.RESULTS if is_decided else Kind.INVITATION
     kind = next((each for each in KINDS if each == _parameter(ctx, "kind")), usual)
@@ -95,7 +102,9 @@ async def mail(ctx: DeskContext) -> Response:
     if ctx.query("election"):
         return await _show(ctx, await _topic(ctx))
     listed = ctx.client.list_elections(page_size=PAGE_SIZE)
-    elections = [each async for each in listed if each.state != ElectionState.ANNULLED]
+    elections = [
+        each async for each in listed if each.state != ElectionState.ANNULLED and not each.meeting
+    ]
     elections.sort(key=lambda each: (each.state not in CURRENT, -each.end_time.seconds))
     return ctx.render_desk(
         "mail/overview.html",

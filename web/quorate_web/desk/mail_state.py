@@ -9,6 +9,7 @@ from typing import NamedTuple
 from quorate_client import LocalError
 from quorate_common.commands import command_output
 from quorate_office import practice
+from quorate_office.letters.mailing import election_or_meeting
 from quorate_office.mail import Batch, Kind, Mailer, State
 from quorate_office.mail.background import BackgroundSender
 from quorate_office.organisation import Organisation
@@ -30,6 +31,11 @@ def mailer_for(desk: DeskSite, groups: Sequence[str] = (), *, fallback_site: str
     organisation = Organisation.load(desk.folder)
     site = site_for(desk, organisation, groups) or fallback_site
     return Mailer(desk.folder, replace(organisation, site=site), run_command=command_output)
+
+
+async def subject_of(ctx: DeskContext, name: str) -> Election:
+    """Return the election or meeting that mail is about; see `election_or_meeting`."""
+    return await ctx.desk.run(lambda client: election_or_meeting(client, name))
 
 
 def sender_of(desk: DeskSite) -> BackgroundSender:

@@ -116,6 +116,8 @@ ERROR_TEXTS: Mapping[str, Text] = {
     "mail-busy": lazy("Other mail is being sent. Try again when that has ended."),
     "mail-not-open": lazy("Voting in %(name)s has not begun, so there is nobody to remind."),
     "mail-over": lazy("Voting in %(name)s is over, so nobody is invited or reminded."),
+    "mail-meeting": lazy("%(name)s is a meeting. Its only mail is the invitation."),
+    "meeting-over": lazy("%(name)s has ended, so nobody is invited."),
     "mail-no-result": lazy("The result of %(name)s is not published."),
     "mail-not-a-recipient": lazy(
         "%(name)s has no e-mail address or no valid code, or may not vote in this election."

@@ -50,4 +50,6 @@ async def _election(ctx: RequestContext, name: str) -> LetterElection | None:
             return LetterElection.of_plain(name, details.definition)
         sealed = await ctx.client.get_sealed_election(name)
         return replace(LetterElection.of_sealed(sealed.definition), name=name)
+    with suppress(NotFound):
+        return LetterElection.of_meeting(name, (await ctx.client.get_meeting(name)).terms)
     return None
