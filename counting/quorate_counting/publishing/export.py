@@ -197,7 +197,8 @@ def write_certificate_page(certificate: Certificate, language: str = "en") -> by
     return _render(it=certificate, certificate=certificate, language=language)
 
 
-def _render(**variables: object) -> bytes:
+def page_environment() -> jinja2.Environment:
+    """Return the environment of `page.html`, and of templates that extend it."""
     environment = jinja2.Environment(
         loader=TEMPLATES,
         autoescape=True,
@@ -206,4 +207,8 @@ def _render(**variables: object) -> bytes:
         lstrip_blocks=True,
     )
     environment.filters.update(FILTERS)
-    return environment.get_template("page.html").render(variables).encode()
+    return environment
+
+
+def _render(**variables: object) -> bytes:
+    return page_environment().get_template("page.html").render(variables).encode()

@@ -32,6 +32,7 @@ OTHER_SOURCES = (
     *sorted(Path(str(resources.files("quorate_counting") / "publishing")).glob("*.py")),
     Path(str(resources.files("quorate_office") / "publishing.py")),
     Path(str(resources.files("quorate_office") / "practice.py")),
+    Path(str(resources.files("quorate_office") / "meetings" / "minutes.html")),
 )
 """Modules of other packages whose texts the pages show."""
 KEYWORDS = {"_": None, "gettext": None, "ngettext": (1, 2), "lazy": None, "translate": None}

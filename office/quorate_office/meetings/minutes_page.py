@@ -1,0 +1,67 @@
+"""Renders a meeting's minutes as one page that loads nothing, to print and sign."""
+
+from datetime import tzinfo
+from importlib import resources
+
+from quorate_client import MeetingState, VoteState
+from quorate_client.validation import from_microseconds
+from quorate_counting.publishing.export import page_environment
+from quorate_counting.publishing.rules import describe_quorum
+from quorate_counting.publishing.sections import sections
+from quorate_office.i18n import SOURCE_LANGUAGE, translations
+from quorate_office.letters.mailing import LetterElection
+from quorate_office.letters.wording import Wording
+from quorate_office.meetings.minutes import Minutes
+
+
+def write_minutes(
+    minutes: Minutes,
+    *,
+    organisation: str = "",
+    language: str = SOURCE_LANGUAGE,
+    zone: tzinfo | None = None,
+) -> bytes:
+    """Return the minutes as HTML in UTF-8.
+
+    Args:
+        minutes: from `read_minutes`, in the same language.
+        organisation: the body that met. Without it, the minutes have a line to fill in.
+        language: one of `quorate_office.i18n.LANGUAGES`.
+        zone: the time zone of the times. None is this machine's.
+    """
+    meeting, wording, gettext = minutes.meeting, Wording(language), translations(language).gettext
+    first_day = from_microseconds(meeting.began_us).astimezone(zone).date()
+
+    def moment(microseconds: int) -> str:
+        return wording.format_time(from_microseconds(microseconds).astimezone(zone))
+
+    def clock(microseconds: int) -> str:
+        """Format a time of day, with its date unless that is the meeting's first."""
+        at = from_microseconds(microseconds).astimezone(zone)
+        return f"{at:%H:%M}" if at.date() == first_day else f"{at:%Y-%m-%d %H:%M}"
+
+    quorum = meeting.terms.quorum
+    listed = [each for each in minutes.attendance if each.stays or each.proxies]
+    source = resources.files(__package__ or "").joinpath("minutes.html").read_text("utf-8")
+    template = page_environment().from_string(source)
+    return template.render(
+        _=gettext,
+        attended=[each for each in listed if each.stays],
+        clock=clock,
+        fingerprint=LetterElection.of_meeting(meeting.name, meeting.terms).e,
+        has_ended=meeting.state == MeetingState.ENDED,
+        has_numbers=any(each.member.member_number for each in listed),
+        has_weights=any(each.member.weight != 1 for each in minutes.attendance),
+        language=language,
+        meeting=meeting,
+        moment=moment,
+        number=wording.number,
+        organisation=organisation.strip(),
+        quorum=describe_quorum(quorum, gettext=gettext) if quorum else (),
+        represented=[each for each in listed if each.proxies],
+        states=VoteState,
+        votes=[
+            (each, sections(each.publication, gettext) if each.publication else ())
+            for each in minutes.votes
+        ],
+    ).encode()
