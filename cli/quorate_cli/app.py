@@ -82,6 +82,7 @@ ROLES = {
         "organisation": ("organisation", "app"),
         "practice": ("practice", "app"),
         "election": ("election", "app"),
+        "meeting": ("meeting", "app"),
         "roll": ("roll", "app"),
         "voter": ("voter", "app"),
         "mail": ("mail", "app"),

@@ -15,14 +15,14 @@ binary search for the shortest prefix that contains it.
 import json
 import re
 from base64 import b64decode, b64encode
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import fields, replace
 from datetime import UTC, date, datetime, timedelta
 from difflib import get_close_matches
 from hashlib import sha256
 from pathlib import Path
-from typing import cast
+from typing import TypeVar, cast
 from unicodedata import normalize
 
 from quorate_client import LocalError, SealedTerms, WrittenElection
@@ -351,7 +351,7 @@ _ELECTION_FIELDS = (
 _QUESTION_FIELDS = tuple(field.name for field in fields(Question))
 _DETAILS_FIELDS = tuple(field.name for field in fields(ChoiceDetails))
 _RULE_FIELDS = {
-    "quorum": ("at_least", "more_than", "by"),
+    "quorum": ("at_least", "more_than", "by", "counts"),
     "majority": ("at_least", "more_than", "of"),
     "threshold": ("at_least", "more_than"),
 }
@@ -407,10 +407,16 @@ _MAX_QUOTED_CHARS = 30
 
 
 Table = dict[str, object]
+T = TypeVar("T")
 
 
 def read_election_file(path: Path) -> WrittenElection:
     """Read an election file. Raises LocalError with the line, the value and the limit."""
+    return read_toml_file(path, lambda table: parse_election_table(table, path.parent))
+
+
+def read_toml_file(path: Path, parse: Callable[[Table], T]) -> T:
+    """Read a file with `parse`, whose ElectionFileError becomes a LocalError with the line."""
     try:
         text = decode_text(read_file(path)).replace("\r\n", "\n").replace("\r", "\n")
     except ParseError as error:
@@ -422,7 +428,7 @@ def read_election_file(path: Path) -> WrittenElection:
     except ParseError as error:
         raise LocalError(f"{path}: {_describe_syntax_error(str(error), text)}") from error
     try:
-        return parse_election_table(table, path.parent)
+        return parse(table)
     except ElectionFileError as problem:
         number = line_of(text, problem.place)
         where = f"{path}, line {number}" if number else str(path)
@@ -435,7 +441,7 @@ def parse_election_table(table: Table, folder: Path | None = None) -> WrittenEle
     The files of photos and statements are relative to `folder`. Without it, none is read.
     """
     _check_headings(table)
-    _check_keys(table, (), _ELECTION_FIELDS)
+    check_keys(table, (), _ELECTION_FIELDS)
     _check_rule_keys(table, ())
     name = table.get("name")
     if not isinstance(name, str) or not name:
@@ -459,7 +465,7 @@ def parse_election_table(table: Table, folder: Path | None = None) -> WrittenEle
         name = members["title"] = normalize("NFC", name)  # readers of the record require it
     for key in ("opens", "ends"):
         if key in table:
-            members[key] = _time(table, key)
+            members[key] = read_time(table, key)
     if "ends" not in table:
         raise ElectionFileError(
             ("ends",), Message("is missing: until when can people vote?", code="end-missing")
@@ -521,7 +527,7 @@ class _Attachments:
 
     def resolve(self, details: Table, place: FieldPath) -> Table:
         """Return a choice's details as a definition has them. Raises ElectionFileError."""
-        _check_keys(details, place, _DETAILS_FIELDS)
+        check_keys(details, place, _DETAILS_FIELDS)
         if details.keys() >= {"statement", "statement_file"}:
             raise ElectionFileError(place, "has both statement and statement_file; keep one")
         resolved = Table()
@@ -565,7 +571,7 @@ def _question(value: object, number: int, files: _Attachments) -> Table:
             place, "must be a table: [[questions]], and below it text and choices"
         )
     table = cast("Table", value)
-    _check_keys(table, place, _QUESTION_FIELDS)
+    check_keys(table, place, _QUESTION_FIELDS)
     _check_rule_keys(table, place)
     for key in ("choices", "grades"):
         if key in table or key == "choices":
@@ -599,7 +605,7 @@ def _subtable(table: Table, key: str) -> Table:
 
 def _check_rule_keys(table: Table, place: FieldPath) -> None:
     for key, known in _RULE_FIELDS.items():
-        _check_keys(_subtable(table, key), (*place, key), known)
+        check_keys(_subtable(table, key), (*place, key), known)
 
 
 def _check_choice_names(table: Table, place: FieldPath) -> None:
@@ -644,7 +650,8 @@ def _check_headings(table: Table) -> None:
                 )
 
 
-def _check_keys(table: Table, place: FieldPath, known: Sequence[str]) -> None:
+def check_keys(table: Table, place: FieldPath, known: Sequence[str]) -> None:
+    """Raise ElectionFileError for a key that is not `known`, with the likely one."""
     for key in table:
         if key not in known:
             raise ElectionFileError((*place, key), _unknown_key_hint(key, known))
@@ -692,7 +699,8 @@ def _list(table: Table, place: FieldPath, key: str) -> list[object]:
     return cast("list[object]", value)
 
 
-def _time(table: Table, key: str) -> int:
+def read_time(table: Table, key: str) -> int:
+    """Return a time in microseconds since 1970 UTC. Raises ElectionFileError."""
     value = table[key]
     if not isinstance(value, date | str):  # a datetime is a date
         raise ElectionFileError((key,), "must be a time such as 2030-01-31T20:00:00Z")

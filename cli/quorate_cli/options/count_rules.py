@@ -123,9 +123,9 @@ def _rules(given: dict[str, Any]) -> CountRules:
     base = {"of": given["majority_of"]} if given["majority_of"] else {}
     sizes = _pairs(given["list_size"] or (), "--list-size", "[0-9]{1,9}", "Green=5")
     return CountRules(
-        majority=_share(given["majority"], "--majority") | base,
-        quorum=_share(given["quorum"], "--quorum"),
-        threshold=_share(given["threshold"], "--threshold"),
+        majority=parse_share(given["majority"], "--majority") | base,
+        quorum=parse_share(given["quorum"], "--quorum"),
+        threshold=parse_share(given["threshold"], "--threshold"),
         casting_vote=given["casting_vote"],
         runoff=given["runoff"],
         none_of_the_above=given["none_of_the_above"] or "",
@@ -139,7 +139,7 @@ def _rules(given: dict[str, Any]) -> CountRules:
     )
 
 
-def _share(text: str | None, flag: str) -> dict[str, object]:
+def parse_share(text: str | None, flag: str) -> dict[str, object]:
     """Parse "more than 1/2", "at least 2/3", "5%" or "20". The default is "at least"."""
     if text is None:
         return {}

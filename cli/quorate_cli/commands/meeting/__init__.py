@@ -1,0 +1,28 @@
+"""The `quorate meeting` commands, in the order of the help."""
+
+from collections.abc import Callable, Mapping, Sequence
+
+import typer
+
+from quorate_cli.commands.meeting import agenda, chair, door, key, records, setup
+
+_PANELS: Mapping[str, Sequence[Callable[..., None]]] = {
+    "Before the meeting": (
+        *(setup.example, setup.create, setup.list_, setup.show, setup.delete),
+        *(agenda.add, agenda.reword, agenda.remove, key.key),
+    ),
+    "At the door": (
+        *(door.check_in, door.check_out, door.proxy, door.revoke_proxy),
+        *(door.attendance, door.link),
+    ),
+    "For the chair": (
+        *(chair.begin, chair.open_, chair.close, chair.result),
+        *(chair.runoff, chair.repeat, chair.annul, chair.end),
+    ),
+    "Afterwards": (records.minutes, records.audit),
+}
+
+app = typer.Typer(help="Hold a general meeting, with votes by phone.")
+for panel, commands in _PANELS.items():
+    for command in commands:
+        app.command(command.__name__.strip("_").replace("_", "-"), rich_help_panel=panel)(command)

@@ -1,0 +1,209 @@
+"""A meeting's votes before they open: `add`, `reword` and `remove`."""
+
+from dataclasses import replace
+from typing import Annotated
+
+import typer
+
+from quorate_cli.options.actions import action_id, interrupt_hint, print_warnings
+from quorate_cli.options.common import RequestIdOption, Settings, check_names, with_settings
+from quorate_cli.options.count_rules import parse_share, usage_error
+from quorate_cli.options.meeting import (
+    CodesOption,
+    MeetingArgument,
+    VoteArgument,
+    code_list,
+    find_members,
+)
+from quorate_cli.output import console
+from quorate_cli.output.meetings import vote_json
+from quorate_client import Client, LocalError, VoteResult
+from quorate_counting import Question, QuestionError
+from quorate_counting.publishing.rules import describe_rules
+from quorate_office.meetings.refusals import require
+from quorate_office.meetings.votes import draft_of, find_vote, title_for
+
+CandidatesOption = Annotated[
+    list[str] | None,
+    typer.Option(
+        "--candidate", metavar="NAME", help="A candidate. Repeatable. Without any, it is a motion."
+    ),
+]
+SeatsOption = Annotated[
+    int | None, typer.Option("--seats", metavar="N", min=1, help="How many are elected.")
+]
+MajorityOption = Annotated[
+    str | None,
+    typer.Option("--majority", metavar="SHARE", help='The votes needed, such as "at least 2/3".'),
+]
+BaseOption = Annotated[
+    str | None,
+    typer.Option(
+        "--majority-of",
+        metavar="BASE",
+        help="With --majority: yes+no (default), ballots, present or entitled.",
+    ),
+]
+ExcludeOption = Annotated[
+    list[str] | None,
+    typer.Option(
+        "--exclude", metavar="MEMBER", help="A member who takes no part in this vote. Repeatable."
+    ),
+]
+PositionOption = Annotated[
+    int | None, typer.Option("--position", metavar="N", min=1, help="Its place in the list.")
+]
+
+
+@with_settings
+def add(  # noqa: PLR0913 - a vote has that many properties
+    settings: Settings,
+    name: MeetingArgument,
+    text: Annotated[str, typer.Argument(metavar="TEXT", help="The motion or question.")],
+    *,
+    candidates: CandidatesOption = None,
+    seats: SeatsOption = None,
+    majority: MajorityOption = None,
+    base: BaseOption = None,
+    casting_vote: Annotated[
+        bool, typer.Option("--casting-vote", help="The chair decides a tied motion.")
+    ] = False,
+    weighted: Annotated[
+        bool, typer.Option("--weighted", help="Count each ballot with its member's weight.")
+    ] = False,
+    secret: Annotated[bool, typer.Option("--secret", help="Seal the ballots.")] = False,
+    exclude: ExcludeOption = None,
+    position: PositionOption = None,
+    codes: CodesOption = None,
+    request_id_hex: RequestIdOption = None,
+) -> None:
+    """Add a motion or an election to a meeting.
+
+    For the registrar. Other counting methods need the meeting's file.
+
+    Example: quorate meeting add agm "Buy the field?" --majority "at least 2/3" --majority-of
+    present
+
+    Example: quorate meeting add agm "Who shall chair?" --candidate Ann --candidate Ben --secret
+    """
+    fields: dict[str, object] = {"id": "q1", "method": "plurality" if candidates else "motion"}
+    fields |= {"casting_vote": True} if casting_vote else {}
+    question = _question(fields | _changes(text, candidates, seats, majority, base))
+    with settings.client() as client:
+        members = find_members(client, code_list(codes), client.get_meeting(name), exclude or ())
+        excluded = [member.number for member in members]
+        draft = draft_of(question, secret=secret, excluded=excluded, weighted=weighted)
+        with interrupt_hint(["meeting", "show", name, *settings.flags()]):
+            put = client.put_vote(
+                name, draft, position=position or 0, act_id=action_id(request_id_hex)
+            )
+        _report(settings, client, name, put, "added")
+
+
+@with_settings
+def reword(  # noqa: PLR0913 - a vote has that many properties
+    settings: Settings,
+    name: MeetingArgument,
+    which: VoteArgument,
+    text: Annotated[str | None, typer.Argument(metavar="[TEXT]", help="The new wording.")] = None,
+    *,
+    candidates: CandidatesOption = None,
+    seats: SeatsOption = None,
+    majority: MajorityOption = None,
+    base: BaseOption = None,
+    secret: Annotated[
+        bool | None, typer.Option("--secret/--not-secret", help="Seal the ballots, or do not.")
+    ] = None,
+    exclude: ExcludeOption = None,
+    exclude_nobody: Annotated[
+        bool, typer.Option("--exclude-nobody", help="Let the excluded members take part again.")
+    ] = False,
+    position: PositionOption = None,
+    codes: CodesOption = None,
+) -> None:
+    """Change a vote that has not opened.
+
+    For the registrar. What you leave out stays. --candidate and --exclude replace their lists.
+
+    Example: quorate meeting reword agm 2 "Buy the field for at most 90,000 euros?"
+    """
+    changes = _changes(text, candidates, seats, majority, base)
+    with settings.client() as client:
+        meeting = client.get_meeting(name)
+        vote = find_vote(meeting, which)
+        draft = vote.draft
+        if changes:
+            if len(draft.questions) > 1:
+                raise LocalError(f"{vote.name} has several questions; remove it, and add it again")
+            [old] = draft.questions
+            kept = old.as_json()
+            if candidates or seats:
+                kept.pop("max", None)  # it follows from both
+            new = _question(kept | changes)
+            title = title_for(new.text) if draft.title == title_for(old.text) else draft.title
+            draft = replace(draft, title=title, questions=(new,))
+        if exclude or exclude_nobody:
+            members = find_members(client, code_list(codes), meeting, exclude or ())
+            draft = replace(draft, excluded=tuple(member.number for member in members))
+        draft = replace(draft, secret=draft.secret if secret is None else secret)
+        put = client.put_vote(
+            name, draft, name=vote.name, replaces=vote.draft.digest, position=position or 0
+        )
+        _report(settings, client, name, put, "changed")
+
+
+@with_settings
+def remove(settings: Settings, name: MeetingArgument, which: VoteArgument) -> None:
+    """Remove a vote that has not opened.
+
+    For the registrar. The numbers of the later votes move up, and their names stay.
+
+    Example: quorate meeting remove agm 4
+    """
+    with settings.client() as client:
+        vote = find_vote(client.get_meeting(name), which)
+        require(client.delete_vote(name, vote.name))
+    document = {"meeting": name, "vote": vote.name, "outcome": "DONE"}
+    line = f"removed: {vote.name}, {vote.draft.title}"
+    console.print_result(document, line, as_json=settings.json)
+
+
+def _changes(
+    text: str | None,
+    candidates: list[str] | None,
+    seats: int | None,
+    majority: str | None,
+    base: str | None,
+) -> dict[str, object]:
+    """Return the question's fields that the options give."""
+    if base and not majority:
+        raise typer.BadParameter('--majority-of needs --majority, such as "more than 1/2"')
+    if text is not None and not text.strip():
+        raise typer.BadParameter("must not be empty", param_hint="TEXT")
+    rule = parse_share(majority, "--majority") | ({"of": base} if base else {})
+    fields = {"text": text, "choices": check_names(candidates), "seats": seats, "majority": rule}
+    return {key: value for key, value in fields.items() if value}
+
+
+def _question(fields: dict[str, object]) -> Question:
+    try:
+        return Question.from_json(fields)
+    except QuestionError as error:
+        field, _, reason = str(error).partition(": ")
+        if hint := {"text": "TEXT", "choices": "--candidate"}.get(field.partition("[")[0]):
+            raise typer.BadParameter(reason, param_hint=hint) from None
+        raise usage_error(error) from None
+
+
+def _report(settings: Settings, client: Client, name: str, put: VoteResult, verb: str) -> None:
+    require(put)
+    print_warnings(put.warnings)
+    meeting = client.get_meeting(name)
+    vote = find_vote(meeting, put.name)
+    place = meeting.votes.index(vote) + 1
+    console.print_result(
+        {"meeting": name, "outcome": "DONE", "number": place, **vote_json(vote)},
+        f"{verb}: vote {place} ({vote.name}{', secret' * vote.draft.secret}), {vote.draft.title}",
+        *(f"  {rule}" for question in vote.draft.questions for rule in describe_rules(question)),
+        as_json=settings.json,
+    )

@@ -1,0 +1,196 @@
+"""A meeting's attendance: checking in and out, proxies, and a member's link."""
+
+from pathlib import Path
+from typing import Annotated
+
+import typer
+
+from quorate_cli.options.common import Settings, name_option, with_settings
+from quorate_cli.options.mail_account import UrlOption
+from quorate_cli.options.meeting import (
+    MEMBER_HELP,
+    CodesOption,
+    MeetingArgument,
+    MemberArgument,
+    code_list,
+    find_members,
+    organisation_of,
+)
+from quorate_cli.output import console
+from quorate_cli.output.meetings import (
+    attendance_json,
+    attendance_line,
+    attendees_json,
+    member_json,
+    states_of,
+)
+from quorate_client import Client, LocalError
+from quorate_office.letters.mailing import LetterElection, check_against_roll
+from quorate_office.meetings.attendance import give_proxy, read_attendance
+from quorate_office.meetings.refusals import require
+
+MembersArgument = Annotated[list[str], typer.Argument(metavar="MEMBER...", help=MEMBER_HELP)]
+
+
+@with_settings
+def check_in(
+    settings: Settings, name: MeetingArgument, typed: MembersArgument, *, codes: CodesOption = None
+) -> None:
+    """Record that members have arrived.
+
+    For the registrar. A member who arrives takes their proxy back. They vote from the next vote on.
+
+    Example: quorate meeting check-in agm "Ada Lovelace" 1042
+    """
+    _set_attendance(settings, name, typed, codes, present=True)
+
+
+@with_settings
+def check_out(
+    settings: Settings, name: MeetingArgument, typed: MembersArgument, *, codes: CodesOption = None
+) -> None:
+    """Record that members have left.
+
+    For the registrar. The proxies that they hold do not count until they come back.
+
+    Example: quorate meeting check-out agm "Ada Lovelace"
+    """
+    _set_attendance(settings, name, typed, codes, present=False)
+
+
+def _set_attendance(
+    settings: Settings, name: str, typed: list[str], codes: Path | None, *, present: bool
+) -> None:
+    with settings.client() as client:
+        members = find_members(client, code_list(codes), client.get_meeting(name), typed)
+        for member in members:
+            require(client.set_attendance(name, member.number, present=present))
+        lines = [f"checked {'in' if present else 'out'}: {each.display_name}" for each in members]
+        _report(settings, client, name, {"members": list(map(member_json, members))}, *lines)
+
+
+@with_settings
+def proxy(
+    settings: Settings,
+    name: MeetingArgument,
+    typed: MemberArgument,
+    *,
+    to: Annotated[str, name_option("--to", "MEMBER", "The member who votes in their place.")],
+    codes: CodesOption = None,
+) -> None:
+    """Record a member's proxy.
+
+    For the registrar. It counts while its holder is present and the member is not.
+
+    Example: quorate meeting proxy agm "Ada Lovelace" --to "Ben Okri"
+    """
+    letters = code_list(codes)
+    with settings.client() as client:
+        meeting = client.get_meeting(name)
+        member, holder = find_members(client, letters, meeting, (typed, to))
+        given = give_proxy(client, letters, name, member, holder)
+        if not given.derived:
+            console.warn(
+                f"the code of {holder.display_name} is not here, so their phone cannot use this "
+                "proxy in a secret vote; revoke it, and record it where the codes file is"
+            )
+        document = {"member": member_json(member), "holder": member_json(holder)}
+        line = f"recorded: {holder.display_name} represents {member.display_name}"
+        _report(settings, client, name, {**document, "card": given.card}, line)
+
+
+@with_settings
+def revoke_proxy(
+    settings: Settings, name: MeetingArgument, typed: MemberArgument, *, codes: CodesOption = None
+) -> None:
+    """End the proxy that a member has given.
+
+    For the registrar. The holder keeps the ballot of a vote that is open.
+
+    Example: quorate meeting revoke-proxy agm "Ada Lovelace"
+    """
+    with settings.client() as client:
+        [member] = find_members(client, code_list(codes), client.get_meeting(name), [typed])
+        require(client.revoke_proxy(name, member.number))
+        line = f"revoked: the proxy of {member.display_name}"
+        _report(settings, client, name, {"member": member_json(member)}, line)
+
+
+def _report(
+    settings: Settings, client: Client, name: str, fields: dict[str, object], *lines: str
+) -> None:
+    """Report a change, with the quorum after it."""
+    meeting = client.get_meeting(name)
+    document = {"meeting": name, "outcome": "DONE", **fields, **attendance_json(meeting)}
+    console.print_result(document, *lines, attendance_line(meeting), as_json=settings.json)
+
+
+@with_settings
+def attendance(
+    settings: Settings,
+    name: MeetingArgument,
+    *,
+    everybody: Annotated[
+        bool, typer.Option("--all", help="Also list the members who never came.")
+    ] = False,
+    codes: CodesOption = None,
+) -> None:
+    """List who is present, who is represented, and who has left.
+
+    For the registrar.
+
+    Example: quorate meeting attendance agm
+    """
+    with settings.client() as client:
+        meeting = client.get_meeting(name)
+        members = read_attendance(client, code_list(codes), meeting)
+    listed = [each for each in members if everybody or each.stays or each.proxies]
+    if settings.json:
+        entries = attendees_json(listed)
+        console.print_json({"meeting": name, **attendance_json(meeting), "members": entries})
+        return
+    rows = [
+        (
+            each.member.display_name,
+            each.member.member_number,
+            state,
+            each.holder.display_name if each.holder else "",
+        )
+        for each, state in zip(listed, states_of(listed), strict=True)
+    ]
+    if rows:
+        console.print_table(("member", "number", "state", "proxy held by"), rows)
+    console.print_line(attendance_line(meeting))
+
+
+@with_settings
+def link(
+    settings: Settings,
+    name: MeetingArgument,
+    typed: MemberArgument,
+    *,
+    url: UrlOption = None,
+    codes: CodesOption = None,
+) -> None:
+    """Print a member's personal link to the meeting.
+
+    For the registrar. Anybody who has the link can vote in the member's place. To send everybody
+    theirs, use `quorate mail invite MEETING` or `quorate letters --election MEETING`.
+
+    Example: quorate meeting link agm "Ada Lovelace"
+    """
+    letters = code_list(codes)
+    with settings.client() as client:
+        meeting = client.get_meeting(name)
+        [member] = find_members(client, letters, meeting, [typed])
+        own = [each for each in letters or () if each.name == member.login_id]
+        voter, cluster = client.get_voter(member.login_id), client.get_roll_head().cluster
+    valid = [each for each in check_against_roll(own, [voter], cluster, ()).letters if each.code]
+    if not valid:
+        raise LocalError(f"no valid code of {member.display_name} is here; give --codes")
+    invitation = LetterElection.of_meeting(name, meeting.terms)
+    address = organisation_of(codes, url).mailing(invitation).link(valid[0])
+    if settings.json:
+        console.print_json({"meeting": name, "member": member_json(member), "link": address})
+    else:
+        console.print_line(address)

@@ -1,0 +1,123 @@
+"""`quorate meeting key`: the key of a meeting's secret votes, its tellers, and its backup."""
+
+from pathlib import Path
+from typing import Annotated
+
+import typer
+
+from quorate_cli.options import prompts
+from quorate_cli.options.common import Settings, file_option, with_settings
+from quorate_cli.options.mail_account import UrlOption
+from quorate_cli.options.meeting import (
+    CodesOption,
+    MeetingArgument,
+    officer_folder,
+    organisation_of,
+)
+from quorate_cli.output import console
+from quorate_client import Client, LocalError
+from quorate_client.files.io import read_file_or_pipe, write_file
+from quorate_office.meetings import secret
+from quorate_record.trustees.files import MAX_BYTES
+
+
+@with_settings
+def key(  # noqa: PLR0913 - one argument per option
+    settings: Settings,
+    name: MeetingArgument,
+    *,
+    tellers: Annotated[
+        list[str] | None,
+        typer.Option(
+            "--teller", metavar="NAME", help="A teller who opens the ballots. At most three."
+        ),
+    ] = None,
+    url: UrlOption = None,
+    backup: Annotated[
+        Path | None, file_option("--backup", "Write an encrypted copy of the key to this new file.")
+    ] = None,
+    restore: Annotated[
+        Path | None, file_option("--restore", "Take over on this machine, with this copy.")
+    ] = None,
+    words_from: Annotated[
+        Path | None,
+        file_option("--words-from", "Read the copy's passphrase from this file, or - for stdin."),
+    ] = None,
+    codes: CodesOption = None,
+) -> None:
+    """Set a meeting up for secret votes, or back up or restore its key.
+
+    For the registrar, before the invitations: their links carry the meeting's fingerprint. Without
+    tellers, this machine's key opens the ballots. With --teller, it prints a link for each. Run it
+    again without --teller once they have made their keys there.
+
+    Example: quorate meeting key agm --backup /media/stick/agm.key
+
+    Example: quorate meeting key agm --restore /media/stick/agm.key
+    """
+    if sum(map(bool, (tellers, backup, restore))) > 1:
+        raise typer.BadParameter("give only one of --teller, --backup and --restore")
+    if backup is not None and backup.exists():
+        raise LocalError(f"{backup}: already exists; choose another name")
+    folder = officer_folder(codes)
+    words = "" if words_from is None else prompts.read_line(words_from, "the copy's passphrase")
+    with settings.client() as client:
+        if tellers:
+            _invite(settings, client, folder, name, tellers, organisation_of(codes, url).site)
+            return
+        if restore is not None:
+            content, terms = read_file_or_pipe(restore, MAX_BYTES), client.get_meeting(name).terms
+            secret.restore_key(folder, terms, content, words or _ask_passphrase())
+        charter = secret.prepare(client, folder, name)
+        terms = client.get_meeting(name).terms
+    trustees, is_here = (
+        [each.name for each in charter.trustees],
+        not secret.needs_key(folder, terms),
+    )
+    document: dict[str, object] = {
+        "meeting": name,
+        "outcome": "DONE",
+        "fingerprint": charter.fingerprint,
+        "trustees": trustees,
+        "key_is_here": is_here,
+    }
+    lines = [
+        f"ready for secret votes: {name}",
+        f"  fingerprint  {charter.fingerprint}",
+        f"  opened by    {', '.join(trustees)}",
+        f"  key          {'on this machine' if is_here else 'elsewhere; fetch it with --restore'}",
+    ]
+    if backup is not None:
+        content, passphrase = secret.key_backup(folder, terms, words)
+        write_file(backup, content)
+        document |= {"backup": str(backup), "passphrase": None if words else passphrase}
+        lines.append(f"  backup       {backup}")
+        if not words:
+            lines += [f"  passphrase   {passphrase}", "Write it down. It is not shown again."]
+    elif is_here and restore is None:
+        lines.append("Save a copy with --backup FILE, so that another machine can take over.")
+    console.print_result(document, *lines, as_json=settings.json)
+
+
+def _invite(  # noqa: PLR0913, PLR0917 - the command's options
+    settings: Settings, client: Client, folder: Path, name: str, names: list[str], site: str
+) -> None:
+    """Print the tellers' links. The same names keep their links."""
+    tellers = secret.list_tellers(client, folder, client.get_meeting(name).terms)
+    if [each.name for each in tellers] != names:
+        tellers = secret.invite_tellers(client, folder, name, names, site)
+    listed = [{"name": t.name, "link": t.link, "has_key": t.keys is not None} for t in tellers]
+    again = console.command_line("quorate", "meeting", "key", name, *settings.flags())
+    console.print_result(
+        {"meeting": name, "outcome": "DONE", "tellers": listed},
+        "Give each teller their own link, and nobody else:",
+        *(f"  {each.name}{' (has a key)' * bool(each.keys)}: {each.link}" for each in tellers),
+        f"When all have made their keys: {again}",
+        as_json=settings.json,
+    )
+
+
+def _ask_passphrase() -> str:
+    if not prompts.in_terminal():
+        raise typer.BadParameter("the copy has a passphrase; give it with --words-from")
+    return prompts.ask_secret("The copy's passphrase (hidden): ")

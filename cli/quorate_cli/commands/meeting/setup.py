@@ -1,0 +1,127 @@
+"""Creating, showing and deleting a meeting."""
+
+from pathlib import Path
+from typing import Annotated
+
+import typer
+
+from quorate_cli.options.common import Settings, file_argument, with_settings
+from quorate_cli.options.meeting import CodesOption, MeetingArgument, code_list
+from quorate_cli.options.prompts import YesOption, confirm
+from quorate_cli.output import console
+from quorate_cli.output.console import command_line
+from quorate_cli.output.meetings import ballots_of, meeting_json, meeting_lines, time_json
+from quorate_cli.output.results import truncate
+from quorate_client import Meeting
+from quorate_office.meetings.meeting_toml import EXAMPLE, read_meeting_file, save_meeting
+from quorate_office.meetings.refusals import require
+
+_TITLE_WIDTH = 60
+
+
+def example() -> None:
+    """Print a meeting's file to start from.
+
+    Example: quorate meeting example > agm.toml
+    """
+    console.print_text(EXAMPLE)
+
+
+@with_settings
+def create(
+    settings: Settings,
+    file: Annotated[Path, file_argument("FILE.toml", "The meeting's rules and prepared votes.")],
+    *,
+    replace: Annotated[
+        bool,
+        typer.Option("--replace", help="Overwrite the rules and unopened votes that differ."),
+    ] = False,
+    codes: CodesOption = None,
+) -> None:
+    """Create a meeting from a file, or update it.
+
+    For the registrar. The file's first question becomes the vote NAME-1, and so on. Safe to repeat.
+
+    Example: quorate meeting create agm.toml
+    """
+    written = read_meeting_file(file)
+    with settings.client() as client:
+        is_changed = save_meeting(client, code_list(codes), written, replaces=replace)
+        meeting = client.get_meeting(written.name)
+    steps = [("Invite the members", "mail", "invite")]
+    if any(vote.draft.secret for vote in meeting.votes) and not meeting.terms.charter:
+        steps.insert(0, ("Before you invite, make the key for secret votes", "meeting", "key"))
+    named = console.with_names(settings.flags(), meeting.name)
+    console.print_result(
+        {"outcome": "DONE" if is_changed else "UNCHANGED", **meeting_json(meeting)},
+        f"{'saved' if is_changed else 'unchanged'}: {meeting.name}",
+        "",
+        *_overview(meeting),
+        "",
+        *(f"{text}: {command_line('quorate', *words, *named)}" for text, *words in steps),
+        as_json=settings.json,
+    )
+
+
+@with_settings
+def list_(settings: Settings) -> None:
+    """List the meetings.
+
+    Example: quorate meeting list
+    """
+    with settings.client() as client:
+        meetings = client.list_meetings()
+    columns = ("meeting", "state", "starts", "title")
+    rows = [
+        (each.name, each.state.name, time_json(each.starts_us), each.title) for each in meetings
+    ]
+    if settings.json:
+        console.print_json({"meetings": [dict(zip(columns, row, strict=True)) for row in rows]})
+    elif rows:
+        console.print_table(columns, [(n, s.lower(), at or "", title) for n, s, at, title in rows])
+    else:
+        console.print_line("there are no meetings")
+
+
+@with_settings
+def show(settings: Settings, name: MeetingArgument) -> None:
+    """Show a meeting's rules, its attendance and quorum, and its votes.
+
+    Example: quorate meeting show agm
+    """
+    with settings.client() as client:
+        meeting = client.get_meeting(name)
+    if settings.json:
+        console.print_json(meeting_json(meeting))
+    else:
+        console.print_line(*_overview(meeting))
+
+
+def _overview(meeting: Meeting) -> list[str]:
+    rows = [
+        (
+            str(place),
+            vote.name,
+            vote.state.name.lower() + ", secret" * vote.draft.secret,
+            ballots_of(vote),
+            truncate(vote.draft.title, _TITLE_WIDTH),
+        )
+        for place, vote in enumerate(meeting.votes, 1)
+    ]
+    table = console.format_table(("no", "vote", "state", "ballots", "title"), rows, numbers=("no",))
+    return [*meeting_lines(meeting), *(["", *table] if rows else [])]
+
+
+@with_settings
+def delete(settings: Settings, name: MeetingArgument, *, yes: YesOption = False) -> None:
+    """Delete a meeting in which no vote has opened.
+
+    For the registrar.
+
+    Example: quorate meeting delete agm
+    """
+    confirm(f"Delete {name}, with its prepared votes, attendance and proxies?", yes=yes)
+    with settings.client() as client:
+        require(client.delete_meeting(name))
+    document = {"meeting": name, "outcome": "DONE"}
+    console.print_result(document, f"deleted: {name}", as_json=settings.json)

@@ -1,0 +1,60 @@
+"""The arguments and options that the `quorate meeting` commands share."""
+
+from collections.abc import Iterable
+from pathlib import Path
+from typing import Annotated
+
+import typer
+
+from quorate_cli.options.common import file_option, name_argument
+from quorate_cli.options.mail_account import as_option_error, with_given
+from quorate_client import Client, LocalError, Meeting
+from quorate_office.mail.mailer import CODES_FILE
+from quorate_office.meetings.attendance import find_member, members_of
+from quorate_office.organisation import Organisation
+from quorate_office.roll.credentials import CodeList
+from quorate_office.roll.members import Member, list_members
+
+MEMBER_HELP = "A name or a part of it, a member number or an e-mail address."
+
+MeetingArgument = Annotated[str, name_argument("MEETING", "The meeting's name.")]
+VoteArgument = Annotated[str, name_argument("VOTE", "The vote's number in the list, or its name.")]
+MemberArgument = Annotated[str, name_argument("MEMBER", MEMBER_HELP)]
+CodesOption = Annotated[
+    Path | None,
+    file_option(
+        "--codes",
+        f"The codes file. Keys and settings are beside it. Default: {CODES_FILE}, if it exists.",
+        "FILE.csv",
+    ),
+]
+
+
+def officer_folder(codes: Path | None) -> Path:
+    """Return the folder with the officer's files."""
+    return Path() if codes is None else codes.parent
+
+
+def organisation_of(codes: Path | None, url: str | None) -> Organisation:
+    """Return the stored settings, with the address of a voting site. `url` overrides it."""
+    with as_option_error():
+        organisation = with_given(Organisation.load(officer_folder(codes)), site=url)
+    if not organisation.site:
+        raise typer.BadParameter("--url is missing: the address of the voting site")
+    return organisation
+
+
+def code_list(codes: Path | None) -> CodeList | None:
+    """Return the code list, which a second officer may not have. Raises LocalError."""
+    path = codes or Path(CODES_FILE)
+    if codes is not None and not path.exists():
+        raise LocalError(f"{path}: no such file; `quorate roll import --codes` writes it")
+    return CodeList(path) if path.exists() else None
+
+
+def find_members(
+    client: Client, letters: CodeList | None, meeting: Meeting, typed: Iterable[str]
+) -> list[Member]:
+    """Return the meeting's member for each text. Raises LocalError unless it fits exactly one."""
+    members = members_of(list_members(client, letters), meeting.terms)
+    return [find_member(members, text) for text in typed]

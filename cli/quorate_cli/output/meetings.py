@@ -1,0 +1,142 @@
+"""A meeting, its attendance and its votes, as text and as JSON."""
+
+from collections.abc import Iterator, Sequence
+
+from quorate_cli.output.times import format_iso, format_time
+from quorate_client import Meeting, MeetingVote
+from quorate_client.validation import from_microseconds
+from quorate_counting.publishing.rules import describe_quorum
+from quorate_counting.rules import Presence
+from quorate_office.letters.mailing import LetterElection
+from quorate_office.meetings.attendance import Attendee
+from quorate_office.roll.members import Member
+
+
+def time_json(microseconds: int) -> str | None:
+    """Return a time in ISO 8601, or None for 0."""
+    return format_iso(from_microseconds(microseconds)) if microseconds else None
+
+
+def attendance_line(meeting: Meeting) -> str:
+    """Return who is there now, and whether they make the quorum."""
+    presence, check = meeting.presence, meeting.quorum
+    line = f"{presence.present.voters} of {presence.members.voters} members present"
+    if meeting.terms.max_proxies:
+        line += f", {presence.represented.voters} represented"
+    if check is None:
+        return line
+    needed = [
+        *([str(check.heads.needed)] if check.heads else []),
+        *([f"a weight of {check.weight.needed}"] if check.weight else []),
+    ]
+    return f"{line}: {'quorate' if check.met else 'NOT quorate'}, {' and '.join(needed)} needed"
+
+
+def attendance_json(meeting: Meeting) -> dict[str, object]:
+    """Return the same as `attendance_line`. `quorate` is None if the meeting has no quorum."""
+    check = meeting.quorum
+    return {"presence": _presence_json(meeting.presence), "quorate": check and check.met}
+
+
+def _presence_json(presence: Presence) -> dict[str, object]:
+    return {name: count._asdict() for name, count in presence._asdict().items()}
+
+
+def meeting_lines(meeting: Meeting) -> Iterator[str]:
+    """Yield a meeting's rules and its attendance."""
+    terms = meeting.terms
+    yield f"{meeting.name}: {terms.title} ({meeting.state.name.lower()})"
+    facts = {
+        "groups": ", ".join(terms.groups),
+        "starts": format_time(from_microseconds(terms.starts_us)) if terms.starts_us else "",
+        "quorum": " ".join(describe_quorum(terms.quorum)).replace("Quorum: ", "")
+        if terms.quorum
+        else "none",
+        "proxies": f"at most {terms.max_proxies} for each holder" if terms.max_proxies else "none",
+        "check-in": "by phone or at the door" if terms.self_check_in else "at the door",
+        "fingerprint": LetterElection.of_meeting(meeting.name, terms).e,
+        "attendance": attendance_line(meeting),
+    }
+    yield from (f"  {label:<12} {value}" for label, value in facts.items() if value)
+
+
+def meeting_json(meeting: Meeting) -> dict[str, object]:
+    """Return a meeting with its votes."""
+    terms = meeting.terms
+    return {
+        "meeting": meeting.name,
+        "title": terms.title,
+        "state": meeting.state.name,
+        "groups": list(terms.groups),
+        "quorum": terms.quorum and terms.quorum.as_json(),
+        "max_proxies": terms.max_proxies,
+        "self_check_in": terms.self_check_in,
+        "fingerprint": LetterElection.of_meeting(meeting.name, terms).e or None,
+        "starts": time_json(terms.starts_us),
+        "began": time_json(meeting.began_us),
+        "ended": time_json(meeting.ended_us),
+        **attendance_json(meeting),
+        "votes": [vote_json(vote) for vote in meeting.votes],
+    }
+
+
+def vote_json(vote: MeetingVote) -> dict[str, object]:
+    """Return a vote, without its result."""
+    return {
+        "vote": vote.name,
+        "title": vote.draft.title,
+        "state": vote.state.name,
+        "secret": vote.draft.secret,
+        "questions": [question.as_json() for question in vote.draft.questions],
+        "excluded": list(vote.draft.excluded),
+        "presence": vote.presence and _presence_json(vote.presence),
+        "ballots": vote.ballots,
+        "opened": time_json(vote.opened_us),
+        "closed": time_json(vote.closed_us),
+    }
+
+
+def ballots_of(vote: MeetingVote) -> str:
+    """Return `12 of 20`, or nothing for a vote that has not opened."""
+    return f"{vote.ballots} of {vote.presence.voting.voters}" if vote.presence else ""
+
+
+def member_json(member: Member) -> dict[str, object]:
+    """Return a member. `name` is the login id, and `number` that on the signed roll."""
+    return {"name": member.login_id, "display_name": member.display_name, "number": member.number}
+
+
+def states_of(attendees: Sequence[Attendee]) -> Iterator[str]:
+    """Yield `present`, `represented`, `left` or `absent` for each. All present must be listed."""
+    present = {each.member.number for each in attendees if each.present}
+    for each in attendees:
+        if each.present:
+            yield "present"
+        elif each.holder and each.holder.number in present:
+            yield "represented"
+        else:
+            yield "left" if each.stays else "absent"
+
+
+def attendees_json(attendees: Sequence[Attendee]) -> list[dict[str, object]]:
+    """Return members with their stays and the proxies that they have given."""
+    return [
+        {
+            **member_json(each.member),
+            "weight": each.member.weight,
+            "state": state,
+            "stays": [
+                {"arrived": time_json(stay.arrived_us), "left": time_json(stay.left_us)}
+                for stay in each.stays
+            ],
+            "proxies": [
+                {
+                    "holder": member_json(proxy.holder),
+                    "given": time_json(proxy.given_us),
+                    "ended": time_json(proxy.ended_us),
+                }
+                for proxy in each.proxies
+            ],
+        }
+        for each, state in zip(attendees, states_of(attendees), strict=True)
+    ]

@@ -1,0 +1,198 @@
+"""A meeting's TOML file: its rules, and one `[[questions]]` table for each prepared vote.
+
+A question has the keys that it has in an election file, and those of `_VOTE_FIELDS`.
+"""
+
+import secrets
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from pathlib import Path
+from typing import NamedTuple, TypeVar, cast
+
+from quorate_client import Client, LocalError, Meeting, NotFound
+from quorate_office.election_toml import (
+    ElectionFileError,
+    Table,
+    check_keys,
+    parse_election_table,
+    read_time,
+    read_toml_file,
+)
+from quorate_office.meetings.attendance import find_member, members_of
+from quorate_office.meetings.refusals import require
+from quorate_office.meetings.votes import draft_of
+from quorate_office.roll.credentials import CodeList
+from quorate_office.roll.members import list_members
+from quorate_record.meetings import ID_BYTES, MAX_PROXIES_HELD, MeetingTerms, VoteDraft
+
+_SHARED_FIELDS = ("name", "title", "description", "groups", "quorum")
+_FIELDS = (*_SHARED_FIELDS, "starts", "max_proxies", "self_check_in", "weighted", "questions")
+_VOTE_FIELDS = ("title", "secret", "excluded")
+_KINDS: Mapping[type, str] = {
+    bool: "true or false",
+    int: "a whole number",
+    str: "a text in quotation marks",
+    list: 'a list: ["one", "another"]',
+}
+T = TypeVar("T")
+
+EXAMPLE = """\
+name = "agm"                       # in links and commands
+title = "Annual general meeting"
+groups = ["members"]
+# starts = 2030-03-14T19:00:00+01:00
+quorum = { at_least = "1/2", counts = "represented" }  # or "present", or "ballots"
+max_proxies = 2                    # for each holder; 0 allows none
+self_check_in = true               # false: only at the door
+
+# Each question is one vote.
+[[questions]]
+text = "Approve the accounts?"
+method = "motion"
+# excluded = ["Dee Dunn"]
+
+[[questions]]
+text = "Amend the statutes as circulated?"
+method = "motion"
+majority = { at_least = "2/3", of = "present" }
+
+[[questions]]
+text = "Who shall chair the cooperative?"
+choices = ["Ann Archer", "Ben Bold", "Cyn Cole"]
+majority = { more_than = "1/2" }   # or else a run-off
+secret = true
+"""
+
+
+class WrittenVote(NamedTuple):
+    """A vote of the file. `excluded` has names, which the draft does not have as numbers yet."""
+
+    draft: VoteDraft
+    excluded: Sequence[str]
+
+
+class WrittenMeeting(NamedTuple):
+    """A meeting's file. Its terms have a new id."""
+
+    name: str
+    terms: MeetingTerms
+    votes: Sequence[WrittenVote]
+
+
+def read_meeting_file(path: Path) -> WrittenMeeting:
+    """Read a meeting's file. Raises LocalError with the line, the value and the limit."""
+    return read_toml_file(path, _parse)
+
+
+def _parse(table: Table) -> WrittenMeeting:
+    check_keys(table, (), _FIELDS)
+    shared = {key: table[key] for key in _SHARED_FIELDS if key in table}
+    shared.setdefault("title", table.get("name"))
+    shared |= {"sealed": False, "ends": "2200-01-01T00:00:00Z"}  # an election needs these
+    rules = parse_election_table(shared | {"questions": [{"text": "?", "method": "motion"}]})
+    max_proxies = _value(table, (), "max_proxies", 0)
+    if not 0 <= max_proxies <= MAX_PROXIES_HELD:
+        raise ElectionFileError(("max_proxies",), f"must be 0 to {MAX_PROXIES_HELD}")
+    terms = MeetingTerms(
+        meeting_id=secrets.token_bytes(ID_BYTES),
+        title=rules.definition.title,
+        groups=rules.definition.groups,
+        quorum=rules.definition.questions[0].quorum,
+        max_proxies=max_proxies,
+        self_check_in=_value(table, (), "self_check_in", default=True),
+        starts_us=read_time(table, "starts") if "starts" in table else 0,
+        description=rules.definition.description,
+    )
+    shared.pop("quorum", None)  # the meeting's applies when a vote opens
+    weighted = _value(table, (), "weighted", default=False)
+    questions = table.get("questions", [])
+    if not isinstance(questions, list) or not all(isinstance(each, dict) for each in questions):
+        raise ElectionFileError(("questions",), "write [[questions]] above each question")
+    votes = [
+        _vote(shared, each, number, weighted=weighted)
+        for number, each in enumerate(cast("list[Table]", questions))
+    ]
+    return WrittenMeeting(rules.name, terms, votes)
+
+
+def _vote(shared: Table, table: Table, number: int, *, weighted: bool) -> WrittenVote:
+    place = ("questions", number)
+    if table.get("quorum") is False:
+        raise ElectionFileError((*place, "quorum"), "the meeting's quorum applies to every vote")
+    asked = {key: value for key, value in table.items() if key not in _VOTE_FIELDS}
+    if "sealed" in asked:
+        raise ElectionFileError((*place, "sealed"), "in a meeting, write secret = true")
+    try:
+        [question] = parse_election_table(shared | {"questions": [asked]}).definition.questions
+    except ElectionFileError as problem:
+        raise ElectionFileError((*place, *problem.place[2:]), str(problem)) from None
+    if question.attachments:
+        problem_text = "a meeting's votes have no photos or long statements"
+        raise ElectionFileError((*place, "details"), problem_text)
+    excluded = _value(table, place, "excluded", list[object]())
+    draft = draft_of(
+        question,
+        title=_value(table, place, "title", ""),
+        secret=_value(table, place, "secret", default=False),
+        weighted=weighted,
+    )
+    try:
+        VoteDraft.read(draft.written)
+    except ValueError as error:
+        raise ElectionFileError(place, str(error)) from None
+    return WrittenVote(draft, [str(each) for each in excluded])
+
+
+def _value(table: Table, place: tuple[str | int, ...], key: str, default: T) -> T:
+    value = table.get(key, default)
+    if type(value) is not type(default):
+        raise ElectionFileError((*place, key), f"must be {_KINDS[type(default)]}")
+    return value
+
+
+def save_meeting(
+    client: Client, letters: CodeList | None, written: WrittenMeeting, *, replaces: bool = False
+) -> bool:
+    """Create the meeting and the votes that the cluster lacks. Returns whether anything changed.
+
+    The file's first question is the vote NAME-1, and so on. Other votes stay. What differs from the
+    file is an error unless `replaces` is set. Raises LocalError and MeetingRefused.
+    """
+    name, terms = written.name, written.terms
+    drafts = _drafts(client, letters, written)
+    try:
+        known: Meeting | None = client.get_meeting(name)
+    except NotFound:
+        known = None
+    digests = {vote.name: vote.draft.digest for vote in known.votes} if known else {}
+    if known is not None:
+        terms = replace(terms, meeting_id=known.terms.meeting_id, charter=known.terms.charter)
+        digests[name] = known.terms.digest
+    wanted = {name: terms.digest} | {vote: draft.digest for vote, draft in drafts.items()}
+    changes = [each for each in wanted if digests.get(each) != wanted[each]]
+    if (differing := [each for each in changes if each in digests]) and not replaces:
+        raise LocalError(
+            f"the cluster has another version of {', '.join(differing)}; nothing was changed. "
+            "Add --replace to overwrite it with the file's"
+        )
+    for each in changes:
+        old = digests.get(each, b"")
+        if each == name:
+            require(client.put_meeting(name, terms, replaces=old))
+        else:
+            require(client.put_vote(name, drafts[each], name=each, replaces=old))
+    return bool(changes)
+
+
+def _drafts(
+    client: Client, letters: CodeList | None, written: WrittenMeeting
+) -> dict[str, VoteDraft]:
+    """Return the drafts by name, with the numbers of their excluded members."""
+    excludes = any(vote.excluded for vote in written.votes)
+    members = members_of(list_members(client, letters), written.terms) if excludes else []
+    return {
+        f"{written.name}-{place}": replace(
+            draft, excluded=tuple(find_member(members, each).number for each in excluded)
+        )
+        for place, (draft, excluded) in enumerate(written.votes, 1)
+    }

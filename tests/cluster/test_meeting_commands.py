@@ -1,0 +1,223 @@
+"""`quorate meeting` on a real node, as a secretary types it; and the invitations and minutes."""
+
+import json
+import re
+import shlex
+import shutil
+from pathlib import Path
+from urllib.parse import parse_qs, urlsplit
+
+import pytest
+
+from quorate_cli.main import main
+from quorate_client import Client, VoterKey
+from quorate_office.roll.credentials import CodeList
+from support.cluster import LocalCluster
+from support.mail_server import MailServer, text_of
+
+pytestmark = pytest.mark.cluster
+
+SITE = "https://vote.example.org"
+YES, NO = [[0]], [[1]]
+FILE = """\
+name = "{name}"
+title = "General <meeting>"
+groups = ["members"]
+starts = 2040-03-14T19:00:00Z
+quorum = {{ at_least = 20, counts = "represented" }}
+max_proxies = 2
+
+[[questions]]
+text = "Approve the accounts?"
+method = "motion"
+excluded = ["Member 02"]
+
+[[questions]]
+text = "Amend the statutes?"
+method = "motion"
+majority = {{ at_least = "2/3", of = "present" }}
+"""
+
+
+@pytest.fixture(scope="module")
+def cluster(tmp_path_factory):
+    folder = tmp_path_factory.mktemp("meeting")
+    rows = [f"Member {n:02},members,m{n:02}@example.org" for n in range(1, 41)]
+    (folder / "members.csv").write_text("\n".join(("name,group,email", *rows, "Gus,guests,")))
+    with LocalCluster(folder / "cluster", nodes=1) as running:
+        files = [str(folder / "members.csv"), "--codes", str(folder / "letters.csv")]
+        assert main(["roll", "import", *files, "--cluster", str(running.folder)]) == 0
+        yield running
+
+
+class Secretary:
+    """Types commands in a folder with the code list, and casts ballots in members' places."""
+
+    def __init__(self, client, capsys):
+        self.client, self._capsys, self.letters = client, capsys, CodeList(Path("letters.csv"))
+
+    def __call__(self, line, exit_code=0):
+        code, (out, err) = main(shlex.split(line)), self._capsys.readouterr()
+        assert code == exit_code, out + err
+        return err if exit_code else out
+
+    def json(self, line):
+        return json.loads(self(f"{line} --json"))
+
+    def create(self, name, present=0):
+        Path("meeting.toml").write_text(FILE.format(name=name))
+        self("meeting create meeting.toml")
+        if present:
+            self(f"meeting begin {name}")
+            self(f"meeting check-in {name} " + " ".join(f"m{n:02}@" for n in range(1, present + 1)))
+
+    def key(self, number):
+        letter = self.letters[f"Member {number:02}"]
+        return VoterKey.from_code(letter.name, letter.code, self.client.get_roll_head().cluster)
+
+    def cast(self, vote, number, answers, card=0):
+        return self.client.cast_vote(vote, answers, by=self.key(number), card=card).outcome.name
+
+
+@pytest.fixture
+def run(cluster, tmp_path, monkeypatch, capsys):
+    shutil.copy(cluster.folder.parent / "letters.csv", tmp_path)
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("QUORATE_CLUSTER", str(cluster.folder))
+    with Client(cluster.folder) as client:
+        yield Secretary(client, capsys)
+
+
+def words_of(page):
+    return " ".join(re.sub("<[^>]*>", " ", page.partition("<body>")[2]).split())
+
+
+def test_a_meeting_with_proxies_and_a_late_arrival_ends_in_its_minutes(run):
+    run.create("agm", present=17)
+    run("meeting proxy agm 'Member 21' --to 'Member 01'")
+    card = run.json("meeting proxy agm 'Member 22' --to 'Member 01'")["card"]
+    assert "PROXY_LIMIT" in run("meeting proxy agm 'Member 23' --to 'Member 01'", 3)
+    assert "2 represented: NOT quorate" in run("meeting proxy agm 'Member 25' --to 'Member 40'")
+    assert "3 represented: quorate" in run("meeting proxy agm 'Member 24' --to 'Member 03'")
+
+    assert "0 of 19 ballots" in run("meeting open agm")
+    assert run.json("meeting open agm")["outcome"] == "UNCHANGED"
+    assert run.cast("agm-1", 1, YES) == run.cast("agm-1", 1, YES, card) == "COUNTED"
+    assert run.cast("agm-1", 3, NO) == "COUNTED"
+    assert run.cast("agm-1", 2, NO) == "NOT_ENTITLED"
+    assert "is open, with 3 of 19" in run("meeting result agm", 3)
+    assert "Adopted: 2 yes, 1 no" in run("meeting close agm")
+
+    assert "16 of 40 members present, 2 represented" in run("meeting check-out agm 'Member 03'")
+    assert "17 of 40 members present, 1 represented" in run("meeting check-in agm 'Member 22'")
+    run("meeting open agm")
+    assert run.cast("agm-2", 22, YES) == "COUNTED"
+    assert run.json("meeting close agm")["outcomes"][0]["decision"] == "no-quorum"
+    states = {each["name"]: each["state"] for each in run.json("meeting attendance agm")["members"]}
+    expected = {"03": "left", "21": "represented", "22": "present", "24": "absent"}
+    assert {number: states[f"Member {number}"] for number in expected} == expected
+
+    assert run.json("meeting repeat agm 2")["vote"] == "agm-2-repeat"
+    run.cast("agm-2-repeat", 1, NO)
+    run("meeting annul agm 3 --reason 'Too <few>' --yes")
+    run("meeting add agm 'Never asked?'")
+    assert "not final" in run("meeting minutes agm")
+    run("meeting end agm --yes")
+    assert run.json("meeting audit agm") == {
+        "meeting": "agm",
+        "passed": True,
+        "votes": 3,
+        "findings": [],
+    }
+
+    run("meeting minutes agm --output minutes.html")
+    page, first = Path("minutes.html").read_text(), run.json("meeting minutes agm")["votes"][0]
+    assert "<meeting>" not in page
+    assert "<few>" not in page
+    for text in (
+        "Attended in person 18 Gave a proxy 4",
+        "1. Approve the accounts? Adopted: 2 yes, 1 no",
+        "Present in person 17 Represented by proxy 3 Excluded Member 02 Entitled to vote 19",
+        f"Result hash {first['result']['digest']}",
+        "at least two thirds of the votes present or represented",
+        "Annulled Too &lt;few&gt;",
+        "4. Never asked? Not put to the vote",
+    ):
+        assert text in words_of(page)
+    assert re.search(r"Member 22 Member 01 \S+ to \S+ Member 24 Member 03 from", words_of(page))
+    assert "not final" not in page
+    assert "Persönlich anwesend 17" in words_of(run("meeting minutes agm --language de"))
+
+
+def test_votes_change_until_they_open_and_the_file_overwrites_nothing_unasked(run):
+    run.create("spring", present=3)
+    assert run.json("meeting create meeting.toml")["outcome"] == "UNCHANGED"
+    run("meeting reword spring 2 'Amend section 4?' --exclude m01@")
+    assert "another version of spring-2" in run("meeting create meeting.toml", 6)
+    [_, second] = run.json("meeting show spring")["votes"]
+    assert (second["title"], len(second["excluded"])) == ("Amend section 4?", 1)
+    assert second["questions"][0]["majority"] == {"at_least": "2/3", "of": "present"}
+    assert "Amend the statutes?" in run("meeting create meeting.toml --replace")
+
+    assert "--majority" in run("meeting add spring 'Why?' --majority 'at least 3/2'", 2)
+    assert "several members" in run("meeting add spring 'Why?' --exclude Member", 6)
+    assert "no member of the meeting" in run("meeting check-in spring m04@ Gus", 6)
+    assert run.json("meeting show spring")["presence"]["present"]["voters"] == 3
+    run("meeting remove spring 1")
+    run("meeting open spring")
+    assert "has been opened" in run("meeting reword spring 1 'Too late?'", 3)
+    assert "MEETING_IN_USE" in run("meeting delete spring --yes", 3)
+
+
+def test_candidates_who_miss_the_majority_go_to_a_runoff(run):
+    run.create("board", present=20)
+    names = "--candidate Ann --candidate Ben --candidate Cyn"
+    added = run.json(f"meeting add board 'Who?' {names} --majority 'more than 1/2' --position 1")
+    run("meeting open board")
+    for number, choice in enumerate((0, 0, 1, 1, 2), 1):
+        run.cast(added["vote"], number, [[choice]])
+    run("meeting close board")
+    assert run.json("meeting runoff board 1")["questions"][0]["choices"] == ["Ann", "Ben"]
+
+
+def test_invitations_lead_to_the_meeting_and_carry_its_fingerprint(run):
+    run.create("autumn")
+    fingerprint = run.json("meeting key autumn")["fingerprint"]
+    account = f"--from vote@example.org --url {SITE} --zone UTC --rate 10000"
+    with MailServer() as server:
+        assert run.json(f"mail invite autumn {account} --smtp {server.url} --yes")["sent"] == 40
+        assert "only mail" in run(f"mail remind autumn {account} --smtp {server.url} --yes", 6)
+    [mail] = server.to("m07@example.org")
+    link = run(f"meeting link autumn m07@ --url {SITE}").strip()
+    assert mail["Subject"] == "Invitation: General <meeting>"
+    for text in (f"Open the meeting:\n{link}\n", "begins on Wednesday, 14 March 2040", fingerprint):
+        assert text in text_of(mail)
+    assert parse_qs(urlsplit(link).query)["meeting"] == ["autumn"]
+    assert parse_qs(urlsplit(link).fragment) == {
+        "name": ["Member 07"],
+        "code": [run.letters["Member 07"].code],
+        "m": [fingerprint.replace("-", "")],
+    }
+    run(f"letters letters.csv --election autumn --site {SITE} --only 'Member 07'")
+    assert fingerprint in Path("letters/letters.html").read_text()
+    assert link in Path("letters/merge.csv").read_text()
+
+
+@pytest.mark.long
+def test_another_machine_takes_over_a_secret_vote_with_the_backup(run, monkeypatch):
+    run.create("winter", present=20)
+    Path("words").write_text(run.json("meeting key winter --backup copy.key")["passphrase"])
+    vote = run.json("meeting add winter 'Secret?' --secret")["vote"]
+    run(f"meeting open winter {vote}")
+    election = run.client.get_sealed_election(vote)
+    for number, answers in enumerate((YES, YES, NO), 1):
+        run.client.seal_vote(election, answers, Path(f"{number}.ballot"), by=run.key(number))
+        assert run.client.cast_sealed(Path(f"{number}.ballot")).is_cast
+    Path("other").mkdir()
+    monkeypatch.chdir("other")
+    assert "restore it from its backup" in run("meeting close winter", 6)
+    run("meeting key winter --restore ../copy.key --words-from ../words")
+    assert "Adopted: 2 yes, 1 no" in run("meeting close winter")
+    run("meeting end winter --yes")
+    assert "PASS" in run("meeting audit winter")
+    assert "Secret vote" in run("meeting minutes winter")

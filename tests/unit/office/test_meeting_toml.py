@@ -1,0 +1,44 @@
+"""A meeting's file: what it means, and where its errors are."""
+
+import pytest
+
+from quorate_client import LocalError
+from quorate_counting.rules import Quorum, Threshold
+from quorate_office.meetings.meeting_toml import EXAMPLE, read_meeting_file
+
+
+def read(tmp_path, text):
+    (tmp_path / "agm.toml").write_text(text)
+    return read_meeting_file(tmp_path / "agm.toml")
+
+
+def test_each_question_of_the_example_is_a_vote_without_a_quorum_of_its_own(tmp_path):
+    name, terms, votes = read(tmp_path, EXAMPLE.replace("# excluded", "excluded"))
+    assert (name, terms.groups, terms.max_proxies) == ("agm", ("members",), 2)
+    assert terms.quorum == Quorum(Threshold(1, 2), counts="represented")
+    assert [vote.draft.secret for vote in votes] == [False, False, True]
+    assert [vote.excluded for vote in votes] == [["Dee Dunn"], [], []]
+    assert [vote.draft.questions[0].quorum for vote in votes] == [None] * 3
+
+
+def test_a_meeting_needs_no_prepared_vote(tmp_path):
+    _, terms, votes = read(tmp_path, 'name = "agm"\ngroups = ["members"]')
+    assert (terms.title, terms.quorum, votes) == ("agm", None, [])
+
+
+@pytest.mark.parametrize(
+    ("right", "wrong", "error"),
+    [
+        ("max_proxies = 2", "max_proxy = 2", r"line 6: max_proxy.*max_proxies"),
+        ("max_proxies = 2", "max_proxies = 101", r"line 6: max_proxies: must be 0 to 100"),
+        ('"represented"', '"there"', r"line 5: quorum, counts"),
+        ('of = "present"', 'of = "here"', r"line 18: question 2, majority, of"),
+        ("secret = true", 'secret = "yes"', r"line 24: question 3, secret.*true or false"),
+        ("secret = true", "sealed = true", r"line 24: question 3, sealed.*secret = true"),
+        ("secret = true", "quorum = false", r"line 24: .*applies to every vote"),
+        ('# excluded = ["Dee Dunn"]', 'excluded = "Dee"', r"line 13: question 1, .*a list"),
+    ],
+)
+def test_an_error_names_its_line(tmp_path, right, wrong, error):
+    with pytest.raises(LocalError, match=error):
+        read(tmp_path, EXAMPLE.replace(right, wrong))
