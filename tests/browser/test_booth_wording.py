@@ -20,11 +20,16 @@ from support.informed import HOSTILE, ORDINARY, QUESTIONS
 BASE = {"id": "q", "text": "?", "choices": ["A", "B", "__proto__"]}
 MOTION = {"id": "q", "text": "?", "method": "motion"}
 SHARES = ({"at_least": "4/6"}, {"more_than": "1/2"}, {"at_least": "1/1"}, {"at_least": "3/7"})
-BASES = ("yes+no", "yes+no+invalid", "ballots", "entitled")
+BASES = ("yes+no", "yes+no+invalid", "ballots", "entitled", "present")
 KINDS = (MOTION, BASE | {"method": "yes-no-abstain"}, BASE | {"method": "plurality"})
 VARIANTS = [
     *(kind | {"majority": share | {"of": of}} for kind, share, of in product(KINDS, SHARES, BASES)),
     *(MOTION | {"quorum": {"at_least": "50/100", "by": by}} for by in ("heads", "weight", "both")),
+    *(
+        MOTION | {"quorum": rule | {"counts": counts}}
+        for rule in ({"at_least": "1/2", "by": "both"}, {"more_than": 20, "by": "weight"})
+        for counts in ("present", "represented")
+    ),
     *(MOTION | {"quorum": {"more_than": 20, "by": by}} for by in ("heads", "weight")),
     *(MOTION | {flag: on} for flag in ("casting_vote", "weighted") for on in (True, False)),
     *(KINDS[2] | {"majority": {}, "runoff": n, "seats": s} for n in (0, 3) for s in (1, 2)),

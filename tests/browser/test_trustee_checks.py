@@ -17,6 +17,7 @@ from quorate_record import evidence
 from quorate_record.audit import officers as certificates
 from quorate_record.crypto.onion import LayerOutput
 from quorate_record.formats import archive, signed_messages
+from quorate_record.formats.definition import Definition
 from quorate_record.formats.module_bundle import bundle
 from quorate_record.formats.tally import Opening
 from quorate_record.formats.trustee_page import read_sources
@@ -35,10 +36,12 @@ from support.sealed import SealedElection
 from support.sealed.memory_cluster import ELECTION_ID, ENDS, OPENS, VOTERS
 from support.sealed.people import authority, officer, public, seed, signing_key
 from support.sealed.scenarios import differs, eventful, lost
+from support.sealed.secret_vote import CHEATS, SecretVote, cheated_record
 from support.tampering import every_entry, every_field
 
 _ENTRY = b"""
 import { fromBase64, toBase64 } from "./booth/formats/bytes.js";
+import { readDefinition } from "./booth/formats/definition.js";
 import { auditRecord } from "./trustee/audit/record.js";
 import { deriveKeys } from "./trustee/crypto/keys.js";
 import { readFile } from "./trustee/formats/files.js";
@@ -54,7 +57,10 @@ globalThis.openLayer = async ([given, now]) => {
     recordOnce: (name, value) => entries.set(name, entries.get(name) ?? value).get(name),
   };
   const keys = await deriveKeys(seed, electionId);
-  const session = await sessionFor({ keys, log }, definition);
+  const read = await readDefinition(definition);
+  const session = read.meeting
+    ? { keys, log, definition: read, number: 1 }
+    : await sessionFor({ keys, log }, definition);
   try {
     const audited = await auditRecord(record, session.definition);
     const context = { ...session, audited, now, evidence: evidence.map(readFile) };
@@ -109,6 +115,30 @@ def refusal(page: Page, case: Case) -> str:
         expected = b""
     assert opening == to_base64(expected), f"the page says {code!r}"
     return code
+
+
+def test_a_teller_opens_an_honest_vote_of_a_meeting_and_no_cheated_one(page: Page) -> None:
+    vote = SecretVote()
+
+    def judge(written: bytes) -> str:
+        vote.definition = Definition.read(archive.read(written)[archive.DEFINITION])
+        given = (vote.trustees[0].seed, ELECTION_ID, vote.definition.written, written)
+        return page.evaluate("openLayer", [list(map(to_base64, given)), 2 * ENDS])[0]
+
+    vote.begin()
+    vote.vote()
+    assert judge(record(vote.files(), vote)) == ""
+    refusals = [judge(cheated_record(cheat)) for cheat in CHEATS]
+    assert refusals == [
+        "roll",
+        "roll",
+        "actions",
+        "roll",
+        "roll",
+        "ballots",
+        "actions",
+        "announcement",
+    ]
 
 
 def voting(**changes: Any) -> SealedElection:

@@ -11,12 +11,15 @@ from pathlib import Path
 import pytest
 
 from quorate_counting import Context, Headcount, Question, count, pack
+from quorate_counting.decision import needs_meeting
+from quorate_counting.rules import Presence
 from quorate_record.audit.audit import audit
 from quorate_record.formats import archive, tally
 from support import tampering, trust
 from support.booth import Booth
 from support.forging import closed_election, lines, record, sign_board
 from support.sealed import SealedElection
+from support.sealed.secret_vote import CHEATS, SecretVote, cheated_record, honest_record
 from support.trust.stages import E
 
 RELEASED = Path(__file__).parents[1] / "release/kept/bf226af.tar.gz"
@@ -25,7 +28,7 @@ MAJORITIES = [
     {"majority": share | {"of": of}}
     for share, of in product(
         ({"more_than": "1/2"}, {"at_least": "1/3"}),
-        ("yes+no", "yes+no+invalid", "ballots", "entitled"),
+        ("yes+no", "yes+no+invalid", "ballots", "entitled", "present"),
     )
 ]
 VARIANTS = [
@@ -38,13 +41,15 @@ VARIANTS = [
     {"method": "schulze", "default_option": "No", "ratios": {"A": "2:1"}, "option_quorum": 2},
 ]
 QUORUMS = [{"at_least": 5}, {"more_than": "1/2", "by": "both"}, {"at_least": "1/2", "by": "weight"}]
+QUORUMS += [QUORUMS[0] | {"counts": "present"}, QUORUMS[1] | {"counts": "represented"}]
 COUNT = """
 const big = ([voters, weight]) => ({ voters: BigInt(voters), weight: BigInt(weight) });
 return JSON.stringify(await Promise.all(JSON.parse(given.cases).map((each) => t.count(
   t.question(each.question, "q"),
   each.profile.map(([answer, weight]) => ({ answer, weight: BigInt(weight) })),
   given.seed,
-  { ...each, entitled: big(each.entitled), voted: big(each.voted), invalid: BigInt(each.invalid) },
+  { ...each, entitled: big(each.entitled), voted: big(each.voted), invalid: BigInt(each.invalid),
+    presence: each.presence && Object.fromEntries(each.presence.map(([of, it]) => [of, big(it)])) },
 ))));
 """
 VERIFY = """
@@ -91,13 +96,20 @@ def random_case(rng, variant):
     voted = Headcount(len(profile) + invalid, profile.total() + invalid)
     entitled = Headcount(*(each + rng.randint(0, 9) for each in voted))
     given = {"entitled": entitled, "voted": voted, "invalid": invalid, "withdrawn": withdrawn}
+    presence = None
+    if needs_meeting(question) or rng.random() < 0.2:
+        extras = sorted((rng.randint(0, 9) for _ in range(2)), reverse=True)
+        members, present = (Headcount(*(each + more for each in entitled)) for more in extras)
+        presence = Presence(members, present, Headcount(2, 3), Headcount(1, 1), entitled)
     packed = {pack(question, answer): weight for answer, weight in profile.items()}
-    result = count(question, packed, E, Context(weighted=tally.is_weighted(question), **given))
+    context = Context(weighted=tally.is_weighted(question), presence=presence, **given)
+    result = count(question, packed, E, context)
     case = given | {
         "question": question.as_json(),
         "profile": [(answer, str(weight)) for answer, weight in profile.items()],
         "entitled": list(map(str, entitled)),
         "voted": list(map(str, voted)),
+        "presence": presence and [(of, [*map(str, it)]) for of, it in presence._asdict().items()],
     }
     return case, result.as_json(question)
 
@@ -125,6 +137,16 @@ def test_an_honest_record_is_verified_with_progress(booth: Booth) -> None:
     assert report["results"] == json.loads(trust.member(archive.OUTCOME))["questions"]
     assert [part for part, _ in steps] == sorted(part for part, _ in steps)
     assert list(dict.fromkeys(step for _, step in steps)) == ["lists", "ballots", "count"]
+
+
+def test_a_meetings_vote_is_verified_and_each_cheat_in_it_is_found(booth: Booth) -> None:
+    honest = [honest_record(weighted=each) for each in (False, True)]
+    assert booth.run(VERIFY, records=honest) == [["outcome", []]] * 2
+    meeting = booth.run("return (await t.verifyElection(given.it)).meeting", it=honest[0])
+    assert meeting == SecretVote().charter.fingerprint
+    found = booth.run(VERIFY, records=list(map(cheated_record, CHEATS)))
+    codes = {"not in the entitled set": "ballot-invalid", "chair's key": "announcement-lacks"}
+    assert [each for _, each in found] == [[codes.get(it, "entitled-wrong")] for it in CHEATS]
 
 
 def test_a_released_record_is_verified_and_its_ballot_files_still_open(booth: Booth) -> None:

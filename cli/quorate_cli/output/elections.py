@@ -125,7 +125,8 @@ def sealed_definition_lines(definition: SealedDefinition, *, frozen: bool = True
     if frozen:
         yield f"  fingerprint  {format_fingerprint(d.e)}"
     yield f"  for      {', '.join(d.groups)}"
-    yield f"  opens    {format_time(from_microseconds(d.opens_us))}"
+    if d.opens_us:  # a meeting's vote opens when it is announced
+        yield f"  opens    {format_time(from_microseconds(d.opens_us))}"
     yield f"  ends     {format_time(from_microseconds(d.ends_us))}"
     if d.close_by_hand:
         yield f"  note     {_RULES['close_by_hand']}"

@@ -166,7 +166,7 @@ def build_secret_vote(
         min_class=MIN_BALLOTS,
         nodes=charter.nodes,
         opening_days=terms.opening_days,
-        opens_us=facts.now_us - MINUTE_US,  # so that no node's clock finds a ballot too early
+        opens_us=0,  # with its announcement, whatever any clock says
         other_cas=facts.other_cas,
         padded=_padded_length(questions),
         page=b"",

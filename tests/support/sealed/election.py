@@ -68,10 +68,13 @@ class SealedElection(Town):
 
     # ------------------------------------------------------------------ ballots
 
+    def weight(self, name: str) -> int:
+        return self.definition.ballot_weight(self.numbers[name], self.voters[name])
+
     def seal(self, name: str, *answers: object) -> SealedBallot:
         key = public(self.ballot_key(name))
         own = seed("ballot", name, answers)
-        return seal_ballot(self.definition, self.voters[name], key, answers, own)
+        return seal_ballot(self.definition, self.weight(name), key, answers, own)
 
     def casting(self, name: str, ballot: bytes, signature: bytes | None = None) -> pb.Command:
         """Return a ballot on its way into the log, signed by its voter unless it is said."""
@@ -106,7 +109,8 @@ class SealedElection(Town):
             if not is_signed_by_voter(self.definition.e, voter.ballot_key, cast):
                 continue
             signature, ballot = cast[:SIGNATURE_BYTES], cast[SIGNATURE_BYTES:]
-            found.append(BoardRow(voter.number, voter.ballot_key, ballot, signature, voter.weight))
+            weight = self.definition.ballot_weight(voter.number, voter.weight)
+            found.append(BoardRow(voter.number, voter.ballot_key, ballot, signature, weight))
         return sorted(found)
 
     def close(self) -> None:

@@ -5,7 +5,8 @@ that is wrong. It counts only questions where voters choose; of others it looks 
 signatures and lists, the quorum and the withdrawals, not at the count.
 
 Read it as a record is made: `beginning.py` has definition and roll, `ballots.py` the board and the
-layers, `deeds.py` the log of actions, `ending.py` what all sign. `rules.py` decides a question.
+layers, `deeds.py` the log of actions, `ending.py` what all sign. `rules.py` decides a question,
+and `meeting.py` has the rules for a meeting's vote.
 """
 
 from support.second_reader.basis import root

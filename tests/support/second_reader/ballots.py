@@ -4,6 +4,7 @@ from collections import Counter
 from itertools import pairwise
 from typing import Any
 
+from support.second_reader import meeting
 from support.second_reader.basis import (
     all_signed,
     b64,
@@ -44,13 +45,18 @@ class Ballots(Beginning):
         self.ballots = [parse(row) for row in rows]
         must(all(a["number"] < b["number"] for a, b in pairwise(self.ballots)), "the rows' order")
         weights = {each["weight"] for each in d["classes"]}
+        entitled = {
+            number: who["weight"]
+            for number, who in self.people.items()
+            if who["group"] in d["groups"] and who["weight"] in weights
+        }
+        entitled = meeting.ballots(d["meeting"]) if "meeting" in d else entitled
         for row in self.ballots:
             shape = {"ballot": d["padded"] + 48 * self.n, "key": 32, "number": "p"}
             fits(row, {**shape, "signature": 64, "weight": "p"}, "row")
             who = self.people[row["number"]]
-            here = (row["key"], row["weight"]) == (who["ballot_key"], who["weight"])
-            must(here and not who["gone"], "a voter")
-            must(who["group"] in d["groups"] and who["weight"] in weights, "may not vote")
+            must(row["key"] == who["ballot_key"] and not who["gone"], "a voter")
+            must(entitled.get(row["number"]) == row["weight"], "may not vote")
             must(d["late_roll"] or not who["late"], "came too late")
             message = tag("ballot") + self.e + raw(row["key"]) + sha(raw(row["ballot"]))
             must(signed(raw(row["key"]), message, raw(row["signature"])), "a ballot's signature")

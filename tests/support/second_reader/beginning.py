@@ -10,6 +10,7 @@ from cryptography.hazmat.primitives.asymmetric.ec import ECDSA
 from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 
+from support.second_reader import meeting
 from support.second_reader.basis import (
     SMALL_ED,
     SMALL_X,
@@ -28,7 +29,7 @@ from support.second_reader.basis import (
     tag,
     u,
 )
-from support.second_reader.rules import is_new
+from support.second_reader.rules import is_about_presence, is_new
 from support.second_reader.shapes import DEFINITION
 
 
@@ -44,7 +45,7 @@ class Beginning:
         self.nodes = [raw(node["receipt_key"]) for node in d["nodes"]]
         self.trustees = [raw(trustee["signing_key"]) for trustee in d["trustees"]]
         self.n = len(self.trustees)
-        self.t = self.n // 2 + 1 if self.n > 2 else 0
+        self.t = self.n // 2 + 1 if self.n > 2 and "meeting" not in d else 0
         self.used: set[str] = set()
         self.people: dict[int, dict[str, Any]] = {}
         self.keys: set[str] = set()
@@ -83,12 +84,15 @@ class Beginning:
     def definition(self) -> None:
         d = self.d
         must(jcs(d["suite"]) == b"[32,1,1]", "another suite")
-        new = d.keys() & {"close_by_hand", "description", "key_holder"}
+        new = d.keys() & {"close_by_hand", "description", "key_holder", "meeting"}
         new = new or any(map(is_new, d["questions"]))
         must(d.get("close_by_hand", True), "close_by_hand is false")
         if "key_holder" in d:
             must(d["key_holder"] == "officer" and len(d["trustees"]) == 1, "the key holder")
         must(d["version"] == (3 if new else 1 + ("other_cas" in d)), "another version")
+        if "meeting" in d:
+            meeting.check_definition(d)
+        must("meeting" in d or not any(map(is_about_presence, d["questions"])), "no meeting")
         must(d.get("other_cas") != [] and d.get("description") != "", "an empty field")
         must(d["small"] in ("accept", "withhold") and d["opens"] < d["ends"], "small, opens")
         must(d["padded"] % 64 == 0 and 64 <= d["padded"] <= 4096, "padded")
@@ -171,6 +175,9 @@ class Beginning:
 
     def classes(self) -> None:
         """Count who holds each weight at the freeze."""
+        if "meeting" in self.d:
+            meeting.check_roll(self.d, self.people)
+            return
         held = Counter(
             who["weight"]
             for who in self.people.values()

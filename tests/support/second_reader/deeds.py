@@ -2,6 +2,7 @@
 
 from typing import Any
 
+from support.second_reader import meeting
 from support.second_reader.ballots import Ballots
 from support.second_reader.basis import (
     b64,
@@ -61,6 +62,9 @@ class Deeds(Ballots):
                 getattr(self, f"on_{row['what'].replace('-', '_')}")(row, row["object"])
                 if "step" in row["object"]:
                     self.complete = max(self.complete, self.steps.index(raw(row["object"]["step"])))
+        if "meeting" in self.d:
+            must("announce" in self.state, "a meeting's vote without its announcement")
+            meeting.check_log(self.d, self.rows[: self.rows.index(self.announced)])
         self.check_helpers()
         self.check_losses()
 
@@ -73,7 +77,8 @@ class Deeds(Ballots):
         self.state.discard("freeze")
 
     def on_announce(self, row: Any, _: Any) -> None:
-        must("freeze" in self.state and "announce" not in self.state, "an announcement")
+        is_frozen = "freeze" in self.state or "meeting" in self.d
+        must(is_frozen and "announce" not in self.state, "an announcement")
         self.state.add("announce")
         self.announced = row
 

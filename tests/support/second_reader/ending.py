@@ -6,6 +6,7 @@ from collections import Counter
 from itertools import combinations
 from typing import Any
 
+from support.second_reader import meeting
 from support.second_reader.basis import (
     WrongError,
     all_signed,
@@ -89,6 +90,11 @@ class Record(Deeds):
         shape = {"accepts": [accept], "act": ROW, "checked": BY_TRUSTEE, "nodes": BY_NODE}
         fits(said, shape, "announcement")
         must(said["act"] == self.announced, "the act of the announcement")
+        self.majority(said["nodes"], tag("announced") + self.id + self.e)
+        if "meeting" in d:
+            must(not said["accepts"] and not said["checked"], "acceptances in a meeting")
+            meeting.check_chair(d)
+            return
 
         def accepts(j: int) -> bytes:
             given = said["accepts"][j - 1].get("deposit")
@@ -102,7 +108,6 @@ class Record(Deeds):
             said["checked"], "trustee", self.trustees, lambda j: checked + u(8, j) + everything
         )
         must(count == self.n, "checks")
-        self.majority(said["nodes"], tag("announced") + self.id + self.e)
         for j, accept_of in enumerate(said["accepts"], 1):
             must(("deposit" in accept_of) == bool(self.t), "a deposit")
             if self.t:
@@ -153,7 +158,13 @@ class Record(Deeds):
             if self.d["late_roll"] or not who["late"]
         ]
         voted = [row["weight"] for row in self.ballots]
-        return People(len(voted), sum(voted)), People(len(entitled), sum(entitled))
+        electorate = self.presence().get("voting", People(len(entitled), sum(entitled)))
+        return People(len(voted), sum(voted)), electorate
+
+    def presence(self) -> dict[str, People]:
+        """Return the totals of a meeting's vote; nothing for another election."""
+        totals = self.d["meeting"]["entitled"]["presence"] if "meeting" in self.d else {}
+        return {name: People(*pair) for name, pair in totals.items()}
 
     def rules(self, said: Any) -> None:
         """Check what needs no count: turnout, quorums, withdrawals, and that ties were ties."""
@@ -161,7 +172,8 @@ class Record(Deeds):
         stated = [voted._asdict(), entitled._asdict()] if self.d["version"] == 3 else [None, None]
         must(jcs([said.get("voted"), said.get("electorate")]) == jcs(stated), "the turnout")
         for found, question in zip(said["questions"], self.d["questions"], strict=True):
-            quorum, gone = quorum_of(question, voted, entitled), self.withdrawn[question["id"]]
+            quorum = quorum_of(question, voted, entitled, **self.presence())
+            gone = self.withdrawn[question["id"]]
             must(jcs(found.get("quorum")) == jcs(quorum), "a quorum")
             missed = quorum is not None and not quorum["met"]
             must((found.get("decision") == "no-quorum") == missed, "the decision on a quorum")
@@ -183,7 +195,8 @@ class Record(Deeds):
         must(said["duplicates"] == sorted(t for t in trackers if trackers[t] > 1), "duplicates")
         for place, question in enumerate(self.d["questions"]):
             answers = [(vote["vote"][place], weight) for vote, weight in votes]
-            mine = result_of(question, answers, self.withdrawn[question["id"]], *self.turnout())
+            gone = self.withdrawn[question["id"]]
+            mine = result_of(question, answers, gone, *self.turnout(), **self.presence())
             for name, value in mine.items():
                 must(jcs(said["questions"][place].get(name)) == jcs(value), f"the count: {name}")
 

@@ -31,6 +31,11 @@ def is_new(question: Any) -> bool:
     )
 
 
+def is_about_presence(question: Any) -> bool:
+    of = question.get("majority", {}).get("of")
+    return of == "present" or "counts" in question.get("quorum", {})
+
+
 def candidates(question: Any) -> list[str]:
     others = (question.get("none_of_the_above"), question.get("default_option"))
     names = [] if question["method"] == "motion" else question["choices"]
@@ -44,11 +49,15 @@ def needed(rule: Any, base: int) -> int:
     return max(1, ceil(bound) if "at_least" in rule else floor(bound) + 1)
 
 
-def quorum_of(question: Any, voted: People, entitled: People) -> Any:
+def quorum_of(question: Any, voted: People, entitled: People, **presence: People) -> Any:
     """Return the field `quorum` of a question's result, or None."""
     if "quorum" not in question:
         return None
     rule, by = question["quorum"], question["quorum"].get("by", "heads")
+    entitled = presence.get("members", entitled)
+    if "counts" in rule:
+        parts = {"present": ["present"], "represented": ["present", "represented"]}[rule["counts"]]
+        voted = People(*map(sum, zip(*(presence[part] for part in parts), strict=True)))
     checks = {
         name: {"voted": cast, "needed": needed(rule, of), "entitled": of}
         for name, cast, of in zip(("heads", "weight"), voted, entitled, strict=True)
@@ -63,11 +72,12 @@ def result_of(
     withdrawn: Collection[int],
     voted: People,
     entitled: People,
+    **presence: People,
 ) -> dict[str, Any]:
     """Return fields of the result of a question where voters choose; None where one is absent.
 
     `answers` are the valid ballots' answers with their weights. Fields that a lot may decide are
-    not returned.
+    not returned. `presence` has the totals of a meeting's vote.
     """
     weighted = question.get("weighted", True)
     counts, blank, valid, void = [0] * len(question["choices"]), 0, 0, 0
@@ -90,15 +100,19 @@ def result_of(
     base = least = 0
     if majority:
         decided = counts[0] + counts[1] if is_motion else valid
+        everybody = present = entitled[weighted]
+        if presence:
+            everybody = presence["members"][weighted] - presence["excluded"][weighted]
         base = {
             "yes+no": decided,
             "yes+no+invalid": decided + void,
             "ballots": ballots,
-            "entitled": entitled.weight if weighted else entitled.voters,
+            "present": present,
+            "entitled": everybody,
         }[majority.get("of", "yes+no")]
         least = needed(majority, base)
     fields |= {"void": void or None, "base": base or None, "needed": least or None}
-    quorum = quorum_of(question, voted, entitled)
+    quorum = quorum_of(question, voted, entitled, **presence)
     if quorum and not quorum["met"]:
         return fields | {"decision": "no-quorum", "elected": [], "runoff": None}
     return fields | (

@@ -3,6 +3,11 @@
 HEAD = {"count": "n", "root": 32}
 BY_NODE, BY_TRUSTEE = [{"node": "p", "signature": 64}], [{"signature": 64, "trustee": "p"}]
 ROW = {"at": "n", "by": "b", "id": "b", "object": "any", "signature": "b", "what": "s"}
+PARTS = ("excluded", "members", "present", "represented", "voting")
+ENTITLED = {
+    "excluded": ["p"], "meeting": 16, "presence": {name: ["n"] for name in PARTS}, "present": ["p"],
+    "proxies": [["p"]], "revision": "n", "version": "n", "weights": [["p"]],
+}  # fmt: skip
 DEFINITION = {
     "auditors": [{"key": 32, "name": "s"}], "ca": 32, "classes": [{"holders": "p", "weight": "p"}],
     "cluster": 16, "complaints": "n", "election": 16, "ends": "n", "groups": ["s"],
@@ -13,6 +18,7 @@ DEFINITION = {
     "trustees": [{"deposit_key": 32, "name": "s", "opening_key": 32, "signing_key": 32}],
     "version": "n", "wait_board": "n", "wait_last": "n", "close_by_hand?": "f",
     "key_holder?": "s",
+    "meeting?": {"by_heads?": "f", "chair": 32, "entitled": ENTITLED, "signature": 64},
 }  # fmt: skip
 ACCOUNT = {
     "after": 32, "before": 32, "by": "p", "copies": [{"count": "p", "entry": "b"}],

@@ -1,0 +1,165 @@
+"""A meeting's secret vote in memory, and the records of nodes that cheat in it."""
+
+from dataclasses import replace
+from unittest.mock import patch
+
+from quorate_client.sealed.definition import VoteFacts, build_secret_vote
+from quorate_counting import Headcount, Question
+from quorate_proto.internal import command_pb2 as pb
+from quorate_proto.signing.encoding import to_base64
+from quorate_record.audit import officers as certificates
+from quorate_record.formats.charter import Charter, sign_as_chair
+from quorate_record.formats.signed_messages import Head, Signer
+from quorate_record.meetings import MeetingTerms, Proxy, VoteDraft, card_group, card_name
+from quorate_replication.state.commands import meetings, sealed
+from support.forging import record
+from support.sealed.election import SealedElection
+from support.sealed.memory_cluster import CLUSTER
+from support.sealed.people import authority, public, seed, signing_key
+from support.state_commands import HOUR
+
+MEETING_ID, CARD = bytes(range(32, 48)), 99
+MOTION = Question.from_json(
+    {
+        "id": "q",
+        "text": "Buy the boat?",
+        "method": "motion",
+        "majority": {"more_than": "1/2", "of": "present"},
+        "quorum": {"at_least": "1/2", "by": "both", "counts": "represented"},
+    }
+)
+VOTES = {"ada": 0, "bob": 1, "flo": 0, "gil": 1, card_name(CARD): 0}
+
+
+class SecretVote(SealedElection):
+    """Of eight members, five are present. Ada represents Hal (weight 3), and Cyd is excluded."""
+
+    def __init__(self, *, weighted=False) -> None:
+        super().__init__()
+        self.accepts, self.checked = [], []
+        self.chair = signing_key("chair")
+        self.draft = VoteDraft("Boat", (MOTION,), secret=True, excluded=(3,), weighted=weighted)
+        self.charter = Charter(
+            ca=certificates.read(certificates.write(authority()[1], [])).authority,
+            chair=public(self.chair),
+            cluster=CLUSTER,
+            meeting_id=MEETING_ID,
+            nodes=tuple(Signer(f"n{n}", public(key)) for n, key in enumerate(self.nodes, 1)),
+            trustees=tuple(keys.public(f"t{n}") for n, keys in enumerate(self.trustees, 1)),
+        )
+        self.terms = MeetingTerms(
+            MEETING_ID, "AGM", ("members",), max_proxies=2, charter=self.charter.written
+        )
+        self.wait(self.now_us)
+        self.enroll()
+        terms, draft = to_base64(self.terms.digest), to_base64(self.draft.digest)
+        self.give(self.act("meeting", self.terms.written, name="agm", terms=terms, replaces=""))
+        self.on_meeting("meeting-begin")
+        place = {"replaces": "", "position": 0}
+        self.on_meeting("meeting-vote", self.draft.written, vote="boat", draft=draft, **place)
+        self.arrive("ada", "bob", "cyd", "flo", "gil")
+        self.give_proxy("hal", "ada", CARD)
+
+    def on_meeting(self, what, attachment=b"", **said) -> None:
+        self.give(self.act(what, attachment, meeting=to_base64(MEETING_ID), name="agm", **said))
+
+    def arrive(self, *names) -> None:
+        for name in names:
+            request = {"request_id": seed(name)[:16], "member": self.numbers[name]}
+            self.give(pb.Command(check_in=pb.CheckIn(meeting="agm", present=True, **request)))
+
+    def give_proxy(self, member, holder, card) -> None:
+        name = card_name(card)
+        self.voters[name], self.numbers[name], self.versions[name] = self.voters[member], card, 1
+        self.give(self.roll_batch(self.add(name, card_group(MEETING_ID)), names=[name]))
+        self.taken()
+        link = {"member": self.numbers[member], "holder": self.numbers[holder], "card": card}
+        self.on_meeting("meeting-proxy", **link)
+
+    def define(self) -> None:
+        """Fix who is entitled, and let the chair sign the definition."""
+        meeting, log = self.state.meetings.get("agm"), self.state.signed.log
+        entitled = meetings.entitled_set(self.state, meeting, self.draft.excluded)
+        hashes = {"draft": to_base64(self.draft.digest), "entitled": to_base64(entitled.digest)}
+        more = {"definition": "", "ends": self.now_us + HOUR, "revision": entitled.revision}
+        self.on_meeting("meeting-open", vote="boat", **hashes, **more)
+        asked = self.draft.definition(self.terms, 0)
+        facts = VoteFacts(Head(len(log.rows), log.root), self.now_us)
+        unsigned = build_secret_vote(self.charter, "boat", asked, entitled, facts)
+        self.definition = sign_as_chair(unsigned, self.chair)
+
+    def try_to_announce(self):
+        command = self.act("announce", self.announcement(), election=to_base64(self.definition.e))
+        return self.do(command, at_us=self.now_us)
+
+    def begin(self) -> None:
+        self.define()
+        self.announce()
+        self.attest(pb.Attest.KIND_ANNOUNCED)
+
+    def close(self) -> None:
+        self.give(self.about("close-early"))
+        super().close()
+
+    def vote(self, votes=VOTES) -> None:
+        for name, choice in votes.items():
+            assert self.cast(name, [choice]).is_acceptance
+        self.close()
+
+    def finish(self) -> bytes:
+        """Open and count the ballots, and return the record."""
+        for layer in (1, 2, 3):
+            self.open(layer)
+        self.count()
+        return record(self.files(), self)
+
+
+def honest_record(**options) -> bytes:
+    """Return the record of a vote in which Dan is present too, and does not vote."""
+    vote = SecretVote(**options)
+    vote.arrive("dan")
+    vote.begin()
+    vote.vote()
+    return vote.finish()
+
+
+def _totals(entitled, **changes):
+    return replace(entitled, presence=entitled.presence._replace(**changes))
+
+
+FALSE_SETS = {
+    "not a member": lambda it: replace(it, present=(*it.present, CARD), proxies=()),
+    "not a voting card": lambda it: replace(it, proxies=(Proxy(8, 1, 4),)),
+    "for member 8 alone": lambda it: replace(it, proxies=(Proxy(8, 2, CARD),)),
+    "other weights": lambda it: replace(it, weights={**it.weights, 1: 3}),
+    "totals": lambda it: _totals(it, members=Headcount(6, 12)),
+}
+"""By a part of the audit's finding, how nodes and an officer change the entitled set."""
+CHEATS = (*FALSE_SETS, "not in the entitled set", "no officer has opened", "chair's key")
+
+
+def cheated_record(cheat: str) -> bytes:
+    """Return a record up to the board, signed by nodes that do not enforce one of the rules."""
+    vote, honest = SecretVote(), meetings.entitled_set
+    votes = {"ada": 0, "bob": 1, "flo": 0}
+    if cheat in FALSE_SETS:
+        with patch.object(meetings, "entitled_set", lambda *of: FALSE_SETS[cheat](honest(*of))):
+            vote.begin()
+    elif cheat == "chair's key":
+        vote.chair = signing_key("somebody else")
+        with patch.object(sealed, "trustee_gaps", return_value=[]):
+            vote.begin()
+    elif cheat == "no officer has opened":
+        vote.define()
+        meeting = vote.definition.meeting
+        other = replace(meeting, entitled=replace(meeting.entitled, revision=0))
+        vote.definition = sign_as_chair(replace(vote.definition, meeting=other), vote.chair)
+        with patch.object(sealed, "_check_setting", return_value=sealed.Outcome.ACCEPTED):
+            vote.announce()
+        vote.attest(pb.Attest.KIND_ANNOUNCED)
+    else:
+        vote.begin()
+        votes["dan"] = 0
+    with patch.object(meetings, "may_cast", return_value=True):
+        vote.vote(votes)
+    return record(vote.files(), vote)

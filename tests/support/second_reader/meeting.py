@@ -1,0 +1,85 @@
+"""A meeting's vote: its entitled set, against the definition, the roll and the log."""
+
+from collections import Counter
+from typing import Any
+
+from support.second_reader.basis import b64, jcs, must, raw, sha, signed, tag
+
+
+def ballots(meeting: Any) -> dict[int, int]:
+    """Return the weight of every ballot that may be cast, by the number that casts it."""
+    entitled = meeting["entitled"]
+    weights = {} if meeting.get("by_heads") else dict(entitled["weights"])
+    return {number: weights.get(member, 1) for number, member in _casters(entitled).items()}
+
+
+def _casters(entitled: Any) -> dict[int, int]:
+    out = set(entitled["excluded"])
+    own = {member: member for member in entitled["present"] if member not in out}
+    return own | {
+        card: member for member, holder, card in entitled["proxies"] if not {member, holder} & out
+    }
+
+
+def check_definition(d: Any) -> None:
+    meeting, entitled = d["meeting"], d["meeting"]["entitled"]
+    present, proxies = entitled["present"], entitled["proxies"]
+    must(entitled["version"] == 1 and meeting.get("by_heads", True), "a version, by_heads")
+    represented = [member for member, _, _ in proxies]
+    weighed = [member for member, _ in entitled["weights"]]
+    for numbers in (present, represented, weighed, entitled["excluded"]):
+        must(numbers == sorted(set(numbers)), "the order of numbers")
+    named = present + represented + [card for _, _, card in proxies]
+    must(len(set(named)) == len(named), "a member and their card")
+    must(all(holder in present for _, holder, _ in proxies), "an absent holder")
+    held = Counter(ballots(meeting).values())
+    must(held == {of["weight"]: of["holders"] for of in d["classes"]}, "the classes")
+    for question in d["questions"] if meeting.get("by_heads") else ():
+        quorum = question.get("quorum", {})
+        must(question.get("weighted") is False, "a weighted question by heads")
+        must("by" not in quorum or "counts" in quorum, "a quorum of weights by heads")
+    must(not d["late_roll"] and d["small"] == "withhold" and d["min_cast"] >= 3, "a meeting's rule")
+    keys = [trustee["signing_key"] for trustee in d["trustees"]]
+    must(len(keys) <= 3 and ("key_holder" in d) == (keys == [meeting["chair"]]), "the tellers")
+
+
+def check_chair(d: Any) -> None:
+    unsigned = {name: value for name, value in d["meeting"].items() if name != "signature"}
+    message = tag("meeting-vote") + sha(tag("election") + jcs(d | {"meeting": unsigned}))
+    must(signed(raw(unsigned["chair"]), message, raw(d["meeting"]["signature"])), "the chair")
+
+
+def check_roll(d: Any, people: dict[int, Any]) -> None:
+    entitled = d["meeting"]["entitled"]
+    there = {number: who for number, who in people.items() if not who["gone"]}
+    members = {n: who["weight"] for n, who in there.items() if who["group"] in d["groups"]}
+    represented = [member for member, _, _ in entitled["proxies"]]
+    weights = sorted([n, members[n]] for n in entitled["present"] + represented)
+    must(entitled["weights"] == [pair for pair in weights if pair[1] != 1], "the weights")
+    group = "quorate-card:" + raw(entitled["meeting"]).hex()
+    must(all(there[card]["group"] == group for _, _, card in entitled["proxies"]), "no card")
+    parts = {
+        "excluded": [number for number in entitled["excluded"] if number in members],
+        "members": members,
+        "present": entitled["present"],
+        "represented": represented,
+        "voting": _casters(entitled).values(),
+    }
+    totals = {name: [len(part), sum(members[n] for n in part)] for name, part in parts.items()}
+    must(entitled["presence"] == totals, "the totals")
+
+
+def check_log(d: Any, before: list[Any]) -> None:
+    """`before` are the rows before the announcement."""
+    entitled, links, opening = d["meeting"]["entitled"], [], None
+    for row in before:
+        said = row["object"]
+        if not row["signature"] or said.get("meeting") != entitled["meeting"]:
+            continue
+        if row["what"] == "meeting-proxy":
+            links.append([said.get("member"), said.get("holder"), said.get("card")])
+        if row["what"] == "meeting-open" and said.get("vote") == d["title"]:
+            opening = said.get("entitled"), links.copy()
+    must(opening and opening[0] == b64(sha(jcs(entitled))), "the opening")
+    for proxy in entitled["proxies"]:
+        must([link for link in opening[1] if link[2] == proxy[2]] == [proxy], "a proxy")
