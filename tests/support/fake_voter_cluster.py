@@ -118,6 +118,9 @@ class StandIn:
     async def list_elections(self, **_: object) -> AsyncIterator[Election]:
         yield self._told()
 
+    async def list_meetings(self) -> list[object]:
+        return []
+
     async def get_election_details(self, _: str) -> ElectionDetails:
         return ElectionDetails(self._told(), self.definition, datetime.now(UTC))
 

@@ -21,7 +21,7 @@ from quorate_web.rendering import Renderer
 from quorate_web.request import RequestContext, Site, cross_origin
 from quorate_web.settings import Settings
 from quorate_web.static_files import StaticFilesApp
-from quorate_web.views import attachments, ballot, elections, login, messages, site
+from quorate_web.views import attachments, ballot, elections, login, meeting, messages, site
 from quorate_web.views.relay import RelayMiddleware
 from quorate_web.views.sealed_api import ROUTES as SEALED
 from quorate_web.views.sealed_api import RecordCache
@@ -47,6 +47,7 @@ _ROUTES = [
     Route("/result", elections.result),
     Route("/result.{form:str}", elections.result_file),
     Route("/certificate", elections.site_certificate),
+    *meeting.ROUTES,
     Mount("/sealed", routes=SEALED),
     *TRUSTEE_PAGE,
     Route("/about", site.about_page),

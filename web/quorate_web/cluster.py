@@ -53,6 +53,7 @@ class ClusterClient(AsyncClient, LoginApi, SealedRelayApi, ElectionFeedApi):
         self._pace = BatchWindow().wait
         self._feed: tuple[Profile, float] | None = None
         self._changes = 0
+        self._check_ins = 0
         self._roll_head: tuple[int, GetRollHeadResponse] | None = None
 
     @property
@@ -68,6 +69,11 @@ class ClusterClient(AsyncClient, LoginApi, SealedRelayApi, ElectionFeedApi):
         is_current = profile is self._profile and time.monotonic() - heard_at <= FEED_TRUST_S
         return self._changes if is_current else None
 
+    @property
+    def attendance_version(self) -> int:
+        """A number that grows whenever the feed reports a change of attendance at a meeting."""
+        return self._check_ins
+
     async def follow_feed(self) -> None:
         """Keep `feed_version` current, until cancelled."""
         while True:
@@ -78,6 +84,7 @@ class ClusterClient(AsyncClient, LoginApi, SealedRelayApi, ElectionFeedApi):
                         break
                     if message.changed or self.feed_version is None:
                         self._changes += 1
+                    self._check_ins += message.attendance_changed
                     self._feed = profile, time.monotonic()
             self._feed = None
             if profile is self._profile:

@@ -21,6 +21,7 @@ from quorate_web.i18n import Text, lazy
 from quorate_web.i18n.locales import (
     negotiate_language,
 )
+from quorate_web.live_meetings import LiveMeetings
 from quorate_web.middleware.rate_limit import Rate, RateLimiter
 from quorate_web.middleware.security import MAX_BODY_BYTES, cors_headers
 from quorate_web.rendering import Renderer
@@ -46,6 +47,7 @@ class Site:
     rate_limiter: RateLimiter = field(default_factory=RateLimiter)
     attachments: AttachmentCache = field(default_factory=AttachmentCache, kw_only=True)
     elections: ElectionCache = field(default_factory=ElectionCache, kw_only=True)
+    meetings: LiveMeetings = field(default_factory=LiveMeetings, kw_only=True)
 
     def read_session(self, cookies: Mapping[str, str]) -> Session | None:
         """Return the session in the cookies, if any."""
@@ -54,7 +56,7 @@ class Site:
 
 log = logging.getLogger(__name__)
 
-_SECRET_FIELDS = {"challenge", "code", "lookup", "signature"}
+_SECRET_FIELDS = {"challenge", "code", "lookup", "session", "signature"}
 _client_network = lru_cache(4096)(client_network)
 _YEAR_S = 31_536_000
 BYTES_PER_TOKEN = 8 << 10
@@ -239,6 +241,7 @@ class RequestContext:
             carried=carried(self.filled) if "election" in self.filled else {},
             error=error,
             errors=LOGIN_ERRORS,
+            meeting=self.query("meeting") or form_value(self.filled, "meeting"),
             name=form_value(self.filled, "name"),
             next=self.query("next") or form_value(self.filled, "next"),
             is_form=bool(self.filled),

@@ -21,6 +21,7 @@ from quorate_web.app import make_app
 from quorate_web.branding import follow_organisation
 from quorate_web.cluster import load_profile, make_client, watch_cluster
 from quorate_web.connections import HttpConnection, WebConnectionLimiter
+from quorate_web.live_meetings import LiveMeetings
 from quorate_web.settings import Settings
 from quorate_web.tls_reload import Certificate, load_certificate
 from quorate_web.workers import run_workers
@@ -49,9 +50,14 @@ class _Server(uvicorn.Server):
     """Stops gracefully on a signal, with status 0. A second signal stops it at once."""
 
     def __init__(
-        self, config: uvicorn.Config, tls: Certificate | None, limiter: WebConnectionLimiter
+        self,
+        config: uvicorn.Config,
+        tls: Certificate | None,
+        limiter: WebConnectionLimiter,
+        meetings: LiveMeetings,
     ) -> None:
         super().__init__(config)
+        self._meetings = meetings
         self._tls = tls
         self._limiter = limiter
         self._handshakes = set[asyncio.Task[None]]()  # the loop alone would forget them
@@ -78,6 +84,7 @@ class _Server(uvicorn.Server):
         """Stop accepting, and finish the requests that are under way."""
         for listener in sockets or ():
             asyncio.get_running_loop().remove_reader(listener.fileno())
+        self._meetings.close()  # event streams never finish by themselves
         await super().shutdown(sockets)
 
     def _listen(self, listener: socket.socket) -> None:
@@ -149,7 +156,8 @@ async def serve(settings: Settings, shared: socket.socket | None = None) -> None
             async with watch_cluster(client, settings), asyncio.TaskGroup() as group:
                 watchers = [] if tls is None else [group.create_task(tls.watch())]
                 watchers.append(group.create_task(follow_organisation(app)))
-                await _Server(config, tls, _make_limiter(settings)).serve(sockets=[listener])
+                server = _Server(config, tls, _make_limiter(settings), app.state.site.meetings)
+                await server.serve(sockets=[listener])
                 for watcher in watchers:
                     watcher.cancel()
         log.info("stopped")

@@ -58,6 +58,23 @@ class Session:
         return self.shown_as or self.voter
 
 
+def encode_value(value: object) -> str:
+    """Return a JSON value as the text of a cookie."""
+    return to_base64(json.dumps(value, separators=(",", ":")).encode())
+
+
+def decode_value(encoded: str) -> object:
+    """Return the JSON value in a cookie's text, or None if it is malformed."""
+    if not 0 < len(encoded) <= MAX_COOKIE_CHARS:
+        return None
+    try:
+        value = json.loads(from_base64(encoded))
+        json.dumps(value, ensure_ascii=False).encode()  # JSON can hold a lone surrogate
+    except (ValueError, RecursionError):
+        return None
+    return value
+
+
 class Cookies:
     """Reads and writes the site's cookies.
 
@@ -84,22 +101,13 @@ class Cookies:
         self, response: Response, name: str, value: object, *, until: datetime | None = None
     ) -> None:
         """Set a cookie to a JSON value. Without `until` it lasts until the browser closes."""
-        encoded = to_base64(json.dumps(value, separators=(",", ":")).encode())
         response.set_cookie(
-            self._prefix + name, encoded, expires=until, httponly=True, **self._scope
+            self._prefix + name, encode_value(value), expires=until, httponly=True, **self._scope
         )
 
     def get_json(self, cookies: Mapping[str, str], name: str) -> object:
         """Return a cookie's value, or None if it is missing or malformed."""
-        encoded = cookies.get(self._prefix + name, "")
-        if not 0 < len(encoded) <= MAX_COOKIE_CHARS:
-            return None
-        try:
-            value = json.loads(from_base64(encoded))
-            json.dumps(value, ensure_ascii=False).encode()  # JSON can hold a lone surrogate
-        except (ValueError, RecursionError):
-            return None
-        return value
+        return decode_value(cookies.get(self._prefix + name, ""))
 
     def get_personal(self, cookies: Mapping[str, str], name: str) -> object:
         """Return a voter's cookie, or None if it is missing or the voter has left this host."""

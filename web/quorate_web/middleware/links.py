@@ -15,7 +15,7 @@ from quorate_record.formats.booth_manifest import PATH
 
 _PAGES = ("/", f"/{PATH}")
 _ESCAPED_FRAGMENT = re.compile(r"%(?:25)?23(?=(?:name|code)(?:=|%3[Dd]|%253[Dd]))")
-_QUERY_FIELDS, _FRAGMENT_FIELDS = ("link", "next"), ("name", "code", "number", "e")
+_QUERY_FIELDS, _FRAGMENT_FIELDS = ("link", "next", "meeting"), ("name", "code", "number", "e", "m")
 _MAX_ESCAPES = 2
 
 

@@ -1,13 +1,12 @@
 // Shared browsers: a voter's page that comes back into view after a log-out or another voter's login
 // is emptied at once. The server refuses its forms in any case: see session.py.
+import { hasChangedHands } from "/looks/servers.js";
 
-const { owner, shown } = document.body.dataset;
+const { owner } = document.body.dataset;
 const ballot = document.querySelector("form#ballot");
 
 function check() {
-  const handover = /(?:^|; )(?:__Host-|__Secure-)?handover=(\d+)/.exec(document.cookie);
-  const hasLeft = /(?:^|; )left=1/.test(document.cookie);
-  if (!hasLeft && !(handover && Number(handover[1]) > Number(shown))) return;
+  if (!hasChangedHands()) return;
   document.body.textContent = document.title = "";
   location.replace("/");
 }

@@ -17,7 +17,9 @@ function fillIn() {
   if (!given.get("name") && !given.get("code")) return;
   for (const field of fields) field.value = given.get(field.name) || "";
   query.delete("link");
-  history.replaceState(null, "", location.pathname + `?${query}`.replace(/\?$/, ""));
+  // A meeting's fingerprint is no secret. It stays behind the #, where no server can change it.
+  const kept = given.get("m") ? `#${new URLSearchParams({ m: given.get("m") })}` : "";
+  history.replaceState(null, "", location.pathname + `?${query}`.replace(/\?$/, "") + kept);
   if (isLink && given.get("code")) form.querySelector("[type=submit]").click();
   else if (given.get("name")) document.getElementById("older-letter").open = true;
 }

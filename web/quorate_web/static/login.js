@@ -74,12 +74,16 @@ async function sign(server, typed, code) {
 /** Open the page that the voter came for. A ballot that was filled in before goes along. */
 function goOn() {
   if (field("election")) return submit(location.origin, "/review", {});
-  location.replace(`/welcome?${new URLSearchParams({ next: field("next")?.value ?? "" })}`);
+  const target = field("meeting") ? "meeting" : "next";
+  location.replace(`/welcome?${new URLSearchParams({ [target]: field(target)?.value ?? "" })}${fingerprint()}`);
 }
+
+/** Return the fragment with a meeting's fingerprint, or "". Redirects carry it along. */
+const fingerprint = () => /^#m=[\w-]+$/.exec(location.hash)?.[0] ?? "";
 
 /** Send what the form carries, with `fields` in place of the name and the code. */
 function submit(server, path, fields) {
-  const sent = Object.assign(document.createElement("form"), { method: "post", action: server + path });
+  const sent = Object.assign(document.createElement("form"), { method: "post", action: server + path + fingerprint() });
   const carried = [...new FormData(form)].filter(([name]) => !["name", "code", "shown"].includes(name));
   for (const [name, value] of [...carried, ...Object.entries(fields)]) {
     sent.append(Object.assign(document.createElement("input"), { type: "hidden", name, value }));
@@ -91,7 +95,7 @@ function submit(server, path, fields) {
 
 function submitPlainForm(server) {
   moveTo(server);
-  form.action = `${server}/login`;
+  form.action = `${server}/login${fingerprint()}`;
   form.submit();
 }
 

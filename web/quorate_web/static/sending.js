@@ -9,7 +9,7 @@ const knowsButton = typeof SubmitEvent === "function" && "submitter" in SubmitEv
 const texts = document.body.dataset;
 
 if (canFetch && knowsButton) {
-  for (const form of document.querySelectorAll("form[method=post]:not(#entrance)")) takeOver(form);
+  for (const form of document.querySelectorAll("form[method=post]:not(#entrance, #meeting *)")) takeOver(form);
   if (servers.length > 1) document.addEventListener("click", follow);
 }
 for (const link of document.querySelectorAll("a[data-file]")) link.href = link.dataset.file; // needs no server

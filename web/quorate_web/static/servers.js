@@ -46,6 +46,12 @@ export function moveTo(server) {
   addEventListener("pagehide", voidLogin, { once: true });
 }
 
+/** Return whether somebody has logged out, or another voter has logged in, since this page was shown. */
+export function hasChangedHands() {
+  const handover = /(?:^|; )(?:__Host-|__Secure-)?handover=(\d+)/.exec(document.cookie);
+  return /(?:^|; )left=1/.test(document.cookie) || Number(handover?.[1]) > Number(site.shown);
+}
+
 /** End the login on this host without its server: see session.py. */
 export function voidLogin() {
   document.cookie = `left=1; path=/; max-age=${LEFT_S}; samesite=strict`;

@@ -241,12 +241,12 @@ async def check_ballot(ctx: RequestContext) -> Response:
 
 async def review(ctx: RequestContext, session: Session) -> Response:
     """Show the review page under this session, or the receipt if the ballot is already cast."""
-    name, ballot_id = form_value(ctx.filled, "election"), _request_id(ctx)
+    name, ballot_id = form_value(ctx.filled, "election"), form_id(ctx)
     if ballot_id is not None:
         checked = await ctx.client.check_ballot(name, voter=session.voter, ballot_id=ballot_id)
         if checked.outcome in _FOUND:
             return show_receipt(ctx, session, name, ballot_id)
-    now, answers, errors = await _read_ballot(ctx, name)
+    now, answers, errors = await read_answers(ctx, name)
     if refusal := messages.why_not_open(now):
         ctx.session = session
         answer = ctx.show_message(*refusal, status=409)
@@ -292,14 +292,14 @@ async def time_left(ctx: RequestContext) -> Response:
 @page
 async def cast(ctx: RequestContext) -> Response:
     """Cast a ballot, and show the outcome."""
-    session, ballot_id = ctx.session, _request_id(ctx)
+    session, ballot_id = ctx.session, form_id(ctx)
     if session is None:
         return ctx.require_login()
     if ballot_id is None:
         return await review(ctx, session)
     name = form_value(ctx.filled, "election")
     try:
-        now, answers, errors = await _read_ballot(ctx, name)
+        now, answers, errors = await read_answers(ctx, name)
         if errors:
             return await _show_ballot(ctx, now, 422, errors=errors)
         vote = [
@@ -321,7 +321,7 @@ async def cast(ctx: RequestContext) -> Response:
     return show_receipt(ctx, session, name, ballot_id)
 
 
-async def _read_ballot(
+async def read_answers(
     ctx: RequestContext, name: str
 ) -> tuple[ElectionDetails, tuple[Answer, ...], list[AnswerError]]:
     """Return the election, the form's answers and their errors. No error rests on the cache."""
@@ -359,7 +359,7 @@ async def _show_ballot(  # noqa: PLR0913 - all but two are optional
     )
 
 
-def _request_id(ctx: RequestContext) -> bytes | None:
+def form_id(ctx: RequestContext) -> bytes | None:
     """Return the request id of the ballot paper; None if there is none."""
     try:
         ballot_id = bytes.fromhex(form_value(ctx.filled, "id"))

@@ -41,17 +41,22 @@ async def my_elections(ctx: RequestContext) -> Response:
     """Show the voter's elections, the most urgent first."""
     if ctx.session is None:
         return redirect("/")
-    rows = [
-        election_row(mine)
-        async for mine in ctx.client.list_my_elections(by=ctx.session.token, page_size=PAGE_SIZE)
+    token = ctx.session.token
+    listed = [mine async for mine in ctx.client.list_my_elections(by=token, page_size=PAGE_SIZE)]
+    meetings = [
+        each
+        for each in await ctx.site.meetings.unfinished(ctx.client)
+        if (await ctx.client.my_meeting(each.name, token)).is_member
     ]
+    running = {each.name for each in meetings}  # their votes are on their own pages
+    rows = [election_row(mine) for mine in listed if mine.election.meeting not in running]
     now = sorted((each for each in rows if each.state == "OPEN"), key=lambda each: each.ends)
     coming = sorted(
         (each for each in rows if each.state == "ANNOUNCED"), key=lambda each: each.opens
     )
     over = [each for each in rows if each.state not in {"OPEN", "ANNOUNCED"}]
     over.sort(key=lambda each: each.ends, reverse=True)
-    return ctx.render("elections.html", now=now, coming=coming, over=over)
+    return ctx.render("elections.html", now=now, coming=coming, over=over, meetings=meetings)
 
 
 async def find_my_election(ctx: RequestContext, session: Session, name: str) -> MyElection | None:

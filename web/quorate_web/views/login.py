@@ -29,6 +29,8 @@ from quorate_web.request import (
 from quorate_web.session import Session
 from quorate_web.views.ballot import review
 
+_TARGETS = ("next", "meeting")
+"""The fields that name the election or the meeting that a voter came for."""
 _STORAGE_COOKIE = "storage"
 _STORAGE_KEY = re.compile(r"[A-Za-z0-9_-]{42}[AEIMQUYcgkosw048]")  # 32 bytes in base64url
 _NO_COOKIES = lazy(
@@ -86,7 +88,7 @@ async def log_in(ctx: RequestContext) -> Response:
         return ctx.refuse_ballot(session)
     if form_value(filled, "election"):
         return await review(ctx, session)
-    response = redirect("/welcome", next=form_value(filled, "next"))
+    response = redirect("/welcome", **{name: form_value(filled, name) for name in _TARGETS})
     ctx.store_session(response, session)
     if _STORAGE_KEY.fullmatch(key := form_value(filled, "storage_key")):
         ctx.cookies.set_json(response, _STORAGE_COOKIE, key, until=session.ends)
@@ -99,16 +101,25 @@ def storage_key(ctx: RequestContext) -> str:
     return key if ctx.session and isinstance(key, str) and _STORAGE_KEY.fullmatch(key) else ""
 
 
+def extend_login(ctx: RequestContext, response: Response, session: Session) -> None:
+    """Replace the voter's session with one that lasts longer."""
+    ctx.store_session(response, session)
+    if key := storage_key(ctx):
+        ctx.cookies.set_json(response, _STORAGE_COOKIE, key, until=session.ends)
+
+
 @page
 async def welcome(ctx: RequestContext) -> Response:
     """Continue after a login, or report that the browser has not kept the cookie."""
-    following = ctx.query("next")
+    following, meeting = map(ctx.query, _TARGETS)
+    if ctx.session is not None and meeting:
+        return redirect("/meeting", name=meeting)
     if ctx.session is not None:
         return redirect("/ballot", name=following) if following else redirect("/elections")
     if ctx.query("again"):
         return ctx.show_login(403, error=_NO_COOKIES)
     # After a form from another site, browsers withhold SameSite cookies until a page here asks.
-    again = {"again": "1", "next": following}
+    again = {"again": "1", "next": following} | ({"meeting": meeting} if meeting else {})
     response = ctx.render(
         "message.html", title=lazy("One moment …"), texts=(), again={}, asked_for=again
     )

@@ -1,0 +1,131 @@
+"""A member's evening on a phone, with web servers under unrelated host names."""
+
+from collections.abc import Iterator
+from pathlib import Path
+from urllib.parse import urlencode
+
+import pytest
+from playwright.sync_api import Browser, Page, expect
+
+from quorate_office.meetings import secret
+from support.cluster import eventually
+from support.pages import Council, Visitor
+from support.pages.accessibility import barriers
+from support.pages.council import KINDS
+from support.pages.faults import DEATHS
+from support.pages.https import THREE_SITES
+from support.pages.meeting import Assembly
+from support.pages.window import Window
+
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
+
+
+@pytest.fixture(scope="module")
+def site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Council]:
+    with Council(tmp_path_factory.mktemp("site"), 12, hosts=THREE_SITES) as council:
+        yield council
+
+
+def follow_link(page: Page, meeting: Assembly, member: Visitor, fingerprint: str = "") -> None:
+    fragment = urlencode({"code": member.code} | ({"m": fingerprint} if fingerprint else {}))
+    page.goto(f"{member.site_url}/?{urlencode({'link': 1, 'meeting': meeting.name})}#{fragment}")
+    page.wait_for_selector("#meeting[data-state]")
+
+
+def test_a_holder_votes_through_a_dead_server_and_a_lost_network(
+    chromium: Browser, site: Council
+) -> None:
+    meeting, holder, away = Assembly(site), site.someone(), site.someone()
+    window = Window(chromium, holder.site_url)
+    page = window.page
+    follow_link(page, meeting, holder)
+    page.click("button:text-is('Check in')")
+    expect(page.locator("h2")).to_have_text("You are checked in")
+    meeting.give_proxy(away, holder)
+    vote = meeting.open()
+    own, proxy = page.locator(".ballot").first, page.locator(".ballot.proxy")
+    expect(proxy.locator("h3")).to_contain_text(f"For {away.name}")
+    assert not barriers(page, "meeting-ballot", "dark", "phone")
+    own.get_by_role("button").click()
+    expect(own).to_contain_text("Choose your answer first.")
+    assert not window.complaints
+
+    proxy.get_by_label("No", exact=True).check()
+    with DEATHS["this web server is killed"](site):
+        own.get_by_label("Yes").check()
+        own.get_by_role("button").click()
+        expect(own).to_contain_text("The ballot is counted.")
+
+        window.context.set_offline(True)
+        expect(page.locator("#offline")).to_be_visible()
+        proxy.get_by_role("button").click()
+        expect(proxy).to_contain_text("Not confirmed yet")
+        window.context.set_offline(False)
+        expect(proxy).to_contain_text("The ballot is counted.")
+        expect(page.locator("#offline")).to_be_hidden()
+
+        site.close(vote)
+        expect(page.locator(".verdict")).to_contain_text("Rejected")
+        assert site.results(vote)[0].counts[:2] == (1, 1)
+        assert not barriers(page, "meeting-result", "phone")
+
+        vote = meeting.open(KINDS[2])
+        own.get_by_label("Next rank: jetty").click()
+        own.get_by_text("Cast my ballot").click()
+        expect(own).to_contain_text("The ballot is counted.")
+        assert site.cast(vote) == 1
+    window.context.close()
+
+
+def test_a_tab_of_the_previous_user_casts_nothing(chromium: Browser, site: Council) -> None:
+    meeting, first, second = Assembly(site), site.someone(), site.someone()
+    meeting.admit(first, second)
+    vote = meeting.open()
+    window = Window(chromium, first.site_url)
+    follow_link(window.page, meeting, first)
+    window.page.get_by_label("Yes").check()
+    follow_link(window.context.new_page(), meeting, second)
+    window.page.evaluate("document.querySelector('.ballot button')?.click()")
+    expect(window.page.locator("#entrance")).to_be_visible()
+    assert site.cast(vote) == 0
+    window.context.close()
+
+
+def test_a_holder_casts_secret_ballots_only_under_the_links_fingerprint(
+    chromium: Browser, site: Council, tmp_path: Path
+) -> None:
+    meeting, (holder, away, misled) = Assembly(site), (site.someone() for _ in range(3))
+    charter = site.office(lambda client: secret.prepare(client, tmp_path, meeting.name))
+    meeting.admit(holder, misled)
+    meeting.give_proxy(away, holder)
+    window, other = (Window(chromium, holder.site_url) for _ in range(2))
+    page = window.page
+    follow_link(page, meeting, holder, charter.fingerprint.replace("-", ""))
+    follow_link(other.page, meeting, misled, "A" * 32)
+    vote = meeting.prepare(secret=True)
+    assert site.office(lambda client: secret.open_secret_vote(client, tmp_path, meeting.name, vote))
+
+    expect(other.page.locator(".ballot .flaw")).to_contain_text("fingerprint")
+    expect(other.page.get_by_text("Cast my ballot")).to_be_hidden()
+    other.context.close()
+    expect(page.get_by_label("Yes")).to_have_count(2)
+    assert not barriers(page, "meeting-secret", "phone")
+    for ballot in page.locator(".ballot").all():
+        ballot.get_by_label("Yes").check()
+        ballot.get_by_role("button").click()
+        expect(ballot).to_contain_text("The secret ballot is cast.")
+    sent = " ".join(request.post_data or "" for request in window.sent)
+    assert "q0=" not in sent
+    assert holder.code not in sent
+
+    site.close(vote)
+    step = secret.advance_secret_vote
+    eventually(
+        lambda: site.office(lambda client: step(client, tmp_path, meeting.name, vote)).done,
+        "the vote is opened",
+    )
+    expect(page.locator(".verdict")).to_contain_text("Adopted")
+    page.locator(".ballot.proxy").get_by_text("Check that it was counted").click()
+    expect(page.locator(".ballot.proxy")).to_contain_text("The ballot is in the count, unchanged.")
+    assert not window.complaints
+    window.context.close()

@@ -1,0 +1,152 @@
+"""A member's page of a meeting, without scripts and as its script uses it."""
+
+import signal
+import time
+from contextlib import ExitStack
+
+import pytest
+
+from quorate_web.live_meetings import MAX_PHONES
+from quorate_web.session import decode_session, decode_value
+from support.cluster import eventually
+from support.pages import CAST, Council
+from support.pages.council import KINDS
+from support.pages.meeting import ROOF, Assembly, Stream
+
+pytestmark = pytest.mark.cluster
+
+ID = "5a" * 16
+
+
+def test_a_holder_without_scripts_checks_in_and_votes_twice_by_reloading(council: Council) -> None:
+    meeting, holder, away = Assembly(council), council.someone(), council.someone()
+    meeting.give_proxy(away, holder)
+    page = holder.follow(holder.log_in(), "Go to the meeting: General meeting")
+    session = decode_session(decode_value(holder.cookies["quorate"]))
+    assert session.ends.timestamp() > time.time() + 6 * 3600
+    page = holder.press(page, "Check in")
+    assert "You are checked in" in page.text
+    assert f"You hold proxies for: {away.name}" in page.text
+    assert "Present: 1 of 50. Represented by proxy: 1." in page.text
+
+    vote = meeting.open()
+    page = holder.follow(page, "Update this page")
+    empty = holder.press(page, CAST)
+    assert (empty.status, council.cast(vote)) == (422, 0)
+    assert "Choose your answer first." in empty.text
+    for _ in range(2):
+        counted = holder.press(page, CAST, {"q0": "0"})
+        assert counted.text.count("The ballot is counted.") == 1
+    changed = holder.press(page, CAST, {"q0": "1"})
+    assert changed.status == 409
+    assert "A ballot was cast already" in changed.text
+    both = holder.press(counted, f"Cast for {away.name}", {"q0": "0"})
+    assert both.text.count("The ballot is counted.") == 2
+
+    arrived = away.press(meeting.enter(away), "Check in")
+    assert "the holder of your proxy casts your ballot" in arrived.text
+    council.close(vote)
+    assert council.results(vote)[0].counts[:2] == (2, 0)
+    eventually(lambda: "Adopted" in holder.get(meeting.page).text, "the outcome shows")
+
+
+def test_an_old_tab_never_casts_for_the_next_user_of_the_browser(council: Council) -> None:
+    meeting, first, second = Assembly(council), council.someone(), council.someone()
+    meeting.admit(first, second)
+    vote = meeting.open()
+    old_tab = meeting.enter(first)
+    second.cookies = first.cookies
+    own = meeting.enter(second)
+    assert second.press(old_tab, CAST, {"q0": "0"}).status == 409
+    assert council.cast(vote) == 0
+    assert "The ballot is counted." in second.press(own, CAST, {"q0": "0"}).text
+    assert "Receipt of your last ballot" not in meeting.enter(first).text
+
+
+def test_a_stream_follows_the_door_the_proxies_and_the_vote(council: Council) -> None:
+    meeting = Assembly(council, self_check_in=False)
+    holder, away, excluded = (council.someone() for _ in range(3))
+    assert "Check in at the door" in meeting.enter(holder).text
+    with Stream(meeting, holder) as stream:
+        assert f"door-code?number={meeting.number(holder)}" in stream.next("view")["html"]
+        assert stream.post("/meeting/attendance", present=1)["outcome"] == "AT_DOOR_ONLY"
+        meeting.admit(holder, excluded)
+        stream.next("view", present=True)
+        card = meeting.give_proxy(away, holder)
+        assert away.name in stream.next("view")["html"]
+        vote = meeting.open(excluded=(meeting.number(excluded),))
+        ballots = [{"card": 0, "voted": False}, {"card": card, "voted": False}]
+        assert ROOF.text in stream.next("view", vote=vote, ballots=ballots)["html"]
+        assert "You are excluded from this vote." in meeting.enter(excluded).text
+
+        cast = stream.post("/meeting/cast", vote=vote, card=card, id=ID, q0=1)
+        with Stream(meeting, holder, at=1, session=stream.session) as elsewhere:
+            ballots[1]["voted"] = True
+            elsewhere.next("view", ballots=ballots)
+            assert elsewhere.post("/meeting/cast", vote=vote, card=card, id=ID, q0=1) == cast
+        receipt = {"voter": cast["voter"], "ballot_id": bytes.fromhex(cast["ballot"])}
+        checked = council.office(lambda client: client.check_ballot(vote, **receipt))
+        assert checked.outcome.name == "COUNTED"
+        with Stream(meeting, excluded) as other:
+            stolen = other.post("/meeting/cast", vote=vote, card=card, id="6b" * 16, q0=0)
+            assert stolen["outcome"] == "NOT_ENTITLED"
+
+        council.close(vote)
+        assert "Rejected" in stream.next("view", state="result")["html"]
+        late = stream.post("/meeting/cast", vote=vote, card=0, id=ID, q0=0)
+        assert (late["outcome"], council.cast(vote)) == ("ELECTION_CLOSED", 1)
+        assert council.office(lambda client: client.end_meeting(meeting.name))
+        stream.next("view", state="ended")
+
+
+def test_bad_requests_are_refused(council: Council) -> None:
+    meeting, member = Assembly(council), council.someone()
+    meeting.admit(member)
+    vote = meeting.open(KINDS[1])
+    assert member.get(meeting.page).title == "Who are you?"
+    with Stream(meeting, member, session="nonsense") as refused:
+        assert refused.response.status == 403
+    meeting.enter(member)
+    assert member.get("/meeting?name=other").title == "There is no such meeting"
+    with Stream(meeting, member) as stream:
+        good = {"vote": vote, "card": 0, "id": ID}
+        for bad in ({"card": "-1"}, {"card": "9" * 30}, {"id": "xyz"}):
+            assert stream.post("/meeting/cast", **good | bad)["status"] == 400
+        assert stream.post("/meeting/attendance", present="maybe")["status"] == 400
+        for answer in ({}, {"q0": 7}):
+            assert stream.post("/meeting/cast", **good | answer)["outcome"] == "INVALID_ANSWER"
+        assert council.cast(vote) == 0
+        assert stream.post("/meeting/cast", **good, q0="")["outcome"] == "COUNTED"
+
+
+def test_a_further_stream_of_one_member_ends_the_oldest(council: Council) -> None:
+    meeting, member = Assembly(council), council.someone()
+    meeting.enter(member)
+    with ExitStack() as stack:
+        oldest, *others = [
+            stack.enter_context(Stream(meeting, member)) for _ in range(MAX_PHONES + 1)
+        ]
+        meeting.admit(member)
+        with pytest.raises(EOFError):
+            oldest.next("view", present=True)
+        for stream in others:
+            stream.next("view", present=True)
+
+
+@pytest.mark.long
+def test_phones_are_told_when_no_node_answers_and_when_the_server_stops(council: Council) -> None:
+    meeting, member = Assembly(council), council.someone(at=2)
+    meeting.enter(member)
+    with Stream(meeting, member, at=2) as stream:
+        stream.next("view")
+        for name in council.cluster.names:
+            council.cluster.signal(name, signal.SIGSTOP)
+        try:
+            stream.next("stale")
+        finally:
+            for name in council.cluster.names:
+                council.cluster.signal(name, signal.SIGCONT)
+        stream.next("view", state="waiting")
+        council.signal(council.site_urls[2], signal.SIGTERM)
+        with pytest.raises(EOFError):  # a stream that is cut off raises IncompleteRead
+            stream.next("view", state="open")

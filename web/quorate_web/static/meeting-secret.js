@@ -1,0 +1,119 @@
+// The ballot form of a meeting's secret vote. Its words come from the signed definition, and the
+// answers leave this browser only sealed. meeting.js loads this where a meeting has such votes.
+import { fetchAttachments } from "/booth/api/attachments.js";
+import { Unavailable } from "/booth/api/http.js";
+import { checkBrowser } from "/booth/crypto/onion.js";
+import { readVote } from "/booth/form/answers.js";
+import { ordersOf } from "/booth/form/offer.js";
+import { questionFieldset } from "/booth/form/question.js";
+import { ballotWeights } from "/booth/formats/meeting.js";
+import { kindOf } from "/booth/formats/questions.js";
+import { openSecretVote } from "/booth/meeting/secret_vote.js";
+import { grouped, make, saveFile } from "/booth/ui/dom.js";
+import { errorMessage, loadCatalogues, localized, setLanguage, translate } from "/booth/ui/i18n.js";
+import { loadMarkdown, prose } from "/booth/ui/markdown.js";
+import { secrecyNotice, weightNotice } from "/booth/ui/notices.js";
+import { readCode } from "/booth/voter/codes.js";
+
+/** Return the steps of a secret vote. Each throws Unavailable if it should be tried again. */
+export async function secretVotes({ member, fingerprint, servers, texts }) {
+  await loadCatalogues();
+  setLanguage(document.documentElement.lang);
+  const votes = new Map();
+
+  /** Return a vote, once it has been checked against the meeting's fingerprint. */
+  function open(e) {
+    if (!votes.has(e)) {
+      votes.set(e, openSecretVote({ e, fingerprint, servers }));
+      votes.get(e).catch(() => votes.delete(e));
+    }
+    return votes.get(e);
+  }
+
+  /** Fill in a form's questions. Return why that is impossible, or "". */
+  async function show(form) {
+    try {
+      await checkBrowser();
+      const vote = await open(form.dataset.e);
+      const { definition } = vote;
+      const card = Number(form.elements.card.value);
+      await loadMarkdown(definition);
+      const orders = await ordersOf(definition, member.code);
+      const weight = ballotWeights(definition.meeting).get(card || member.number);
+      if (!weight) return texts.notEntitled;
+      const notices = [
+        !fingerprint && make("p", { class: "note" }, texts.compare, " ", grouped(vote.fingerprint)),
+        weightNotice(definition, weight),
+      ];
+      const codeField = !member.code && document.getElementById("code-field").content.cloneNode(true);
+      const description = definition.description && prose(definition.description);
+      const parts = [...notices, description, fieldsets(definition, orders, `b${card}-`), codeField];
+      form.querySelector(".questions").replaceWith(make("div", {}, parts));
+      form.querySelector(":scope > button").hidden = false;
+      form.append(secrecyNotice(definition));
+      return "";
+    } catch (error) {
+      return problem(error);
+    }
+  }
+
+  /** Seal and cast a form's answers, and return the outcome. */
+  async function cast(form, fields) {
+    try {
+      const vote = await open(form.dataset.e);
+      const { questions } = vote.definition;
+      const { vote: answers, errors } = readVote(questions, fields, questions.map(() => []));
+      if (errors.length) return invalid(translate(errors[0].code, errors[0].details));
+      if (answers.some((answer, number) => !answer.length && !fields.has(`q${number}`))) return invalid(texts.noAnswer);
+      const code = member.code || (await readCode(fields.get("code")));
+      const voter = { name: member.name, code, number: member.number, card: Number(fields.get("card")) };
+      const { outcome } = await vote.cast(voter, answers);
+      if (outcome === "KEY_REPLACED" && !member.code) return invalid(texts.wrongCode);
+      if (outcome === "COUNTED") member.code = code;
+      return { outcome, extra: outcome === "COUNTED" ? verification(vote, voter) : "" };
+    } catch (error) {
+      return invalid(problem(error));
+    }
+  }
+
+  return { show, cast };
+}
+
+/** Return a button that looks for the ballot in the record. The styles show it once there is a result. */
+function verification(vote, voter) {
+  const made = document.getElementById("verify").content.firstElementChild.cloneNode(true);
+  const [button, verdict, save] = made.children;
+  button.addEventListener("click", async () => {
+    Object.assign(verdict, { className: "hint", textContent: document.body.dataset.busy });
+    const found = await vote.verify(voter).catch((error) => (error instanceof Unavailable ? "not-yet" : "missing"));
+    verdict.className = { counted: "done", missing: "flaw" }[found] ?? "hint";
+    verdict.textContent = verdict.dataset[found] ?? verdict.dataset.later;
+    save.hidden = found !== "missing";
+  });
+  save.addEventListener("click", async () => saveFile("meeting.ballot", await vote.ballotFile(voter)));
+  return made;
+}
+
+const invalid = (message) => ({ outcome: "INVALID_ANSWER", message });
+
+function problem(error) {
+  if (error instanceof Unavailable) throw error;
+  return errorMessage(error);
+}
+
+/** Return the questions. `prefix` keeps their ids apart from those of the holder's other ballots. */
+function fieldsets({ questions }, orders, prefix) {
+  const files = fetchAttachments(questions);
+  return questions.flatMap((question, number) => {
+    const offer = { order: orders[number], withdrawn: [], files, restore: () => {} };
+    const fieldset = questionFieldset(question, number, questions.length, offer);
+    for (const name of ["id", "for", "aria-describedby"]) {
+      for (const each of [fieldset, ...fieldset.querySelectorAll(`[${name}]`)]) {
+        if (each.hasAttribute(name)) each.setAttribute(name, prefix + each.getAttribute(name));
+      }
+    }
+    if (question.blank === false || (kindOf(question) === "choosing" && question.max === 1)) return [fieldset];
+    const blank = make("input", { type: "checkbox", name: `q${number}`, value: "" });
+    return [fieldset, make("label", { class: "tick" }, blank, localized("no-answer"))];
+  });
+}

@@ -1,0 +1,241 @@
+// A member's page of a meeting: it follows the event stream, and sends its forms without leaving.
+// Once the stream has handed over the login, any web server will do: see views/meeting.py.
+import { toHex } from "/booth/formats/bytes.js";
+import { rankByButtons } from "/booth/ranking.js";
+import { recallCode } from "/booth/voter/remembered_code.js";
+import { backOff, follow } from "/looks/meeting-stream.js";
+import { canFetch, hasChangedHands, request, servers } from "/looks/servers.js";
+
+const GRACE_MS = 1500; // a failover that is quicker goes unnoticed
+const TIMEOUT_MS = 8000;
+const root = document.getElementById("meeting");
+const offline = document.getElementById("offline");
+const texts = root.dataset;
+const query = new URLSearchParams({ name: texts.name, language: document.documentElement.lang });
+const markup = globalThis.trustedTypes?.createPolicy("quorate", { createHTML: (html) => html });
+const sources = new WeakMap(); // the markup that each child of `root` came with
+const member = { session: "", name: "", number: 0, code: "" };
+const fingerprint = keptFingerprint();
+let [server, shownStep, offlineTimer, secrets, imports] = [location.origin, null, 0, null, 0];
+let greet;
+const greeted = new Promise((resolve) => (greet = resolve));
+
+if (canFetch) {
+  for (const child of root.children) prepare(child);
+  if ("hasSecrets" in texts) loadSecrets().catch(() => {}); // while this server is alive
+  root.addEventListener("submit", submit);
+  root.addEventListener("change", keepBlankApart);
+  follow(() => [`${server}/meeting/events?${query}`, options({})], { hello, view, status: quorum, lost });
+}
+
+/** Return the fingerprint of the member's link. It is kept, since other links to this page lack it. */
+function keptFingerprint() {
+  const [key, given] = [`quorate-meeting ${texts.name}`, new URLSearchParams(location.hash.slice(1)).get("m")];
+  try {
+    if (given) localStorage.setItem(key, given);
+    return localStorage.getItem(key) ?? "";
+  } catch {
+    return given ?? ""; // storage is blocked
+  }
+}
+
+function options(fields) {
+  const body = new URLSearchParams(fields);
+  const { owner, shown } = document.body.dataset;
+  for (const [name, value] of Object.entries({ owner, shown, session: member.session })) body.set(name, value);
+  return { method: "POST", body, cache: "no-store", headers: { Accept: "application/json" } };
+}
+
+/** Return the server to try next. Until the login is handed over, only this one knows the member. */
+function after(current) {
+  return member.session ? servers[(servers.indexOf(current) + 1) % servers.length] : current;
+}
+
+/** Empty the page, and ask for a login. */
+function leave() {
+  document.body.textContent = document.title = "";
+  const page = new URLSearchParams({ meeting: texts.name });
+  location.replace(`${server}/?${page}${fingerprint && `#${new URLSearchParams({ m: fingerprint })}`}`);
+}
+
+// ------------------------------------------------------------------ events
+
+async function hello({ session, voter, number, storage_key }) {
+  Object.assign(member, { session, name: voter, number });
+  member.code ||= await recallCode(storage_key, voter).catch(() => "");
+  greet();
+}
+
+function lost(httpStatus) {
+  if (hasChangedHands() || [403, 409].includes(httpStatus)) return leave();
+  if (httpStatus === 404) return location.assign(`${server}/meeting?${query}`);
+  offlineTimer ||= setTimeout(showOffline, GRACE_MS);
+  server = after(server);
+}
+
+function showOffline() {
+  offline.hidden = false;
+  document.getElementById("servers")?.setAttribute("open", "");
+}
+
+function parse(html) {
+  const template = document.createElement("template");
+  template.innerHTML = markup?.createHTML(html) ?? html;
+  return [...template.content.children];
+}
+
+function quorum({ html }) {
+  document.getElementById("quorum").replaceChildren(...parse(html));
+}
+
+/** Show the meeting's new state. What has not changed stays in place, with its choices and focus. */
+function view(now) {
+  if (hasChangedHands()) return leave();
+  clearTimeout(offlineTimer);
+  [offlineTimer, offline.hidden, root.dataset.state] = [0, true, now.state];
+  document.getElementById("servers")?.removeAttribute("open");
+  const old = [...root.children];
+  const wanted = parse(now.html).map((made) => old.find((each) => standsFor(each, made)) ?? made);
+  // A ballot's outcome stays until the next vote, and a ballot on its way until it has one.
+  const hasOutcome = ({ dataset }) => dataset.vote === now.vote && "outcome" in dataset && now.state !== "open";
+  const kept = old.filter((each) => !wanted.includes(each) && (isSending(each) || hasOutcome(each)));
+  const ofVote = wanted.map((each) => each.matches(".vote, .ballot, .result, .note"));
+  wanted.splice(ofVote.lastIndexOf(true) + 1, 0, ...kept);
+  for (const each of old) if (!wanted.includes(each)) each.remove();
+  wanted.forEach((each, at) => {
+    if (root.children[at] !== each) root.insertBefore(each, root.children[at] ?? null);
+    if (!old.includes(each)) prepare(each);
+  });
+  const step = `${now.vote} ${now.state} ${now.present}`;
+  if (shownStep !== null && shownStep !== step) {
+    root.querySelector("h2[tabindex]")?.focus({ preventScroll: true });
+    scrollTo(0, 0);
+  }
+  shownStep = step;
+}
+
+function isSending(element) {
+  return element.matches(".ballot") && element.querySelector("[data-sending]") !== null;
+}
+
+function standsFor(old, made) {
+  if (!made.dataset.key) return sources.get(old) === made.outerHTML;
+  if (old.dataset.key !== made.dataset.key) return false;
+  return !("voted" in made.dataset) || "outcome" in old.dataset || "voted" in old.dataset || isSending(old);
+}
+
+function prepare(element) {
+  sources.set(element, element.outerHTML);
+  for (const list of element.querySelectorAll("[data-ranking]")) rankByButtons(list);
+  for (const form of element.querySelectorAll("form[data-e]")) showSecret(form);
+}
+
+// ------------------------------------------------------------------ forms
+
+function say(form, text, isError = false) {
+  const status = form.querySelector(":scope > [role=status]");
+  Object.assign(status, { textContent: text, className: isError ? "flaw" : "hint" });
+}
+
+/** Untick "blank" when an answer is given. */
+function keepBlankApart({ target }) {
+  const blank = target.closest(".question")?.nextElementSibling?.querySelector(".tick > input");
+  if (blank) blank.checked = false;
+}
+
+async function submit(event) {
+  const form = event.target;
+  if (!member.session && !form.dataset.e && form.elements.owner) return; // no stream yet: a plain form
+  event.preventDefault();
+  if ("sending" in form.dataset) return;
+  if (hasChangedHands()) return leave();
+  const fields = new FormData(form);
+  if (!fields.has("id")) fields.set("id", (form.dataset.id ??= toHex(crypto.getRandomValues(new Uint8Array(16)))));
+  setSending(form, true);
+  say(form, document.body.dataset.busy);
+  const seal = async () => (await loadSecrets()).cast(form, fields);
+  const answer = await untilAnswered(form, form.dataset.e ? seal : sender(form, fields));
+  setSending(form, false);
+  const ballot = form.closest(".ballot");
+  if (!answer) leave();
+  else if (ballot && answer.outcome !== "INVALID_ANSWER") showOutcome(ballot, answer);
+  else say(form, answer.outcome === "DONE" ? document.body.dataset.busy : answer.message, answer.outcome !== "DONE");
+}
+
+/** The answers must not change while they may be on their way. */
+function setSending(form, isSent) {
+  form.toggleAttribute("data-sending", isSent);
+  for (const each of form.querySelectorAll(":scope > button, .question, .tick > input")) each.disabled = isSent;
+}
+
+/** Repeat a try until it has an answer. Every try sends the same ballot, which counts once. */
+async function untilAnswered(form, attempt) {
+  for (let failures = 0; !hasChangedHands(); failures++) {
+    try {
+      return await attempt();
+    } catch {
+      if (failures >= servers.length - 1) say(form, texts.unconfirmed, true);
+      await backOff(failures);
+    }
+  }
+  return null;
+}
+
+/** Return a function that posts a form, to another server each time. It returns null if the login has ended. */
+function sender(form, fields) {
+  let target = null;
+  return async () => {
+    target = target ? after(target) : server;
+    const answer = await request(target, `${form.getAttribute("action")}?${query}`, options(fields), TIMEOUT_MS);
+    if ([403, 409].includes(answer.status)) return null;
+    return [400, 404, 413].includes(answer.status) ? { outcome: "REFUSED" } : await answer.json();
+  };
+}
+
+function showOutcome(section, answer) {
+  const isCounted = answer.outcome === "COUNTED";
+  const named = answer.outcome.toLowerCase().replace(/_(.)/g, (_, letter) => letter.toUpperCase());
+  const outcome = Object.assign(document.createElement("p"), {
+    className: `cast ${isCounted ? "done" : "flaw"}`,
+    tabIndex: -1,
+    textContent: answer.message ?? (isCounted ? texts.cast : (texts[named] ?? texts.refused)),
+  });
+  section.dataset.outcome = answer.outcome;
+  section.querySelector("form").replaceWith(outcome, answer.file ? receipt(section, answer) : (answer.extra ?? ""));
+  outcome.focus();
+}
+
+function receipt(section, { voter, ballot, file }) {
+  const made = document.getElementById("receipt").content.cloneNode(true);
+  const values = [section.dataset.vote, voter, ballot.replace(/.{4}\B/g, "$& ")];
+  made.querySelectorAll("dd").forEach((each, at) => (each.textContent = values[at]));
+  made.querySelector("a").href = `data:application/octet-stream;base64,${file}`;
+  return made;
+}
+
+// ------------------------------------------------------------------ secret votes
+
+/** Return the script for secret votes. Browsers remember a failed import, so each try has its own address. */
+function loadSecrets() {
+  secrets ??= import(`${texts.secretScript}#${imports++}`)
+    .then((module) => module.secretVotes({ member, fingerprint, servers, texts }))
+    .catch((error) => {
+      secrets = null;
+      throw error;
+    });
+  return secrets;
+}
+
+async function showSecret(form) {
+  say(form, document.body.dataset.busy);
+  await greeted;
+  for (let failures = 0; form.isConnected; failures++) {
+    try {
+      const problem = await (await loadSecrets()).show(form);
+      return say(form, problem, true);
+    } catch {
+      if (failures) say(form, document.body.dataset.silent, true);
+      await backOff(failures + 1);
+    }
+  }
+}
