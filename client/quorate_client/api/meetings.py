@@ -6,14 +6,14 @@ An opened vote is an ordinary election. Cast, close and read it by its name.
 import secrets
 from collections.abc import Mapping, Sequence
 from functools import lru_cache
-from itertools import count
+from itertools import count, islice
 from unicodedata import normalize
 
 from quorate_client import validation
 from quorate_client.api.admin import AdminApi
 from quorate_client.api.base import Listing
 from quorate_client.api.roll import RollApi, RollChange
-from quorate_client.errors import LocalError, NotDone, NotFound, Unauthenticated
+from quorate_client.errors import LocalError, NotDone, NotFound, Unauthenticated, Unknown
 from quorate_client.meeting_models import (
     AttendanceEvent,
     AttendanceKind,
@@ -186,11 +186,9 @@ class MeetingsApi(RollApi, AdminApi):
 
     async def delete_meeting(self, name: str) -> MeetingResult:
         """Delete a meeting in which no vote has opened (registrar)."""
-        try:
-            replaces = (await self.get_meeting(name)).terms.digest
-        except NotFound:
+        if (found := await self._find_meeting(name)) is None:
             return MeetingResult(ActionOutcome.MEETING_NOT_FOUND)
-        fields = {"name": name, "replaces": to_base64(replaces), "terms": ""}
+        fields = {"name": name, "replaces": to_base64(found.terms.digest), "terms": ""}
         return await self._act("meeting", fields)
 
     async def begin_meeting(self, name: str, *, act_id: bytes | None = None) -> MeetingResult:
@@ -218,9 +216,7 @@ class MeetingsApi(RollApi, AdminApi):
         Without a `name`, it is called MEETING-1, MEETING-2 and so on. `position` is its place on
         the agenda, from 1. With 0, a new vote comes last and a reworded one stays.
         """
-        try:
-            found = await self.get_meeting(meeting)
-        except NotFound:
+        if (found := await self._find_meeting(meeting, act_id)) is None:
             return VoteResult(ActionOutcome.MEETING_NOT_FOUND)
         written = normalize("NFC", draft.written.decode()).encode()  # as a sealed record needs it
         fields = _naming(meeting, found.terms.meeting_id) | {
@@ -230,23 +226,19 @@ class MeetingsApi(RollApi, AdminApi):
         }
         numbered = (f"{meeting}-{number}" for number in count(len(found.votes) + 1))
         free = (each for each in numbered if found.vote(each) is None)
-        for _ in range(MAX_ATTEMPTS):
-            vote = name or next(free)
+        for vote in [name] if name else islice(free, MAX_ATTEMPTS):
             result = await self._act("meeting-vote", fields | {"vote": vote}, act_id, written)
             if not name and result.outcome is ActionOutcome.ID_TAKEN:  # by an earlier attempt?
                 same = [each for each in found.votes if each.draft.written == written]
                 if same:
                     return VoteResult(ActionOutcome.DONE, name=same[-1].name)
-            is_taken = result.outcome in (ActionOutcome.NAME_TAKEN, ActionOutcome.DRAFT_CHANGED)
-            if name or not is_taken:
-                break
-        return VoteResult(result.outcome, warnings=result.warnings, name=vote)
+            if result.outcome is not ActionOutcome.NAME_TAKEN:
+                return VoteResult(result.outcome, warnings=result.warnings, name=vote)
+        return VoteResult(ActionOutcome.NAME_TAKEN, name=name)
 
     async def delete_vote(self, meeting: str, name: str) -> MeetingResult:
         """Delete a vote that has not opened (registrar)."""
-        try:
-            found = await self.get_meeting(meeting)
-        except NotFound:
+        if (found := await self._find_meeting(meeting)) is None:
             return MeetingResult(ActionOutcome.MEETING_NOT_FOUND)
         if (vote := found.vote(name)) is None:
             return MeetingResult(ActionOutcome.DRAFT_NOT_FOUND)
@@ -265,14 +257,16 @@ class MeetingsApi(RollApi, AdminApi):
             try:
                 now = await self._get_entitled(meeting, name, current=True)
             except NotFound:
-                return OpenResult(await self._what_is_missing(meeting))
+                if await self._find_meeting(meeting) is None:
+                    return OpenResult(ActionOutcome.MEETING_NOT_FOUND)
+                return OpenResult(ActionOutcome.DRAFT_NOT_FOUND)
             entitled = _read_entitled(now.entitled)
             fields = _opening(now, entitled) | {"vote": name}
             fields["draft"] = to_base64(draft or digest(now.draft))
             result = await self._act("meeting-open", _naming(meeting, entitled.meeting_id) | fields)
             if result.outcome is not ActionOutcome.ATTENDANCE_DIFFERS:
-                break
-        return OpenResult(result.outcome, entitled=entitled if result else None)
+                return OpenResult(result.outcome, entitled=entitled if result else None)
+        return OpenResult(ActionOutcome.ATTENDANCE_DIFFERS)
 
     # ------------------------------------------------------------------ proxies
 
@@ -346,19 +340,21 @@ class MeetingsApi(RollApi, AdminApi):
             mutates=False,
         )
 
-    async def _what_is_missing(self, meeting: str) -> ActionOutcome:
+    async def _find_meeting(self, name: str, act_id: bytes | None = None) -> Meeting | None:
+        """Read the meeting before an action, which may be a repeat if it has an `act_id`."""
         try:
-            await self.get_meeting(meeting)
+            return await self.get_meeting(name)
         except NotFound:
-            return ActionOutcome.MEETING_NOT_FOUND
-        return ActionOutcome.DRAFT_NOT_FOUND
+            return None
+        except NotDone as error:
+            if act_id is None:
+                raise
+            raise Unknown(f"{error}; an earlier attempt may have been applied", act_id) from error
 
     async def _act_on_meeting(self, what: str, name: str, act_id: bytes | None) -> MeetingResult:
-        try:
-            terms = (await self.get_meeting(name)).terms
-        except NotFound:
+        if (found := await self._find_meeting(name, act_id)) is None:
             return MeetingResult(ActionOutcome.MEETING_NOT_FOUND)
-        return await self._act(what, _naming(name, terms.meeting_id), act_id)
+        return await self._act(what, _naming(name, found.terms.meeting_id), act_id)
 
     async def _act(
         self,

@@ -82,6 +82,7 @@ class SealedAdminApi(AuditLogApi, RollApi, ElectionQueries, AdminApi):
 
         Raises LocalError if a node is unreachable: the charter needs every node's receipt key.
         """
+        self._check_open()
         ca, cluster = ca_fingerprint(self._authority()), (await self.get_roll_head()).cluster
         await self._check_audit_log(cluster)
         return Charter(

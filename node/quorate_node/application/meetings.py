@@ -79,7 +79,7 @@ class MeetingApplication:
         bearer = self._bearer(token)
         if bearer is None:
             raise invalid_token()
-        found = await self._query(name, lambda *args: _mine(*args, bearer), timeout_s)
+        found = await self._query(name, lambda state, at: _mine(state, at, bearer), timeout_s)
         if found is None:
             raise invalid_token()
         return self._with_token(*found, token)

@@ -42,6 +42,7 @@ from quorate_record.formats.definition import Definition as SealedDefinition
 from support import trust
 from support.client_fakes import FakeCluster, Fault
 from support.cluster import eventually
+from support.meeting_state import TERMS, motion
 
 KEY = Ed25519PrivateKey.generate()
 BOTH = VoterKey("ada", KEY, Ed25519PrivateKey.generate())
@@ -114,6 +115,18 @@ ARGUMENTS: dict[str, tuple[tuple[object, ...], dict[str, object]]] = {
     "submit_action_once": (("thaw", {"id": "A"}), {}),
     "put_opening": ((bytes(32), {"layer-1/weight-1.json": b"", "layer-1/weight-1.list": b""}), {}),
     "put_note": (("here", {}), {}),
+    "put_meeting": (("agm", TERMS), {}),
+    "put_vote": (("agm", motion()), {}),
+    "give_proxy": (("agm", 1, 2), {}),
+    "define_secret_vote": ((None, "fee", LUNCH, None), {}),
+    "make_charter": ((bytes(16), bytes(32), ()), {}),
+    **dict.fromkeys(("check_in", "my_meeting"), (("agm", TOKEN), {})),
+    **dict.fromkeys(("revoke_proxy", "set_attendance"), (("agm", 1), {})),
+    **dict.fromkeys(("delete_vote", "get_entitled", "open_vote"), (("agm", "fee"), {})),
+    **dict.fromkeys(
+        ("begin_meeting", "delete_meeting", "end_meeting", "get_meeting", "list_attendance"),
+        (("agm",), {}),
+    ),
 }
 
 

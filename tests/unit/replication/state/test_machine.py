@@ -410,6 +410,23 @@ def test_the_numbers_of_all_outcomes_are_those_that_old_snapshots_hold() -> None
         "ROLL_DIFFERS": 74,
         "ACT_REFUSED": 75,
         "HAS_CAST": 76,
+        "MEETING_NOT_FOUND": 80,
+        "MEETING_NOT_OPEN": 81,
+        "MEETING_ENDED": 82,
+        "MEETING_IN_USE": 83,
+        "VOTE_OPENED": 84,
+        "ANOTHER_VOTE_OPEN": 85,
+        "ATTENDANCE_DIFFERS": 86,
+        "NOBODY_ENTITLED": 87,
+        "NOT_A_MEMBER": 88,
+        "PROXY_LIMIT": 89,
+        "PROXY_CHAIN": 90,
+        "PROXY_EXISTS": 91,
+        "PROXY_NOT_FOUND": 92,
+        "CARD_INVALID": 93,
+        "MEETING_FULL": 94,
+        "AT_DOOR_ONLY": 95,
+        "NOT_ENTITLED": 96,
     }
     assert {outcome for outcome in Outcome if outcome.is_acceptance} == {1, 2, 3}
 
