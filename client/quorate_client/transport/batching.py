@@ -34,7 +34,7 @@ from quorate_common.batching import (
     MAX_TIMEOUT_MS,
     MAX_UNANSWERED_CALLS,
 )
-from quorate_proto.v1 import auth_pb2, ballot_pb2, election_pb2, sealed_pb2
+from quorate_proto.v1 import auth_pb2, ballot_pb2, election_pb2, meeting_pb2, sealed_pb2
 from quorate_proto.v1 import batch_pb2 as pb
 from quorate_proto.v1.batch_pb2_grpc import BatchServiceStub
 
@@ -57,7 +57,7 @@ _METHODS: Mapping[type[object], _Method] = {
     GetMessageClass(method.input_type): _Method(
         f"/{service.full_name}/{method.name}", GetMessageClass(method.output_type)
     )
-    for module in (auth_pb2, ballot_pb2, election_pb2, sealed_pb2)
+    for module in (auth_pb2, ballot_pb2, election_pb2, meeting_pb2, sealed_pb2)
     for service in module.DESCRIPTOR.services_by_name.values()
     for method in service.methods
     if method.name in BATCHED_METHODS.get(service.name, ())

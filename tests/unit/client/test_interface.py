@@ -26,11 +26,14 @@ from quorate_client import (
 )
 from quorate_client.api.base import Listing
 from quorate_client.models import Outcome
+from quorate_client.transport import batching
+from quorate_common.batching import BATCHED_METHODS
 from quorate_counting.definition import Definition
 from quorate_counting.questions import Question
 from quorate_proto.v1 import (
     ballot_pb2,
     election_pb2,
+    meeting_pb2,
     members_pb2,
     office_pb2,
     record_pb2,
@@ -240,6 +243,9 @@ async def test_a_list_can_be_awaited_or_gone_through() -> None:
         (election_pb2, "ElectionState"),
         (election_pb2, "ExtendElectionOutcome"),
         (election_pb2, "GetResultsOutcome"),
+        (meeting_pb2, "CheckInOutcome"),
+        (meeting_pb2, "MeetingState"),
+        (meeting_pb2, "VoteState"),
         (office_pb2, "ActOutcome"),
         (roll_pb2, "RegisterVoterOutcome"),
         (roll_pb2, "UnregisterVoterOutcome"),
@@ -256,6 +262,13 @@ def test_outcomes_have_the_names_and_numbers_of_the_contract(module: Any, name: 
     assert {f"{prefix}{each.name}": each.value for each in kind} == {
         known: number for known, number in contract.items() if number
     }
+
+
+def test_the_client_batches_every_method_that_nodes_offer_for_it():
+    offered = {
+        f"/quorate.v1.{of}/{name}" for of, names in BATCHED_METHODS.items() for name in names
+    }
+    assert {method.path for method in batching._METHODS.values()} == offered  # noqa: SLF001
 
 
 def test_outcomes_are_shown_by_name_and_equal_their_numbers() -> None:
