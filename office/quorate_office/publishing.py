@@ -183,9 +183,24 @@ def describe_sealed(election: SealedElection, translate: Translate = untranslate
     """
     names = [trustee.name for trustee in election.definition.trustees]
     response = election.response
-    outcome = Outcome.read(response.outcome)
     yield translate("Sealed election {}").format(election.fingerprint)
     yield translate("Trustees: {}.").format(", ".join(names))
+    yield from describe_irregularities(election, translate)
+    if election.stage == SealedStage.FINAL:
+        yield translate("Officers have confirmed it: it is final.")
+    else:
+        until = from_microseconds(response.complaints_until_us)
+        yield translate("Provisional: complaints may come until {:%Y-%m-%d %H:%M} UTC.").format(
+            until
+        )
+
+
+def describe_irregularities(
+    election: SealedElection, translate: Translate = untranslated
+) -> Iterator[str]:
+    """Yield sentences on a counted election's ballots that did not count. Raises ValueError."""
+    response = election.response
+    outcome = Outcome.read(response.outcome)
     if response.unopened:
         yield translate("Ballots that did not open, and don't count: {:,}.").format(
             response.unopened
@@ -206,10 +221,3 @@ def describe_sealed(election: SealedElection, translate: Translate = untranslate
         weights = ", ".join(map(str, outcome.withheld))
         few = translate("So few ballots had weight {} that they stay sealed, and don't count.")
         yield few.format(weights)
-    if election.stage == SealedStage.FINAL:
-        yield translate("Officers have confirmed it: it is final.")
-    else:
-        until = from_microseconds(response.complaints_until_us)
-        yield translate("Provisional: complaints may come until {:%Y-%m-%d %H:%M} UTC.").format(
-            until
-        )

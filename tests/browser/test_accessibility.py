@@ -56,12 +56,12 @@ def desk(council: Council) -> Iterator[str]:
 
 @pytest.mark.parametrize("locale", LOCALES)
 def test_no_page_of_the_desk_keeps_an_officer_out(
-    desk: str, chromium: Browser, held: Elections, locale: str
+    council: Council, desk: str, chromium: Browser, held: Elections, locale: str
 ) -> None:
     here, _, secret = desk.partition("/#")
     window = Window(chromium, here, locale=locale)
     page = window.page
-    for number, name in enumerate(tour_of_desk(window, secret, held), 1):
+    for number, name in enumerate(tour_of_desk(window, secret, held, council), 1):
         assert not barriers(page, f"desk {locale}/{number:02} {name}", *LOCALES[locale]), name
         assert page.locator("h1").count() == 1, name
     assert not window.complaints

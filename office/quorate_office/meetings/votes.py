@@ -162,7 +162,7 @@ def add_runoff(client: Client, meeting: str, name: str, title: str = "") -> str:
         if result.decision == "run-off"
     )
     draft = replace(first.draft, questions=questions)
-    title = title or f"{first.draft.title}: run-off"
+    title = title or f"Run-off: {title_for(first.draft.title)}"
     return _add_after(client, found, first, runoff_name(first.name), replace(draft, title=title))
 
 
@@ -170,7 +170,7 @@ def add_repeat(client: Client, meeting: str, name: str, title: str = "") -> str:
     """Put a copy of a vote after it, and return its name. The first vote keeps its result."""
     found = client.get_meeting(meeting)
     first = find_vote(found, name)
-    draft = replace(first.draft, title=title or f"{first.draft.title}: repeat")
+    draft = replace(first.draft, title=title or f"Repeat: {title_for(first.draft.title)}")
     return _add_after(client, found, first, repeat_name(first.name), draft)
 
 

@@ -9,13 +9,16 @@ from collections.abc import Generator, Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
+from support.pages.council import Council
 from support.pages.tour import Elections
 from support.pages.window import Window
 
 QUORATE = "from quorate_cli.main import main; main()"
 SEALED = "The sealed one"
 _MISTAKES = "name,group\nSøren,\nJo,staff\nJo,staff\n"
-_HOLD_STILL = "Object.defineProperty(document, 'hidden', { value: true }) && null"  # no refresh
+_HOLD_STILL = (  # no refresh
+    "Object.defineProperty(document, 'hidden', { value: true, configurable: true }) && null"
+)
 _OPEN_ALL = "for (const each of document.querySelectorAll('details')) each.open = true"
 
 
@@ -35,7 +38,7 @@ def open_desk(folder: Path) -> Generator[str]:
         assert process.wait(30) == 0
 
 
-def tour_of_desk(window: Window, secret: str, held: Elections) -> Iterator[str]:
+def tour_of_desk(window: Window, secret: str, held: Elections, council: Council) -> Iterator[str]:
     """Go from page to page; yield what each is while the window shows it."""
     page, name = window.page, f"tour {secrets.token_hex(4)}"
     window.open("/")
@@ -67,6 +70,7 @@ def tour_of_desk(window: Window, secret: str, held: Elections) -> Iterator[str]:
     window.press("form[action='/sealed/lengthen'] button")
     yield "election, more days for trustees"
     yield from _keeping_the_roll(window, name)
+    yield from _meeting(window, name, council)
 
 
 def _setting_up(window: Window) -> Iterator[str]:
@@ -164,3 +168,56 @@ def _keeping_the_roll(window: Window, name: str) -> Iterator[str]:
     window.open("/mail")
     window.press("main a[href^='/mail?election=']")
     yield "mail"
+
+
+def _meeting(window: Window, title: str, council: Council) -> Iterator[str]:
+    page, name = window.page, title.replace(" ", "-")
+    holder, member = list(council.codes)[-2:]
+
+    def show(path: str, ready: str = "main") -> None:
+        window.open(f"/meeting{path}?name={name}")
+        page.wait_for_selector(ready)
+        page.evaluate(_HOLD_STILL)
+        page.evaluate(_OPEN_ALL)
+
+    window.open("/meeting/settings")
+    for field, text in {"title": title, "quorum": "2", "max_proxies": "many"}.items():
+        page.fill(f"#{field}", text)
+    window.press("#save")
+    yield "meeting's settings, wrong"
+    page.fill("#max_proxies", "2")
+    window.press("#save")
+    window.press("a[href$='kind=election']")
+    page.fill("[name='q0.text']", "Who shall chair?")
+    page.fill("[name='q0.choices']", "Ann\nBen")
+    page.uncheck("#secret")
+    page.evaluate(_OPEN_ALL)
+    yield "meeting's vote"
+    window.press("#save")
+    yield "meeting, planned"
+    window.press("form[action='/meeting/begin'] button")
+    show("/proxies")
+    page.fill("#member", member)
+    page.fill("#holder", holder)
+    window.press("form[action='/meeting/proxy'] button")
+    yield "proxies"
+    show("/door")
+    page.fill("#q", holder)
+    window.press("#find [type=submit]")
+    window.press("[name=arrives]")
+    page.fill("#q", holder)
+    window.press("#find [type=submit]")
+    yield "meeting's door"
+    show("")
+    window.press("#upcoming button")
+    voter = council.office(lambda client: client.voter_by_code(code=council.codes[holder]))
+    vote = council.office(lambda client: client.get_meeting(name)).current.name
+    council.office(lambda client: client.cast_vote(vote, [[0]], by=voter))
+    show("/projector", "progress[value='1']")
+    yield "projector, voting"
+    council.office(lambda client: client.close_election(vote))
+    page.evaluate("delete document.hidden")
+    page.wait_for_selector(".verdict")  # it follows by itself
+    yield "projector, result"
+    show("", ".verdict")
+    yield "meeting, result"

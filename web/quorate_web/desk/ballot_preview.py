@@ -4,21 +4,11 @@ from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
 from quorate_counting.questions import Question
-from quorate_web.desk.election_form import questions_in, read_form, with_questions
+from quorate_web.desk.election_form import questions_in, read_questions
 from quorate_web.desk.fields import FieldError, FormError, read_lines, read_paragraphs
 from quorate_web.desk.question_form import Fields, details_in, method_of, without_details
 from quorate_web.forms import FormFields, form_value, instructions
 from quorate_web.i18n import Text
-
-_ANY_ELECTION = {
-    "name": ["preview"],
-    "title": ["Preview"],
-    "groups": ["preview"],
-    "ends": ["2100-01-01T00:00"],
-    "zone": ["UTC"],
-    "sealed": ["no"],
-}
-"""Each question is read as the only one of this election, so no other field's error hides it."""
 
 
 class QuestionPreview(NamedTuple):
@@ -64,11 +54,10 @@ def _preview_question(fields: Fields) -> QuestionPreview:
         return typed
     alone = {**without_details(fields), "text": typed.text or "?"}
     try:
-        written, _ = read_form(with_questions(_ANY_ELECTION, [alone]))
+        [question] = read_questions([alone])  # so that no other field's error hides it
     except FormError as invalid:
         field, message = invalid.errors[0]
         return typed._replace(error=FieldError(field.removeprefix("q0."), message))
-    [question] = written.definition.questions
     return typed._replace(
         choices=question.choices, question=question, instructions=list(instructions(question))
     )

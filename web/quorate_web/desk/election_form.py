@@ -16,6 +16,7 @@ from quorate_client import SealedTerms, WrittenElection
 from quorate_client.validation import format_duration, from_microseconds
 from quorate_common.messages import message_of
 from quorate_counting.definition import MAX_QUESTIONS, MAX_TIME_US, Definition
+from quorate_counting.questions import Question
 from quorate_counting.registry import METHODS
 from quorate_office.election_toml import (
     TERMS,
@@ -66,6 +67,14 @@ _NOT_WHEN_SEALED = {
     "revote": lazy("In a sealed election the first ballot counts. Untick voting again."),
     "publish_by_hand": lazy("A sealed result always waits for an officer. Untick that rule."),
     "export": lazy("A sealed election's record always has the opened ballots. Untick that rule."),
+}
+_ANY_ELECTION = {
+    "name": ["preview"],
+    "title": ["Preview"],
+    "groups": ["preview"],
+    "ends": ["2100-01-01T00:00"],
+    "zone": ["UTC"],
+    "sealed": ["no"],
 }
 _QUESTION_FIELD = re.compile(r"q([0-9]{1,3})\.([a-z0-9_]+)")
 
@@ -201,6 +210,11 @@ def read_form(filled: FormFields) -> tuple[WrittenElection, Table]:
         field = "title" if field == "name" and "sealed" not in table else field
         field = HELD_MIN_CLASS if field == "min_class" and "key_holder" in table else field
         raise FormError(FieldError(field, _error_text(table, error))) from None
+
+
+def read_questions(questions: Sequence[Mapping[str, str]]) -> tuple[Question, ...]:
+    """Return questions from their fields, apart from any election. Raises FormError."""
+    return read_form(with_questions(_ANY_ELECTION, questions))[0].definition.questions
 
 
 def _inapplicable(filled: FormFields) -> Iterator[FieldError]:

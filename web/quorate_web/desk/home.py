@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 from starlette.responses import Response
 
-from quorate_client import ElectionState, LocalError, NotFound
+from quorate_client import ElectionState, LocalError, MeetingState, MeetingSummary, NotFound
 from quorate_office import practice
 from quorate_office.organisation import Organisation
 from quorate_proto.v1.election_pb2 import Election
@@ -57,6 +57,7 @@ async def home(ctx: DeskContext) -> Response:
         detailed=detailed,
         drafts=drafts,
         held=held,
+        meetings=await _current_meetings(ctx),
         others=elections[MAX_DETAILED:],
         setups=unannounced_elections(ctx.desk.folder, {each.name for each in elections}),
         settings_error=settings_error,
@@ -65,7 +66,10 @@ async def home(ctx: DeskContext) -> Response:
 
 
 async def list_elections(ctx: DeskContext) -> Sequence[Election]:
-    """Return the running elections by their end, and then the others, the latest first."""
+    """Return the running elections by their end, and then the others, the latest first.
+
+    The votes of meetings are left out.
+    """
 
     def urgency(election: Election) -> tuple[bool, int]:
         ends = election.end_time.ToMicroseconds()
@@ -74,9 +78,16 @@ async def list_elections(ctx: DeskContext) -> Sequence[Election]:
     found = [
         each
         async for each in ctx.client.list_elections(page_size=PAGE_SIZE)
-        if not (each.state == ElectionState.ANNULLED and practice.is_practice(each.groups))
+        if not each.meeting
+        and not (each.state == ElectionState.ANNULLED and practice.is_practice(each.groups))
     ]
     return sorted(found, key=urgency)
+
+
+async def _current_meetings(ctx: DeskContext) -> list[MeetingSummary]:
+    if not (await ctx.client.get_roll_head()).takes_details:  # older nodes have no meetings
+        return []
+    return [each async for each in ctx.client.list_meetings() if each.state != MeetingState.ENDED]
 
 
 async def _status(ctx: DeskContext, election: Election) -> ElectionStatus | None:

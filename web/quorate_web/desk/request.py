@@ -3,7 +3,7 @@
 import asyncio
 import logging
 import secrets
-from collections.abc import Awaitable, Callable, Mapping
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from datetime import datetime
@@ -28,6 +28,7 @@ from quorate_client import (
     PutRollBatchOutcome,
     QuorateError,
     RollChanged,
+    SealedElection,
     Unknown,
     Untrusted,
 )
@@ -35,6 +36,7 @@ from quorate_common.address import is_local_url
 from quorate_common.messages import message_of
 from quorate_counting.definition import Definition
 from quorate_counting.display import isolated
+from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.rules import describe_rules
 from quorate_counting.questions import Question
 from quorate_counting.registry import PLURALITY
@@ -102,6 +104,42 @@ class RollImport:
     risks_second_ballot: bool = False
 
 
+class Notice(NamedTuple):
+    """The outcome of an action, for the page that follows: a title, and paragraphs."""
+
+    tone: str
+    texts: Sequence[Text]
+
+
+@dataclass(slots=True)
+class SecretCount:
+    """The count of a meeting's secret vote. `waits_for` and `name` are as in its `Progress`."""
+
+    task: asyncio.Task[None] | None = None
+    waits_for: str = ""
+    name: str = ""
+    problem: Text | None = None
+
+
+class CountedVote(NamedTuple):
+    """The result of a meeting's vote, and its sealed election if it was secret."""
+
+    publication: Publication
+    sealed: SealedElection | None
+
+
+@dataclass(slots=True)
+class LiveMeetings:
+    """What the pages of meetings keep between requests. All of it can be read again."""
+
+    notices: dict[str, Notice] = field(default_factory=dict[str, Notice])
+    secret_counts: dict[str, SecretCount] = field(default_factory=dict[str, SecretCount])
+    results: dict[tuple[str, int], CountedVote] = field(
+        default_factory=dict[tuple[str, int], CountedVote]
+    )
+    member_names: dict[int, str] = field(default_factory=dict[int, str])
+
+
 @dataclass(slots=True)
 class DeskState:
     """The desk's in-memory state."""
@@ -111,6 +149,7 @@ class DeskState:
     sender: BackgroundSender | None = None
     responses: dict[str, StoredResponse] = field(default_factory=dict[str, StoredResponse])
     codes_lock: asyncio.Lock = field(default_factory=asyncio.Lock)
+    meetings: LiveMeetings = field(default_factory=LiveMeetings)
 
     def keep(self, id: str, answer: StoredResponse) -> None:  # noqa: A002 - its name in an address
         """Store a response, and evict the oldest."""
@@ -237,6 +276,25 @@ ACTION_ERRORS: Mapping[ActionOutcome, Text] = {
     ActionOutcome.ALREADY_WITHDRAWN: lazy("The candidate has already withdrawn."),
     ActionOutcome.NOT_TIED: lazy("The motion is not tied, so the chair has no casting vote."),
     ActionOutcome.CASTING_VOTE_GIVEN: lazy("The casting vote has already been given."),
+    ActionOutcome.ANOTHER_VOTE_OPEN: lazy("Another vote is open. Close it first."),
+    ActionOutcome.ATTENDANCE_DIFFERS: lazy("The list of members has just changed. Try again."),
+    ActionOutcome.CARD_INVALID: lazy("The list of members has just changed. Try again."),
+    ActionOutcome.MEETING_ENDED: lazy("The meeting has ended."),
+    ActionOutcome.MEETING_FULL: lazy(
+        "This meeting has reached its limit of votes, proxies or check-ins."
+    ),
+    ActionOutcome.MEETING_IN_USE: lazy(
+        "This cannot change any more, because members have checked in or given proxies."
+    ),
+    ActionOutcome.MEETING_NOT_FOUND: lazy("This meeting has been deleted."),
+    ActionOutcome.MEETING_NOT_OPEN: lazy("Begin the meeting first."),
+    ActionOutcome.NOBODY_ENTITLED: lazy("Nobody who may vote is present. Check members in first."),
+    ActionOutcome.NOT_A_MEMBER: lazy("This person is in none of the meeting's groups."),
+    ActionOutcome.PROXY_CHAIN: lazy("Nobody can both give a proxy and hold one."),
+    ActionOutcome.PROXY_EXISTS: lazy("This member has given a proxy already. Revoke it first."),
+    ActionOutcome.PROXY_LIMIT: lazy("This member holds as many proxies as the meeting allows."),
+    ActionOutcome.PROXY_NOT_FOUND: lazy("This proxy has ended already."),
+    ActionOutcome.VOTE_OPENED: lazy("This vote has been opened, so it cannot change any more."),
 }
 
 RETRYABLE = frozenset({ActionOutcome.ELECTION_OPEN})
@@ -316,6 +374,8 @@ LOGIN_PATH = "/open"
 """Responses here are never stored, since the client is not authenticated."""
 
 _SECTIONS = {
+    "meeting": "meetings",
+    "meetings": "meetings",
     "roll": "members",
     "voter": "members",
     "letters": "mail",

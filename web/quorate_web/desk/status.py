@@ -62,9 +62,10 @@ class ElectionStatus:
     @property
     def is_invited(self) -> bool:
         """Whether the invitations are out. Without any mail, a ballot shows that letters are."""
-        return self.mail.invited or (
-            not self.mail.batches and self.details.election.turnout.voted > 0
-        )
+        election = self.details.election
+        if election.meeting:  # it needs none
+            return True
+        return self.mail.invited or (not self.mail.batches and election.turnout.voted > 0)
 
     @property
     def is_held(self) -> bool:
@@ -80,7 +81,9 @@ class ElectionStatus:
 
     @property
     def needs_runoff(self) -> bool:
-        """Whether the result calls for a run-off."""
+        """Whether the result calls for a run-off. That of a meeting's vote is the chair's."""
+        if self.details.election.meeting:
+            return False
         return self.publication is not None and needs_runoff(self.publication)
 
     @property

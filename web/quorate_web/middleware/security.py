@@ -20,6 +20,7 @@ from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
 from quorate_common.address import strip_port
 
+PERMISSIONS = "camera=(), geolocation=(), microphone=(), payment=(), usb=()"
 _LOCAL = frozenset({"localhost", "127.0.0.1", "[::1]"})
 _SAFE_METHODS = frozenset({"GET", "HEAD"})
 
@@ -115,7 +116,7 @@ class SecurityHeadersMiddleware:
             ),
             "Cross-Origin-Opener-Policy": "same-origin",
             "Cross-Origin-Resource-Policy": "same-origin",
-            "Permissions-Policy": "camera=(), geolocation=(), microphone=(), payment=(), usb=()",
+            "Permissions-Policy": PERMISSIONS,
             # Not no-referrer: browsers would send `Origin: null` with forms, and the CSRF check
             # could not recognise a form from another of our web servers.
             "Referrer-Policy": "strict-origin",

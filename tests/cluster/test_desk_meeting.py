@@ -1,0 +1,198 @@
+"""A secretary runs meetings at the desk, on a real node, with only what the pages offer her."""
+
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+from quorate_client import Client
+from quorate_office.meetings.attendance import door_code
+from quorate_office.roll.apply import RollUpdater
+from quorate_office.roll.credentials import CodeList
+from quorate_office.roll.csv_import import Entry
+from quorate_office.roll.links import personal_link
+from quorate_office.roll.plan import Plan
+from support.cluster import LocalCluster, eventually
+from support.pages.scriptless_officer import Officer, officer_at_desk
+
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
+
+NAMES = [f"Member {number:02}" for number in range(40)]
+YES, NO = 0, 1
+
+
+@pytest.fixture(scope="module")
+def folder(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
+    folder = tmp_path_factory.mktemp("secretary")
+    with LocalCluster(folder / "cluster", nodes=1, voters_create=False):
+        yield folder
+
+
+@pytest.fixture(scope="module")
+def client(folder: Path) -> Iterator[Client]:
+    with Client(folder / "cluster") as client:
+        yield client
+
+
+@pytest.fixture(scope="module")
+def letters(folder: Path, client: Client) -> CodeList:
+    letters = CodeList(folder / "letters.csv")
+    RollUpdater(client, letters).apply(Plan(new=[Entry(0, name, "members", 1) for name in NAMES]))
+    return letters
+
+
+@pytest.fixture(scope="module")
+def desk(folder: Path) -> Iterator[Officer]:
+    with officer_at_desk(folder) as officer:
+        yield officer
+
+
+class Hall:
+    """The members of one meeting, by their place in `NAMES`."""
+
+    def __init__(self, client: Client, letters: CodeList, meeting: str) -> None:
+        self.client, self.letters, self.meeting = client, letters, meeting
+
+    def arrive(self, *members: int) -> None:
+        for each in members:
+            assert self.client.set_attendance(self.meeting, self.letters[NAMES[each]].number)
+
+    def vote(self, *choices: int) -> None:
+        """Let the first members cast these choices."""
+        current = self.client.get_meeting(self.meeting).current
+        for name, choice in zip(NAMES, choices, strict=False):
+            key = self.client.voter_by_code(code=self.letters[name].code)
+            assert self.client.cast_vote(current.name, [[choice]], by=key)
+
+
+def create(desk: Officer, title: str, **settings: str) -> None:
+    desk.open("/meetings")
+    desk.follow("New meeting")
+    desk.press("Create the meeting", {"title": title, **settings}, times=2)
+
+
+def close(desk: Officer, meeting: str, expected: str) -> None:
+    desk.open(f"/meeting?name={meeting}")
+    desk.press("Close the vote", times=2)
+    eventually(lambda: expected in desk.open(f"/meeting?name={meeting}"), expected)
+
+
+def test_proxies_and_the_door_decide_the_quorum(desk, client, letters) -> None:
+    """40 members, of whom 20 must be present or represented; each may hold two proxies."""
+    create(desk, "Spring", quorum="20", max_proxies="2")
+    assert [each.name for each in client.list_meetings() if each.title == "Spring"] == ["spring"]
+    desk.follow("Proxies")
+
+    def proxy(member: int, holder: int) -> str:
+        return desk.press("Save the proxy", {"member": NAMES[member], "holder": NAMES[holder]})
+
+    for member, holder in [(30, 0), (31, 0), (33, 2), (34, 20)]:
+        assert f"{NAMES[holder]} holds the proxy of {NAMES[member]}" in proxy(member, holder)
+    assert "as many proxies as the meeting allows" in proxy(32, 0)
+    assert "both give a proxy and hold one" in proxy(0, 5)
+    assert "two different members" in proxy(5, 5)
+    assert "matches several" in desk.press("Save the proxy", {"member": "member", "holder": "01"})
+
+    desk.follow("Door")
+    desk.press("Begin the meeting")
+    Hall(client, letters, "spring").arrive(*range(3, 17))
+    link = personal_link("https://vote.example.org", letters[NAMES[0]])
+    assert "They also vote for: Member 30, Member 31." in desk.press("Search", {"q": link})
+    assert letters[NAMES[0]].code not in desk.url + desk.text
+    assert "checked in already" in desk.press("Search", {"q": link})
+    assert "no member of the meeting" in desk.press("Search", {"q": door_code(7)})
+    desk.press("Search", {"q": door_code(letters[NAMES[1]].number)})
+    assert "1 member matches" in desk.press("Search", {"q": "ber 02"})
+    assert "Reached 20 needed" in desk.press("Check in: Member 02")
+
+    desk.press("Check out: Member 02")
+    assert "nobody represents: Member 33" in desk.text
+    assert "Not reached 20 needed, 2 missing" in desk.text
+    desk.press("Check in: Member 30")
+    assert "Their proxy for Member 00 has ended" in desk.text
+    assert "Present 17 of 40 Represented by proxy 1 Quorum Not reached" in desk.text
+
+    desk.follow("Votes and results")
+    desk.follow("Add a motion")
+    assert "opened without a quorum" in desk.press("Save and open", {"q0.text": "Buy a boat?"})
+    Hall(client, letters, "spring").vote(YES, YES)
+    close(desk, "spring", "No quorum: nothing is decided")
+    desk.follow("Door")
+    desk.press("Check in: Member 02")
+    desk.follow("Votes and results")
+    assert "0 of 20 ballots are in" in desk.press("Repeat this vote", times=2)
+    assert len(client.get_meeting("spring").votes) == 2
+    desk.follow("Proxies")
+    assert "Member 34" not in desk.press("Revoke: Member 34").partition("Represented by State")[2]
+
+
+def test_the_chair_needs_two_clicks_a_vote(desk, client, letters) -> None:
+    create(desk, "Summer")
+    hall, screen = Hall(client, letters, "summer"), Officer(desk.browser)
+    desk.follow("Add a motion")
+    typed = {"q0.text": "Discharge <b>the board</b>?", "q0.casting_vote": "yes"}
+    assert "matches “Nobody”" in desk.press("Save", typed | {"excluded": "Nobody"})
+    desk.press("Save", {"excluded": "member 06"}, times=2)
+    desk.follow("Add an election")
+    people = {"q0.text": "Chair?", "q0.choices": "Ann\nBen\nCyn", "secret": []}
+    desk.press("Save", people | {"q0.majority": "1/2", "q0.majority_is": "more_than"})
+    desk.press("Begin the meeting", times=2)
+    assert "Check members in first" in desk.press("Open the vote")
+    hall.arrive(*range(7))
+
+    assert "0 of 6 ballots are in" in desk.press("Open the vote", times=2)
+    assert "Excluded from this vote: Member 06" in desk.text
+    assert "Nobody has voted yet" in desk.press("Close the vote")
+    hall.vote(YES, YES, YES)
+    one_way = screen.open("/meeting/projector?name=summer")
+    assert "Discharge <b>the board</b>?" in one_way
+    assert "3 of 6 ballots are in" in one_way
+    desk.press("Annul vote 1", {"reason": "The microphone was off.", "sure": "yes"})
+    desk.press("Repeat this vote")
+    hall.vote(YES, NO, NO)
+    other_way = screen.open("/meeting/projector?name=summer")
+    assert other_way.partition("Vote now")[2] == one_way.partition("Vote now")[2]  # no tally
+    key = client.voter_by_code(code=letters[NAMES[3]].code)
+    client.cast_vote(client.get_meeting("summer").current.name, [[YES]], by=key)
+    close(desk, "summer", "Tied: 2 yes, 2 no.")
+    desk.press("Record the casting vote", {"answer": "yes"})
+    assert "Adopted by the chair's casting vote" in screen.open("/meeting/projector?name=summer")
+
+    desk.press("Open the vote")
+    hall.vote(0, 0, 0, 1, 1, 2)
+    close(desk, "summer", "Ann and Ben go to a run-off")
+    desk.follow("Details")
+    assert "Open the run-off" not in desk.text  # it would be one for absent members too
+    desk.follow("Back to the meeting")
+    desk.press("Open the run-off", times=2)
+    assert client.get_meeting("summer").current.draft.questions[0].choices == ("Ann", "Ben")
+    assert "no result yet" in desk.press("End the meeting", {"sure": "yes"})
+    hall.vote(1, 1, 0)
+    close(desk, "summer", "Ben is elected")
+    desk.press("End the meeting", {"sure": "yes"})
+    minutes = desk.browser.get(desk.page.links["Show the minutes"]).text
+    for words in ("The microphone was off.", "casting vote", "Member 06", "Run-off: Chair?"):
+        assert words in minutes
+    assert "Chair?" not in desk.open("/")
+
+
+def test_a_second_officer_takes_over(desk, client, letters, folder, tmp_path) -> None:
+    create(desk, "Autumn")
+    hall = Hall(client, letters, "autumn")
+    desk.follow("Add a motion")
+    desk.press("Save", {"q0.text": "Raise the fee to 60?"})
+    desk.press("Begin the meeting")
+    hall.arrive(1, 2)
+    (tmp_path / "cluster").symlink_to(folder / "cluster")
+    with officer_at_desk(tmp_path) as second:  # she has no code list
+        second.open("/")
+        second.follow("Chair the meeting: Autumn")
+        second.follow("Reword")
+        second.press("Save", {"q0.text": "Raise the fee to 50?"})
+        assert "Somebody has changed this" in desk.press("Open the vote")
+        second.follow("Door")
+        link = personal_link("https://vote.example.org", letters[NAMES[0]])
+        assert "Member 00 is checked in" in second.press("Search", {"q": link})
+        assert "Raise the fee to 50?" in desk.press("Open the vote")
+        hall.vote(YES, YES, NO)
+        close(second, "autumn", "Adopted: 2 yes, 1 no.")

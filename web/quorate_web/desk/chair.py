@@ -1,0 +1,284 @@
+"""The chair's page and the projector page of a meeting, and the chair's actions.
+
+Both pages are made from the cluster's state alone, so any officer's desk can take over. Neither
+has a figure of an open vote but the number of ballots: the nodes give out no other.
+"""
+
+from collections.abc import Callable, Collection, Mapping, Sequence
+from typing import NamedTuple
+
+from starlette.responses import Response
+
+from quorate_client import (
+    Client,
+    GetResultsOutcome,
+    Meeting,
+    MeetingState,
+    MeetingVote,
+    VoteState,
+)
+from quorate_counting.decision import awaits_casting_vote, check_quorum
+from quorate_counting.publishing.rules import describe_rules
+from quorate_counting.publishing.sections import Section, sections
+from quorate_counting.publishing.sentences import display_names
+from quorate_counting.questions import Question
+from quorate_office.meetings import secret, votes
+from quorate_office.meetings.refusals import require
+from quorate_office.publishing import describe_irregularities, read_publication
+from quorate_office.runoff import needs_runoff
+from quorate_record.formats.charter import Charter
+from quorate_record.formats.meeting_vote import MIN_BALLOTS
+from quorate_web.desk.elections import MAX_REASON_BYTES
+from quorate_web.desk.mail_state import mail_state, site_for
+from quorate_web.desk.meeting_request import (
+    CHANGED,
+    back_to,
+    meeting_action,
+    meeting_name,
+    read_meeting,
+    show,
+)
+from quorate_web.desk.request import CountedVote, DeskContext, DeskError, confirmed, desk_page
+from quorate_web.desk.roll import all_members
+from quorate_web.desk.secret_count import continue_counts
+from quorate_web.forms import form_value
+from quorate_web.i18n import lazy
+
+MAX_KEPT_RESULTS = 500
+_UNCONFIRMED = lazy("Tick the box to confirm. This cannot be undone.")
+
+
+class Item(NamedTuple):
+    """A vote as the pages show it.
+
+    Attributes:
+        number: its place in the list, from 1.
+        lacks_quorum: too few attended when it opened, so it cannot decide anything.
+        irregularities: sentences on secret ballots that did not count.
+        tied: the motions that wait for the casting vote.
+    """
+
+    number: int
+    vote: MeetingVote
+    rules: Sequence[str]
+    lacks_quorum: bool
+    outcomes: Sequence[Section] = ()
+    irregularities: Sequence[str] = ()
+    tied: Sequence[Question] = ()
+    needs_runoff: bool = False
+
+
+async def _item(ctx: DeskContext, meeting: Meeting, vote: MeetingVote) -> Item:
+    names = [each.name for each in meeting.votes]
+    rules = [
+        sentence
+        for each in vote.draft.questions
+        for sentence in describe_rules(
+            each,
+            weighted=vote.draft.weighted if each.weighted is None else each.weighted,
+            gettext=ctx.gettext,
+            names=display_names(each, ctx.gettext),
+        )
+    ]
+    item = Item(names.index(vote.name) + 1, vote, rules, _lacks_quorum(meeting, vote))
+    found = await _result(ctx, vote) if vote.state == VoteState.PUBLISHED else None
+    if found is None:
+        return item
+    publication, sealed = found
+    return item._replace(
+        outcomes=sections(publication, ctx.gettext),
+        irregularities=list(describe_irregularities(sealed, ctx.gettext)) if sealed else (),
+        tied=[each[0] for each in publication.counted if awaits_casting_vote(*each)],
+        needs_runoff=needs_runoff(publication) and votes.runoff_name(vote.name) not in names,
+    )
+
+
+def _lacks_quorum(meeting: Meeting, vote: MeetingVote) -> bool:
+    fixed = vote.presence
+    quorums = (each.quorum or meeting.terms.quorum for each in vote.draft.questions)
+    return fixed is not None and all(
+        each is not None and not check_quorum(each, fixed.voting, fixed.members, fixed).met
+        for each in quorums
+    )
+
+
+async def _result(ctx: DeskContext, vote: MeetingVote) -> CountedVote | None:
+    """Return a published result. Only a casting vote can change one, so the others are kept."""
+    kept, key = ctx.desk.state.meetings.results, (vote.name, vote.opened_us)
+    if key in kept:
+        return kept[key]
+    results = await ctx.client.get_results(vote.name)
+    if results.outcome != GetResultsOutcome.AVAILABLE:
+        return None
+    found = read_publication(vote.name, results, await ctx.client.get_election_details(vote.name))
+    e = vote.sealed
+    result = CountedVote(found, await ctx.client.get_sealed_election(vote.name, e=e) if e else None)
+    if not any(awaits_casting_vote(*each) for each in found.counted):
+        if len(kept) >= MAX_KEPT_RESULTS:
+            kept.clear()
+        kept[key] = result
+    return result
+
+
+async def _names(ctx: DeskContext, numbers: Collection[int]) -> Mapping[int, str]:
+    """Return members' names. The roll is read only if one is missing, since pages poll."""
+    known = ctx.desk.state.meetings.member_names
+    if not known.keys() >= set(numbers):
+        known |= {number: str(number) for number in numbers}
+        known |= {each.number: each.display_name for each in await all_members(ctx)}
+    return known
+
+
+def _current(meeting: Meeting) -> MeetingVote | None:
+    """Return the vote that was opened last. One whose opening was interrupted is not."""
+    current = meeting.current
+    return None if current is None or current.state in votes.UNOPENED else current
+
+
+def _upcoming(meeting: Meeting) -> MeetingVote | None:
+    """Return the vote whose opening was interrupted, or else the first that is prepared."""
+    unopened = [each for each in meeting.votes if each.state in votes.UNOPENED]
+    return min(unopened, key=lambda each: each.state != VoteState.OPENING, default=None)
+
+
+def _fingerprint(meeting: Meeting) -> str:
+    return Charter.read(meeting.terms.charter).fingerprint if meeting.terms.charter else ""
+
+
+@desk_page
+async def chair(ctx: DeskContext) -> Response:
+    """Show the current vote with the chair's next step, and the list of votes."""
+    meeting = await read_meeting(ctx)
+    items = {vote.name: await _item(ctx, meeting, vote) for vote in meeting.votes}
+    current, upcoming = _current(meeting), _upcoming(meeting)
+    is_planned = meeting.state == MeetingState.PLANNED
+    return show(
+        ctx,
+        "chair.html",
+        meeting,
+        counts=continue_counts(ctx.desk, meeting),
+        current=current and items[current.name],
+        is_invited=is_planned and (await mail_state(ctx, meeting.name)).invited,
+        items=list(items.values()),
+        names=await _names(ctx, [n for vote in meeting.votes for n in vote.draft.excluded]),
+        needs_key=secret.needs_key(ctx.desk.folder, meeting.terms),
+        upcoming=upcoming and items[upcoming.name],
+    )
+
+
+@desk_page
+async def projector(ctx: DeskContext) -> Response:
+    """Show the hall the question, the number of ballots, the quorum, and then the outcome."""
+    meeting = await read_meeting(ctx)
+    current = _current(meeting)
+    return show(
+        ctx,
+        "projector.html",
+        meeting,
+        counts=continue_counts(ctx.desk, meeting),
+        current=current and await _item(ctx, meeting, current),
+        fingerprint=_fingerprint(meeting),
+        voting_site=site_for(ctx.desk, ctx.desk.organisation, meeting.terms.groups).rstrip("/"),
+    )
+
+
+@meeting_action("/meeting")
+async def begin(ctx: DeskContext) -> Response | None:
+    """Begin the meeting, so that members can check in."""
+    if (await read_meeting(ctx)).state != MeetingState.OPEN:
+        require(await ctx.client.begin_meeting(meeting_name(ctx), act_id=ctx.action_id))
+    return back_to(ctx, "/meeting/door") if form_value(ctx.filled, "at_door") else None
+
+
+@meeting_action("/meeting")
+async def end(ctx: DeskContext) -> None:
+    """End the meeting, and make its secret votes final."""
+    if not confirmed(ctx):
+        raise DeskError(_UNCONFIRMED)
+    meeting = await read_meeting(ctx)
+    if any(vote.state in {VoteState.OPEN, VoteState.CLOSED} for vote in meeting.votes):
+        raise DeskError(lazy("A vote has no result yet. Finish or annul it first."))
+    if meeting.state != MeetingState.ENDED:
+        require(await ctx.client.end_meeting(meeting.name, act_id=ctx.action_id))
+    if meeting.terms.charter:
+        await ctx.desk.run(lambda client: secret.finish(client, ctx.desk.folder, meeting.name))
+
+
+async def open_now(ctx: DeskContext, vote: str, seen: bytes = b"") -> None:
+    """Open a vote of the request's meeting. Raises MeetingRefused and LocalError."""
+    name, folder = meeting_name(ctx), ctx.desk.folder
+    await ctx.desk.run(lambda client: votes.open_vote(client, folder, name, vote, seen))
+
+
+@meeting_action("/meeting")
+async def open_vote(ctx: DeskContext) -> None:
+    """Open a vote, if its wording is still the one that the chair saw."""
+    vote = votes.find_vote(await read_meeting(ctx), form_value(ctx.filled, "vote"))
+    if vote.draft.digest.hex() != form_value(ctx.filled, "seen"):
+        raise DeskError(CHANGED)
+    await open_now(ctx, vote.name, vote.draft.digest)
+
+
+@meeting_action("/meeting")
+async def close_vote(ctx: DeskContext) -> None:
+    """Close a vote. Its result follows by itself."""
+    vote = votes.find_vote(await read_meeting(ctx), form_value(ctx.filled, "vote"))
+    if vote.state == VoteState.OPEN and not vote.ballots:
+        raise DeskError(lazy("Nobody has voted yet. To stop this vote, annul it."))
+    if vote.state == VoteState.OPEN and vote.draft.secret and vote.ballots < MIN_BALLOTS:
+        too_few = lazy(
+            "With fewer than %(least)s ballots, a secret vote cannot be counted. Wait for more, "
+            "or annul it.",
+            least=MIN_BALLOTS,
+        )
+        raise DeskError(too_few)
+    await ctx.desk.run(lambda client: votes.close_vote(client, vote.name))
+
+
+@meeting_action("/meeting")
+async def publish(ctx: DeskContext) -> None:
+    """Show a result that waits for the chair."""
+    require(await ctx.client.publish_results(form_value(ctx.filled, "vote"), act_id=ctx.action_id))
+
+
+@meeting_action("/meeting")
+async def annul(ctx: DeskContext) -> None:
+    """Annul a vote, with a reason."""
+    name, reason = form_value(ctx.filled, "vote"), form_value(ctx.filled, "reason").strip()
+    if not 0 < len(reason.encode()) <= MAX_REASON_BYTES:
+        raise DeskError(lazy("Enter a reason in one or two sentences. Voters will see it."))
+    if not confirmed(ctx):
+        raise DeskError(_UNCONFIRMED)
+    await ctx.desk.run(lambda client: votes.annul_vote(client, name, reason))
+
+
+@meeting_action("/meeting")
+async def casting_vote(ctx: DeskContext) -> None:
+    """Record the chair's casting vote."""
+    name, question = form_value(ctx.filled, "vote"), form_value(ctx.filled, "question")
+    answer = form_value(ctx.filled, "answer")
+    if answer not in {"yes", "no"}:
+        raise DeskError(lazy("Choose how the chair has voted."))
+    yes = answer == "yes"
+    require(await ctx.client.give_casting_vote(name, question, yes=yes, act_id=ctx.action_id))
+
+
+@meeting_action("/meeting")
+async def runoff(ctx: DeskContext) -> None:
+    """Add a vote's run-off, and open it."""
+    await _follow(ctx, votes.add_runoff, ctx.gettext("Run-off: %(title)s"))
+
+
+@meeting_action("/meeting")
+async def repeat(ctx: DeskContext) -> None:
+    """Add a vote once more, and open it for those who are present now."""
+    await _follow(ctx, votes.add_repeat, ctx.gettext("Repeat: %(title)s"))
+
+
+async def _follow(
+    ctx: DeskContext, add: Callable[[Client, str, str, str], str], title: str
+) -> None:
+    meeting = await read_meeting(ctx)
+    first = votes.find_vote(meeting, form_value(ctx.filled, "vote"))
+    title %= {"title": votes.title_for(first.draft.title)}
+    await open_now(ctx, await ctx.desk.run(lambda it: add(it, meeting.name, first.name, title)))

@@ -1,0 +1,183 @@
+"""The desk's form for one vote of a meeting. Its questions have the election form's fields."""
+
+from collections.abc import Sequence
+from dataclasses import replace
+
+from starlette.responses import Response
+
+from quorate_client import ActionOutcome, LocalError, Meeting, MeetingState, MeetingVote
+from quorate_counting.definition import MAX_TITLE_BYTES
+from quorate_office.meetings.attendance import find_member, unique_names
+from quorate_office.meetings.refusals import MeetingRefused, require
+from quorate_office.meetings.votes import UNOPENED, find_vote, title_for
+from quorate_office.roll.members import Member
+from quorate_record.meetings import VoteDraft
+from quorate_web.desk.chair import open_now
+from quorate_web.desk.election_form import (
+    METHOD_FIELDS,
+    METHOD_NAMES,
+    questions_in,
+    read_questions,
+    with_questions,
+)
+from quorate_web.desk.fields import FieldError, FormError, read_lines, read_number
+from quorate_web.desk.meeting_request import (
+    back_to,
+    meeting_action,
+    meeting_name,
+    read_meeting,
+    read_members,
+    refusal_text,
+    show,
+)
+from quorate_web.desk.meetings import check_length
+from quorate_web.desk.question_form import question_fields
+from quorate_web.desk.request import DeskContext, DeskError, confirmed, describe_error
+from quorate_web.forms import FormFields, form_value
+from quorate_web.i18n import lazy
+
+_CHANGED = lazy(
+    "Somebody has changed this vote since you began. If you save again, yours takes its place."
+)
+
+
+@meeting_action("/meeting")
+async def form(ctx: DeskContext) -> Response:
+    """Show a vote for rewording, or the form for a new motion or election."""
+    meeting = await read_meeting(ctx)
+    members = await read_members(ctx, meeting)
+    if not ctx.query("vote"):
+        is_election = ctx.query("kind") == "election"
+        return _show(ctx, meeting, members, _new_fields(meeting, is_election=is_election))
+    vote = find_vote(meeting, ctx.query("vote"))
+    if vote.state not in UNOPENED:
+        raise MeetingRefused(ActionOutcome.VOTE_OPENED)
+    return _show(ctx, meeting, members, _fields_of(vote, members))
+
+
+def _new_fields(meeting: Meeting, *, is_election: bool) -> FormFields:
+    """Return an empty form. During the meeting, a new vote is the next one."""
+    waiting = (at for at, vote in enumerate(meeting.votes, 1) if vote.state in UNOPENED)
+    place = next(waiting, 0) if meeting.state == MeetingState.OPEN else 0
+    question = {"method": "plurality", "seats": "1"} if is_election else {"method": "motion"}
+    fields = {
+        "position": [str(place)],
+        "secret": ["yes" if is_election else ""],  # people are elected by secret ballot
+    }
+    return with_questions(fields, [{"text": "", "blank": "yes" if is_election else "", **question}])
+
+
+def _fields_of(vote: MeetingVote, members: Sequence[Member]) -> FormFields:
+    draft, names = vote.draft, unique_names(members)
+    fields = {
+        "excluded": "\n".join(sorted(names[each] for each in draft.excluded if each in names)),
+        "replaces": draft.digest.hex(),
+        "secret": "yes" if draft.secret else "",
+        "title": "" if draft.title == title_for(draft.questions[0].text) else draft.title,
+        "vote": vote.name,
+        "weighted": "yes" if draft.weighted else "",
+    }
+    questions = [question_fields(each, {}) for each in draft.questions]
+    return with_questions({name: [value] for name, value in fields.items()}, questions)
+
+
+def _show(
+    ctx: DeskContext,
+    meeting: Meeting,
+    members: Sequence[Member],
+    filled: FormFields,
+    errors: Sequence[FieldError] = (),
+) -> Response:
+    return show(
+        ctx,
+        "vote.html",
+        meeting,
+        422 if errors else 200,
+        errors=errors,
+        filled=filled,
+        has_weights=any(each.weight > 1 for each in members),
+        method_fields=METHOD_FIELDS,
+        methods=METHOD_NAMES,
+        questions=questions_in(filled),
+    )
+
+
+@meeting_action("/meeting")
+async def save(ctx: DeskContext) -> Response | None:
+    """Save a vote, and open it if the officer asks. A refused form keeps what was typed."""
+    meeting = await read_meeting(ctx)
+    members, filled = await read_members(ctx, meeting), ctx.filled
+    old = meeting.vote(form_value(filled, "vote"))
+    try:
+        draft = _read_draft(filled, members, old)
+        if old and old.draft.digest.hex() not in {
+            draft.digest.hex(),
+            form_value(filled, "replaces"),
+        }:
+            filled = {**filled, "replaces": [old.draft.digest.hex()]}
+            return _show(ctx, meeting, members, filled, [FieldError("save", _CHANGED)])
+        name = await _put(ctx, meeting, draft, old)
+    except FormError as invalid:
+        return _show(ctx, meeting, members, filled, invalid.errors)
+    except (MeetingRefused, LocalError) as error:
+        return _show(ctx, meeting, members, filled, [FieldError("save", refusal_text(error))])
+    if form_value(filled, "do") == "open":
+        try:
+            await open_now(ctx, name)
+        except (MeetingRefused, LocalError) as error:
+            texts = [lazy("The vote is saved, but not open"), refusal_text(error)]
+            return back_to(ctx, "/meeting", "bad", texts)
+    return None
+
+
+async def _put(
+    ctx: DeskContext, meeting: Meeting, draft: VoteDraft, old: MeetingVote | None
+) -> str:
+    """Store the vote, and return its name. A form that is sent twice makes one vote."""
+    names = [each.name for each in meeting.votes]
+    name = old.name if old else f"{meeting.name}-{ctx.action_id.hex()[:6]}"
+    position = read_number("position", form_value(ctx.filled, "position") or "0")
+    if old and old.draft == draft and not position:
+        return name
+    if old or name not in names:
+        put = await ctx.client.put_vote(
+            meeting.name,
+            draft,
+            name=name,
+            replaces=old.draft.digest if old else b"",
+            position=min(position, len(names) + (old is None)),
+            act_id=ctx.action_id,
+        )
+        require(put)
+    return name
+
+
+def _read_draft(
+    filled: FormFields, members: Sequence[Member], old: MeetingVote | None
+) -> VoteDraft:
+    """Return the form's vote, with those of its settings that the form lacks. Raises FormError."""
+    questions = read_questions(questions_in(filled))
+    title = " ".join(form_value(filled, "title").split()) or title_for(questions[0].text)
+    check_length("title", title, MAX_TITLE_BYTES)
+    try:
+        lines = read_lines(form_value(filled, "excluded"))
+        excluded = {find_member(members, line).number for line in lines}
+    except LocalError as error:
+        raise FormError(FieldError("excluded", describe_error(error))) from None
+    return replace(
+        old.draft if old else VoteDraft(title, questions),
+        title=title,
+        questions=questions,
+        secret=bool(form_value(filled, "secret")),
+        excluded=tuple(sorted(excluded)),
+        weighted=bool(form_value(filled, "weighted")),
+    )
+
+
+@meeting_action("/meeting")
+async def delete(ctx: DeskContext) -> None:
+    """Delete a vote that has not been opened."""
+    if not confirmed(ctx):
+        raise DeskError(lazy("Tick the box to confirm. This cannot be undone."))
+    name = form_value(ctx.filled, "vote")
+    require(await ctx.client.delete_vote(meeting_name(ctx), name))
