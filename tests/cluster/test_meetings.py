@@ -160,6 +160,10 @@ def test_mistakes_get_clear_answers(cluster, client, keys):
     outside = Definition("t", (replace(MOTION, majority=Majority(of="present")),), ("staff",), 1)
     with pytest.raises(InvalidRequest, match="only a meeting's vote"):
         client.put_draft("outside", outside)
+    typo = client.put_meeting("typo", replace(TERMS, groups=("Staff",)))
+    assert typo.warnings == ("nobody on the roll is in the group Staff; there is staff",)
+    [warning] = client.put_vote("errors", motion(quorum=Quorum(Threshold(500)))).warnings
+    assert "the quorum cannot be reached" in warning
     vote = client.put_vote("errors", motion(), act_id=b"a" * 16)
     assert client.put_vote("errors", motion(), act_id=b"a" * 16) == vote
     assert client.delete_vote("errors", vote.name)

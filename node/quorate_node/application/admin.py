@@ -124,7 +124,16 @@ class AdminApplication:
         return await self._replica.read(lambda state: explain_refusal(state, act, 0))
 
     async def warnings(self, act: pb.Act) -> list[Message]:
-        """Return warnings about the definition in an action, if it has one."""
+        """Return warnings about the definition, terms or draft in an action, if it has one."""
+        action = parse_action(act.what, act.object)
+        if isinstance(action, PutMeeting) and action.terms:
+            terms = MeetingTerms.read(act.attachment)
+            planned = Definition(terms.title, (), terms.groups, 0)
+            return await self.definition_warnings(planned, weights=False)
+        if isinstance(action, PutVote) and action.draft:
+            meeting = await self._replica.read(lambda state: state.meetings.get(action.name))
+            draft = VoteDraft.read(act.attachment)
+            return await self.draft_warnings(draft.definition(meeting.terms, 0)) if meeting else []
         if (definition := _definition_in(act)) is None:
             return []
         return await self.draft_warnings(definition[1])
