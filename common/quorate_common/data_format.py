@@ -26,7 +26,8 @@ class DataFormat(enum.IntEnum):
     ELECTORATES = 5
     """Each election's electorate, decision rules, withdrawals of candidates, and casting votes.
 
-    Also voters' display names, the lookup keys of their codes, and the relay of trustees' files.
+    Also voters' display names, the lookup keys of their codes, the relay of trustees' files, and
+    general meetings.
     """
 
 

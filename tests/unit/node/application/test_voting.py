@@ -151,3 +151,11 @@ def test_names_at_the_limit_are_left_alone() -> None:
     assert validation.name(LONG) == ""
     assert validation.names([longest] * 3, 2) == [longest] * 3
     assert validation.names([longest] * 9, 2) == [longest] * 3
+
+
+async def test_a_check_in_stays_out_of_a_log_whose_format_has_no_meetings():
+    node = Node()
+    command = pb.CheckIn(request_id=b"r", meeting="agm", present=True)
+    with pytest.raises(NotCommitted, match="meetings need data format 5"):
+        await node.application.meetings.check_in(command, node.token, 1)
+    assert not node.log.proposed
