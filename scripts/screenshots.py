@@ -1,7 +1,7 @@
 """Remake the manual's screenshots in docs/images/: `make screenshots`.
 
-Holds a plain and a sealed election on one real node, and drives the voting site, the booth and
-the desk with Chromium.
+Holds a plain election, a sealed one and a meeting on one real node, and drives the voting site,
+the booth and the desk with Chromium.
 """
 
 import csv
@@ -11,20 +11,26 @@ import shutil
 import subprocess
 import sys
 import tempfile
-from collections.abc import Generator
+from collections.abc import Callable, Generator
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import chdir, contextmanager
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
+from typing import TypeVar
 from urllib.request import urlopen
 
 from PIL import Image
 from playwright.sync_api import Browser, Page, sync_playwright
 
+from quorate_client import Client
+from quorate_office.meetings.votes import draft_of, motion
+from quorate_record.meetings import MeetingTerms
 from support.cluster import LocalCluster, eventually, free_ports
 from support.mail_server import MailServer
 from support.pages.officer import QUORATE, open_desk
 from support.pages.scriptless_voter import Visitor
 
+T = TypeVar("T")
 IMAGES = Path(__file__).resolve().parents[1] / "docs/images"
 PHONE_WIDTH, DESK_WIDTH = 420, 1280
 CLUB, CONTACT = "Sailing club", "Grace Hopper, 030 1234567"
@@ -163,6 +169,38 @@ def vote_sealed(page: Page) -> None:
     save(page, "booth-done")
 
 
+def hold_meeting(browser: Browser, site: str, codes: dict[str, str]) -> None:
+    """Take pictures of a member's phone, from checking in to the result."""
+    first, *others = (new_page(browser, PHONE_WIDTH, "about:blank") for _ in range(len(codes) - 1))
+    with ThreadPoolExecutor(1) as thread:  # the browser's library has this thread's event loop
+        client = thread.submit(Client, Path("cluster")).result()
+
+        def chair(action: Callable[..., T], *arguments: object) -> T:
+            return thread.submit(action, "annual", *arguments).result()
+
+        chair(client.put_meeting, MeetingTerms(os.urandom(16), "Annual meeting", ("members",)))
+        chair(client.begin_meeting)
+        for page, code in zip((first, *others), codes.values(), strict=False):
+            page.goto(f"{site}/?link=1&meeting=annual#code={code}")
+            page.wait_for_selector("#meeting[data-state]")
+            if page is first:
+                save(page, "meeting-check-in")
+            page.click("button:text-is('Check in')")
+            page.get_by_text("You are checked in").wait_for()
+        name = chair(client.put_vote, draft_of(motion("Shall we buy a new dinghy?"))).name
+        chair(client.open_vote, name)
+        for page, choice in zip((first, *others), ("Yes", "Yes", "No", "Yes"), strict=True):
+            page.get_by_label(choice, exact=True).check()
+            if page is first:
+                save(page, "meeting-vote")
+            page.get_by_role("button", name="Cast my ballot").click()
+            page.get_by_text("The ballot is counted").wait_for()
+        thread.submit(client.close_election, name).result()
+        first.wait_for_selector(".verdict")
+        save(first, "meeting-result")
+        thread.submit(client.close).result()
+
+
 def open_election(desk: Page) -> None:
     """Go from the desk's first page through a template to an open election."""
     press(desk, "text=Choose a template")
@@ -212,6 +250,7 @@ def hold_elections(browser: Browser, site: str, desk_link: str) -> None:
     desk.goto(f"{desk_url}/election?name=board")
     save(desk, "desk-result")
 
+    hold_meeting(browser, site, codes)
     links = announce_sealed_election(site)
     vote_sealed(new_page(browser, PHONE_WIDTH, links[first]))
 

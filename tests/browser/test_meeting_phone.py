@@ -94,10 +94,11 @@ def test_a_tab_of_the_previous_user_casts_nothing(chromium: Browser, site: Counc
 def test_a_holder_casts_secret_ballots_only_under_the_links_fingerprint(
     chromium: Browser, site: Council, tmp_path: Path
 ) -> None:
-    meeting, (holder, away, misled) = Assembly(site), (site.someone() for _ in range(3))
+    meeting, (holder, misled, *away) = Assembly(site), (site.someone() for _ in range(4))
     charter = site.office(lambda client: secret.prepare(client, tmp_path, meeting.name))
     meeting.admit(holder, misled)
-    meeting.give_proxy(away, holder)
+    for member in away:
+        meeting.give_proxy(member, holder)
     window, other = (Window(chromium, holder.site_url) for _ in range(2))
     page = window.page
     follow_link(page, meeting, holder, charter.fingerprint.replace("-", ""))
@@ -108,7 +109,7 @@ def test_a_holder_casts_secret_ballots_only_under_the_links_fingerprint(
     expect(other.page.locator(".ballot .flaw")).to_contain_text("fingerprint")
     expect(other.page.get_by_text("Cast my ballot")).to_be_hidden()
     other.context.close()
-    expect(page.get_by_label("Yes")).to_have_count(2)
+    expect(page.get_by_label("Yes")).to_have_count(3)
     assert not barriers(page, "meeting-secret", "phone")
     for ballot in page.locator(".ballot").all():
         ballot.get_by_label("Yes").check()
@@ -124,8 +125,8 @@ def test_a_holder_casts_secret_ballots_only_under_the_links_fingerprint(
         lambda: site.office(lambda client: step(client, tmp_path, meeting.name, vote)).done,
         "the vote is opened",
     )
-    expect(page.locator(".verdict")).to_contain_text("Adopted")
-    page.locator(".ballot.proxy").get_by_text("Check that it was counted").click()
-    expect(page.locator(".ballot.proxy")).to_contain_text("The ballot is in the count, unchanged.")
+    expect(page.locator(".verdict")).to_contain_text("Adopted: 3 yes")
+    ballot.get_by_text("Check that it was counted").click()
+    expect(ballot).to_contain_text("The ballot is in the count, unchanged.")
     assert not window.complaints
     window.context.close()

@@ -3,9 +3,12 @@
 import signal
 import time
 from contextlib import ExitStack
+from urllib.parse import urlencode
 
 import pytest
 
+from quorate_client import Client
+from quorate_office.meetings.votes import annul_vote, draft_of, motion
 from quorate_web.live_meetings import MAX_PHONES
 from quorate_web.session import decode_session, decode_value
 from support.cluster import eventually
@@ -30,6 +33,7 @@ def test_a_holder_without_scripts_checks_in_and_votes_twice_by_reloading(council
     assert "Present: 1 of 50. Represented by proxy: 1." in page.text
 
     vote = meeting.open()
+    assert holder.get(f"/ballot?{urlencode({'name': vote})}").title == "General meeting"
     page = holder.follow(page, "Update this page")
     empty = holder.press(page, CAST)
     assert (empty.status, council.cast(vote)) == (422, 0)
@@ -61,6 +65,27 @@ def test_an_old_tab_never_casts_for_the_next_user_of_the_browser(council: Counci
     assert council.cast(vote) == 0
     assert "The ballot is counted." in second.press(own, CAST, {"q0": "0"}).text
     assert "Receipt of your last ballot" not in meeting.enter(first).text
+
+
+def test_a_form_does_not_count_for_a_vote_that_was_reworded(council: Council) -> None:
+    meeting, member = Assembly(council), council.someone()
+    meeting.admit(member)
+    vote = meeting.open()
+    old_page = meeting.enter(member)
+    new = draft_of(motion("Shall we sell the house?"))
+
+    def reword(client: Client) -> None:
+        annul_vote(client, vote, "a mistake")
+        old = client.get_meeting(meeting.name).vote(vote).draft.digest
+        assert client.put_vote(meeting.name, new, name=vote, replaces=old)
+        assert client.open_vote(meeting.name, vote)
+
+    council.office(reword)
+    eventually(lambda: new.title in member.get(meeting.page).text, "the new words show")
+    refused = member.press(old_page, CAST, {"q0": "0"})
+    assert (refused.status, council.cast(vote)) == (409, 0)
+    assert "q0" not in refused.form("/meeting/cast").fields
+    assert "The ballot is counted." in member.press(refused, CAST, {"q0": "1"}).text
 
 
 def test_a_stream_follows_the_door_the_proxies_and_the_vote(council: Council) -> None:

@@ -24,6 +24,7 @@ from quorate_client import (
     MeetingVote,
     NotFound,
     QuorateError,
+    SealedElection,
     VoteState,
 )
 from quorate_counting.publishing.publication import Publication
@@ -49,6 +50,8 @@ class Scene:
     election: ElectionDetails | None = None
     statements: Mapping[str, str] = field(default_factory=dict)
     publication: Publication | None = None
+    sealed: SealedElection | None = None
+    """Set with the publication of a secret vote."""
     is_counting: bool = False
     """The result is due at any moment."""
     rendered: dict[Hashable, bytes] = field(default_factory=dict, compare=False)
@@ -62,6 +65,7 @@ class Snapshot:
         self.scene = scene
         self.holders = {proxy.member: proxy.holder for proxy in meeting.proxies}
         self.holds = _by_holder(meeting.proxies)
+        self.weight_of = meeting.entitled.weight_of if meeting.entitled else lambda _: 1
         self.voters = meeting.entitled.voters if meeting.entitled else {}
         """For each number that may cast in the current vote, the member that it stands for."""
         self.counted = frozenset(self.voters.values())
@@ -226,7 +230,9 @@ class LiveMeeting:
             return Scene(election, await self._attachments.statements(self._client, questions))
         results = await self._client.get_results(vote.name)
         if results.outcome == GetResultsOutcome.AVAILABLE:
-            return Scene(election, publication=read_publication(vote.name, results, election))
+            publication, e = read_publication(vote.name, results, election), vote.sealed
+            sealed = await self._client.get_sealed_election(vote.name, e=e) if e else None
+            return Scene(election, publication=publication, sealed=sealed)
         due = {GetResultsOutcome.COUNTING, GetResultsOutcome.ELECTION_OPEN}
         return Scene(election, is_counting=results.outcome in due)
 

@@ -15,6 +15,7 @@ class Ballot(NamedTuple):
 
     card: int
     name: str
+    weight: int
     voted: bool
 
 
@@ -80,15 +81,17 @@ class Member:
         if vote is None or vote.state != VoteState.OPEN:
             return standing
         voted = {each.card for each in mine.ballots if each.voted and mine.vote == vote.name}
-        ballots = [Ballot(0, "", 0 in voted)] if number in snapshot.voters else []
+        weight_of = snapshot.weight_of
+        own = number in snapshot.voters
+        ballots = [Ballot(0, "", weight_of(number), 0 in voted)] if own else []
         ballots += [
-            Ballot(each.card, self._names.get(each.member, ""), each.card in voted)
-            for each in snapshot.cards.get(number, ())
+            Ballot(card, self._names.get(member, ""), weight_of(card), card in voted)
+            for member, _, card in snapshot.cards.get(number, ())
         ]
         barred = ""
         if number in vote.draft.excluded:
             barred = "excluded"
-        elif number not in snapshot.voters:
+        elif not own:
             barred = "represented" if number in snapshot.counted else "absent"
         is_shuffled = any(question.shuffle for question in vote.draft.questions)
         seed = f"{vote.name}\0{mine.name}" if is_shuffled and ballots else ""

@@ -1,7 +1,7 @@
 // The ballot form of a meeting's secret vote. Its words come from the signed definition, and the
 // answers leave this browser only sealed. meeting.js loads this where a meeting has such votes.
 import { fetchAttachments } from "/booth/api/attachments.js";
-import { Unavailable } from "/booth/api/http.js";
+import { preferServer, Unavailable } from "/booth/api/http.js";
 import { checkBrowser } from "/booth/crypto/onion.js";
 import { readVote } from "/booth/form/answers.js";
 import { ordersOf } from "/booth/form/offer.js";
@@ -16,13 +16,14 @@ import { secrecyNotice, weightNotice } from "/booth/ui/notices.js";
 import { readCode } from "/booth/voter/codes.js";
 
 /** Return the steps of a secret vote. Each throws Unavailable if it should be tried again. */
-export async function secretVotes({ member, fingerprint, servers, texts }) {
+export async function secretVotes({ member, fingerprint, servers, liveServer, texts }) {
   await loadCatalogues();
   setLanguage(document.documentElement.lang);
   const votes = new Map();
 
   /** Return a vote, once it has been checked against the meeting's fingerprint. */
   function open(e) {
+    preferServer(liveServer()); // the event stream has noticed which servers are silent
     if (!votes.has(e)) {
       votes.set(e, openSecretVote({ e, fingerprint, servers }));
       votes.get(e).catch(() => votes.delete(e));

@@ -97,8 +97,9 @@ function view(now) {
   const old = [...root.children];
   const wanted = parse(now.html).map((made) => old.find((each) => standsFor(each, made)) ?? made);
   // A ballot's outcome stays until the next vote, and a ballot on its way until it has one.
-  const hasOutcome = ({ dataset }) => dataset.vote === now.vote && "outcome" in dataset && now.state !== "open";
+  const hasOutcome = ({ dataset }) => dataset.vote === now.vote && "outcome" in dataset && !["open", "waiting"].includes(now.state);
   const kept = old.filter((each) => !wanted.includes(each) && (isSending(each) || hasOutcome(each)));
+  for (const each of kept) each.querySelector(".earlier").hidden = each.dataset.vote === now.vote;
   const ofVote = wanted.map((each) => each.matches(".vote, .ballot, .result, .note"));
   wanted.splice(ofVote.lastIndexOf(true) + 1, 0, ...kept);
   for (const each of old) if (!wanted.includes(each)) each.remove();
@@ -218,7 +219,7 @@ function receipt(section, { voter, ballot, file }) {
 /** Return the script for secret votes. Browsers remember a failed import, so each try has its own address. */
 function loadSecrets() {
   secrets ??= import(`${texts.secretScript}#${imports++}`)
-    .then((module) => module.secretVotes({ member, fingerprint, servers, texts }))
+    .then((module) => module.secretVotes({ member, fingerprint, servers, liveServer: () => server, texts }))
     .catch((error) => {
       secrets = null;
       throw error;

@@ -221,6 +221,8 @@ async def ballot(ctx: RequestContext) -> Response:
     mine = await find_my_election(ctx, ctx.session, name)
     if mine is None:
         return ctx.show_message(messages.NOT_YOURS, status=403)
+    if mine.election.meeting:
+        return redirect("/meeting", name=mine.election.meeting)
     if mine.election.sealed:
         return redirect("/booth/", name=name)
     now = await ctx.site.elections.get(ctx.client, name, mine.election)

@@ -1,11 +1,12 @@
 """A voter's list of elections, and the public result as a page, a certificate or a file."""
 
+from contextlib import suppress
 from datetime import UTC, datetime
 from typing import NamedTuple
 
 from starlette.responses import Response
 
-from quorate_client import ElectionState, GetResultsOutcome, Results
+from quorate_client import ElectionState, GetResultsOutcome, MeetingSummary, NotFound, Results
 from quorate_client.validation import from_microseconds
 from quorate_counting.publishing.certificate import certificate
 from quorate_counting.publishing.export import write_csv, write_json, write_page
@@ -43,11 +44,11 @@ async def my_elections(ctx: RequestContext) -> Response:
         return redirect("/")
     token = ctx.session.token
     listed = [mine async for mine in ctx.client.list_my_elections(by=token, page_size=PAGE_SIZE)]
-    meetings = [
-        each
-        for each in await ctx.site.meetings.unfinished(ctx.client)
-        if (await ctx.client.my_meeting(each.name, token)).is_member
-    ]
+    meetings = list[MeetingSummary]()
+    for each in await ctx.site.meetings.unfinished(ctx.client):
+        with suppress(NotFound):  # just deleted
+            if (await ctx.client.my_meeting(each.name, token)).is_member:
+                meetings.append(each)
     running = {each.name for each in meetings}  # their votes are on their own pages
     rows = [election_row(mine) for mine in listed if mine.election.meeting not in running]
     now = sorted((each for each in rows if each.state == "OPEN"), key=lambda each: each.ends)

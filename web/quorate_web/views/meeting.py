@@ -7,6 +7,7 @@ Rule 2. The stream hands the login to the page's script, which sends it as the f
 Rule 3. A ballot's request id derives from its form's id and its answers. A repeated ballot counts
         once, and a changed one is never reported as counted in place of the first.
 Rule 4. There is no review page, so a form without an answer is refused. A blank must be chosen.
+Rule 5. An annulled vote can open again with other words. A form counts only for its own opening.
 """
 
 import json
@@ -39,6 +40,7 @@ from quorate_counting.paper import complete
 from quorate_counting.publishing.sections import sections
 from quorate_office.letters.render import qr_svg
 from quorate_office.meetings.attendance import door_code
+from quorate_office.publishing import describe_irregularities
 from quorate_proto.signing.encoding import to_base64
 from quorate_record.meetings import card_name
 from quorate_web.forms import AnswerError, form_value, lay_out
@@ -52,6 +54,7 @@ from quorate_web.views.ballot import ID_BYTES, form_id, read_answers
 from quorate_web.views.login import extend_login, storage_key
 
 _ROLL_NUMBER = re.compile(r"[0-9]{1,16}")
+_EVENTS_PATH = "/meeting/events"
 _BEAT = b"event: beat\ndata: {}\n\n"
 _STALE = b"event: stale\ndata: {}\n\n"
 _NOT_A_MEMBER = lazy("This meeting is for other members")
@@ -65,6 +68,7 @@ _CAST_TEXTS = {
     "ELECTION_ANNULLED": lazy("This vote was annulled."),
     "NOT_ENTITLED": lazy("This ballot is not yours to cast in this vote. It does not count."),
 }
+_REOPENED = lazy("The vote was opened anew, so this ballot does not count. Read it and vote again.")
 _REFUSED = lazy("The ballot was refused, and does not count. Tell the chair.")
 _CHECK_IN_TEXTS = {
     CheckInOutcome.AT_DOOR_ONLY: lazy("Check in and out at the door."),
@@ -90,7 +94,7 @@ def _member_view(view: _View) -> Endpoint:
             pass
         except NotFound:
             return ctx.show_message(lazy("There is no such meeting"), status=404)
-        if view.__name__ == "events" or _wants_json(ctx):
+        if ctx.request.scope["path"] == _EVENTS_PATH or _wants_json(ctx):
             return JSONResponse({"outcome": "INVALID_TOKEN"}, 403)
         return redirect("/", meeting=_name(ctx))
 
@@ -133,15 +137,18 @@ def _variables(ctx: RequestContext, snapshot: Snapshot, standing: Standing) -> d
     """Return what `meeting_now.html` needs."""
     scene, vote = snapshot.scene, snapshot.vote
     election = scene.election if standing.ballots else None
+    questions = election.definition.questions if election else ()
+    papers = lay_out(election.definition, standing.seed, election.withdrawn) if election else []
     gettext = ctx.site.renderer.localizers[ctx.language].catalogue.gettext
     return {
         "meeting": snapshot.meeting,
         "vote": vote,
         "e": to_base64(vote.sealed) if vote else "",
         "standing": standing,
-        "papers": lay_out(election.definition, standing.seed, election.withdrawn)
-        if election
-        else (),
+        "is_weighted": any(map(election.definition.is_weighted, questions)) if election else False,
+        "papers": papers,
+        "opening": election.election.definition_hash.hex() if election else "",
+        "irregularities": [*describe_irregularities(scene.sealed, gettext)] if scene.sealed else [],
         "statements": scene.statements,
         "results": sections(scene.publication, gettext) if scene.publication else (),
     }
@@ -170,6 +177,7 @@ async def _show(
     response = ctx.render(
         "meeting.html",
         status,
+        session=None,
         asked_for={"name": _name(ctx)},
         errors=errors,
         filled=ctx.filled,
@@ -328,6 +336,8 @@ async def cast(ctx: RequestContext, session: Session) -> Response:
     if (paper := form_id(ctx)) is None:
         raise HTTPException(400)
     try:
+        if not await _is_same_opening(ctx, name):
+            return await _refuse(ctx, session, "QUESTION_CHANGED", _REOPENED)
         vote, errors = await _read_vote(ctx, name)
         if errors and _wants_json(ctx):
             return await _refuse(ctx, session, "INVALID_ANSWER", errors[0].message)
@@ -352,6 +362,16 @@ async def cast(ctx: RequestContext, session: Session) -> Response:
     return _confirm(
         ctx, session, replace(saved, cluster_time=result.receipt.cluster_time.ToJsonString())
     )
+
+
+async def _is_same_opening(ctx: RequestContext, name: str) -> bool:
+    """Return whether the form shows the vote as it is now. No refusal rests on the cache."""
+    if not (shown := form_value(ctx.filled, "opening")):
+        return True
+    for read in (ctx.site.elections.get, ctx.site.elections.read):
+        if (await read(ctx.client, name)).election.definition_hash.hex() == shown:
+            return True
+    return False
 
 
 async def _read_vote(ctx: RequestContext, name: str) -> tuple[list[Answer], list[AnswerError]]:
@@ -389,7 +409,7 @@ def _confirm(ctx: RequestContext, session: Session, saved: SavedBallot) -> Respo
 ROUTES = [
     Route("/meeting", meeting_page),
     Route("/meeting/door-code", door_code_image),
-    Route("/meeting/events", events, methods=["GET", "POST"]),
+    Route(_EVENTS_PATH, events, methods=["GET", "POST"]),
     Route("/meeting/attendance", attendance, methods=["POST"]),
     Route("/meeting/cast", cast, methods=["POST"]),
 ]

@@ -37,6 +37,7 @@ _REFUSALS = {
     ),
     CastBallotOutcome.ELECTION_NOT_OPEN: (_NOT_OPEN, _NOT_CAST),
     CastBallotOutcome.GROUP_NOT_ALLOWED: (NOT_YOURS, _NOT_CAST),
+    CastBallotOutcome.NOT_ENTITLED: (NOT_YOURS, _NOT_CAST),
     CastBallotOutcome.ELECTION_NOT_FOUND: (lazy("There is no such election"), _NOT_CAST),
 }
 _HTTP_ERRORS = {

@@ -26,6 +26,11 @@ export function addServers(origins) {
   servers = [...new Set([...servers, ...origins])];
 }
 
+/** Try this web server first from now on. @param {string} origin */
+export function preferServer(origin) {
+  servers = [origin, ...servers.filter((other) => other !== origin)];
+}
+
 let onFailure = () => {};
 
 /** Call `report` whenever a web server is dead or cannot reach the nodes. @param {() => void} report */
@@ -123,7 +128,7 @@ async function request(server, path, options, read, timeoutMs = TIMEOUT_MS) {
     const response = await attempt().catch(attempt);
     if (!response.ok && response.type !== "opaqueredirect") throw new Unavailable(response.status);
     const result = await read(response);
-    servers = [server, ...servers.filter((other) => other !== server)];
+    preferServer(server);
     return result;
   } catch (error) {
     const failure = error instanceof Unavailable ? error : new Unavailable(0);
