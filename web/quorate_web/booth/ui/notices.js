@@ -37,7 +37,7 @@ export function comparisonNotice(definition, { letter, number }) {
 export function secrecyNotice(definition) {
   const { key_holder, min_cast, small, trustees, wait_board, wait_last } = definition;
   const names = trustees.map(({ name }) => name).join(", ");
-  const readers = Math.floor(trustees.length / 2) + 1;
+  const readers = definition.meeting ? trustees.length : Math.floor(trustees.length / 2) + 1; // tellers have no key shares
   const isAlone = trustees.length === 1;
   const title = key_holder ? "about.title-officer" : "about.title-one";
   const item = (/** @type {string} */ key, values = {}) => make("li", {}, localized(key, values));
