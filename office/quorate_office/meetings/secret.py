@@ -89,20 +89,22 @@ def open_secret_vote(
     if prepared.state is VoteState.PREPARED and found.state is MeetingState.OPEN:
         # A refusal must come before the vote is shown as opening.
         client.define_secret_vote(charter, vote, asked, client.get_entitled(meeting, vote))
-    for _ in range(actions.MAX_ATTEMPTS):
+
+    def attempt() -> ActionResult:
         opened = client.open_vote(meeting, vote, draft=draft or prepared.draft.digest)
         if opened.entitled is None:
             return opened
         unsigned = client.define_secret_vote(charter, vote, asked, opened.entitled)
         definition = sign_as_chair(unsigned, chair)
         result = client.announce_sealed(definition, (), ())
-        if result.outcome not in _OUTDATED:
-            break
-    if result.outcome is ActionOutcome.NAME_TAKEN:  # by another officer's announcement of it
-        return MeetingResult(ActionOutcome.VOTE_OPENED)
-    if result.outcome is ActionOutcome.DONE:
-        actions.await_signatures(client, definition)
-    return MeetingResult(result.outcome, refused_because=result.refused_because)
+        if result.outcome is ActionOutcome.DONE:
+            actions.await_signatures(client, definition)
+        return MeetingResult(result.outcome, refused_because=result.refused_because)
+
+    for _ in range(actions.MAX_ATTEMPTS - 1):  # a new voting card changes the roll
+        if (result := attempt()).outcome not in _OUTDATED:
+            return result
+    return attempt()
 
 
 def advance_secret_vote(client: Client, folder: Path, meeting: str, vote: str) -> Progress:
