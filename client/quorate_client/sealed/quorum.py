@@ -302,8 +302,13 @@ async def fetch_record_digest(route: Route, request: FetchRecordRequest, timeout
     return digests[-1]
 
 
-async def count_matching_nodes(route: Route, request: FetchRecordRequest, timeout_s: float) -> int:
-    """Return how many nodes have a record. `request` has its hash, and its size as offset."""
+async def count_matching_nodes(
+    route: Route, request: FetchRecordRequest, timeout_s: float, enough: int = 0
+) -> int:
+    """Return how many nodes have a record. `request` has its hash, and its size as offset.
+
+    With `enough`, it waits for no other node once that many have it.
+    """
 
     async def has_it(endpoint: str) -> bool:
         alone = Route(EndpointHealth([endpoint]), route.channels, route.discovery)
@@ -313,7 +318,17 @@ async def count_matching_nodes(route: Route, request: FetchRecordRequest, timeou
             return False
         return found == request.sha256
 
-    return sum(await asyncio.gather(*map(has_it, route.health.endpoints)))
+    asking, count = [asyncio.create_task(has_it(each)) for each in route.health.endpoints], 0
+    try:
+        for answer in asyncio.as_completed(asking):
+            count += await answer
+            if 0 < enough <= count:
+                break
+    finally:
+        for task in asking:
+            task.cancel()
+        await asyncio.gather(*asking, return_exceptions=True)
+    return count
 
 
 async def agreed_weight(

@@ -201,7 +201,9 @@ class SealedVotingApi(RollApi):
             )
             return writer.finish()
 
-    async def compare_record(self, e: bytes, file: str | os.PathLike[str]) -> int:
+    async def compare_record(
+        self, e: bytes, file: str | os.PathLike[str], *, enough: int = 0
+    ) -> int:
         """Return how many nodes have exactly the record in a file.
 
         A single node could omit the latest entries. Trustees and auditors need more than half.
@@ -209,13 +211,14 @@ class SealedVotingApi(RollApi):
         Args:
             e: the election hash, 32 bytes.
             file: written by `fetch_record`.
+            enough: stop counting there, so that a dead node costs no time.
         """
         self._check_open()
         record = read_record(validation.path(file, "file"))
         request = record_pb2.FetchRecordRequest(
             election=e, offset=len(record), sha256=digest(record)
         )
-        return await count_matching_nodes(self._routes.clients(), request, self._timeout_s)
+        return await count_matching_nodes(self._routes.clients(), request, self._timeout_s, enough)
 
     async def _send(
         self,

@@ -243,7 +243,8 @@ def _audited(client: Client, definition: Definition) -> AuditedRecord:
     with tempfile.TemporaryDirectory(prefix="quorate-") as folder:
         path = Path(folder) / f"record{archive.SUFFIX}"
         client.fetch_record(definition.e, path)
-        while client.compare_record(definition.e, path) < definition.majority:
+        majority = definition.majority
+        while client.compare_record(definition.e, path, enough=majority) < majority:
             wait()
             client.fetch_record(definition.e, path)
         record = read_record(path)

@@ -155,7 +155,8 @@ async def relay_record(call: _Call) -> Response:
         path = Path(folder) / f"record{SUFFIX}"
         for _ in range(_RECORD_ATTEMPTS):  # it grows while the nodes sign a step
             await client.fetch_record(definition.e, path)
-            if await client.compare_record(definition.e, path) >= definition.majority:
+            alike = await client.compare_record(definition.e, path, enough=definition.majority)
+            if alike >= definition.majority:
                 break
         else:
             raise HTTPException(503, "The servers do not have the same record yet. Try again.")

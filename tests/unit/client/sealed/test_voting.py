@@ -343,5 +343,6 @@ def test_it_reports_how_many_nodes_have_the_same_record(
     with client_of(cluster) as client:
         e = client.get_sealed_election(NAME).definition.e
         assert client.compare_record(e, file) == 2
+        assert client.compare_record(e, file, enough=1) == 1
         file.write_bytes(trust.record()[:20_480])
         assert client.compare_record(e, file) == 1
