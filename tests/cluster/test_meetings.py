@@ -163,7 +163,7 @@ def test_mistakes_get_clear_answers(cluster, client, keys):
     typo = client.put_meeting("typo", replace(TERMS, groups=("Staff",)))
     assert typo.warnings == ("nobody on the roll is in the group Staff; there is staff",)
     [warning] = client.put_vote("errors", motion(quorum=Quorum(Threshold(500)))).warnings
-    assert "the quorum cannot be reached" in warning
+    assert (warning.code, warning.params["needed"]) == ("quorum-unreachable", "500")
     vote = client.put_vote("errors", motion(), act_id=b"a" * 16)
     assert client.put_vote("errors", motion(), act_id=b"a" * 16) == vote
     assert client.delete_vote("errors", vote.name)

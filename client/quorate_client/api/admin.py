@@ -26,6 +26,7 @@ from quorate_client.models import (
 )
 from quorate_client.transport.call import Call, Method
 from quorate_common.data_format import NEEDS_FORMAT_5, DataFormat
+from quorate_common.messages import Message
 from quorate_counting.definition import Definition
 from quorate_proto.signing.actions import ID_BYTES, action_message, row_signer
 from quorate_proto.signing.confusables import spellings
@@ -87,7 +88,7 @@ class AdminApi(ClientBase):
             mutates=True,
         )
         outcome = parse_outcome(ActionOutcome, answer.outcome, call.request_id)
-        warnings = tuple(answer.warnings)
+        warnings = _warnings_of(answer)
         return ActionResult(outcome, answer.annulled_because, warnings, answer.refused_because)
 
     async def put_draft(
@@ -379,3 +380,11 @@ class AdminApi(ClientBase):
     act = submit_action
     let_create = set_creator_groups
     move_end = extend_as_officer
+
+
+def _warnings_of(answer: office_pb2.ActResponse) -> tuple[str, ...]:
+    """Return an action's warnings, each a `Message` with its code unless the node is too old."""
+    if len(answer.warning_codes) != len(answer.warnings):
+        return tuple(answer.warnings)
+    coded = zip(answer.warnings, answer.warning_codes, strict=True)
+    return tuple(Message(text, detail.code, **detail.params) for text, detail in coded)

@@ -63,7 +63,7 @@ class OfficeService(office_pb2_grpc.OfficeServiceServicer):
             check_well_formed(outcome)
         reply = pb.ActResponse(outcome=_ACT[outcome])
         if outcome is Outcome.ACCEPTED:
-            reply.warnings.extend(await self._application.warnings(act))
+            add_warnings(reply, await self._application.warnings(act))
         if outcome in (Outcome.ANNULLED, Outcome.ELECTION_ANNULLED):
             reply.annulled_because = await self._application.why_annulled_by(act)
         if outcome is Outcome.ACT_REFUSED:

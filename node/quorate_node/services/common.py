@@ -21,7 +21,7 @@ from quorate_node.auth.officers import (
 )
 from quorate_node.errors import DEFINITE, INDEFINITE, Refusal, invalid, invalid_field
 from quorate_proto.v1.election_pb2 import Election
-from quorate_proto.v1.office_pb2 import Draft
+from quorate_proto.v1.office_pb2 import ActResponse, Draft
 from quorate_replication import NotCommitted, Outcome, OutcomeUnknown, Overloaded
 from quorate_replication.state import limits
 
@@ -231,7 +231,7 @@ def timestamp(time_us: int) -> Timestamp:
     return message
 
 
-def add_warnings(reply: Election | Draft, warnings: Iterable[Message]) -> None:
+def add_warnings(reply: ActResponse | Election | Draft, warnings: Iterable[Message]) -> None:
     """Add each warning to a reply, as English text and as a code with parameters."""
     for warning in warnings:
         reply.warnings.append(warning)

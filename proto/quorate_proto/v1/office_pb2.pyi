@@ -225,6 +225,7 @@ class ActResponse(_message.Message):
     ANNULLED_BECAUSE_FIELD_NUMBER: _builtins.int
     WARNINGS_FIELD_NUMBER: _builtins.int
     REFUSED_BECAUSE_FIELD_NUMBER: _builtins.int
+    WARNING_CODES_FIELD_NUMBER: _builtins.int
     outcome: Global___ActOutcome.ValueType
     annulled_because: _builtins.str
     """the reason that stands, if the election is annulled"""
@@ -234,6 +235,10 @@ class ActResponse(_message.Message):
     def warnings(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]:
         """Warnings for users about an action that was applied, such as a group without voters."""
 
+    @_builtins.property
+    def warning_codes(self) -> _containers.RepeatedCompositeFieldContainer[Global___Draft.WarningCode]:
+        """as in Draft"""
+
     def __init__(
         self,
         *,
@@ -241,10 +246,11 @@ class ActResponse(_message.Message):
         annulled_because: _builtins.str = ...,
         warnings: _abc.Iterable[_builtins.str] | None = ...,
         refused_because: _builtins.str = ...,
+        warning_codes: _abc.Iterable[Global___Draft.WarningCode] | None = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["annulled_because", b"annulled_because", "outcome", b"outcome", "refused_because", b"refused_because", "warnings", b"warnings"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["annulled_because", b"annulled_because", "outcome", b"outcome", "refused_because", b"refused_because", "warning_codes", b"warning_codes", "warnings", b"warnings"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
