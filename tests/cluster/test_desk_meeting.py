@@ -3,7 +3,9 @@
 from collections.abc import Iterator
 from pathlib import Path
 
+import httpx2
 import pytest
+import segno
 
 from quorate_client import Client
 from quorate_office.meetings.attendance import door_code
@@ -57,12 +59,18 @@ class Hall:
         for each in members:
             assert self.client.set_attendance(self.meeting, self.letters[NAMES[each]].number)
 
-    def vote(self, *choices: int) -> None:
-        """Let the first members cast these choices."""
+    def vote(self, *choices: int, first: int = 0) -> None:
+        """Let members cast these choices, from the `first` on."""
         current = self.client.get_meeting(self.meeting).current
-        for name, choice in zip(NAMES, choices, strict=False):
+        for name, choice in zip(NAMES[first:], choices, strict=False):
             key = self.client.voter_by_code(code=self.letters[name].code)
-            assert self.client.cast_vote(current.name, [[choice]], by=key)
+            if not current.sealed:
+                assert self.client.cast_vote(current.name, [[choice]], by=key)
+                continue
+            file = self.letters.path.with_name(f"{current.name} {name}.ballot")
+            election = self.client.get_sealed_election(current.name)
+            self.client.seal_vote(election, [[choice]], file, by=key)
+            assert self.client.cast_sealed(file).is_cast
 
 
 def create(desk: Officer, title: str, **settings: str) -> None:
@@ -152,8 +160,7 @@ def test_the_chair_needs_two_clicks_a_vote(desk, client, letters) -> None:
     hall.vote(YES, NO, NO)
     other_way = screen.open("/meeting/projector?name=summer")
     assert other_way.partition("Vote now")[2] == one_way.partition("Vote now")[2]  # no tally
-    key = client.voter_by_code(code=letters[NAMES[3]].code)
-    client.cast_vote(client.get_meeting("summer").current.name, [[YES]], by=key)
+    hall.vote(YES, first=3)
     close(desk, "summer", "Tied: 2 yes, 2 no.")
     desk.press("Record the casting vote", {"answer": "yes"})
     assert "Adopted by the chair's casting vote" in screen.open("/meeting/projector?name=summer")
@@ -177,10 +184,12 @@ def test_the_chair_needs_two_clicks_a_vote(desk, client, letters) -> None:
 
 
 def test_a_second_officer_takes_over(desk, client, letters, folder, tmp_path) -> None:
-    create(desk, "Autumn")
+    create(desk, "Autumn", quorum="41")  # there are 40 members
     hall = Hall(client, letters, "autumn")
     desk.follow("Add a motion")
-    desk.press("Save", {"q0.text": "Raise the fee to 60?"})
+    assert "Please check" in desk.press("Save", {"q0.text": "Raise the fee to 60?"})
+    desk.follow("Settings")
+    desk.press("Save", {"quorum": "3"})
     desk.press("Begin the meeting")
     hall.arrive(1, 2)
     (tmp_path / "cluster").symlink_to(folder / "cluster")
@@ -196,3 +205,24 @@ def test_a_second_officer_takes_over(desk, client, letters, folder, tmp_path) ->
         assert "Raise the fee to 50?" in desk.press("Open the vote")
         hall.vote(YES, YES, NO)
         close(second, "autumn", "Adopted: 2 yes, 1 no.")
+
+        desk.follow("Add an election")  # secret, though nobody has set that up
+        desk.press("Save and open", {"q0.text": "Treasurer?", "q0.choices": "Ann\nBen"})
+        hall.vote(1, 0)
+        assert "fewer than 3 ballots" in desk.press("Close the vote")
+        hall.vote(1, first=2)
+        close(second, "autumn", "The result waits for the chair")
+        assert "does not have the key" in second.text
+        eventually(lambda: "Ben is elected" in desk.open("/meeting?name=autumn"), "it is counted")
+
+
+def test_the_desk_reads_a_qr_code_in_the_cameras_picture(desk) -> None:
+    def read(pixels: bytes, width: int) -> httpx2.Response:
+        return desk.browser.post("/meeting/frame", data={"width": width}, files={"frame": pixels})
+
+    rows = list(segno.make(door_code(7), micro=False).matrix_iter(scale=4))
+    picture = bytes(0 if dark else 255 for row in rows for dark in row)
+    assert read(picture, len(rows)).json() == {"text": door_code(7)}
+    assert read(bytes(len(picture)), len(rows)).json() == {"text": ""}
+    assert read(picture + b"\0", len(rows)).status_code == 400
+    assert read(picture, 0).status_code == 400

@@ -180,6 +180,6 @@ def _add_after(
     names = [vote.name for vote in meeting.votes]
     if name not in names:
         put = client.put_vote(meeting.name, draft, name=name, position=names.index(first.name) + 2)
-        if put.outcome not in {ActionOutcome.DRAFT_CHANGED, ActionOutcome.VOTE_OPENED}:
-            require(put)  # those two mean that another officer was faster
+        if not put and client.get_meeting(meeting.name).vote(name) is None:
+            require(put)  # otherwise another officer was faster
     return name

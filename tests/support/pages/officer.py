@@ -204,7 +204,7 @@ def _meeting(window: Window, title: str, council: Council) -> Iterator[str]:
     show("/door")
     page.fill("#q", holder)
     window.press("#find [type=submit]")
-    window.press("[name=arrives]")
+    window.press(f"[name=arrives]:has-text('{holder}')")
     page.fill("#q", holder)
     window.press("#find [type=submit]")
     yield "meeting's door"
@@ -212,7 +212,7 @@ def _meeting(window: Window, title: str, council: Council) -> Iterator[str]:
     window.press("#upcoming button")
     voter = council.office(lambda client: client.voter_by_code(code=council.codes[holder]))
     vote = council.office(lambda client: client.get_meeting(name)).current.name
-    council.office(lambda client: client.cast_vote(vote, [[0]], by=voter))
+    assert council.office(lambda client: client.cast_vote(vote, [[0]], by=voter))
     show("/projector", "progress[value='1']")
     yield "projector, voting"
     council.office(lambda client: client.close_election(vote))

@@ -35,6 +35,7 @@ from quorate_web.request import redirect
 DOOR, PROXIES = "/meeting/door", "/meeting/proxies"
 MAX_SEARCH_CHARS = 1000
 MAX_FRAME_PIXELS = 1 << 21
+_QR_CODES = zxingcpp.BarcodeFormats(zxingcpp.BarcodeFormat.QRCode)
 
 
 @desk_page
@@ -65,7 +66,7 @@ async def read_frame(ctx: DeskContext) -> Response:
     if frame is None or not 0 < width <= size <= MAX_FRAME_PIXELS or size % width:
         raise HTTPException(400)
     picture = memoryview(frame.content).cast("B", shape=[size // width, width])
-    codes = await asyncio.to_thread(zxingcpp.read_barcodes, picture, zxingcpp.BarcodeFormat.QRCode)
+    codes = await asyncio.to_thread(zxingcpp.read_barcodes, picture, _QR_CODES)
     return JSONResponse({"text": codes[0].text if codes else ""})
 
 

@@ -70,15 +70,23 @@ def show(
     )
 
 
-def back_to(ctx: DeskContext, path: str, tone: str = "", texts: Sequence[Text] = ()) -> Response:
-    """Lead to a page of the request's meeting, which shows the texts in a notice."""
+def back_to(
+    ctx: DeskContext, path: str, tone: str = "", texts: Sequence[Text] = (), *, name: str = ""
+) -> Response:
+    """Lead to a page of a meeting, by default the request's. It shows the texts in a notice."""
     notices, key = ctx.desk.state.meetings.notices, ""
     if texts:
         key = secrets.token_urlsafe(9)
         notices[key] = Notice(tone, texts)
         if len(notices) > MAX_RESPONSES:
             del notices[next(iter(notices))]
-    return redirect(path, name=meeting_name(ctx), notice=key)
+    return redirect(path, name=name or meeting_name(ctx), notice=key)
+
+
+def after_saving(ctx: DeskContext, warnings: Sequence[str], name: str = "") -> Response:
+    """Lead to the chair's page, with the nodes' warnings about what was saved."""
+    texts = [lazy("Please check"), *map(error_text, warnings)] if warnings else []
+    return back_to(ctx, "/meeting", "warn", texts, name=name)
 
 
 Action = Callable[[DeskContext], Awaitable[Response | None]]

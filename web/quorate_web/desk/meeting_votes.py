@@ -5,7 +5,7 @@ from dataclasses import replace
 
 from starlette.responses import Response
 
-from quorate_client import ActionOutcome, LocalError, Meeting, MeetingState, MeetingVote
+from quorate_client import ActionOutcome, LocalError, Meeting, MeetingState, MeetingVote, VoteResult
 from quorate_counting.definition import MAX_TITLE_BYTES
 from quorate_office.meetings.attendance import find_member, unique_names
 from quorate_office.meetings.refusals import MeetingRefused, require
@@ -22,6 +22,7 @@ from quorate_web.desk.election_form import (
 )
 from quorate_web.desk.fields import FieldError, FormError, read_lines, read_number
 from quorate_web.desk.meeting_request import (
+    after_saving,
     back_to,
     meeting_action,
     meeting_name,
@@ -103,7 +104,7 @@ def _show(
 
 
 @meeting_action("/meeting")
-async def save(ctx: DeskContext) -> Response | None:
+async def save(ctx: DeskContext) -> Response:
     """Save a vote, and open it if the officer asks. A refused form keeps what was typed."""
     meeting = await read_meeting(ctx)
     members, filled = await read_members(ctx, meeting), ctx.filled
@@ -116,40 +117,38 @@ async def save(ctx: DeskContext) -> Response | None:
         }:
             filled = {**filled, "replaces": [old.draft.digest.hex()]}
             return _show(ctx, meeting, members, filled, [FieldError("save", _CHANGED)])
-        name = await _put(ctx, meeting, draft, old)
+        put = await _put(ctx, meeting, draft, old)
     except FormError as invalid:
         return _show(ctx, meeting, members, filled, invalid.errors)
     except (MeetingRefused, LocalError) as error:
         return _show(ctx, meeting, members, filled, [FieldError("save", refusal_text(error))])
     if form_value(filled, "do") == "open":
         try:
-            await open_now(ctx, name)
+            await open_now(ctx, put.name)
         except (MeetingRefused, LocalError) as error:
             texts = [lazy("The vote is saved, but not open"), refusal_text(error)]
             return back_to(ctx, "/meeting", "bad", texts)
-    return None
+    return after_saving(ctx, put.warnings)
 
 
 async def _put(
     ctx: DeskContext, meeting: Meeting, draft: VoteDraft, old: MeetingVote | None
-) -> str:
-    """Store the vote, and return its name. A form that is sent twice makes one vote."""
-    names = [each.name for each in meeting.votes]
+) -> VoteResult:
+    """Store the vote. A form that is sent twice makes one vote."""
     name = old.name if old else f"{meeting.name}-{ctx.action_id.hex()[:6]}"
     position = read_number("position", form_value(ctx.filled, "position") or "0")
-    if old and old.draft == draft and not position:
-        return name
-    if old or name not in names:
-        put = await ctx.client.put_vote(
-            meeting.name,
-            draft,
-            name=name,
-            replaces=old.draft.digest if old else b"",
-            position=min(position, len(names) + (old is None)),
-            act_id=ctx.action_id,
-        )
-        require(put)
-    return name
+    if (old.draft == draft and not position) if old else meeting.vote(name):
+        return VoteResult(ActionOutcome.DONE, name=name)
+    put = await ctx.client.put_vote(
+        meeting.name,
+        draft,
+        name=name,
+        replaces=old.draft.digest if old else b"",
+        position=min(position, len(meeting.votes) + (old is None)),
+        act_id=ctx.action_id,
+    )
+    require(put)
+    return put
 
 
 def _read_draft(

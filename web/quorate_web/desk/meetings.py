@@ -24,6 +24,7 @@ from quorate_web.desk.drafts import count_groups
 from quorate_web.desk.election_form import groups_in, moment_of, names_for
 from quorate_web.desk.fields import FieldError, FormError, read_number, read_paragraphs
 from quorate_web.desk.meeting_request import (
+    after_saving,
     meeting_action,
     meeting_name,
     read_meeting,
@@ -104,17 +105,16 @@ async def save(ctx: DeskContext) -> Response:
     meeting = await read_meeting(ctx) if meeting_name(ctx) else None
     try:
         terms = _read_terms(ctx)
-        name = await (_change(ctx, meeting, terms) if meeting else _create(ctx, terms))
+        return await (_change(ctx, meeting, terms) if meeting else _create(ctx, terms))
     except FormError as invalid:
         return await _form(ctx, meeting, ctx.filled, invalid.errors)
     except (MeetingRefused, LocalError) as error:
         return await _form(ctx, meeting, ctx.filled, [FieldError("save", refusal_text(error))])
     except InvalidRequest as error:
         return await _form(ctx, meeting, ctx.filled, [FieldError("save", error_text(str(error)))])
-    return redirect("/meeting", name=name)
 
 
-async def _create(ctx: DeskContext, terms: MeetingTerms) -> str:
+async def _create(ctx: DeskContext, terms: MeetingTerms) -> Response:
     """Create the meeting under a free name. A form that is sent twice makes one meeting."""
     taken = {each.name async for each in ctx.client.list_elections(page_size=PAGE_SIZE)}
     taken |= {each.name async for each in ctx.client.list_drafts(page_size=PAGE_SIZE)}
@@ -123,18 +123,19 @@ async def _create(ctx: DeskContext, terms: MeetingTerms) -> str:
         if each.title == terms.title:
             other = await ctx.client.get_meeting(each.name)
             if other.terms.meeting_id == terms.meeting_id:
-                return each.name
+                return redirect("/meeting", name=each.name)
     name = next(name for name in names_for(terms.title) if name not in taken)
-    require(await ctx.client.put_meeting(name, terms, act_id=ctx.action_id))
-    return name
+    require(put := await ctx.client.put_meeting(name, terms, act_id=ctx.action_id))
+    return after_saving(ctx, put.warnings, name)
 
 
-async def _change(ctx: DeskContext, meeting: Meeting, typed: MeetingTerms) -> str:
+async def _change(ctx: DeskContext, meeting: Meeting, typed: MeetingTerms) -> Response:
     old = meeting.terms
     terms = replace(typed, meeting_id=old.meeting_id, charter=old.charter)
-    if terms != old:
-        require(await ctx.client.put_meeting(meeting.name, terms, replaces=old.digest))
-    return meeting.name
+    if terms == old:
+        return after_saving(ctx, ())
+    require(put := await ctx.client.put_meeting(meeting.name, terms, replaces=old.digest))
+    return after_saving(ctx, put.warnings)
 
 
 def _read_terms(ctx: DeskContext) -> MeetingTerms:
