@@ -126,7 +126,7 @@ async def _set_attendance(
 
 def _represented(meeting: Meeting, names: Mapping[int, str], holder: int) -> str:
     held = (each.member for each in meeting.proxies if each.holder == holder)
-    return ", ".join(names.get(each, str(each)) for each in held)
+    return ", ".join(sorted(names.get(each, str(each)) for each in held))
 
 
 def _on_arrival(before: Meeting, names: Mapping[int, str], number: int) -> list[Text]:

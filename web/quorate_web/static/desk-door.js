@@ -62,7 +62,9 @@ async function useCamera(isWanted) {
 
 /** Offer the camera, if this page is the door. */
 export function setUpDoor() {
-  form?.elements.q.select(); // the next name or scan replaces the last search
+  const search = form?.elements.q;
+  search?.addEventListener("focus", () => search.select()); // the next name or scan replaces the last
+  if (search === document.activeElement) search.select();
   if (!button || !navigator.mediaDevices) return;
   button.hidden = false;
   button.addEventListener("click", () => useCamera(!video.srcObject));
