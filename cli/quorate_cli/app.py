@@ -1,7 +1,7 @@
 """The command table of `quorate`.
 
 A command's module is imported only when the command is used. To add a command, write it in
-`commands/` and list it in `ROLES`.
+`commands/` and list it in `ROLES`. If it needs Linux, also list it in `linux_only.py`.
 
 Older names of commands and options keep working, and `--help` lists them in panels of their own.
 Help texts and hints use only the current names.
@@ -19,6 +19,7 @@ from typer.core import TyperCommand, TyperGroup, TyperOption
 from typer.main import get_command, get_group
 
 from quorate_cli import streams
+from quorate_cli.linux_only import disable_unless_linux
 from quorate_cli.options.common import Settings, with_settings
 from quorate_cli.version import VERSION_LINE
 
@@ -166,6 +167,7 @@ class _LazyCommands(Mapping[str, Command]):
             _reflow(single)
             command = cast("TyperCommand", get_command(single))
         command.name, command.rich_help_panel = name, role
+        disable_unless_linux(name, command)
         _prepare(command)
         if isinstance(command, TyperGroup):
             add_old_commands(name, command)

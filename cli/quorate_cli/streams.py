@@ -4,6 +4,7 @@ Rule 1. The three streams always exist, so no file or socket gets their descript
 is replaced by /dev/null.
 Rule 2. Every name can be printed: characters that the encoding lacks are escaped.
 Rule 3. No input crashes a command: undecodable bytes are kept, and match no name.
+Rule 4. On Windows, pipes and files get UTF-8 and unchanged line endings, whatever the code page.
 
 Imports and parsing take half a second or more. A KeyboardInterrupt during that time could surface
 as a traceback, as another error or not at all. Nothing has been done yet, so the process exits at
@@ -24,11 +25,13 @@ from stat import S_ISREG
 from types import FrameType
 from typing import TextIO
 
+from quorate_common.system import TERMINATION_SIGNALS, WINDOWS
+
 _STDERR = 2
 
 
 def prepare_streams() -> None:
-    """Establish rules 1 to 3."""
+    """Establish rules 1 to 4."""
     while (descriptor := os.open(os.devnull, os.O_RDWR)) <= _STDERR:
         os.set_inheritable(descriptor, True)
     os.close(descriptor)
@@ -37,7 +40,7 @@ def prepare_streams() -> None:
     typed: object = sys.stdin
     reconfigure: Callable[..., None] | None = getattr(typed, "reconfigure", None)
     if reconfigure is not None:
-        reconfigure(errors="surrogateescape")
+        reconfigure(encoding="utf-8" if WINDOWS else None, errors="surrogateescape")
 
 
 def abandon(stream: TextIO) -> TextIO:
@@ -61,6 +64,8 @@ def is_reader_gone(stream: TextIO) -> bool:
     """Return whether the stream is a pipe or terminal whose other end is closed."""
     if is_discarded(stream):
         return False  # it never had a reader
+    if not hasattr(select, "poll"):
+        return False  # on Windows only a write finds out
     watched = select.poll()
     try:
         watched.register(stream.fileno(), 0)
@@ -82,24 +87,24 @@ def _escaping(stream: TextIO | None) -> TextIO:
     # Somebody else's stream may have no such method.
     reconfigure: Callable[..., None] | None = getattr(stream, "reconfigure", None)
     if reconfigure is not None:
+        if WINDOWS:
+            reconfigure(encoding="utf-8", newline="\n")
         reconfigure(errors="backslashreplace")
     return stream
 
 
 def _open_devnull() -> TextIO:
-    return Path(os.devnull).open("w")
+    return Path(os.devnull).open("w", encoding="utf-8" if WINDOWS else None)
 
 
 INTERRUPTED = 130
-
-_INTERRUPT_SIGNALS = (signal.SIGTERM, signal.SIGHUP)
 
 
 class StartupInterruptGuard:
     """Context manager in which Ctrl-C exits with one line, until `enable_interrupts`."""
 
     def __enter__(self) -> None:
-        self._before = {n: signal.getsignal(n) for n in (signal.SIGINT, *_INTERRUPT_SIGNALS)}
+        self._before = {n: signal.getsignal(n) for n in (signal.SIGINT, *TERMINATION_SIGNALS)}
         # Any other handler belongs to the parent process or to an embedding program.
         if self._before[signal.SIGINT] is signal.default_int_handler:
             signal.signal(signal.SIGINT, _exit_at_once)
@@ -114,7 +119,7 @@ def enable_interrupts() -> None:
     """Let Ctrl-C raise KeyboardInterrupt again: the command can now report its state."""
     if signal.getsignal(signal.SIGINT) is _exit_at_once:
         signal.signal(signal.SIGINT, signal.default_int_handler)
-        for number in _INTERRUPT_SIGNALS:
+        for number in TERMINATION_SIGNALS:
             if signal.getsignal(number) is signal.SIG_DFL:
                 signal.signal(number, _interrupt)
 

@@ -1,12 +1,12 @@
 """Opening a link that holds a secret in the user's browser."""
 
 import os
-import sys
 import webbrowser
 from html import escape
 from pathlib import Path
 
 from quorate_common.files.writing import atomic_write
+from quorate_common.system import MACOS, WINDOWS
 
 _REDIRECT_PAGE = '<!doctype html><meta http-equiv=refresh content="0;url={}">'
 
@@ -28,4 +28,4 @@ def open_privately(link: str, file: Path) -> bool:
 
 def _has_screen() -> bool:
     """Return whether there is a display. A text browser would take over the terminal."""
-    return sys.platform == "darwin" or any(map(os.environ.get, ("DISPLAY", "WAYLAND_DISPLAY")))
+    return MACOS or WINDOWS or any(map(os.environ.get, ("DISPLAY", "WAYLAND_DISPLAY")))

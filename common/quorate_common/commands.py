@@ -1,7 +1,8 @@
 """Runs a user's own command that prints a secret, such as an access token."""
 
-import shlex
 import subprocess
+
+from quorate_common.system import split_command
 
 TIMEOUT_S = 60
 MAX_OUTPUT_BYTES = 16 << 10
@@ -12,7 +13,7 @@ def command_output(command: str) -> str:
 
     No error quotes the command's arguments or its output, since either may hold a secret.
     """
-    words = shlex.split(command)
+    words = split_command(command)
     if not words:
         raise OSError("it is empty")
     try:

@@ -1,7 +1,13 @@
-"""Resource limits and umask of a server process, set before it opens anything."""
+"""Setting up this process as a server, and handing it over to another program."""
 
 import os
-import resource
+import signal
+import subprocess
+import sys
+from typing import NoReturn
+
+if sys.platform != "win32":
+    import resource
 
 
 def prepare_process() -> None:
@@ -14,3 +20,12 @@ def prepare_process() -> None:
     resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
     resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
     os.umask(0o077)
+
+
+def replace_process(command: list[str]) -> NoReturn:
+    """Run a program in this process's place. Ctrl-C and the exit status are the program's."""
+    if sys.platform == "win32":  # its exec returns to the shell at once, and splits words at spaces
+        with subprocess.Popen(command) as program:  # noqa: S603 - no shell
+            signal.signal(signal.SIGINT, signal.SIG_IGN)  # the console sends it to both
+            sys.exit(program.wait())
+    os.execv(command[0], command)  # noqa: S606 - no shell is just what is wanted

@@ -9,6 +9,11 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
+from quorate_common.system import LINUX, exit_for_lack_of_linux
+
+if not LINUX:
+    exit_for_lack_of_linux("quorate-node")
+
 import uvloop
 
 from quorate_node.commands import check as commands_check

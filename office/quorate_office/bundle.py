@@ -26,9 +26,10 @@ from pathlib import Path
 from quorate_client import LocalError, NotDone, new_request_id
 from quorate_client.files.ballot_file import open_locked
 from quorate_client.files.io import read_file, write_error, writing
+from quorate_common.files.locking import LockedFile
 from quorate_common.files.parsing import ParseError, decode_text, parse_json
 from quorate_common.files.reading import GIB, MIB, format_size
-from quorate_common.files.writing import sync_folder, write_all
+from quorate_common.files.writing import sync_file, sync_folder, write_all
 from quorate_proto.signing.codes import read_code
 from quorate_proto.signing.encoding import FieldReader, to_base64, to_json
 from quorate_record.formats.definition import PUBLIC_KEY_BYTES
@@ -236,21 +237,20 @@ def open_bundle_log(bundle: Path, content: bytes, ballots: int) -> Generator[Bun
     """
     path = bundle.with_name(f"{bundle.name}.cast")
     with writing(path):
-        descriptor = open_locked(path)
-    try:
-        log = _create_or_resume(path, descriptor, sha256(content).hexdigest(), ballots)
+        file = open_locked(path)
+    with file:
+        log = _create_or_resume(file, sha256(content).hexdigest(), ballots)
         try:
             yield log
         except NotDone:
             if log.is_untouched:
-                path.unlink(missing_ok=True)
+                file.delete()
             raise
-        os.fsync(descriptor)
-    finally:
-        os.close(descriptor)
+        sync_file(file.descriptor)
 
 
-def _create_or_resume(path: Path, descriptor: int, bundle: str, ballots: int) -> BundleLog:
+def _create_or_resume(file: LockedFile, bundle: str, ballots: int) -> BundleLog:
+    path, descriptor = file.path, file.descriptor
     content = read_file(path, limit=MAX_LOG_BYTES)
     intact_bytes = content.rfind(b"\n") + 1  # a crash may have torn the last line
     lines = io.BytesIO(content[:intact_bytes])
@@ -264,7 +264,7 @@ def _create_or_resume(path: Path, descriptor: int, bundle: str, ballots: int) ->
     if is_new:  # new, or left by a crash before anything was sent
         ids = [new_request_id() for _ in range(ballots)]
         head = {"bundle": bundle, "ballot_ids": [each.hex() for each in ids]}
-        _write_header(path, descriptor, json.dumps(head).encode() + b"\n")
+        _write_header(file, json.dumps(head).encode() + b"\n")
     elif head.get("bundle") != bundle:
         raise LocalError(
             f"{path}: the bundle was changed after some of its ballots were cast; undo that, or "
@@ -278,13 +278,14 @@ def _create_or_resume(path: Path, descriptor: int, bundle: str, ballots: int) ->
     return log
 
 
-def _write_header(path: Path, descriptor: int, head: bytes) -> None:
+def _write_header(file: LockedFile, head: bytes) -> None:
+    path, descriptor = file.path, file.descriptor
     try:
         os.ftruncate(descriptor, 0)
         os.lseek(descriptor, 0, os.SEEK_SET)
         write_all(descriptor, head)
-        os.fsync(descriptor)
+        sync_file(descriptor)
         sync_folder(path.parent)
     except OSError as error:
-        path.unlink(missing_ok=True)
+        file.delete()
         raise write_error(path, error) from error

@@ -1,6 +1,5 @@
 """The organisation's mail account, and the parsing of e-mail addresses and mail servers' URLs."""
 
-import shlex
 from collections.abc import Generator, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass
@@ -12,6 +11,7 @@ from urllib.parse import unquote, urlsplit
 from quorate_client.errors import LocalError, local_error
 from quorate_common.address import address_problem, format_address
 from quorate_common.messages import Message, message_of
+from quorate_common.system import split_command
 
 MAX_TEXT_CHARS = 500
 MAX_COUNT = 1_000_000
@@ -154,7 +154,7 @@ class MailAccount:
             with checking("bounces"):
                 parse_server(self.bounces, IMAP_PORTS)
         try:
-            shlex.split(self.token_command)
+            split_command(self.token_command)
         except ValueError as error:
             raise SettingError("token_command", f"is not a command: {error}") from None
 

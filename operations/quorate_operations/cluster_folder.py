@@ -3,7 +3,6 @@
 `provision` creates the folder. Every other package of `quorate_operations` finds its files here.
 """
 
-import fcntl
 import os
 import re
 import socket
@@ -17,6 +16,7 @@ import tomli_w
 from quorate_client import LocalError, Profile
 from quorate_client.files.io import read_file
 from quorate_common.address import parse_address
+from quorate_common.files.locking import lock_descriptor
 from quorate_common.files.parsing import parse_json, parse_toml
 from quorate_common.files.reading import read_bytes
 from quorate_common.files.staging import NewContent, replace_together, staging_folder
@@ -188,7 +188,7 @@ def lock_folder(directory: Path) -> Generator[None]:
     with file_errors(directory):
         descriptor = os.open(directory, os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC)
     try:
-        fcntl.flock(descriptor, fcntl.LOCK_EX)
+        lock_descriptor(descriptor, wait=True)
         yield
     finally:
         os.close(descriptor)

@@ -7,6 +7,11 @@ import sys
 from collections.abc import Callable
 from pathlib import Path
 
+from quorate_common.system import LINUX, exit_for_lack_of_linux
+
+if not LINUX:
+    exit_for_lack_of_linux("quorate-web")
+
 from quorate_client import LocalError, Profile
 from quorate_common.logs import make_formatter
 from quorate_common.process import prepare_process

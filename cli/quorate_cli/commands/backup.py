@@ -19,6 +19,7 @@ from quorate_cli.commands.cluster import (
     PeerPortOption,
     plan_from_options,
 )
+from quorate_cli.linux_only import require_linux
 from quorate_cli.options.common import (
     FolderArgument,
     JsonOption,
@@ -78,6 +79,7 @@ def backup(
     Example: quorate backup monday.backup --check
     """
     if check:
+        require_linux("backup --check")  # a node's code reads the state
         made = read_backup(file)
         contents = summarize_backup(made)
         document = {**backup_json(made), **contents_json(contents)}

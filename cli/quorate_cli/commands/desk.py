@@ -1,11 +1,11 @@
 """`quorate desk`: start the officer's web pages on this machine."""
 
-import os
 from typing import Annotated
 
 import typer
 
 from quorate_cli.options.common import Settings, with_settings
+from quorate_common.process import replace_process
 from quorate_operations.processes.process_table import desk_command
 
 _PORTS = 65_535
@@ -39,4 +39,4 @@ def desk(
     if settings.endpoints is not None:
         raise typer.BadParameter("a desk needs a folder with your certificate: give --cluster")
     command = desk_command(settings.folder(), port, browser=browser, as_json=settings.json)
-    os.execv(command[0], command)  # noqa: S606 - Ctrl-C is its own from now on
+    replace_process(command)

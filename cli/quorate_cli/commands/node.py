@@ -1,6 +1,5 @@
 """`quorate node`: one node's process, and its data folder."""
 
-import os
 import subprocess
 import sys
 from pathlib import Path
@@ -18,6 +17,7 @@ from quorate_cli.options.common import (
     outer_settings,
 )
 from quorate_client import LocalError, QuorateError
+from quorate_common.process import replace_process
 from quorate_operations.processes.process_table import (
     check_command,
     node_command,
@@ -62,8 +62,7 @@ def node_run(
     """
     config = _config_path(ctx, config, cluster, name)
     sys.stdout.flush()
-    command = node_command(config)
-    os.execv(command[0], command)  # noqa: S606  no shell is just what is wanted
+    replace_process(node_command(config))
 
 
 @app.command("check")

@@ -20,7 +20,6 @@ import errno
 import io
 import json
 import os
-import shlex
 import sys
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import TextIO, cast
@@ -31,6 +30,7 @@ from rich.text import Text
 
 from quorate_cli import streams
 from quorate_client import LocalError
+from quorate_common.system import quote_word
 from quorate_counting.display import visible
 
 MAX_PADDING = 24  # what one column pads the others to, at most
@@ -274,7 +274,7 @@ def with_names(options: Sequence[str], *names: str) -> list[str]:
 
 def _quoted(word: str) -> str:
     if escape_for_output(word) == word:
-        return shlex.quote(word)
+        return quote_word(word)
     return "$'" + "".join(map(_by_bytes, word)) + "'"
 
 

@@ -8,12 +8,11 @@ Rule 3. It has mode 0600, and is locked by one process at a time.
 Rule 4. A ballot that is definitely not cast leaves no file.
 """
 
-import fcntl
 import json
 import os
 import stat
 from collections.abc import Generator
-from contextlib import contextmanager, suppress
+from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import asdict, dataclass, replace
 from pathlib import Path
 from typing import cast
@@ -21,8 +20,10 @@ from typing import cast
 from quorate_client.errors import LocalError
 from quorate_client.files.io import read_file, write_error, write_file, writing
 from quorate_client.validation import MAX_REQUEST_ID_BYTES, REQUEST_ID_BYTES, new_request_id
+from quorate_common.files.locking import LockedFile
 from quorate_common.files.parsing import parse_json
-from quorate_common.files.writing import sync_folder, write_all
+from quorate_common.files.reading import NONBLOCKING
+from quorate_common.files.writing import sync_file, sync_folder, write_all
 from quorate_counting.answers import Answer
 
 Answers = tuple[Answer, ...]
@@ -64,8 +65,9 @@ def read_ballot(path: Path) -> SavedBallot:
 class LockedBallot:
     """A ballot file that this process has locked. If `new`, its id has never been sent."""
 
-    def __init__(self, path: Path, saved: SavedBallot, *, new: bool) -> None:
-        self.path = path
+    def __init__(self, file: LockedFile, saved: SavedBallot, *, new: bool) -> None:
+        self._file = file
+        self.path = file.path
         self.saved = saved
         self.new = new
 
@@ -73,12 +75,13 @@ class LockedBallot:
         """Replace the ballot with its receipt, atomically. Raises LocalError."""
         ballot = self.saved
         receipt = SavedBallot(ballot.election, ballot.voter, ballot.ballot_id, None, cluster_time)
+        self._file.allow_replacing()
         write_file(self.path, encode_ballot(receipt))
 
     def discard(self) -> None:
         """Delete the file of a ballot that is definitely not cast."""
         with suppress(OSError):
-            self.path.unlink(missing_ok=True)
+            self._file.delete()
 
 
 @contextmanager
@@ -90,26 +93,23 @@ def lock_ballot(path: Path, wanted: SavedBallot) -> Generator[LockedBallot]:
     """
     target = Path(os.path.realpath(path))  # replace a symlink's target, not the link
     with writing(path):
-        descriptor = open_locked(target)
-    try:
-        yield _create_or_resume(path, target, descriptor, wanted)
-    finally:
-        os.close(descriptor)
+        file = open_locked(target)
+    with file:
+        yield _create_or_resume(path, file, wanted)
 
 
-def _create_or_resume(
-    path: Path, target: Path, descriptor: int, wanted: SavedBallot
-) -> LockedBallot:
+def _create_or_resume(path: Path, file: LockedFile, wanted: SavedBallot) -> LockedBallot:
+    target, descriptor = file.path, file.descriptor
     if os.fstat(descriptor).st_size == 0:  # new, or left by a crash before the first attempt
         saved = replace(wanted, ballot_id=new_request_id())
         try:
             write_all(descriptor, encode_ballot(saved))
-            os.fsync(descriptor)
+            sync_file(descriptor)
             sync_folder(target.parent)
         except OSError as error:
-            target.unlink(missing_ok=True)
+            file.delete()
             raise write_error(path, error) from error
-        return LockedBallot(target, saved, new=True)
+        return LockedBallot(file, saved, new=True)
     saved = read_ballot(target)
     if (saved.election, saved.voter) != (wanted.election, wanted.voter):
         raise LocalError(
@@ -120,27 +120,23 @@ def _create_or_resume(
             f"{path}: this ballot was begun with another choice, and may be counted with it; "
             "repeat it with that choice to find out"
         )
-    return LockedBallot(target, saved, new=False)
+    return LockedBallot(file, saved, new=False)
 
 
-def open_locked(path: Path) -> int:
+def open_locked(path: Path) -> LockedFile:
     """Open or create a file and lock it. Raises OSError, or LocalError if it is in use."""
     while True:
-        flags = os.O_RDWR | os.O_CREAT | os.O_NONBLOCK | os.O_CLOEXEC
-        descriptor = os.open(path, flags, 0o600)
         try:
-            _check_regular(path, descriptor)
-            fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
-            with suppress(FileNotFoundError):
-                if os.path.samestat(os.fstat(descriptor), path.stat()):
-                    return descriptor
+            file = LockedFile(path, NONBLOCKING)
         except BlockingIOError:
-            os.close(descriptor)
             raise LocalError(f"{path}: another `quorate vote` is using it; wait for that") from None
-        except BaseException:
-            os.close(descriptor)
-            raise
-        os.close(descriptor)  # the file was replaced or deleted between open and lock
+        with ExitStack() as stack:
+            stack.enter_context(file)
+            _check_regular(path, file.descriptor)
+            with suppress(FileNotFoundError):  # it was replaced or deleted between open and lock
+                if os.path.samestat(os.fstat(file.descriptor), path.stat()):
+                    stack.pop_all()
+                    return file
 
 
 def _check_regular(path: Path, descriptor: int) -> None:

@@ -53,16 +53,17 @@ def save_new_ballot(path: Path, ballot: BallotFile) -> None:
     """Write a new ballot file. Raises LocalError if one exists, since it may have been cast."""
     target = Path(os.path.realpath(path))
     with writing(path):
-        descriptor = open_locked(target)
-    is_new = os.fstat(descriptor).st_size == 0
+        file = open_locked(target)
+    is_new = os.fstat(file.descriptor).st_size == 0
     try:
         if is_new:  # new, or left by a crash before anything was sent
+            file.allow_replacing()
             write_file(target, ballot.written)
     except LocalError:
-        target.unlink(missing_ok=True)
+        file.delete()
         raise
     finally:
-        os.close(descriptor)
+        file.close()
     if not is_new:
         raise LocalError(f"{path}: exists; name another file for this ballot")
 

@@ -1,6 +1,7 @@
 """File handling that every package shares. Written by hand, with the standard library alone.
 
 `reading`: reads with a size limit. `parsing`: TOML and JSON with a nesting limit. `writing`: atomic
-writes. `staging`: atomic replacement of several files or a folder.
+writes. `staging`: atomic replacement of several files or a folder. `locking`: locks between
+processes. Only these modules know how files differ on Linux, macOS and Windows.
 docs/reference/limits.md lists the limits.
 """

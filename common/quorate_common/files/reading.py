@@ -15,6 +15,8 @@ REVOCATION_LIST_LIMIT = 16 * MIB
 """Enough for a hundred thousand certificates."""
 DEVICE_LIMIT = 256 * MIB
 """For devices, which may never end. A pipe has the limit of a file."""
+NONBLOCKING: int = getattr(os, "O_NONBLOCK", 0)
+"""The flag with which opening a pipe does not wait for a writer. On Windows it never does."""
 
 _CHUNK_BYTES = 64 * KIB
 
@@ -38,7 +40,7 @@ def read_bytes(path: Path, limit: int = DEFAULT_LIMIT, *, regular_only: bool = F
     Raises:
         OSError: the file cannot be read, or exceeds the limit (FileTooLargeError).
     """
-    extra_flags = os.O_NONBLOCK if regular_only else 0
+    extra_flags = NONBLOCKING if regular_only else 0
     with open(path, "rb", opener=lambda name, flags: os.open(name, flags | extra_flags)) as file:
         status = os.fstat(file.fileno())
         if not stat.S_ISREG(status.st_mode):

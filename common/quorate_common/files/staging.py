@@ -2,13 +2,13 @@
 
 Files are written in a hidden folder beside their target and then renamed into place. A staging
 folder may hold keys, so none may be left behind. Everything here raises OSError.
+Only commands that need Linux use this module.
 
 Rule 1: a process locks the staging folder that it uses. The lock ends with the process.
 Rule 2: an unlocked staging folder was left by a killed process. It is removed when the next one is
 created beside it.
 """
 
-import fcntl
 import os
 import shutil
 import tempfile
@@ -17,10 +17,10 @@ from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass
 from pathlib import Path
 
-from quorate_common.files.writing import PUBLIC, AtomicFile, sync_folder
+from quorate_common.files.locking import lock_descriptor
+from quorate_common.files.writing import PUBLIC, AtomicFile, sync_file, sync_folder
 
 STAGING_SUFFIX = ".quorate-scratch"
-_OPEN_FLAGS = os.O_RDONLY | os.O_DIRECTORY | os.O_NOFOLLOW | os.O_CLOEXEC
 
 
 @contextmanager
@@ -30,7 +30,7 @@ def staging_folder(parent: Path, name: str = "new") -> Generator[Path]:
     while True:
         folder = Path(tempfile.mkdtemp(STAGING_SUFFIX, f".{name}.", parent))
         try:
-            with _locked(folder, fcntl.LOCK_EX) as locked:
+            with _locked(folder, wait=True) as locked:
                 if locked:  # otherwise another process removed it as abandoned
                     yield folder
                     return
@@ -41,23 +41,23 @@ def staging_folder(parent: Path, name: str = "new") -> Generator[Path]:
 def remove_abandoned(parent: Path) -> None:
     """Remove the unlocked staging folders in `parent`, as far as permissions allow."""
     for folder in list(parent.glob(f".*{STAGING_SUFFIX}")):
-        with suppress(OSError), _locked(folder, fcntl.LOCK_EX | fcntl.LOCK_NB) as locked:
+        with suppress(OSError), _locked(folder, wait=False) as locked:
             if locked:
                 shutil.rmtree(folder)
 
 
 @contextmanager
-def _locked(folder: Path, operation: int) -> Generator[bool]:
+def _locked(folder: Path, *, wait: bool) -> Generator[bool]:
     """Lock a folder, and yield whether it still exists."""
     try:
-        descriptor = os.open(folder, _OPEN_FLAGS)
+        descriptor = os.open(folder, os.O_RDONLY | os.O_DIRECTORY | os.O_NOFOLLOW | os.O_CLOEXEC)
     except FileNotFoundError:
         descriptor = None
     if descriptor is None:
         yield False
         return
     try:
-        fcntl.flock(descriptor, operation)
+        lock_descriptor(descriptor, wait=wait)
         yield folder.exists()
     finally:
         os.close(descriptor)
@@ -137,6 +137,6 @@ def _sync(path: Path) -> None:
         return
     descriptor = os.open(path, os.O_RDONLY | os.O_CLOEXEC)
     try:
-        os.fsync(descriptor)
+        sync_file(descriptor)
     finally:
         os.close(descriptor)

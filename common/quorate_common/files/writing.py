@@ -9,21 +9,32 @@ import os
 import secrets
 import shutil
 import stat
+import sys
 import tempfile
+import time
 from collections.abc import Iterable
 from contextlib import suppress
 from pathlib import Path
 from typing import IO, Self
 
+from quorate_common.system import WINDOWS
+
+if sys.platform == "darwin":
+    import fcntl
+
 PRIVATE, PUBLIC = 0o600, 0o644
+"""Modes. Windows ignores them: there a file has the permissions of its folder."""
+BINARY: int = getattr(os, "O_BINARY", 0)
+"""The flag for `os.open` without which Windows would change line endings."""
 
 LOST_AND_FOUND = "lost+found"
 """The file system's own folder at the top of a volume. It belongs to root; leave it alone."""
 _DESCRIPTOR_PATHS = ("/dev/stdout", "/dev/stderr", "/dev/fd/", "/proc/self/fd/")
 _SPOOL_BYTES = 64 << 20
 _NAME_CHARACTERS = 48  # of the target's name in the hidden file's, which must fit in 255 bytes
-_NO_HARD_LINKS = (errno.EPERM, errno.EOPNOTSUPP, errno.ENOSYS)  # FAT on a USB stick, for example
+_NO_HARD_LINKS = (errno.EPERM, errno.EOPNOTSUPP, errno.ENOTSUP, errno.ENOSYS)  # FAT, for example
 _NO_FOLDER_SYNC = (errno.EACCES, errno.EINVAL)  # a drop folder; some network file systems
+_IN_USE_PAUSES_S = (0.01, 0.03, 0.1, 0.3, 0.6)
 
 
 def atomic_write(
@@ -69,9 +80,9 @@ class AtomicFile:
             mode = 0o666 if inherited is None else inherited
         name = f".{self._target.name[:_NAME_CHARACTERS]}.{secrets.token_hex(6)}.tmp"
         self._temporary = self._target.parent / name
-        descriptor = os.open(self._temporary, os.O_WRONLY | os.O_CREAT | os.O_EXCL, mode)
+        descriptor = os.open(self._temporary, os.O_WRONLY | os.O_CREAT | os.O_EXCL | BINARY, mode)
         self.file = os.fdopen(descriptor, "wb")
-        if inherited is not None:
+        if inherited is not None and not WINDOWS:
             with suppress(OSError):  # not every file system has modes
                 os.fchmod(descriptor, inherited)
 
@@ -89,8 +100,11 @@ class AtomicFile:
                 shutil.copyfileobj(self.file, stream)
             return
         self.file.flush()
-        os.fsync(self.file.fileno())
-        if self._replace:
+        sync_file(self.file.fileno())
+        if WINDOWS:
+            self.file.close()
+            _rename_on_windows(self._temporary, self._target, replace=self._replace)
+        elif self._replace:
             self._temporary.replace(self._target)
         else:
             _rename_exclusively(self._temporary, self._target)
@@ -114,11 +128,26 @@ def write_all(descriptor: int, content: bytes) -> None:
         content = content[os.write(descriptor, content) :]
 
 
+def sync_file(descriptor: int) -> None:
+    """Make the content of an open file durable."""
+    if sys.platform == "darwin":  # its fsync leaves the data in the drive's cache
+        try:
+            fcntl.fcntl(descriptor, fcntl.F_FULLFSYNC)
+        except OSError as error:
+            if error.errno not in {errno.ENOTSUP, errno.EOPNOTSUPP, errno.ENOTTY, errno.EINVAL}:
+                raise
+        else:
+            return
+    os.fsync(descriptor)
+
+
 def sync_folder(folder: Path) -> None:
-    """Make the names in `folder` durable."""
+    """Make the names in `folder` durable. Does nothing on Windows, which opens no folders."""
+    if sys.platform == "win32":
+        return
     descriptor = os.open(folder, os.O_RDONLY | os.O_DIRECTORY)
     try:
-        os.fsync(descriptor)
+        sync_file(descriptor)
     finally:
         os.close(descriptor)
 
@@ -157,6 +186,18 @@ def _rename_exclusively(source: Path, target: Path) -> None:
         source.rename(target)
     else:
         source.unlink()
+
+
+def _rename_on_windows(source: Path, target: Path, *, replace: bool) -> None:
+    """Rename a closed file. A reader or a virus scanner may hold either name for a moment."""
+    rename = source.replace if replace else source.rename  # there, `rename` never replaces
+    for pause_s in (0, *_IN_USE_PAUSES_S):
+        time.sleep(pause_s)
+        with suppress(PermissionError):
+            rename(target)
+            return
+    reason = "write-protected, or open in another program; close it there"
+    raise PermissionError(errno.EACCES, reason, str(target))
 
 
 def _check_absent(path: Path) -> None:

@@ -306,6 +306,7 @@ def open_queue(folder: Path, *, create: bool = True) -> Generator[MailQueue]:
                 database.execute("PRAGMA journal_mode = WAL")
                 database.executescript(_SCHEMA)
             database.executescript("PRAGMA foreign_keys = ON; PRAGMA secure_delete = ON")
+            database.execute("PRAGMA fullfsync = ON")  # only macOS needs and heeds it
             yield MailQueue(database)
     except sqlite3.Error as error:
         raise local_error(

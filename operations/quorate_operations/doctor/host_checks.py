@@ -4,11 +4,11 @@ import ctypes
 import errno
 import json
 import os
-import resource
 import shlex
 import socket
 import stat
 import subprocess
+import sys
 import tempfile
 import time
 from collections.abc import Iterator, Mapping, Sequence
@@ -34,6 +34,9 @@ from quorate_operations.doctor.model import (
 )
 from quorate_operations.processes.process_table import examine_command
 from quorate_operations.supervisor.preflight import user_name
+
+if sys.platform != "win32":  # there, `quorate --help` still imports this module
+    import resource
 
 _PRIVATE = ("*.key", "**/*.key", f"**/{SECRET}", "archives/*.tar.gz")
 _OPEN, _WRITABLE = 0o077, 0o022

@@ -7,15 +7,15 @@ Rule 3: files that another user left are reported all at once, with one command 
 Rule 4: `up` runs all nodes or none. A node of another machine would otherwise run twice.
 """
 
-import fcntl
 import os
-import pwd
 import shlex
+import sys
 from collections.abc import Generator, Iterator
 from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 
 from quorate_client import LocalError, Profile
+from quorate_common.files.locking import lock_descriptor
 from quorate_common.files.writing import LOST_AND_FOUND
 from quorate_operations.cluster_folder import file_errors, remote_hosts
 from quorate_operations.processes.process_table import (
@@ -23,6 +23,9 @@ from quorate_operations.processes.process_table import (
     running_nodes,
     running_web_servers,
 )
+
+if sys.platform != "win32":  # there, `quorate --help` still imports this module
+    import pwd
 
 LOCK_FILE = "up.lock"
 
@@ -84,7 +87,7 @@ def _acquire(path: Path) -> int:
             # Nodes do not inherit the descriptor (PEP 446), so one that is left over holds no lock.
             descriptor = os.open(path, os.O_RDWR | os.O_CREAT, 0o600)
         try:
-            fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            lock_descriptor(descriptor, wait=False)
         except BlockingIOError as error:
             os.close(descriptor)
             raise LockHeld from error

@@ -16,7 +16,6 @@ Rule 6: a trustee signs the check only if all have accepted, the own key decrypt
 and all shares received match their commitments.
 """
 
-import fcntl
 import os
 import secrets
 from collections.abc import Callable, Generator, Iterable
@@ -24,8 +23,9 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
+from quorate_common.files.locking import LockedFile
 from quorate_common.files.reading import MIB, read_bytes
-from quorate_common.files.writing import sync_folder, write_all
+from quorate_common.files.writing import sync_file, sync_folder, write_all
 from quorate_proto.signing.encoding import FieldReader, from_json, to_base64, to_json
 from quorate_record.crypto import hpke, trustee_keys
 from quorate_record.crypto.trustee_keys import TrusteeKeys
@@ -107,21 +107,18 @@ def open_signing_log(file: Path) -> Generator[SigningLog]:
 
     Raises BlockingIOError if it is locked, ValueError if it is corrupt, and OSError.
     """
-    descriptor = os.open(file, os.O_RDWR | os.O_CREAT | os.O_APPEND, 0o600)
-    try:
+    with LockedFile(file, os.O_APPEND) as locked:
+        descriptor = locked.descriptor
         sync_folder(file.parent)
-        fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
         stored = read_bytes(file, MAX_LOG_BYTES, regular_only=True)
         whole = stored[: stored.rfind(b"\n") + 1]  # drop a torn last line
         os.ftruncate(descriptor, len(whole))
 
         def write(line: bytes) -> None:
             write_all(descriptor, line + b"\n")
-            os.fsync(descriptor)
+            sync_file(descriptor)
 
         yield SigningLog(whole.splitlines(), write)
-    finally:
-        os.close(descriptor)
 
 
 def _read(line: bytes) -> tuple[str, bytes]:

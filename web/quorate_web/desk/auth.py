@@ -18,6 +18,7 @@ from starlette.requests import cookie_parser
 from starlette.responses import Response
 from starlette.types import ASGIApp, Receive, Scope, Send
 
+from quorate_common.system import LINUX
 from quorate_web.desk.request import LOGIN_PATH, DeskContext, desk_page
 from quorate_web.forms import form_value
 from quorate_web.i18n import lazy
@@ -31,7 +32,7 @@ _UID_COLUMN = 7  # column
 def is_from_other_user(scope: Scope) -> bool:
     """Return whether another user's process sent the request. False if that is unknown."""
     client, server = scope.get("client"), scope.get("server")
-    if not client or not server:
+    if not LINUX or not client or not server:
         return False
     owner = socket_owner(client[1], server[1])
     return owner not in {None, 0, os.getuid()}
@@ -41,7 +42,7 @@ def socket_owner(port: int, to: int | None) -> int | None:
     """Return the user (uid) whose connection leads from `port` to `to` on this machine."""
     ends = f":{port:04X}", f":{to or 0:04X}"
     try:
-        lines = _CONNECTIONS.read_text().splitlines()[1:]
+        lines = _CONNECTIONS.read_text("ascii").splitlines()[1:]
     except OSError:
         return None
     for columns in map(str.split, lines):

@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import NamedTuple, TypeVar, cast
 from zoneinfo import ZoneInfo
 
+from babel.localtime import LOCALTZ
 from starlette.exceptions import HTTPException
 from starlette.requests import Request
 from starlette.responses import Response
@@ -34,6 +35,7 @@ from quorate_client import (
 )
 from quorate_common.address import is_local_url
 from quorate_common.messages import message_of
+from quorate_common.system import LINUX
 from quorate_counting.definition import Definition
 from quorate_counting.display import isolated
 from quorate_counting.publishing.publication import Publication
@@ -218,6 +220,8 @@ class DeskSite(Site):
 def local_zone() -> str:
     """Return the name of this machine's time zone; UTC if it has none."""
     _, found, name = str(Path("/etc/localtime").resolve()).partition(_ZONES)
+    if not LINUX:  # Babel knows where Windows and macOS keep it
+        found = name = str(LOCALTZ)
     try:
         ZoneInfo(name)
     except (KeyError, ValueError, OSError):

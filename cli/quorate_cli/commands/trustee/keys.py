@@ -1,6 +1,5 @@
 """A trustee's key: `quorate trustee new`, `show`, `accept`, `check` and `destroy`."""
 
-import os
 import secrets
 from pathlib import Path
 from typing import Annotated
@@ -27,7 +26,7 @@ from quorate_cli.output import console
 from quorate_cli.output.elections import sealed_definition_lines
 from quorate_client import LocalError
 from quorate_client.files.io import write_file
-from quorate_common.files.writing import sync_folder
+from quorate_common.files.writing import sync_file, sync_folder
 from quorate_counting.display import quoted
 from quorate_record.crypto.onion import SEED_BYTES
 from quorate_record.crypto.trustee_keys import decode_backup_code, encode_backup_code
@@ -244,7 +243,7 @@ def _shred(file: Path) -> None:
     with file.open("r+b") as opened:
         opened.write(secrets.token_bytes(file.stat().st_size))
         opened.flush()
-        os.fsync(opened.fileno())
+        sync_file(opened.fileno())
     file.unlink()
     sync_folder(file.parent)
 

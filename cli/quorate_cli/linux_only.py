@@ -1,0 +1,61 @@
+"""The commands that need Linux. Elsewhere they keep their help, and refuse in one line."""
+
+from typing import NoReturn
+
+from typer.core import TyperCommand, TyperGroup
+
+from quorate_client import LocalError
+from quorate_common.system import LINUX, ON_A_LINUX_MACHINE, needs_linux
+
+_RUNS_NODES = (
+    "it runs nodes, so use a Linux machine or WSL, or ask your operator for a folder and run"
+    " `quorate desk --cluster FOLDER`"
+)
+_HAS_THE_FOLDER = "run it on the Linux machine that has the cluster's folder"
+
+INSTEAD = {
+    "start": _RUNS_NODES,
+    "demo": _RUNS_NODES,
+    "init": ON_A_LINUX_MACHINE,
+    "up": _HAS_THE_FOLDER,
+    "down": _HAS_THE_FOLDER,
+    "doctor": f"use `quorate status` here, or {_HAS_THE_FOLDER}",
+    "member add": _HAS_THE_FOLDER,
+    "member remove": _HAS_THE_FOLDER,
+    "member move": _HAS_THE_FOLDER,
+    "member replace": _HAS_THE_FOLDER,
+    "node": "run it on the node's machine",
+    "certificate issue": _HAS_THE_FOLDER,
+    "certificate renew": _HAS_THE_FOLDER,
+    "certificate revoke": _HAS_THE_FOLDER,
+    "secret": _HAS_THE_FOLDER,
+    "restore": ON_A_LINUX_MACHINE,
+    "recover": _HAS_THE_FOLDER,
+    "compose": ON_A_LINUX_MACHINE,
+    "chaos": _HAS_THE_FOLDER,
+}
+"""What to do instead, by command. A group's entry covers all its commands."""
+
+
+def require_linux(command: str, instead: str = ON_A_LINUX_MACHINE) -> None:
+    """Raise LocalError on any other system."""
+    if not LINUX:
+        _refuse(command, instead)
+
+
+def disable_unless_linux(name: str, command: TyperCommand | TyperGroup) -> None:
+    """Make the command `name`, or those in that group, refuse if they need Linux."""
+    if LINUX:
+        return
+    if instead := INSTEAD.get(name) or INSTEAD.get(name.partition(" ")[0]):
+        if not isinstance(command, TyperGroup) or command.invoke_without_command:
+            command.callback = lambda **_: _refuse(name, instead)
+        for parameter in command.params:  # asking for a missing argument first would mislead
+            parameter.required, parameter.callback = False, None
+    if isinstance(command, TyperGroup):
+        for word, inner in command.commands.items():
+            disable_unless_linux(f"{name} {word}", inner)  # type: ignore[arg-type]
+
+
+def _refuse(command: str, instead: str) -> NoReturn:
+    raise LocalError(needs_linux(f"quorate {command}", instead))
