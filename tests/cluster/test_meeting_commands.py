@@ -22,6 +22,7 @@ YES, NO = [[0]], [[1]]
 FILE = """\
 name = "{name}"
 title = "General <meeting>"
+description = "In the old mill."
 groups = ["members"]
 starts = 2040-03-14T19:00:00Z
 quorum = {{ at_least = 20, counts = "represented" }}
@@ -190,8 +191,7 @@ def test_invitations_lead_to_the_meeting_and_carry_its_fingerprint(run):
     [mail] = server.to("m07@example.org")
     link = run(f"meeting link autumn m07@ --url {SITE}").strip()
     assert mail["Subject"] == "Invitation: General <meeting>"
-    for text in (f"Open the meeting:\n{link}\n", "begins on Wednesday, 14 March 2040", fingerprint):
-        assert text in text_of(mail)
+    assert f"Open the meeting:\n{link}\n" in text_of(mail)
     assert parse_qs(urlsplit(link).query)["meeting"] == ["autumn"]
     assert parse_qs(urlsplit(link).fragment) == {
         "name": ["Member 07"],
@@ -199,7 +199,9 @@ def test_invitations_lead_to_the_meeting_and_carry_its_fingerprint(run):
         "m": [fingerprint.replace("-", "")],
     }
     run(f"letters letters.csv --election autumn --site {SITE} --only 'Member 07'")
-    assert fingerprint in Path("letters/letters.html").read_text()
+    for text in ("begins on Wednesday, 14 March 2040", "In the old mill.", fingerprint):
+        assert text in text_of(mail)
+        assert text in Path("letters/letters.html").read_text()
     assert link in Path("letters/merge.csv").read_text()
 
 

@@ -84,8 +84,8 @@ def letters(  # noqa: PLR0913 - what letters differ in
         typer.Option(
             "--election",
             metavar="NAME",
-            help="The election's name, FILE.toml or FILE.definition.json. Without it, the "
-            "letters are for all future elections.",
+            help="An election's or meeting's name, FILE.toml or FILE.definition.json. Without "
+            "it, the letters are for all future elections.",
         ),
     ] = None,
     only: Annotated[

@@ -90,9 +90,9 @@ _add_sending_command(
     Kind.INVITATION,
     """Send each voter their link and code.
 
-    For the registrar. You can stop it at any time and run it again: it writes only to voters who
-    have not had the mail, or who have a new address or code. The defaults of the options come from
-    `quorate organisation set`.
+    For the registrar. ELECTION may also be a meeting. You can stop it at any time and run it again:
+    it writes only to voters who have not had the mail, or who have a new address or code. The
+    defaults of the options come from `quorate organisation set`.
 
     Example: quorate mail invite board --codes letters.csv --smtp smtp://127.0.0.1:2525
     --from vote@example.org --url https://vote.example.org

@@ -73,6 +73,11 @@ class LetterElection:
         return cls(name, d.title, d.groups, d.opens_us, ends_us or d.ends_us, d.weighted)
 
     @property
+    def notes(self) -> str:
+        """A meeting's place and other notes, which every invitation to it has."""
+        return "" if self.meeting is None else self.meeting.description
+
+    @property
     def e(self) -> str:
         """The fingerprint in groups of four; empty if no ballot is sealed."""
         if self.meeting is not None and self.meeting.charter:

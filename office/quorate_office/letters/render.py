@@ -76,10 +76,13 @@ def _common(mailing: Mailing, wording: Wording) -> dict[str, object]:
     title = wording("letter.invitation") if ballot is None else ballot.title or ballot.name
     invitation = "meeting.text" if ballot and ballot.meeting else "mail.invitation.text"
     opening = "" if ballot is None else wording(invitation, title=title)
+    own_words = mailing.text if fits_letter(mailing.text) else ""
+    notes = "" if ballot is None else ballot.notes
     return {
         "organisation": mailing.organisation,
         "title": title,
-        "own_words": mailing.text if fits_letter(mailing.text) else "",
+        "own_words": own_words,
+        "notes": notes if fits_letter(f"{own_words}\n{notes}".strip()) else "",
         "opening": opening,
         "when": wording.period(mailing),
         "scan": wording("letter.scan" if len(pages) == 1 else "letter.scan_several"),

@@ -84,6 +84,7 @@ class Composer:
         self._opening = [
             *(own or [self._say(f"{about}.text", title=self._title)]),
             *(self._period() if publication is None else _outcomes(publication, language)),
+            *filter(None, [visible(mailing.ballot.notes, keep="\n\t")]),
         ]
 
     def compose(self, letter: Letter, address: str) -> Mail:
