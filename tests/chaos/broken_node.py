@@ -18,6 +18,7 @@ from quorate_node.sealed.record import documents
 from quorate_proto.internal import command_pb2 as pb
 from quorate_replication import Elections, Outcome, Replica
 from quorate_replication.state.collections import SortedMap
+from quorate_replication.state.commands import voters as ballots
 from quorate_replication.state.roll import voters
 from quorate_replication.state.roll.voters import Voter
 from quorate_replication.storage import disk
@@ -102,12 +103,23 @@ def forgetful_board() -> None:
     setattr(BoardComparer, "missing", nothing_missing)  # noqa: B010
 
 
+def everybody_entitled() -> None:
+    """Take every member's and every card's ballot in a meeting, whoever is entitled."""
+    weight_of = ballots._weight_of  # noqa: SLF001
+
+    def of_anybody(election, voter, card) -> int:
+        return 1 if election.entitled else weight_of(election, voter, card)
+
+    ballots._weight_of = of_anybody  # noqa: SLF001
+
+
 BROKEN: dict[str, Callable[[], None]] = {
     "acknowledge-before-commit": acknowledge_before_commit,
     "no-dedup": no_dedup,
     "stale-reads": stale_reads,
     "no-sync": no_sync,
     "forgetful-board": forgetful_board,
+    "everybody-entitled": everybody_entitled,
 }
 
 

@@ -131,6 +131,7 @@ class Run:
     began_us: int = 0  # wall clock at second 0, since 1970; 0: not known
     copies: tuple[Copy, ...] = ()
     sealed: tuple[SealedElection, ...] = ()
+    proxy_votes: int = 0  # the meeting's votes that were judged, and had a ballot by proxy
     statements: Mapping[str, bytes] = field(default_factory=dict[str, bytes])
     """What each node wrote down about sealed elections before it signed it: its file."""
 

@@ -166,6 +166,7 @@ class _Scene:
             began_us=self._load.began_us,
             copies=tuple(self._copies),
             sealed=self._sealed,
+            proxy_votes=self._load.meeting.judged,
             statements=self._statements,
         )
 

@@ -144,6 +144,7 @@ def test_what_the_document_says() -> None:
                 for name in ("n1", "n2", "n3")
             },
         },
+        "proxy_votes": 0,
         "sealed": {"held": 0, "final": 0, "ballots": 0},
         "violations": {
             "count": 1,

@@ -1,5 +1,6 @@
 """What a look at the state shows, as facts."""
 
+from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 
 from quorate_replication.state.ballot_box.contest import ContestBox
@@ -15,6 +16,7 @@ _LOGGED = tuple(
     for what in (
         *b"draft close close-early freeze thaw outcome".split(),
         *(b"withdraw-candidate", b"casting-vote"),
+        *b"meeting meeting-begin meeting-vote meeting-proxy".split(),
     )
 )
 
@@ -79,6 +81,11 @@ def relayed(content: bytes) -> Fact:
     return Fact(ROLL, "is relayed", content)
 
 
+def moved(member: int, times: int) -> Fact:
+    """Return the fact that a member has arrived at a meeting or left it so many times."""
+    return Fact(ROLL, f"member {member} has moved {times} times")
+
+
 def acted(act_id: bytes) -> Fact:
     """Return the fact that an officer's act stands in the log of actions."""
     return Fact(ACTS, "done", act_id)
@@ -130,8 +137,17 @@ def of_election(state: Elections, name: str) -> frozenset[Fact]:
 
 
 def of_roll(state: Elections) -> frozenset[Fact]:
-    """Return what the state says of the roll, and of the relays."""
-    return frozenset((*_keys(state), *_relays(state)))
+    """Return what the state says of the roll, the relays and the attendance of meetings."""
+    return frozenset((*_keys(state), *_relays(state), *_moves(state)))
+
+
+def _moves(state: Elections) -> Iterator[Fact]:
+    times = Counter[int]()
+    for meeting in state.meetings.by_name.values():
+        for event in meeting.attendance.journal:
+            if not event.card:
+                times[event.member] += 1
+                yield moved(event.member, times[event.member])
 
 
 def _relays(state: Elections) -> Iterator[Fact]:

@@ -4,10 +4,17 @@ from collections.abc import Generator
 from unittest.mock import patch
 
 from quorate_replication.state.audit_log import Withdrawals
+from quorate_replication.state.commands import voters
 from simulation.mutation import always, mutation
 
 
 @mutation("a withdrawn election does not come back with the request that had created it")
 def withdrawn_comes_back() -> Generator[None]:
     with patch.object(Withdrawals, "created", always(value=False)):
+        yield
+
+
+@mutation("a meeting's vote takes only the ballots of its entitled set")
+def entitled_set_ignored() -> Generator[None]:
+    with patch.object(voters, "_weight_of", always(1)):
         yield

@@ -29,6 +29,7 @@ from simulation.rng import seeded_rng, split
 from simulation.workload import Workload
 
 LOOK_S = 0.1
+MEETING_EVERY = 3  # seeds
 
 
 @dataclass(frozen=True, slots=True)
@@ -66,7 +67,8 @@ def _run(seed: int, size: int, began: float, *, keep_trace: bool) -> Verdict:
     rng = seeded_rng(f"{seed}/{size}")
     cluster = Cluster(size, rng, keep_all=keep_trace)
     history = History()
-    workload = Workload(cluster.loop, cluster.nodes, history, split(rng))
+    with_meeting = seed % MEETING_EVERY == 0
+    workload = Workload(cluster.loop, cluster.nodes, history, split(rng), with_meeting=with_meeting)
     nemesis = Nemesis(cluster, split(rng))
     violations = list[str]()
     try:

@@ -6,6 +6,7 @@ the next would be refused for ever.
 
 import asyncio
 import random
+from collections.abc import Mapping
 
 from quorate_proto.internal import command_pb2 as pb
 from quorate_proto.signing.codes import LOOKUP_BYTES
@@ -14,6 +15,7 @@ from quorate_replication.state.outcome import Outcome
 from simulation import facts
 from simulation.client_requests import Requests
 from simulation.history import Fact, History
+from simulation.meetings import SimMeeting, roll_entries
 from simulation.sealed import SealedElections
 from support.registrar import Registrar, add, enter_signer, keys, replace_keys
 
@@ -35,10 +37,12 @@ class SignedRoll:
         self._registrar = Registrar()
         self._sealed = SealedElections(requests, history, rng)
 
-    async def keep(self) -> None:
+    async def keep(self, meeting: SimMeeting | None = None) -> None:
         """Add voters; some get new keys, some make their own, some are struck off."""
         serial, standing = 0, dict[str, tuple[int, int]]()
         going = await self._done(enter_signer(), b"", facts.signer())
+        if going and meeting is not None:
+            going = meeting.enrolled = await self._add_all(roll_entries())
         while going and not self._requests.over:
             serial += 1
             name, how = f"signed-{serial}", self._rng.random()
@@ -58,6 +62,16 @@ class SignedRoll:
             if going and serial % EVERY == 0:
                 await self._sealed.hold(standing)
             await asyncio.sleep(self._rng.expovariate(1.5))
+
+    async def _add_all(self, entries: Mapping[str, Act]) -> bool:
+        """Add voters in one batch. A call has one fact, so the others are noted as asked for."""
+        first, *others = (facts.key(name, 1) for name in entries)
+        for fact in others:
+            self._history.begin("the registrar", b"", fact)
+        batch = self._registrar.batch(*entries.values(), names=entries)
+        if done := await self._done(batch, batch.put_roll_batch.signature, first):
+            self._registrar.taken()
+        return done
 
     async def _sign(self, act: Act, name: str, version: int) -> bool:
         batch = self._registrar.batch(act, names=(name,) if version == 1 else ())

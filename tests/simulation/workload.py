@@ -14,6 +14,7 @@ from simulation.client_requests import Requests
 from simulation.clients import Clients
 from simulation.history import History
 from simulation.loop import VirtualLoop
+from simulation.meetings import SimMeeting
 from simulation.officer import SimOfficer
 from simulation.rpc import Lost, Server, ask
 from simulation.signed_roll import SignedRoll
@@ -27,15 +28,23 @@ class Workload:
         servers: the nodes.
         history: what is asked and told.
         rng: every decision.
+        with_meeting: whether a meeting is held too.
     """
 
     def __init__(
-        self, loop: VirtualLoop, servers: Sequence[Server], history: History, rng: random.Random
+        self,
+        loop: VirtualLoop,
+        servers: Sequence[Server],
+        history: History,
+        rng: random.Random,
+        *,
+        with_meeting: bool = False,
     ) -> None:
         self._loop, self._servers = loop, servers
         self._history, self._rng = history, rng
         self._requests = Requests(loop, servers, history, rng)
         self._clients = Clients(loop, self._requests, history, rng)
+        self._meeting = SimMeeting(self._requests, history, rng) if with_meeting else None
 
     async def run(self, until: float) -> None:
         """Work until then, and until all is answered or given up."""
@@ -47,7 +56,8 @@ class Workload:
         clients += [kinds.reader() for _ in range(4)]
         clients += [kinds.key_changer("changer-0"), kinds.key_changer("changer-1")]
         clients += [kinds.early_bird(0), kinds.early_bird(1)]
-        clients.append(SignedRoll(self._requests, self._history, self._rng).keep())
+        clients.append(SignedRoll(self._requests, self._history, self._rng).keep(self._meeting))
+        clients += [self._meeting.hold()] if self._meeting else []
         officer = SimOfficer(self._requests, self._history, self._rng, kinds.notify)
         clients += [officer.work(), officer.work()]
         tasks = [self._loop.create_task(client) for client in clients]

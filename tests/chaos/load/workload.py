@@ -17,6 +17,7 @@ from chaos.load.clients import LoadClient, one_node_client
 from chaos.load.elections import Elections
 from chaos.load.final_reads import finals_of
 from chaos.load.importing import Importer
+from chaos.load.meetings import Meeting
 from chaos.load.officer import Holding
 from chaos.load.reading import Reader
 from chaos.load.recorder import Recorder, pause
@@ -72,6 +73,7 @@ class Workload:
         self._voting = Voting(self._recorder, self._people, self._elections, rng)
         self._importer = Importer(self._recorder, self._people, rng)
         self._holding = Holding(self._recorder, self._people, rng)
+        self.meeting = Meeting(self._recorder, rng)
         self._slips = Slips(self._recorder, self._people, self._voting, rng)
         self._folder = Path(self._stack.enter_context(TemporaryDirectory(prefix="quorate-chaos-")))
         connect = partial(LoadClient, profile, timeout_s=CALL_S)
@@ -132,6 +134,7 @@ class Workload:
             begin(self._people.keep_registering(officer, size.more_voters_per_s, stopping))
             begin(self._elections.keep_creating(officer, stopping))
             begin(self._voting.keep_asking_again(resolver, stopping))
+            begin(self.meeting.keep_voting(officer, stopping))
             begin(self._importer.keep_importing(officer, stopping))
             begin(self._holding.keep_holding(officer, stopping))
             begin(self._slips.keep_withdrawing(officer, stopping))

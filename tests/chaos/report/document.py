@@ -30,6 +30,7 @@ def document(run: Run, verdict: Verdict) -> dict[str, object]:
     - `digests`: `equal`, `silent` (nodes without a last word), and `nodes`, by name:
       `applied_index`, `digest` (hex), `ballots` (in its results)
     - `sealed`: of sealed elections `held`, `final` ones, and the `ballots` that voters sealed
+    - `proxy_votes`: the meeting's votes that were judged, and had a ballot by proxy
     - `violations`: `count`, and the `first` 50: `rule` and `what`
 
     A latency is null or, of the casts that were acknowledged, repeated ones too: `casts` (how
@@ -83,6 +84,7 @@ def _found(run: Run, verdict: Verdict, numbers: Figures) -> dict[str, object]:
                 for final in run.finals
             },
         },
+        "proxy_votes": run.proxy_votes,
         "sealed": {
             "held": len(run.sealed),
             "final": sum(election.stage == "FINAL" for election in run.sealed),

@@ -91,6 +91,7 @@ def _run(run: Run, numbers: Figures) -> Table:
         "length": f"{numbers.lasted_s:,.1f} s (asked for: {run.seconds:,.0f} s)",
         "throughput": f"{numbers.throughput:,.1f} acknowledged changes/s",
         "sealed elections": f"{len(run.sealed)} held, {final} to their end",
+        "meeting": f"{run.proxy_votes} votes with ballots by proxy",
     }
     return Table("Run", (), tuple(Row(fact) for fact in facts.items()), words=2)
 

@@ -1,0 +1,27 @@
+"""The simulator's meeting notices a member who is counted twice."""
+
+import pytest
+
+from simulation.run import verdicts
+from support.meeting_votes import Counted, cast_twice, miscounted
+
+
+def test_a_ballot_in_person_and_one_by_proxy_are_two() -> None:
+    ballots = [Counted(1, 0, 0), Counted(2, 7, 1), Counted(1, 8, 1)]
+    assert list(cast_twice(ballots[:2])) == []
+    assert list(cast_twice(ballots)) == ["member 1 is counted twice: in person and by card 8"]
+
+
+def test_a_result_must_equal_the_acknowledged_ballots() -> None:
+    ballots = [Counted(1, 0, 0), Counted(2, 7, 2)]
+    assert list(miscounted(ballots, [1, 0, 1])) == []
+    assert list(miscounted(ballots, [1, 1, 1])) == [
+        "the result is [1, 1, 1], and [1, 0, 1] were acknowledged"
+    ]
+
+
+@pytest.mark.long
+def test_a_meeting_without_its_entitled_set_counts_somebody_twice() -> None:
+    jobs = [(seed, 3) for seed in (3, 6, 9, 12)]
+    found = verdicts(jobs, 1, "entitled-set-ignored", keep=False)
+    assert any("is counted twice" in each for verdict in found for each in verdict.violations)
