@@ -24,9 +24,9 @@ VOTERS = 40
 KILLED = re.compile("killed the leader, (n[0-9]),")
 
 
-def demo(scratch: Path, *options: str) -> subprocess.Popen[str]:
+def demo(scratch: Path, *options: str, who: str = "--voters") -> subprocess.Popen[str]:
     """Start it; its temporary folder is made in `scratch`."""
-    command = [*QUORATE, "demo", "--voters", str(VOTERS), "--seed", "1", "--json", *options]
+    command = [*QUORATE, "demo", who, str(VOTERS), "--seed", "1", "--json", *options]
     return subprocess.Popen(
         command,
         stdout=subprocess.PIPE,
@@ -57,6 +57,22 @@ def test_with_sealed_ballots_everybody_who_cheats_is_named(tmp_path: Path) -> No
     assert report["passed"] is True
     assert (report["cast"], report["lost"], report["flaws"]) == (VOTERS, [], [])
     assert [attempt["is_found_out"] for attempt in report["attempts"]] == [True] * 7
+    assert not list(tmp_path.iterdir())
+
+
+@pytest.mark.long
+def test_a_meeting_counts_every_phone_and_proxy_though_two_servers_die(tmp_path: Path) -> None:
+    with demo(tmp_path, "--meeting", who="--phones") as process:
+        out, err = process.communicate()
+    assert process.returncode == 0, out + err
+    report = json.loads(out)
+    acknowledged = report["told"]["acknowledged"]
+    assert (report["proxies"], sum(acknowledged.values())) == (2, VOTERS + 2)
+    assert [node["counts"] for node in report["nodes"].values()] == [acknowledged] * 3
+    assert KILLED.findall(err) == [report["killed"]]
+    assert report["failovers"] >= VOTERS // 3
+    assert report["outcome"].startswith("Adopted")
+    assert nodes_of(tmp_path) == []
     assert not list(tmp_path.iterdir())
 
 

@@ -1,4 +1,4 @@
-"""`quorate demo`: run the failover demo or the sealed demo, and print its report."""
+"""`quorate demo`: run the failover, sealed or meeting demo, and print its report."""
 
 import asyncio
 import secrets
@@ -21,6 +21,7 @@ from quorate_client.validation import MAX_SECONDS
 from quorate_counting.display import visible
 from quorate_operations.demo import DemoOptions, run_in_temp_folder
 from quorate_operations.demo import demo as run_demo
+from quorate_operations.demo.meeting import MeetingReport, meeting_document, run_meeting
 from quorate_operations.demo.plain import CLOSED, DemoReport, NodeAnswer, document
 from quorate_operations.demo.sealed import SealedReport, run_sealed
 from quorate_operations.demo.sealed import rehearse as lay_out
@@ -63,9 +64,11 @@ class Screen:
             await asyncio.sleep(_TICK_S)
 
 
-def show(report: DemoReport, console: TolerantConsole) -> None:
-    """Print the report as text."""
+def show(report: DemoReport, console: TolerantConsole, *facts: str) -> None:
+    """Print the report as text, with further `facts` below the table."""
     console.show(_results(report))
+    for fact in facts:
+        console.print_line(fact)
     acknowledged = sum(report.outcomes.acknowledged.values())
     console.print_line(f"{acknowledged} of {report.voters} ballots acknowledged")
     late = report.outcomes.rejected.get(CLOSED, 0)
@@ -83,6 +86,18 @@ def show(report: DemoReport, console: TolerantConsole) -> None:
         console.print_line(verdict, "bold green")
     else:
         console.print_line("FAIL", "bold red")
+
+
+def show_meeting(report: MeetingReport, console: TolerantConsole) -> None:
+    """Print the meeting demo's report as text."""
+    show(
+        report.vote,
+        console,
+        f"on every phone: {report.outcome}",
+        f"{report.phones} phones behind one address, with {report.proxies} proxies",
+        f"every phone had the question after {report.question_s:.2f} s",
+        f"{report.failovers} phones turned to another web server",
+    )
 
 
 def _results(report: DemoReport) -> Table:
@@ -172,10 +187,11 @@ def sealed_report_json(report: SealedReport) -> dict[str, object]:
     }
 
 
-VOTERS, SEALED_VOTERS = 300, 60
+VOTERS, SEALED_VOTERS, PHONES = 300, 60, 200
+MAX_PHONES = 2000
 
 
-def demo(  # noqa: PLR0913  one argument per option
+def demo(  # noqa: C901, PLR0912, PLR0913  one argument per option
     *,
     voters: Annotated[
         int | None,
@@ -193,6 +209,22 @@ def demo(  # noqa: PLR0913  one argument per option
             help="Hold a sealed election with three trustees, and show how cheating is detected.",
         ),
     ] = False,
+    meeting: Annotated[
+        bool,
+        typer.Option(
+            "--meeting",
+            help="Hold a vote in a meeting, by simulated phones. With --sealed, it is secret.",
+        ),
+    ] = False,
+    phones: Annotated[
+        int | None,
+        typer.Option(
+            "--phones",
+            min=10,
+            max=MAX_PHONES,
+            help=f"With --meeting: the number of phones. Default: {PHONES}.",
+        ),
+    ] = None,
     seconds: Annotated[
         float | None,
         typer.Option(
@@ -227,12 +259,24 @@ def demo(  # noqa: PLR0913  one argument per option
     attempts to cheat are detected. With --rehearse, you play the officer, trustees and voters
     yourself, without the usual waiting periods.
 
+    With --meeting, phones check in and vote through three web servers, some also as proxies. The
+    leader and a web server are killed during the vote.
+
+    Example: quorate demo --meeting --phones 1000
+
     Example: quorate demo --voters 1000
 
     Example: quorate demo --sealed
     """
     screen = Screen(sys.stderr if as_json else sys.stdout)
     run_seed = secrets.randbelow(2**32) if seed is None else seed
+    if meeting and (voters or seconds or rehearse):
+        raise typer.BadParameter("--meeting takes --phones, not --voters, --seconds or --rehearse")
+    if meeting:
+        _meeting(screen, phones or PHONES, run_seed, secret=sealed, keep=keep, as_json=as_json)
+        return
+    if phones:
+        raise typer.BadParameter("--phones needs --meeting")
     if rehearse and (as_json or not sealed):
         raise typer.BadParameter("--rehearse needs --sealed, and cannot be used with --json")
     if rehearse:
@@ -259,6 +303,22 @@ def demo(  # noqa: PLR0913  one argument per option
             console.print_json(document(report))
         case _:
             show(report, screen.console)
+    if not report.passed:
+        raise typer.Exit(QuorateError.exit_code)
+
+
+def _meeting(  # noqa: PLR0913  its options
+    screen: Screen, phones: int, seed: int, *, secret: bool, keep: bool, as_json: bool
+) -> None:
+    """Run the meeting demo, and print its report."""
+    held = run_in_temp_folder(
+        lambda at: run_meeting(at, phones, seed, screen, is_secret=secret), screen, keep=keep
+    )
+    report = event_loop.run(held)
+    if as_json:
+        console.print_json(meeting_document(report))
+    else:
+        show_meeting(report, screen.console)
     if not report.passed:
         raise typer.Exit(QuorateError.exit_code)
 

@@ -4,15 +4,22 @@ import asyncio
 import random
 import socket
 from collections import Counter
-from collections.abc import Callable
+from collections.abc import Callable, Coroutine, Sequence
 from contextlib import AbstractContextManager, ExitStack
 from pathlib import Path
 from typing import Protocol
 
 from quorate_client import AsyncClient, LocalError, Profile, QuorateError
-from quorate_operations.processes.spawn import wait_first
+from quorate_operations.processes.spawn import wait_all, wait_first
 from quorate_operations.provision import NodePlan, Plan, provision
-from quorate_operations.supervisor.events import POLL_S, Died, Event, Started, leader_of
+from quorate_operations.supervisor.events import (
+    POLL_S,
+    Died,
+    Event,
+    Started,
+    leader_of,
+    wait_until_ready,
+)
 from quorate_operations.supervisor.run import Supervisor
 
 HOST = "127.0.0.1"
@@ -160,6 +167,29 @@ class Demo:
         """Show node deaths and restarts."""
         if isinstance(event, Died) or (isinstance(event, Started) and not self._quiet):
             self._stage.show(event.line, style=event.style)
+
+    async def until_ready(self) -> None:
+        """Wait until the nodes serve. Raises QuorateError."""
+        self._stage.show(f"starting {NODES} nodes")
+        try:
+            async with asyncio.timeout(READY_WITHIN_S):
+                ready = await wait_until_ready(self.profile, self.note)
+        except TimeoutError as error:
+            raise QuorateError(f"no leader served within {READY_WITHIN_S:.0f} s") from error
+        self._stage.show(ready.line, style=ready.style)
+        self._quiet = False
+
+    async def with_progress(
+        self,
+        title: str,
+        total: int,
+        done: Callable[[], int],
+        jobs: Sequence[Coroutine[None, None, None]],
+    ) -> None:
+        """Run the jobs while a progress bar shows how many of `total` steps are `done`."""
+        with self._stage.part(title, total) as show:
+            await wait_first(wait_all(jobs), self._stage.follow(done, show))
+            show(done())
 
     async def hold(self, supervisor: Supervisor) -> None:
         """Hold the election on the running nodes."""

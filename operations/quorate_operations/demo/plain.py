@@ -13,7 +13,7 @@ not be compared.
 import asyncio
 import random
 import time
-from collections.abc import Callable, Coroutine, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import asdict, dataclass, field, replace
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
@@ -36,15 +36,12 @@ from quorate_client import (
 )
 from quorate_operations.demo.common import (
     ELECTION,
-    NODES,
-    READY_WITHIN_S,
     Demo,
     Display,
     Ledger,
     kill_leader,
 )
 from quorate_operations.processes.spawn import wait_all, wait_first
-from quorate_operations.supervisor.events import wait_until_ready
 from quorate_operations.supervisor.run import Supervisor
 
 CLOSED = "ELECTION_CLOSED"  # the only rejection of an honest voter: a late ballot
@@ -58,6 +55,13 @@ class VoterOutcomes:
     rejected: Mapping[str, int]
     not_cast: Mapping[str, int]
     unknown: int
+
+    @classmethod
+    def of(cls, ledger: Ledger) -> "VoterOutcomes":
+        """Return a ledger's counts."""
+        return cls(
+            dict(ledger.acknowledged), dict(ledger.rejected), dict(ledger.not_cast), ledger.unknown
+        )
 
 
 @dataclass(frozen=True, slots=True)
@@ -362,8 +366,7 @@ class _Demo(Demo):
 
     async def hold(self, supervisor: Supervisor) -> None:
         """Hold the election, from the roll to the results of every node."""
-        await self._until_ready()
-        self._quiet = False
+        await self.until_ready()
         voters = await self._register_voters()
         open_s = self._options.open_s
         end = time.monotonic() + open_s
@@ -374,12 +377,7 @@ class _Demo(Demo):
     def report(self, took_s: float) -> DemoReport:
         """Compare what the voters were told with what the nodes answered."""
         ledger = self._ledger
-        outcomes = VoterOutcomes(
-            acknowledged=dict(ledger.acknowledged),
-            rejected=dict(ledger.rejected),
-            not_cast=dict(ledger.not_cast),
-            unknown=ledger.unknown,
-        )
+        outcomes = VoterOutcomes.of(ledger)
         return DemoReport(
             voters=self._options.voters,
             seed=self._options.seed,
@@ -392,15 +390,6 @@ class _Demo(Demo):
             took_s=took_s,
         )
 
-    async def _until_ready(self) -> None:
-        self._stage.show(f"starting {NODES} nodes")
-        try:
-            async with asyncio.timeout(READY_WITHIN_S):
-                ready = await wait_until_ready(self.profile, self.note)
-        except TimeoutError as error:
-            raise QuorateError(f"no leader served within {READY_WITHIN_S:.0f} s") from error
-        self._stage.show(ready.line, style=ready.style)
-
     async def _register_voters(self) -> list[Voter]:
         count = self._options.voters
         rng = random.Random(self._options.seed)  # noqa: S311  it decides choices, not keys
@@ -412,7 +401,7 @@ class _Demo(Demo):
             registered += 1
 
         job = register(self.profile, voters, one_more)
-        await self._with_progress(f"registering {count} voters", lambda: registered, [job])
+        await self.with_progress(f"registering {count} voters", count, lambda: registered, [job])
         return voters
 
     async def _open_election(self, creator: Voter, end_time: datetime) -> None:
@@ -437,8 +426,9 @@ class _Demo(Demo):
             give_up_at=end + AFTER_END_S,
         )
         title = f"casting {len(voters)} ballots"
-        await self._with_progress(
+        await self.with_progress(
             title,
+            len(voters),
             lambda: self._ledger.settled,
             [casting, self._kill_leader(supervisor, len(voters))],
         )
@@ -464,11 +454,3 @@ class _Demo(Demo):
         self._killed = await kill_leader(
             self.profile, supervisor, self._ledger, voters, self._stage
         )
-
-    async def _with_progress(
-        self, title: str, done: Callable[[], int], jobs: Sequence[Coroutine[None, None, None]]
-    ) -> None:
-        """Run the jobs while a progress bar shows how many voters are `done`."""
-        with self._stage.part(title, self._options.voters) as show:
-            await wait_first(wait_all(jobs), self._stage.follow(done, show))
-            show(done())

@@ -44,7 +44,6 @@ from quorate_counting.questions import Question
 from quorate_operations.demo.common import (
     ELECTION,
     NODES,
-    READY_WITHIN_S,
     Demo,
     Display,
     Ledger,
@@ -394,10 +393,7 @@ class _Demo(Demo):
 
     async def hold(self, supervisor: Supervisor) -> None:
         """Hold the election, from the roll to the final record."""
-        self._stage.show(f"starting {NODES} nodes")
-        async with asyncio.timeout(READY_WITHIN_S):
-            await wait_until_ready(self.profile, self.note)
-        self._quiet = False
+        await self.until_ready()
         async with AsyncClient(self.profile) as client:
             await enroll(client, self._voters)
             definition = await self._announce(client)

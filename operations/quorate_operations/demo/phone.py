@@ -1,0 +1,208 @@
+"""A member's phone in a meeting, as the web servers see it.
+
+Rule 1: it speaks only HTTP, and makes the requests of the meeting page's script. It loads no
+pages or styles.
+Rule 2: after a broken connection, silence or an overloaded server it turns to the next server.
+Rule 3: it repeats a ballot with the same id, or the same sealed bytes, until there is an answer.
+"""
+
+import asyncio
+import json
+import secrets
+import time
+from collections.abc import Callable, Mapping, Sequence
+from contextlib import suppress
+from functools import lru_cache
+from http import HTTPStatus
+from typing import Any, NamedTuple
+from urllib.parse import urlencode
+
+from quorate_client import Envelope, QuorateError, VoterKey
+from quorate_client.sealed.quorum import QuorumEvaluator
+from quorate_office.roll.credentials import Letter
+from quorate_operations.demo.http_client import Response, Server
+from quorate_proto.signing.codes import derive_card_code
+from quorate_proto.signing.encoding import from_base64, to_base64
+from quorate_proto.v1.sealed_pb2 import CastSealedBallotResponse
+from quorate_record.crypto.onion import seal_ballot
+from quorate_record.formats import signed_messages
+from quorate_record.formats.definition import Definition
+from quorate_record.meetings import card_name
+
+COUNTED = "COUNTED"
+SILENCE_S = 8.0
+"""A stream has an event every 3 seconds."""
+ANSWER_TIMEOUT_S = 30.0
+RETRY_S = 0.25
+_SEED_BYTES = 32
+
+
+class View(NamedTuple):
+    """What the page shows, and since when on the monotonic clock.
+
+    `cards` has a number for each ballot: 0 for the member's own, and else a proxy's voting card.
+    `e` is the election hash of a secret vote, in base64.
+    """
+
+    present: bool = False
+    vote: str = ""
+    state: str = ""
+    cards: tuple[int, ...] = ()
+    e: str = ""
+    since: float = 0.0
+
+
+class Phone:
+    """The phone of the member with this `letter`. It tries the `servers` in their order."""
+
+    def __init__(
+        self, letter: Letter, cluster: bytes, meeting: str, servers: Sequence[Server]
+    ) -> None:
+        self.view = View()
+        self.failovers = 0
+        self._letter, self._cluster, self._meeting = letter, cluster, meeting
+        self._servers = servers
+        self._session = ""
+        self._changed = asyncio.Event()
+
+    @property
+    def _server(self) -> Server:
+        return self._servers[self.failovers % len(self._servers)]
+
+    async def log_in(self) -> None:
+        """Log in with the code. Raises QuorateError if it is refused."""
+        response = await self._insist("/login", {"code": self._letter.code})
+        sessions = [value for name, value in response.cookies.items() if name.endswith("quorate")]
+        if not sessions:
+            raise QuorateError(f"a phone's login was refused with status {response.status}")
+        self._session = sessions[0]
+
+    async def check_in(self) -> None:
+        """Check in. Raises QuorateError if it is refused."""
+        if (outcome := await self._submit("/meeting/attendance", present="1")) != "DONE":
+            raise QuorateError(f"a phone's check-in was refused: {outcome}")
+
+    async def follow(self) -> None:
+        """Keep `view` current, until cancelled."""
+        while True:
+            server = self._server
+            with suppress(OSError):
+                await self._listen(server)
+            await self._fail_over(server)
+
+    async def until(self, is_so: Callable[[View], bool]) -> View:
+        """Wait for a view, and return it."""
+        while not is_so(self.view):
+            self._changed.clear()
+            await self._changed.wait()
+        return self.view
+
+    async def cast(self, view: View, card: int, choice: int) -> str:
+        """Cast one of the view's ballots, and return COUNTED or the reason for its rejection."""
+        if view.e:
+            return await self._cast_sealed(view.e, card, choice)
+        ballot = {"vote": view.vote, "card": str(card), "id": secrets.token_hex(16)}
+        return await self._submit("/meeting/cast", **ballot, q0=str(choice))
+
+    async def _cast_sealed(self, e: str, card: int, choice: int) -> str:
+        """Seal a ballot, and send it until a majority of the nodes has signed for it or refused."""
+        definition = _read_definition((await self._insist(f"/sealed/election?e={e}")).body)
+        ballot = self._seal(definition, card, choice)
+        form = {"election": e, "number": str(ballot.number)}
+        form |= {name: to_base64(getattr(ballot, name)) for name in ("key", "ballot", "signature")}
+        evaluator = QuorumEvaluator(ballot, ())
+        while True:
+            response = await self._insist("/sealed/cast", form)
+            if response.status != HTTPStatus.OK:
+                return f"status {response.status}"
+            for answer in _json(response)["answers"]:
+                evaluator.add_response(answer["node"], _sealed_answer(answer))
+            if evaluator.is_decided and (result := evaluator.result) is not None:
+                return COUNTED if result.is_cast else result.outcome.name
+            await asyncio.sleep(RETRY_S)
+
+    def _seal(self, definition: Definition, card: int, choice: int) -> Envelope:
+        name, code, number = self._letter.name, self._letter.code, card or self._letter.number
+        if card:
+            name, code = card_name(card), derive_card_code(code, card)
+        voter = VoterKey.from_code(name, code, self._cluster)
+        if voter.ballot_key is None:
+            raise QuorateError("a code gave no ballot key")
+        key, seed = voter.public_pair[1], secrets.token_bytes(_SEED_BYTES)
+        sealed = seal_ballot(definition, self._letter.weight, key, [[choice]], seed).cast
+        signature = voter.ballot_key.sign(signed_messages.ballot(definition.e, key, sealed))
+        return Envelope(
+            definition=definition, number=number, key=key, ballot=sealed, signature=signature
+        )
+
+    async def _submit(self, path: str, **fields: str) -> str:
+        """Send one of the page's forms, and return its outcome."""
+        form = {"meeting": self._meeting, "session": self._session, **fields}
+        response = await self._insist(path, form)
+        is_answer = response.status == HTTPStatus.OK
+        return str(_json(response)["outcome"]) if is_answer else f"status {response.status}"
+
+    async def _insist(self, path: str, form: Mapping[str, str] | None = None) -> Response:
+        """Repeat a request at one server after another, until one answers it."""
+        while True:
+            server = self._server
+            with suppress(OSError):
+                async with asyncio.timeout(ANSWER_TIMEOUT_S):
+                    response = await server.request(path, form)
+                is_busy = response.status == HTTPStatus.TOO_MANY_REQUESTS
+                if response.status < HTTPStatus.INTERNAL_SERVER_ERROR and not is_busy:
+                    return response
+            await self._fail_over(server)
+
+    async def _fail_over(self, failed: Server) -> None:
+        self.failovers += failed is self._server  # the stream and a ballot may both notice
+        await asyncio.sleep(RETRY_S)
+
+    async def _listen(self, server: Server) -> None:
+        """Read the event stream until it ends. Raises OSError if it breaks or falls silent."""
+        loop, unread = asyncio.get_running_loop(), b""
+        async with asyncio.timeout(ANSWER_TIMEOUT_S) as silence:
+
+            def on_data(data: bytes) -> None:
+                nonlocal unread
+                if not silence.expired():
+                    silence.reschedule(loop.time() + SILENCE_S)
+                *events, unread = (unread + data).split(b"\n\n")
+                for event in events:
+                    self._on_event(event)
+
+            path = f"/meeting/events?{urlencode({'name': self._meeting})}"
+            await server.request(path, {"session": self._session}, on_data=on_data)
+
+    def _on_event(self, event: bytes) -> None:
+        name, _, data = event.removeprefix(b"event: ").partition(b"\ndata: ")
+        if name == b"hello":
+            self._session = json.loads(data)["session"]
+        elif name == b"view":
+            shown = json.loads(data)
+            cards = tuple(ballot["card"] for ballot in shown["ballots"])
+            now = time.monotonic()
+            self.view = View(
+                shown["present"], shown["vote"], shown["state"], cards, shown["e"], now
+            )
+            self._changed.set()
+
+
+def _json(response: Response) -> dict[str, Any]:
+    document: dict[str, Any] = json.loads(response.body)
+    return document
+
+
+def _sealed_answer(answer: Mapping[str, Any]) -> CastSealedBallotResponse:
+    return CastSealedBallotResponse(
+        outcome=answer["outcome"],
+        ballot=from_base64(answer["ballot"]),
+        receipt=from_base64(answer["receipt"]),
+        signature=from_base64(answer["signature"]),
+    )
+
+
+@lru_cache(maxsize=2)
+def _read_definition(answer: bytes) -> Definition:
+    """Parse a definition once for all phones. Real ones do that on their own processors."""
+    return Definition.read(from_base64(json.loads(answer)["definition"]))
