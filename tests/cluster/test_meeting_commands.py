@@ -170,6 +170,13 @@ def test_votes_change_until_they_open_and_the_file_overwrites_nothing_unasked(ru
     assert "MEETING_IN_USE" in run("meeting delete spring --yes", 3)
 
 
+def test_a_file_with_decomposed_letters_is_saved_once_and_a_misspelled_group_is_noted(run):
+    text = FILE.format(name="typo").replace("Amend", "Ame\u0301nd").replace('"members"', '"membrs"')
+    Path("typo.toml").write_text(text.replace("excluded", "# excluded"), "utf-8")
+    assert "membrs" in run.json("meeting create typo.toml")["warnings"][0]
+    assert run.json("meeting create typo.toml")["outcome"] == "UNCHANGED"
+
+
 def test_candidates_who_miss_the_majority_go_to_a_runoff(run):
     run.create("board", present=20)
     names = "--candidate Ann --candidate Ben --candidate Cyn"

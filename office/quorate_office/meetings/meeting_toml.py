@@ -8,6 +8,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
 from typing import NamedTuple, TypeVar, cast
+from unicodedata import normalize
 
 from quorate_client import Client, LocalError, Meeting, NotFound
 from quorate_office.election_toml import (
@@ -79,6 +80,13 @@ class WrittenMeeting(NamedTuple):
     votes: Sequence[WrittenVote]
 
 
+class Saved(NamedTuple):
+    """Whether saving a file changed anything, and the cluster's warnings of likely mistakes."""
+
+    is_changed: bool
+    warnings: Sequence[str]
+
+
 def read_meeting_file(path: Path) -> WrittenMeeting:
     """Read a meeting's file. Raises LocalError with the line, the value and the limit."""
     return read_toml_file(path, _parse)
@@ -137,7 +145,7 @@ def _vote(shared: Table, table: Table, number: int, *, weighted: bool) -> Writte
         weighted=weighted,
     )
     try:
-        VoteDraft.read(draft.written)
+        draft = VoteDraft.read(normalize("NFC", draft.written.decode()).encode())  # as it is stored
     except ValueError as error:
         raise ElectionFileError(place, str(error)) from None
     return WrittenVote(draft, [str(each) for each in excluded])
@@ -152,8 +160,8 @@ def _value(table: Table, place: tuple[str | int, ...], key: str, default: T) -> 
 
 def save_meeting(
     client: Client, letters: CodeList | None, written: WrittenMeeting, *, replaces: bool = False
-) -> bool:
-    """Create the meeting and the votes that the cluster lacks. Returns whether anything changed.
+) -> Saved:
+    """Create the meeting and the votes that the cluster lacks.
 
     The file's first question is the vote NAME-1, and so on. Other votes stay. What differs from the
     file is an error unless `replaces` is set. Raises LocalError and MeetingRefused.
@@ -175,13 +183,17 @@ def save_meeting(
             f"the cluster has another version of {', '.join(differing)}; nothing was changed. "
             "Add --replace to overwrite it with the file's"
         )
+    warnings: list[str] = []
     for each in changes:
         old = digests.get(each, b"")
-        if each == name:
-            require(client.put_meeting(name, terms, replaces=old))
-        else:
-            require(client.put_vote(name, drafts[each], name=each, replaces=old))
-    return bool(changes)
+        put = (
+            client.put_meeting(name, terms, replaces=old)
+            if each == name
+            else client.put_vote(name, drafts[each], name=each, replaces=old)
+        )
+        require(put)
+        warnings += (f"{each}: {warning}" for warning in put.warnings)
+    return Saved(bool(changes), warnings)
 
 
 def _drafts(

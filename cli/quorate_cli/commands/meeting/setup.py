@@ -5,6 +5,7 @@ from typing import Annotated
 
 import typer
 
+from quorate_cli.options.actions import print_warnings
 from quorate_cli.options.common import Settings, file_argument, with_settings
 from quorate_cli.options.meeting import CodesOption, MeetingArgument, code_list
 from quorate_cli.options.prompts import YesOption, confirm
@@ -46,14 +47,19 @@ def create(
     """
     written = read_meeting_file(file)
     with settings.client() as client:
-        is_changed = save_meeting(client, code_list(codes), written, replaces=replace)
+        is_changed, warnings = save_meeting(client, code_list(codes), written, replaces=replace)
         meeting = client.get_meeting(written.name)
+    print_warnings(warnings)
     steps = [("Invite the members", "mail", "invite")]
     if any(vote.draft.secret for vote in meeting.votes) and not meeting.terms.charter:
         steps.insert(0, ("Before you invite, make the key for secret votes", "meeting", "key"))
     named = console.with_names(settings.flags(), meeting.name)
     console.print_result(
-        {"outcome": "DONE" if is_changed else "UNCHANGED", **meeting_json(meeting)},
+        {
+            "outcome": "DONE" if is_changed else "UNCHANGED",
+            "warnings": warnings,
+            **meeting_json(meeting),
+        },
         f"{'saved' if is_changed else 'unchanged'}: {meeting.name}",
         "",
         *_overview(meeting),
