@@ -9,6 +9,7 @@ from functools import partial
 import grpc
 import pytest
 
+from quorate_cli.output.elections import _quorum_lines
 from quorate_client import (
     ActionOutcome,
     AsyncClient,
@@ -131,7 +132,7 @@ def test_a_holder_sees_and_casts_a_ballot_for_each_member(client, keys):
     assert (meeting.present, len(meeting.proxies), meeting.entitled) == ({1, 5}, 1, entitled)
     details = client.get_election_details(vote)
     assert (details.election.meeting, details.election.turnout.eligible) == ("spring", 4)
-    assert details.quorums["q"].met
+    assert list(_quorum_lines(details)) == ["reached: 4 present or represented, 4 needed"]
     result = counts(client, vote)
     assert (result["decision"], result["needed"]) == ("rejected", 3)
     assert client.get_meeting("spring").current.state == VoteState.PUBLISHED

@@ -287,13 +287,22 @@ def election_rows(now: ElectionDetails) -> Iterator[tuple[str, str]]:
     yield from (("note", warning) for warning in election.warnings)
 
 
+_QUORUM_UNITS = {
+    "ballots": ("ballots", "votes"),
+    "present": ("present", "votes present"),
+    "represented": ("present or represented", "votes present or represented"),
+}
+
+
 def _quorum_lines(now: ElectionDetails) -> Iterator[str]:
     """Yield the turnout against each quorum, with its questions unless all share it."""
-    sharing: dict[QuorumCheck, list[str]] = {}
-    for question_id, check in now.quorums.items():
-        sharing.setdefault(check, []).append(question_id)
-    for check, ids in sharing.items():
-        measures = ((check.heads, "ballots"), (check.weight, "votes"))
+    sharing, checks = dict[tuple[QuorumCheck, str], list[str]](), now.quorums
+    for question in now.definition.questions:
+        if question.quorum and question.id in checks:
+            key = checks[question.id], question.quorum.counts
+            sharing.setdefault(key, []).append(question.id)
+    for (check, counted), ids in sharing.items():
+        measures = zip((check.heads, check.weight), _QUORUM_UNITS[counted], strict=True)
         counts = "; ".join(f"{of.voted} {unit}, {of.needed} needed" for of, unit in measures if of)
         which = "" if len(ids) == len(now.definition.questions) else f" ({', '.join(ids)})"
         yield f"{'reached' if check.met else 'not reached'}: {counts}{which}"

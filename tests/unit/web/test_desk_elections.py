@@ -10,6 +10,7 @@ from starlette.testclient import TestClient
 from quorate_client import ElectionDetails, GetResultsOutcome, Results
 from quorate_counting.definition import Definition
 from quorate_counting.questions import Question
+from quorate_counting.rules import Quorum, Threshold
 from quorate_office import practice
 from quorate_office.mail_account import MailAccount
 from quorate_office.organisation import Organisation
@@ -223,3 +224,13 @@ def test_the_turnout_is_sampled_while_no_page_is_open(cluster, tmp_path, monkeyp
 def test_people_are_elected_by_secret_ballot_unless_the_officer_chooses_otherwise(desk, template):
     chosen = shown(desk.get(f"/draft/new?template={template}").text).get("sealed")
     assert chosen == (None if template == "motion" else ["officer"])
+
+
+@pytest.mark.parametrize(
+    ("counts", "label"),
+    [("ballots", "Ballots"), ("present", "Present"), ("represented", "Present or represented")],
+)
+def test_a_quorum_says_what_it_counts(desk, cluster, counts, label):
+    question = replace(LUNCH.questions[0], quorum=Quorum(Threshold(7), counts=counts))
+    cluster.elections["lunch"] = replace(LUNCH, questions=(question,))
+    assert f">{label}: 1,234, needed: 7." in desk.get("/election?name=lunch").text

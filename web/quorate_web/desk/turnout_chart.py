@@ -76,7 +76,10 @@ def _read(path: Path) -> list[Sample]:
 
 def turnout_chart(samples: Sequence[Sample], details: ElectionDetails) -> TurnoutChart:
     """Lay out the samples, of which there is at least one, with the election's quorums."""
-    needed = sorted({check.heads.needed for check in details.quorums.values() if check.heads})
+    questions = details.definition.questions
+    of_ballots = {each.id for each in questions if each.quorum and each.quorum.counts == "ballots"}
+    checks = [check for question_id, check in details.quorums.items() if question_id in of_ballots]
+    needed = sorted({check.heads.needed for check in checks if check.heads})
     top = max(1, details.election.turnout.eligible, samples[-1].voted, *needed)
     first, last = samples[0].at_s, samples[-1].at_s
 
