@@ -105,13 +105,19 @@ def test_a_cookie_opens_nothing_from_another_users_program(
         port = server.getsockname()[1]
         with socket.create_connection((LOCAL, port)) as client:
             assert auth.socket_owner(client.getsockname()[1], port) in {None, os.getuid()}
-    assert desk.get("/").status_code == 200
+
+    def connect() -> TestClient:
+        """Return a new connection from the same port."""
+        address = (LOCAL, port)
+        return TestClient(desk.app, str(desk.base_url), cookies=desk.cookies, client=address)
+
+    assert connect().get("/").status_code == 200
 
     def another(_: int, __: int) -> int:
         return os.getuid() + 1
 
     monkeypatch.setattr(auth, "socket_owner", another)
-    assert desk.get("/").status_code == 403
+    assert connect().get("/").status_code == 403
 
 
 def test_csrf_and_dns_rebinding_are_refused(desk: TestClient) -> None:

@@ -9,6 +9,7 @@ desk therefore also checks which user owns the connection.
 """
 
 import os
+from collections import deque
 from hmac import compare_digest
 from pathlib import Path
 from secrets import token_urlsafe
@@ -52,6 +53,7 @@ def socket_owner(port: int, to: int | None) -> int | None:
 
 
 SECRET_BYTES = 24
+_KEPT_CONNECTIONS = 32
 _LOGIN_RATE = Rate(20, 20)
 _PUBLIC_PATHS = ("/booth/", "/looks/", LOGIN_PATH)
 
@@ -80,13 +82,27 @@ class AuthMiddleware:
     def __init__(self, app: ASGIApp, key: DeskSecret) -> None:
         self._app = app
         self._key = key
+        self._own_connections = deque[object](maxlen=_KEPT_CONNECTIONS)
+
+    def _is_from_other_user(self, scope: Scope) -> bool:
+        """Look a connection up once. That is slow among thousands, and a meeting's pages poll.
+
+        The server makes one address object for each connection. An equal one may be another's.
+        """
+        client = scope.get("client")
+        if any(each is client for each in self._own_connections):
+            return False
+        if is_from_other_user(scope):
+            return True
+        self._own_connections.append(client)
+        return False
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
         """Pass the request on, or replace it by one for the login form."""
         if scope["type"] == "http" and not scope["path"].startswith(_PUBLIC_PATHS):
             cookies = cookie_parser(Headers(scope=scope).get("cookie", ""))
             is_known = self._key.matches_cookie(cookies.get(self._key.cookie, ""))
-            if not is_known or is_from_other_user(scope):
+            if not is_known or self._is_from_other_user(scope):
                 scope = dict(scope, path=LOGIN_PATH, raw_path=LOGIN_PATH.encode(), method="GET")
         await self._app(scope, receive, send)
 

@@ -53,6 +53,7 @@ class Item(NamedTuple):
 
     Attributes:
         number: its place in the list, from 1.
+        label: what its title says beyond the wording, such as "Run-off".
         lacks_quorum: too few attended when it opened, so it cannot decide anything.
         irregularities: sentences on secret ballots that did not count.
         tied: the motions that wait for the casting vote.
@@ -60,6 +61,7 @@ class Item(NamedTuple):
 
     number: int
     vote: MeetingVote
+    label: str
     rules: Sequence[str]
     lacks_quorum: bool
     outcomes: Sequence[Section] = ()
@@ -80,7 +82,10 @@ async def _item(ctx: DeskContext, meeting: Meeting, vote: MeetingVote) -> Item:
             names=display_names(each, ctx.gettext),
         )
     ]
-    item = Item(names.index(vote.name) + 1, vote, rules, _lacks_quorum(meeting, vote))
+    label = vote.draft.title
+    if len(vote.draft.questions) == 1:
+        label = label.removesuffix(votes.title_for(vote.draft.questions[0].text)).rstrip(": ")
+    item = Item(names.index(vote.name) + 1, vote, label, rules, _lacks_quorum(meeting, vote))
     found = await _result(ctx, vote) if vote.state == VoteState.PUBLISHED else None
     if found is None:
         return item
@@ -126,7 +131,7 @@ async def _names(ctx: DeskContext, numbers: Collection[int]) -> Mapping[int, str
     if not known.keys() >= set(numbers):
         known |= {number: str(number) for number in numbers}
         known |= {each.number: each.display_name for each in await all_members(ctx)}
-    return known
+    return {number: known[number] for number in numbers}
 
 
 def _current(meeting: Meeting) -> MeetingVote | None:
