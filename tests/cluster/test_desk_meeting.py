@@ -226,3 +226,10 @@ def test_the_desk_reads_a_qr_code_in_the_cameras_picture(desk) -> None:
     assert read(bytes(len(picture)), len(rows)).json() == {"text": ""}
     assert read(picture + b"\0", len(rows)).status_code == 400
     assert read(picture, 0).status_code == 400
+
+
+def test_a_header_does_not_change_where_a_request_comes_from(desk) -> None:
+    """The login's rate limit and the check of a connection's owner both go by its address."""
+    headers = ({"X-Forwarded-For": f"192.0.2.{number}"} for number in range(60))
+    tries = (desk.browser.post("/open", data={"secret": "?"}, headers=each) for each in headers)
+    assert any(each.status_code == 429 for each in tries)

@@ -61,7 +61,12 @@ def main(arguments: list[str] | None = None) -> int:
         connect=lambda: Client(profile),
     )
     config = uvicorn.Config(
-        make_desk(desk, key), ws="none", lifespan="on", log_config=None, access_log=False
+        make_desk(desk, key),
+        ws="none",
+        lifespan="on",
+        log_config=None,
+        access_log=False,
+        proxy_headers=False,
     )
     with (
         _browser(link, wanted=not args.no_browser),
