@@ -49,6 +49,10 @@ def test_a_second_desk_counts_the_vote_that_the_first_one_opened(tmp_path):
 
             assert "does not have the key" in desk.open(CHAIR)
             desk.press("Close the vote")
+            eventually(lambda: hall.client.get_sealed_election(vote).response.waits_for, "a board")
+            stuck = desk.open(f"/election?name={vote}")
+            assert "There is evidence of a problem" in stuck
+            assert "Restore the key" not in stuck
             assert "Take over the secret votes" in restore("six other words")
             assert "can now hold secret votes" in restore(fields["words"])
             eventually(lambda: "Adopted" in desk.open(CHAIR), "the second desk publishes", 90)

@@ -86,7 +86,9 @@ def report_progress(
     if history.differs:
         missing = f"Ballots with a receipt that are missing from the board: {len(history.differs)}."
         report.add_note(missing, first=True)
-    if history.closed_early:
+    if record.definition.meeting:
+        report.add_note("Attendance and proxies rest on the officers' word.")
+    elif history.closed_early:
         report.add_note(
             f"An officer ended the voting early, on {format_utc(history.ends_us)}, as the "
             "definition allows."

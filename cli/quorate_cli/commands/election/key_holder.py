@@ -139,6 +139,8 @@ def open_(  # noqa: PLR0913 - one argument per option
     """
     with settings.client() as client:
         election = sealed_election(client, name)
+        if election.definition.meeting:
+            raise LocalError(f"{name}: is a meeting's vote; count it with `quorate meeting close`")
         if not election.definition.key_holder:
             raise LocalError(f"{name}: its trustees open the ballots, with `quorate trustee open`")
         election = key_holder.await_board(client, election)

@@ -63,7 +63,7 @@ function showReport(report) {
       make(
         "ul",
         { class: "looks" },
-        passed("verify.signatures"),
+        passed(meeting ? "verify.signatures-meeting" : "verify.signatures"),
         passed("verify.officers"),
         Boolean(meeting) && passed("verify.entitled"),
         passed("verify.ballots", { count: ballots }),
