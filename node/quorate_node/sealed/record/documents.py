@@ -2,7 +2,8 @@
 
 Rule 1: every node builds the same bytes independently, from the state and the trustees' uploads.
 They are on disk before they are attested.
-Rule 2: work on all ballots runs in a child process.
+Rule 2: work on all ballots runs in a child process. A small vote of a meeting uses a thread: a hall
+is waiting, and starting a process would take longer than the work.
 Rule 3: the roll may change once a majority has signed the board. A node that comes later cannot
 rebuild that board, and fetches it from another member.
 """
@@ -16,7 +17,7 @@ from typing import Any, NamedTuple
 from quorate_node.counting.cache import child_process
 from quorate_node.sealed.record.blob_sync import BlobSync
 from quorate_node.sealed.record.blobs import Blob, BlobStore, StoreError
-from quorate_node.sealed.record.child import board_record
+from quorate_node.sealed.record.child import TASKS, board_record
 from quorate_proto.signing.encoding import from_base64, to_base64, u64
 from quorate_record.formats.ballots import BoardRow, head_json
 from quorate_record.formats.definition import Definition
@@ -66,6 +67,7 @@ class OpeningReader:
 
 HASH_BYTES, SIZE_BYTES = 32, 8
 CHILD_TIMEOUT_S = 3600.0
+MAX_BALLOTS_IN_THREAD = 2000
 
 
 class StoredBoard(NamedTuple):
@@ -163,8 +165,9 @@ class DocumentBuilder:
                 return counted
             lists = {str(of.weight): of.list for of in sealed.steps[-1].files}
             await self.get(lists.values())
-            result = await self.run_child(
+            result = await self._run(
                 "outcome",
+                sealed.terms,
                 definition=sealed.definition.decode(),
                 board=to_base64(board.file.sha256),
                 lists={weight: to_base64(digest) for weight, digest in lists.items()},
@@ -181,6 +184,17 @@ class DocumentBuilder:
         for digest in digests:
             if await self._blob_sync.fetch(digest) is None:
                 raise StoreError("no node that answers has what a trustee handed in: ask again")
+
+    async def _run(self, task: str, terms: Definition, **arguments: object) -> Mapping[str, Any]:
+        """Run a task where rule 2 says, and return its result."""
+        is_small = sum(each.holders for each in terms.classes) <= MAX_BALLOTS_IN_THREAD
+        is_linear = all(question.kind == "choosing" for question in terms.questions)
+        if not (terms.meeting and is_small and is_linear):
+            return await self.run_child(task, **arguments)
+        try:
+            return await asyncio.to_thread(TASKS[task], arguments, self._store)
+        except ValueError as error:  # a child would fail, and the node go on
+            raise StoreError(f"the work on an election's {task} failed") from error
 
     async def run_child(self, task: str, **arguments: object) -> Mapping[str, Any]:
         """Run a task in the child process (see `child`), and return its result."""
@@ -209,7 +223,7 @@ class DocumentBuilder:
         e = definition.e
         cast = await self._replica.read(lambda state: _freeze_ballots(state, e))
         rows = await asyncio.to_thread(self._write_rows, definition, cast)
-        result = await self.run_child("board", e=to_base64(e), rows=to_base64(rows.sha256))
+        result = await self._run("board", definition, e=to_base64(e), rows=to_base64(rows.sha256))
         return StoredBoard(
             Blob(from_base64(result["file"]), result["size"]),
             Head(result["count"], from_base64(result["root"])),
