@@ -15,7 +15,7 @@ from quorate_record.formats import archive
 from quorate_record.meetings import Proxy
 from quorate_record.trustees import keystore
 from support import second_reader
-from support.cluster import LocalCluster
+from support.cluster import LocalCluster, eventually
 from support.pages.trustee import BrowserTrustee
 from support.sealed.hall import CODES, NUMBERS, Hall, enroll
 from support.web_app import web_app
@@ -96,7 +96,10 @@ def test_phones_vote_and_another_machine_takes_over(chromium, run, served, hall,
         with pytest.raises(LocalError, match="wrong passphrase"):
             secret.restore_key(hall.folder, terms, backup, "")
         secret.restore_key(hall.folder, terms, backup, words)
-        assert run(audited, hall, run(hall.count, vote), charter) == [2, 1, 0]
+        record = run(hall.count, vote)
+        assert run(audited, hall, record, charter) == [2, 1, 0]
+        address = f"{site}/sealed/record?e={named['e']}"
+        eventually(lambda: page.request.get(address).body() == record, "the site has the record")
         assert phone("verify", "ada", card=card) == phone("verify", "flo") == "counted"
 
         page.goto(f"{site}/booth/?verify={named['e']}")
