@@ -111,14 +111,18 @@ class RecordCache:
     def __init__(self, client: ClusterClient) -> None:
         self._client = client
         self._elections: OrderedDict[bytes, CachedElection] = OrderedDict()
+        self._loading: dict[bytes, CachedElection] = {}  # all phones of a meeting ask at once
         self._temp_folder: Path | None = None
 
     async def get(self, e: bytes) -> CachedElection:
         """Return an election by its hash. Raises NotFound, and what the client raises."""
         cached = self._elections.get(e)
         if cached is None:
-            new = CachedElection(self._client, e, self._folder)
-            await new.election.get()
+            new = self._loading.setdefault(e, CachedElection(self._client, e, self._folder))
+            try:
+                await new.election.get()
+            finally:
+                self._loading.pop(e, None)
             cached = self._elections.setdefault(e, new)
             if len(self._elections) > MAX_CACHED_ELECTIONS:
                 self._elections.popitem(last=False)[1].delete_record()
