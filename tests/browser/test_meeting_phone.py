@@ -103,6 +103,8 @@ def test_a_holder_casts_secret_ballots_only_under_the_links_fingerprint(
     page = window.page
     follow_link(page, meeting, holder, charter.fingerprint.replace("-", ""))
     follow_link(other.page, meeting, misled, "A" * 32)
+    page.evaluate("localStorage.removeItem('quorate-login')")  # the page must ask for the code
+    page.reload()
     vote = meeting.prepare(secret=True)
     assert site.office(lambda client: secret.open_secret_vote(client, tmp_path, meeting.name, vote))
 
@@ -111,6 +113,12 @@ def test_a_holder_casts_secret_ballots_only_under_the_links_fingerprint(
     other.context.close()
     expect(page.get_by_label("Yes")).to_have_count(3)
     assert not barriers(page, "meeting-secret", "phone")
+    own = page.locator(".ballot").first
+    own.get_by_label("Yes").check()
+    own.get_by_label("Your code").fill(misled.code)
+    own.get_by_role("button").click()
+    expect(own).to_contain_text("That is not your code")
+    own.get_by_label("Your code").fill(holder.code)
     for ballot in page.locator(".ballot").all():
         ballot.get_by_label("Yes").check()
         ballot.get_by_role("button").click()

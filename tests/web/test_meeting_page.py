@@ -138,7 +138,7 @@ def test_bad_requests_are_refused(council: Council) -> None:
         for bad in ({"card": "-1"}, {"card": "9" * 30}, {"id": "xyz"}):
             assert stream.post("/meeting/cast", **good | bad)["status"] == 400
         assert stream.post("/meeting/attendance", present="maybe")["status"] == 400
-        for answer in ({}, {"q0": 7}):
+        for answer in ({}, {"q0": 7}, {"q0": ["1", ""]}):
             assert stream.post("/meeting/cast", **good | answer)["outcome"] == "INVALID_ANSWER"
         assert council.cast(vote) == 0
         assert stream.post("/meeting/cast", **good, q0="")["outcome"] == "COUNTED"

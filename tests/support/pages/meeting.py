@@ -105,7 +105,7 @@ class Stream:
 
     def post(self, path: str, **fields: object) -> dict[str, Any]:
         """Send a form as the page's script does."""
-        body = urlencode({"meeting": self._meeting, "session": self.session, **fields})
+        body = urlencode({"meeting": self._meeting, "session": self.session, **fields}, doseq=True)
         with closing(connect(self._site_url, TIMEOUT_S)) as connection:
             connection.request("POST", path, body, self._headers)
             answer = connection.getresponse()

@@ -1,11 +1,12 @@
 // The ballot form of a meeting's secret vote. Its words come from the signed definition, and the
 // answers leave this browser only sealed. meeting.js loads this where a meeting has such votes.
 import { fetchAttachments } from "/booth/api/attachments.js";
-import { preferServer, Unavailable } from "/booth/api/http.js";
+import { postForm, preferServer, Unavailable, withFailover } from "/booth/api/http.js";
 import { checkBrowser } from "/booth/crypto/onion.js";
 import { readVote } from "/booth/form/answers.js";
 import { ordersOf } from "/booth/form/offer.js";
 import { questionFieldset } from "/booth/form/question.js";
+import { toBase64 } from "/booth/formats/bytes.js";
 import { ballotWeights } from "/booth/formats/meeting.js";
 import { kindOf } from "/booth/formats/questions.js";
 import { openSecretVote } from "/booth/meeting/secret_vote.js";
@@ -13,7 +14,7 @@ import { grouped, make, saveFile } from "/booth/ui/dom.js";
 import { errorMessage, loadCatalogues, localized, setLanguage, translate } from "/booth/ui/i18n.js";
 import { loadMarkdown, prose } from "/booth/ui/markdown.js";
 import { secrecyNotice, weightNotice } from "/booth/ui/notices.js";
-import { readCode } from "/booth/voter/codes.js";
+import { deriveLookup, readCode } from "/booth/voter/codes.js";
 
 /** Return the steps of a secret vote. Each throws Unavailable if it should be tried again. */
 export async function secretVotes({ member, fingerprint, servers, liveServer, texts }) {
@@ -65,12 +66,20 @@ export async function secretVotes({ member, fingerprint, servers, liveServer, te
       const { questions } = vote.definition;
       const { vote: answers, errors } = readVote(questions, fields, questions.map(() => []));
       if (errors.length) return invalid(translate(errors[0].code, errors[0].details));
-      if (answers.some((answer, number) => !answer.length && !fields.has(`q${number}`))) return invalid(texts.noAnswer);
+      const unclear = answers.find((answer, at) => answer.length > 0 === fields.getAll(`q${at}`).includes(""));
+      if (unclear) return invalid(unclear.length ? texts.alsoBlank : texts.noAnswer);
       const code = member.code || (await readCode(fields.get("code")));
+      if (!member.code && (await isAnothers(code, member.name))) return invalid(texts.wrongCode);
       const voter = { name: member.name, code, number: member.number, card: Number(fields.get("card")) };
       const { outcome } = await vote.cast(voter, answers);
-      if (outcome === "KEY_REPLACED" && !member.code) return invalid(texts.wrongCode);
-      if (outcome === "COUNTED") member.code = code;
+      if (outcome === "KEY_REPLACED" && !member.code) {
+        votes.delete(form.dataset.e); // it would send the same ballot again
+        return invalid(texts.wrongCode);
+      }
+      if (outcome === "COUNTED") {
+        member.code = code;
+        for (const field of document.querySelectorAll("#meeting [name=code]")) field.closest("p").remove();
+      }
       return { outcome, extra: outcome === "COUNTED" ? verification(vote, voter) : "" };
     } catch (error) {
       return invalid(problem(error));
@@ -93,6 +102,13 @@ function verification(vote, voter) {
   });
   save.addEventListener("click", async () => saveFile("meeting.ballot", await vote.ballotFile(voter)));
   return made;
+}
+
+/** Return whether a code is another voter's. A ballot that is kept under it would be in their way. */
+async function isAnothers(code, name) {
+  const fields = { name: "", lookup: toBase64(await deriveLookup(code)) };
+  const found = await withFailover((server) => postForm(server, "/sealed/challenge", fields));
+  return (found.name ?? name) !== name;
 }
 
 const invalid = (message) => ({ outcome: "INVALID_ANSWER", message });

@@ -59,6 +59,7 @@ _BEAT = b"event: beat\ndata: {}\n\n"
 _STALE = b"event: stale\ndata: {}\n\n"
 _NOT_A_MEMBER = lazy("This meeting is for other members")
 _NO_ANSWER = lazy("Choose your answer first.")
+_ALSO_BLANK = lazy("You gave an answer and also chose blank. Remove one of them.")
 _CAST_TEXTS = {
     "COUNTED": lazy("The ballot is counted."),
     "ALREADY_CAST": lazy(
@@ -379,9 +380,9 @@ async def _read_vote(ctx: RequestContext, name: str) -> tuple[list[Answer], list
     now, answers, errors = await read_answers(ctx, name)
     invalid = {error.question for error in errors}
     errors += [
-        AnswerError(number, _NO_ANSWER)
+        AnswerError(number, _ALSO_BLANK if answer else _NO_ANSWER)
         for number, answer in enumerate(answers)
-        if not answer and number not in invalid and f"q{number}" not in ctx.filled
+        if number not in invalid and bool(answer) == ("" in ctx.filled.get(f"q{number}", ()))
     ]
     if errors:
         return [], errors
