@@ -7,8 +7,8 @@
    stay open go to a run-off, or are vacant.
 4. The run-off has the best of the other candidates. All who tie for its last place are in it.
 5. A question that has none of these rules keeps the result of its counter, without a `decision`.
-6. In a meeting a quorum is a share of all members, and excluded ones count towards it if they
-   attend. They are in no majority's base.
+6. In a meeting a quorum of attendance is a share of all members, and excluded ones count towards
+   it if they attend. They are not in the base of a quorum of ballots, nor of any majority.
 """
 
 from collections.abc import Collection, Sequence
@@ -77,7 +77,8 @@ def check_quorum(
     """Compare a turnout with a quorum. This also serves while voting is open."""
     if presence is not None:
         counted = {"ballots": voted, "present": presence.present, "represented": presence.attending}
-        voted, entitled = counted[quorum.counts], presence.members
+        voted = counted[quorum.counts]
+        entitled = presence.entitled if quorum.counts == "ballots" else presence.members
     heads, weight = (
         Attendance(returned, quorum.threshold.needed(of), of)
         for returned, of in zip(voted, entitled, strict=True)

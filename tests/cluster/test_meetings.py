@@ -147,6 +147,19 @@ def test_a_holder_sees_and_casts_a_ballot_for_each_member(client, keys):
     assert not [action.error for action in client.read_audit_log().actions if action.error]
 
 
+@pytest.mark.usefixtures("keys")
+def test_a_proxy_given_again_with_the_holders_code_gets_the_derived_keys(client):
+    begin(client, "renewal")
+    printed = client.give_proxy("renewal", 3, 1)
+    old = client.voter_by_code(card_name(printed.card), printed.code)
+    for _ in range(2):
+        renewed = client.give_proxy("renewal", 3, 1, holder_code=CODES[1])
+        assert (renewed.card, renewed.derived) == (printed.card, True)
+    assert client.get_my_entry(by=client.voter_by_code(old.name, renewed.code)).key_pairs == 2
+    with pytest.raises(Unauthenticated):
+        client.my_meeting("renewal", old)
+
+
 def test_mistakes_get_clear_answers(cluster, client, keys):
     begin(client, "errors")
     with pytest.raises(NotFound):

@@ -37,7 +37,7 @@ from quorate_client.tokens import Credential, VoterKey
 from quorate_counting.rules import Presence
 from quorate_proto.signing.codes import RANDOM_BYTES, derive_card_code, make_code, read_code
 from quorate_proto.signing.encoding import digest, from_json, to_base64, to_json
-from quorate_proto.signing.roll import SALT_BYTES, Add, hash_name
+from quorate_proto.signing.roll import SALT_BYTES, Add, Reissue, hash_name
 from quorate_proto.v1 import meeting_pb2 as pb
 from quorate_proto.v1.meeting_pb2_grpc import MeetingServiceStub
 from quorate_record.meetings import (
@@ -276,7 +276,9 @@ class MeetingsApi(RollApi, AdminApi):
         """Record a member's proxy, and add its voting card to the roll (registrar).
 
         The card's code is derived from `holder_code`, if that is the holder's current code, so that
-        their phone can cast the card's secret ballots. It is safe to repeat.
+        their phone can cast the card's secret ballots. It is safe to repeat. A repeat gives the
+        card new keys if they do not derive from that code, as after the holder's letter was
+        replaced. That raises NotDone during a secret vote.
         """
         check = await self._new_call().run(
             self._routes.officers("registrar"),
@@ -296,6 +298,8 @@ class MeetingsApi(RollApi, AdminApi):
         card = check.card or FIRST_CARD + secrets.randbelow(9 * FIRST_CARD)
         code = derive_card_code(read_code(holder_code), card) if derived else ""
         if check.card:
+            if code:
+                await self._renew_card(VoterKey.from_code(card_name(card), code, cluster), check)
             return ProxyResult(ActionOutcome.DONE, card=card, code=code, derived=derived)
         code = code or make_code(secrets.token_bytes(RANDOM_BYTES))
         await self._add_card(VoterKey.from_code(card_name(card), code, cluster), card, check)
@@ -320,9 +324,19 @@ class MeetingsApi(RollApi, AdminApi):
     async def _add_card(self, keys: VoterKey, card: int, check: pb.CheckProxyResponse) -> None:
         name = hash_name(keys.name, card, bytes(SALT_BYTES))  # a card's name is no secret
         entry = Add(card, card_group(check.meeting_id), check.weight, *keys.public_pair, name)
-        added = await self.change_roll([RollChange(entry, keys.name)])
-        if added.outcome is not PutRollBatchOutcome.DONE:
-            raise NotDone(f"the voting card was not added to the roll ({added.outcome}); try again")
+        await self._put_card(RollChange(entry, keys.name))
+
+    async def _renew_card(self, keys: VoterKey, check: pb.CheckProxyResponse) -> None:
+        if keys.public_bytes != check.card_key:
+            renewal = Reissue(check.card, check.card_key_pairs + 1, *keys.public_pair)
+            await self._put_card(RollChange(renewal, keys.name))
+
+    async def _put_card(self, change: RollChange) -> None:
+        outcome = (await self.change_roll([change])).outcome
+        if outcome in (PutRollBatchOutcome.ROLL_FROZEN, PutRollBatchOutcome.HAS_CAST):
+            raise NotDone("a voting card cannot get new keys during a secret vote; try after it")
+        if outcome is not PutRollBatchOutcome.DONE:
+            raise NotDone(f"the voting card was not written to the roll ({outcome}); try again")
 
     # ------------------------------------------------------------------ helpers
 

@@ -177,6 +177,8 @@ class MeetingApplication:
             given = meeting.attendance.proxies.get(request.member)
             if outcome is Outcome.PROXY_EXISTS and given is not None and given.holder == holder:
                 answer.card = given.card
+                if (card := state.signed.voters.voter(given.card)) is not None:
+                    answer.card_key, answer.card_key_pairs = card.public_key, card.pairs
             return outcome, answer
 
         return await self._replica.read_latest(query, timeout_s)

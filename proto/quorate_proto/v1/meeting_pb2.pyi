@@ -819,6 +819,8 @@ class CheckProxyResponse(_message.Message):
     CARD_FIELD_NUMBER: _builtins.int
     HOLDER_NAME_FIELD_NUMBER: _builtins.int
     HOLDER_KEY_FIELD_NUMBER: _builtins.int
+    CARD_KEY_FIELD_NUMBER: _builtins.int
+    CARD_KEY_PAIRS_FIELD_NUMBER: _builtins.int
     outcome: _builtins.int
     """the ActOutcome that "meeting-proxy" would have with a valid card"""
     meeting_id: _builtins.bytes
@@ -829,6 +831,10 @@ class CheckProxyResponse(_message.Message):
     holder_name: _builtins.str
     """these two show whether a code is the holder's current one"""
     holder_key: _builtins.bytes
+    card_key: _builtins.bytes
+    """the login key of `card`"""
+    card_key_pairs: _builtins.int
+    """how many it has had"""
     def __init__(
         self,
         *,
@@ -838,10 +844,12 @@ class CheckProxyResponse(_message.Message):
         card: _builtins.int = ...,
         holder_name: _builtins.str = ...,
         holder_key: _builtins.bytes = ...,
+        card_key: _builtins.bytes = ...,
+        card_key_pairs: _builtins.int = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["card", b"card", "holder_key", b"holder_key", "holder_name", b"holder_name", "meeting_id", b"meeting_id", "outcome", b"outcome", "weight", b"weight"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["card", b"card", "card_key", b"card_key", "card_key_pairs", b"card_key_pairs", "holder_key", b"holder_key", "holder_name", b"holder_name", "meeting_id", b"meeting_id", "outcome", b"outcome", "weight", b"weight"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

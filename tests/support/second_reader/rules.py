@@ -55,6 +55,8 @@ def quorum_of(question: Any, voted: People, entitled: People, **presence: People
         return None
     rule, by = question["quorum"], question["quorum"].get("by", "heads")
     entitled = presence.get("members", entitled)
+    if presence and "counts" not in rule:
+        entitled = People(*(n - out for n, out in zip(entitled, presence["excluded"], strict=True)))
     if "counts" in rule:
         parts = {"present": ["present"], "represented": ["present", "represented"]}[rule["counts"]]
         voted = People(*map(sum, zip(*(presence[part] for part in parts), strict=True)))

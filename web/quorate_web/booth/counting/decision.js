@@ -65,12 +65,15 @@ function neededFor({ at_least, more_than }, base) {
 
 /** @param {NonNullable<Question["quorum"]>} quorum @param {Context} context */
 function checkQuorum(quorum, { entitled, presence, voted }) {
-  const all = presence?.members ?? entitled;
+  const all = (/** @type {"voters" | "weight"} */ by) => {
+    if (!presence) return entitled[by];
+    return quorum.counts ? presence.members[by] : presence.members[by] - presence.excluded[by];
+  };
   const attending = { present: [presence?.present], represented: [presence?.present, presence?.represented] };
   const counted = /** @type {import("./count.js").Headcount[]} */ (quorum.counts ? attending[quorum.counts] : [voted]);
   const attendance = (/** @type {"voters" | "weight"} */ by) => ({
-    entitled: all[by],
-    needed: neededFor(quorum, all[by]),
+    entitled: all(by),
+    needed: neededFor(quorum, all(by)),
     voted: sum(counted.map((each) => each[by])),
   });
   const measures = {

@@ -134,6 +134,14 @@ def test_an_excluded_member_counts_for_the_quorum_and_has_no_part_in_any_ballot(
     assert (result["decision"], result["base"], result["quorum"]["met"]) == ("adopted", 5, True)
 
 
+def test_excluded_members_do_not_count_against_a_quorum_of_ballots():
+    hall = Hall(10, quorum=Quorum(Threshold(1, 2, more_than=True)))
+    hall.arrive(*range(1, 8))
+    hall.open("discharge", motion(excluded=(1, 2)))
+    vote_all(hall, "discharge", range(3, 8))
+    assert hall.close("discharge")["quorum"]["heads"] == {"voted": 5, "needed": 5, "entitled": 8}
+
+
 def test_only_a_meetings_vote_may_count_those_present():
     hall, question = Hall(), replace(MOTION, majority=Majority(of="present"))
     assert hall.do(draft(define(question))) is Outcome.MALFORMED
