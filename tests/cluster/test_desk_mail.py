@@ -19,6 +19,7 @@ from quorate_office.mail import Mailer, State
 from quorate_office.mail_account import MailAccount
 from quorate_office.organisation import Organisation
 from quorate_office.roll.credentials import CodeList
+from quorate_record.meetings import MeetingTerms
 from support.cluster import LocalCluster, eventually
 from support.mail_server import MailServer, text_of
 from support.pages.officer import open_desk
@@ -82,6 +83,21 @@ def await_page(desk, about, wanted):
 
 def change(folder, **settings):
     replace(Organisation.load(folder), **settings).save(folder)
+
+
+def test_the_invitation_to_a_meeting(folder, client, server):
+    assert client.put_meeting("agm", MeetingTerms(bytes(16), "Assembly", ("members",)))
+    about = {"election": "agm"}
+    with browser_at_desk(folder) as desk:
+        page = desk.get("/mail", params=about).text
+        assert "Back to the meeting" in page
+        assert "kind=reminder" not in page
+        desk.post("/mail/write", data=about | {"do": "send", "sure": "yes"})
+        await_page(desk, about, "The invitations are sent")
+        assert f"{SITE}/?link=1&meeting=agm#" in text_of(server.to(ADA)[0])
+        assert desk.get("/letters", params=about).status_code == 200
+        paper = {"organisation": "Club", "entrances": SITE, "who": "not-mailed"}
+        assert "1 letter is ready" in desk.post("/letters", data=about | paper).text
 
 
 def test_invitations_reminders_and_the_result(folder, client, server, election):

@@ -7,13 +7,15 @@ import shutil
 from pathlib import Path
 from urllib.parse import parse_qs, urlsplit
 
+import httpx2
 import pytest
 
 from quorate_cli.main import main
-from quorate_client import Client, VoterKey
+from quorate_client import Client, Profile, VoterKey
 from quorate_office.roll.credentials import CodeList
 from support.cluster import LocalCluster
 from support.mail_server import MailServer, text_of
+from support.web_app import web_app
 
 pytestmark = pytest.mark.cluster
 
@@ -131,12 +133,13 @@ def test_a_meeting_with_proxies_and_a_late_arrival_ends_in_its_minutes(run):
         "findings": [],
     }
 
+    run("roll add 'Newly Joined' --group members --codes letters.csv")
     run("meeting minutes agm --output minutes.html")
     page, first = Path("minutes.html").read_text(), run.json("meeting minutes agm")["votes"][0]
     assert "<meeting>" not in page
     assert "<few>" not in page
     for text in (
-        "Attended in person 18 Gave a proxy 4",
+        "Members 40 Attended in person 18 Gave a proxy 4",
         "1. Approve the accounts? Adopted: 2 yes, 1 no",
         "Present in person 17 Represented by proxy 3 Excluded Member 02 Entitled to vote 19",
         f"Result hash {first['result']['digest']}",
@@ -188,7 +191,7 @@ def test_candidates_who_miss_the_majority_go_to_a_runoff(run):
     assert run.json("meeting runoff board 1")["questions"][0]["choices"] == ["Ann", "Ben"]
 
 
-def test_invitations_lead_to_the_meeting_and_carry_its_fingerprint(run):
+def test_invitations_lead_to_the_meeting_and_carry_its_fingerprint(run, cluster):
     run.create("autumn")
     fingerprint = run.json("meeting key autumn")["fingerprint"]
     account = f"--from vote@example.org --url {SITE} --zone UTC --rate 10000"
@@ -210,6 +213,22 @@ def test_invitations_lead_to_the_meeting_and_carry_its_fingerprint(run):
         assert text in text_of(mail)
         assert text in Path("letters/letters.html").read_text()
     assert link in Path("letters/merge.csv").read_text()
+    assert f"{SITE}/small-print?name=autumn" in text_of(mail)
+    with web_app(Profile.load(cluster.folder)) as site:
+        small_print = httpx2.get(f"{site}/small-print?name=autumn", trust_env=False).text
+    assert "Secret votes are opened by" in small_print
+
+
+def test_tellers_keep_their_links_and_must_make_keys_first(run):
+    run.create("tellers")
+    invite = f"meeting key tellers --teller Tess --teller Tom --url {SITE}"
+    tellers = run.json(invite)["tellers"]
+    assert [(each["name"], each["has_key"]) for each in tellers] == [
+        ("Tess", False),
+        ("Tom", False),
+    ]
+    assert run.json(invite)["tellers"] == tellers
+    assert "keys yet: Tess, Tom" in run("meeting key tellers", 6)
 
 
 @pytest.mark.long

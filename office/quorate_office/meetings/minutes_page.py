@@ -41,6 +41,8 @@ def write_minutes(
         return f"{at:%H:%M}" if at.date() == first_day else f"{at:%Y-%m-%d %H:%M}"
 
     quorum = meeting.terms.quorum
+    # The roll may have changed since the meeting, so prefer what its last vote has fixed.
+    presence = (meeting.current and meeting.current.presence) or meeting.presence
     listed = [each for each in minutes.attendance if each.stays or each.proxies]
     source = resources.files(__package__ or "").joinpath("minutes.html").read_text("utf-8")
     template = page_environment().from_string(source)
@@ -54,6 +56,7 @@ def write_minutes(
         has_weights=any(each.member.weight != 1 for each in minutes.attendance),
         language=language,
         meeting=meeting,
+        members=presence.members,
         moment=moment,
         number=wording.number,
         organisation=organisation.strip(),

@@ -118,6 +118,8 @@ def close(
     """
     with settings.client() as client:
         vote = _opened_vote(client.get_meeting(name), which)
+        if vote.state == VoteState.OPENING:
+            raise Rejected("ELECTION_NOT_OPEN", f"{vote.name} is not open yet; wait, or annul it")
         with interrupt_hint(["meeting", "show", name, *settings.flags()]):
             if vote.state == VoteState.OPEN:
                 votes.close_vote(client, vote.name)
@@ -159,7 +161,7 @@ def result(settings: Settings, name: MeetingArgument, which: OptionalVote = None
 
 def _opened_vote(meeting: Meeting, which: str | None) -> MeetingVote:
     vote = votes.find_vote(meeting, which) if which else meeting.current
-    if vote is None or vote.state in votes.UNOPENED:
+    if vote is None or (vote.state in votes.UNOPENED and not vote.sealed):
         what = "no vote has" if vote is None else f"{vote.name} has not"
         raise Rejected("ELECTION_NOT_OPEN", f"{what} been opened")
     return vote
@@ -222,13 +224,14 @@ def annul(
     which: VoteArgument,
     *,
     reason: Annotated[
-        str, typer.Option("--reason", metavar="TEXT", help="Why. It appears in the minutes.")
+        str, typer.Option("--reason", metavar="TEXT", help="Why, for members and the audit log.")
     ],
     yes: YesOption = False,
 ) -> None:
     """Annul a vote, so that none of its ballots counts.
 
-    For the registrar. A vote that is not secret and has no ballots can be opened again.
+    For the registrar. The minutes show it with the reason. A vote that is not secret and has no
+    ballots is prepared again instead, so that you can reword and open it.
 
     Example: quorate meeting annul agm 2 --reason "The wrong text was shown"
     """

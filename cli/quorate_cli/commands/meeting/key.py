@@ -70,6 +70,7 @@ def key(  # noqa: PLR0913 - one argument per option
             secret.restore_key(folder, terms, content, words or _ask_passphrase())
         charter = secret.prepare(client, folder, name)
         terms = client.get_meeting(name).terms
+        has_tellers = bool(secret.list_tellers(client, folder, terms))
     trustees, is_here = (
         [each.name for each in charter.trustees],
         not secret.needs_key(folder, terms),
@@ -87,6 +88,8 @@ def key(  # noqa: PLR0913 - one argument per option
         f"  opened by    {', '.join(trustees)}",
         f"  key          {'on this machine' if is_here else 'elsewhere; fetch it with --restore'}",
     ]
+    if has_tellers:
+        lines.append("Each teller must follow their link once more, and accept the meeting.")
     if backup is not None:
         content, passphrase = secret.key_backup(folder, terms, words)
         write_file(backup, content)
