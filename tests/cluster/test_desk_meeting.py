@@ -7,13 +7,16 @@ import httpx2
 import pytest
 import segno
 
-from quorate_client import Client
+from quorate_client import Client, VoterKey
 from quorate_office.meetings.attendance import door_code
 from quorate_office.roll.apply import RollUpdater
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.csv_import import Entry
 from quorate_office.roll.links import personal_link
+from quorate_office.roll.members import reissue_code
 from quorate_office.roll.plan import Plan
+from quorate_proto.signing.codes import derive_card_code
+from quorate_record.meetings import MeetingTerms, card_name
 from support.cluster import LocalCluster, eventually
 from support.pages.scriptless_officer import Officer, officer_at_desk
 
@@ -132,6 +135,17 @@ def test_proxies_and_the_door_decide_the_quorum(desk, client, letters) -> None:
     assert len(client.get_meeting("spring").votes) == 2
     desk.follow("Proxies")
     assert "Member 34" not in desk.press("Revoke: Member 34").partition("Represented by State")[2]
+
+
+def test_a_holders_new_code_takes_over_their_proxies(client, letters) -> None:
+    assert client.put_meeting("winter", MeetingTerms(bytes(16), "W", ("members",), max_proxies=1))
+    lost = letters[NAMES[38]]
+    numbers = letters[NAMES[39]].number, lost.number
+    card = client.give_proxy("winter", *numbers, holder_code=lost.code).card
+    new = reissue_code(client, letters, lost.name)
+    code, cluster = derive_card_code(new.code, card), client.get_roll_head().cluster
+    keys = VoterKey.from_code(card_name(card), code, cluster)
+    assert client.get_voter(keys.name).public_key == keys.public_bytes
 
 
 def test_the_chair_needs_two_clicks_a_vote(desk, client, letters) -> None:

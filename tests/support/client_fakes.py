@@ -24,11 +24,12 @@ from quorate_proto.v1 import (
     cluster_pb2_grpc,
     election_pb2,
     election_pb2_grpc,
+    meeting_pb2_grpc,
     record_pb2_grpc,
     roll_pb2_grpc,
     sealed_pb2_grpc,
 )
-from support.fake_roll import FakeRoll, RollState
+from support.fake_roll import FakeRoll, NoMeetings, RollState
 from support.fake_sealed import FakeSealed, SealedState
 
 A = TypeVar("A")
@@ -131,6 +132,7 @@ class FakeNode(
         cluster_pb2_grpc.add_ClusterServiceServicer_to_server(self, self._server)
         election_pb2_grpc.add_ElectionServiceServicer_to_server(self, self._server)
         roll_pb2_grpc.add_RollServiceServicer_to_server(self, self._server)
+        meeting_pb2_grpc.add_MeetingServiceServicer_to_server(NoMeetings(), self._server)
         record_pb2_grpc.add_RecordServiceServicer_to_server(self, self._server)
         sealed_pb2_grpc.add_SealedBallotServiceServicer_to_server(self, self._server)
         plain = None if authority is None else _credentials(authority, officers=False)

@@ -15,7 +15,7 @@ from quorate_common.data_format import LATEST_FORMAT
 from quorate_node.services.roll import BATCH_OUTCOMES, details_command, voter_message
 from quorate_proto.internal import command_pb2 as commands
 from quorate_proto.signing.roll import signer_of
-from quorate_proto.v1 import roll_pb2, roll_pb2_grpc
+from quorate_proto.v1 import meeting_pb2, meeting_pb2_grpc, roll_pb2, roll_pb2_grpc
 from quorate_replication.state.machine import Elections
 from quorate_replication.state.outcome import Outcome
 
@@ -40,6 +40,13 @@ class RollState:
         """Return all by name, in order."""
         signed = {v.name: voter_message(v) for v in self.state.roll if v.registered}
         return dict(sorted((self.voters | signed).items()))
+
+
+class NoMeetings(meeting_pb2_grpc.MeetingServiceServicer):
+    """A cluster without meetings, so nobody on its roll holds a voting card."""
+
+    def ListMeetings(self, *_: object) -> meeting_pb2.ListMeetingsResponse:
+        return meeting_pb2.ListMeetingsResponse()
 
 
 class FakeRoll(roll_pb2_grpc.RollServiceServicer):

@@ -34,7 +34,6 @@ from quorate_record.meetings import VoteDraft
 
 MAX_TITLE_CHARS = 120
 """For a title that is taken from the question."""
-UNOPENED = frozenset({VoteState.PREPARED, VoteState.OPENING})
 
 
 def motion(text: str, majority: Majority | None = None) -> Question:
@@ -79,6 +78,11 @@ def title_for(text: str) -> str:
     return line if len(line) <= MAX_TITLE_CHARS else f"{line[: MAX_TITLE_CHARS - 1].rstrip()}…"
 
 
+def is_unopened(vote: MeetingVote) -> bool:
+    """Return whether a vote can still be reworded and opened. An announced secret one cannot."""
+    return vote.state in {VoteState.PREPARED, VoteState.OPENING} and not vote.sealed
+
+
 def find_vote(meeting: Meeting, which: str) -> MeetingVote:
     """Return a vote by its name, or by its place in the list from 1. Raises LocalError."""
     by_place = {str(place): vote for place, vote in enumerate(meeting.votes, 1)}
@@ -95,7 +99,7 @@ def open_vote(client: Client, folder: Path, meeting: str, name: str, seen: bytes
     """
     found = client.get_meeting(meeting)
     vote = find_vote(found, name)
-    if vote.state not in UNOPENED or vote.sealed:
+    if not is_unopened(vote):
         return
     if seen not in {b"", vote.draft.digest}:
         raise MeetingRefused(ActionOutcome.DRAFT_CHANGED)

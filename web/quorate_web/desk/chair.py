@@ -136,13 +136,14 @@ async def _names(ctx: DeskContext, numbers: Collection[int]) -> Mapping[int, str
 
 def _current(meeting: Meeting) -> MeetingVote | None:
     """Return the vote that was opened last. One whose opening was interrupted is not."""
-    current = meeting.current
-    return None if current is None or current.state in votes.UNOPENED else current
+    announced = (each for each in meeting.votes if each.state == VoteState.OPENING and each.sealed)
+    current = next(announced, meeting.current)
+    return None if current is None or votes.is_unopened(current) else current
 
 
 def _upcoming(meeting: Meeting) -> MeetingVote | None:
     """Return the vote whose opening was interrupted, or else the first that is prepared."""
-    unopened = [each for each in meeting.votes if each.state in votes.UNOPENED]
+    unopened = [each for each in meeting.votes if votes.is_unopened(each)]
     return min(unopened, key=lambda each: each.state != VoteState.OPENING, default=None)
 
 

@@ -9,7 +9,7 @@ from quorate_client import ActionOutcome, LocalError, Meeting, MeetingState, Mee
 from quorate_counting.definition import MAX_TITLE_BYTES
 from quorate_office.meetings.attendance import find_member, unique_names
 from quorate_office.meetings.refusals import MeetingRefused, require
-from quorate_office.meetings.votes import UNOPENED, find_vote, title_for
+from quorate_office.meetings.votes import find_vote, is_unopened, title_for
 from quorate_office.roll.members import Member
 from quorate_record.meetings import VoteDraft
 from quorate_web.desk.chair import open_now
@@ -51,14 +51,14 @@ async def form(ctx: DeskContext) -> Response:
         is_election = ctx.query("kind") == "election"
         return _show(ctx, meeting, members, _new_fields(meeting, is_election=is_election))
     vote = find_vote(meeting, ctx.query("vote"))
-    if vote.state not in UNOPENED:
+    if not is_unopened(vote):
         raise MeetingRefused(ActionOutcome.VOTE_OPENED)
     return _show(ctx, meeting, members, _fields_of(vote, members))
 
 
 def _new_fields(meeting: Meeting, *, is_election: bool) -> FormFields:
     """Return an empty form. During the meeting, a new vote is the next one."""
-    waiting = (at for at, vote in enumerate(meeting.votes, 1) if vote.state in UNOPENED)
+    waiting = (at for at, vote in enumerate(meeting.votes, 1) if is_unopened(vote))
     place = next(waiting, 0) if meeting.state == MeetingState.OPEN else 0
     question = {"method": "plurality", "seats": "1"} if is_election else {"method": "motion"}
     fields = {

@@ -80,7 +80,7 @@ def _next_vote(meeting: Meeting) -> MeetingVote:
 
 
 def _open(settings: Settings, client: Client, name: str, vote: MeetingVote, folder: Path) -> None:
-    is_new = vote.state in votes.UNOPENED
+    is_new = votes.is_unopened(vote)
     if not is_new and vote.state != VoteState.OPEN:
         raise Rejected("VOTE_OPENED", f"{vote.name} is over; `quorate meeting repeat` repeats it")
     with interrupt_hint(["meeting", "show", name, *settings.flags()]):
@@ -161,7 +161,7 @@ def result(settings: Settings, name: MeetingArgument, which: OptionalVote = None
 
 def _opened_vote(meeting: Meeting, which: str | None) -> MeetingVote:
     vote = votes.find_vote(meeting, which) if which else meeting.current
-    if vote is None or (vote.state in votes.UNOPENED and not vote.sealed):
+    if vote is None or votes.is_unopened(vote):
         what = "no vote has" if vote is None else f"{vote.name} has not"
         raise Rejected("ELECTION_NOT_OPEN", f"{what} been opened")
     return vote

@@ -18,7 +18,7 @@ from quorate_counting.publishing.export import write_json
 from quorate_office.meetings.audit import audit_meeting
 from quorate_office.meetings.minutes import Minutes, read_minutes
 from quorate_office.meetings.minutes_page import write_minutes
-from quorate_office.meetings.votes import UNOPENED
+from quorate_office.meetings.votes import is_unopened
 from quorate_office.organisation import Organisation
 
 
@@ -87,7 +87,7 @@ def audit(settings: Settings, name: MeetingArgument) -> None:
     Example: quorate meeting audit agm
     """
     with settings.client() as client:
-        opened = [vote for vote in client.get_meeting(name).votes if vote.state not in UNOPENED]
+        opened = [vote for vote in client.get_meeting(name).votes if not is_unopened(vote)]
         findings = audit_meeting(client, name)
     if settings.json:
         document = {"meeting": name, "passed": not findings, "votes": len(opened)}
