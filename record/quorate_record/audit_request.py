@@ -176,7 +176,7 @@ def _check_attachments(request: AuditRequest, record: Record, report: Report) ->
         except ValueError as error:
             report.add_finding(name, str(error))
             continue
-        for difference in roll.list_differences(record.people, listed):
+        for difference in roll.list_differences(record.persons(), listed):
             report.add_finding(name, difference)
         salted = sum(number in listed and bool(listed[number].salt) for number in record.people)
         report.add_check("people", salted, f"the same on the roll as in {name}")

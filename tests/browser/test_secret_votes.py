@@ -9,15 +9,18 @@ from quorate_client import Client, LocalError, Profile, SealedStage
 from quorate_counting.rules import Majority
 from quorate_office.meetings import secret, votes
 from quorate_office.meetings.audit import audit_meeting
+from quorate_office.sealed import actions
 from quorate_proto.signing.encoding import to_base64
 from quorate_record.audit.audit import audit
 from quorate_record.formats import archive
+from quorate_record.formats.signed_messages import Signer
 from quorate_record.meetings import Proxy
 from quorate_record.trustees import keystore
 from support import second_reader
 from support.cluster import LocalCluster, eventually
 from support.pages.trustee import BrowserTrustee
 from support.sealed.hall import CODES, NUMBERS, Hall, enroll
+from support.sealed.people import public, signing_key
 from support.web_app import web_app
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
@@ -114,6 +117,18 @@ def test_phones_vote_and_another_machine_takes_over(chromium, run, served, hall,
         assert run(secret.finish, client, folder, hall.name) == []
         assert not list((folder / "keys").iterdir())
     assert run(client.get_sealed_election, vote).stage is SealedStage.FINAL
+
+
+def test_the_chair_learns_that_the_charters_nodes_are_gone(run, hall, monkeypatch):
+    real, gone = hall.client.make_charter, (Signer("old", public(signing_key("old"))),)
+    monkeypatch.setattr(hall.client, "make_charter", lambda *of: replace(real(*of), nodes=gone))
+    monkeypatch.setattr(actions, "SIGNATURE_TIMEOUT_S", 0)
+    run(secret.prepare, hall.client, hall.folder, hall.name)
+    vote = run(hall.prepare, MOTION)
+    with pytest.raises(LocalError, match="annul it and vote openly"):
+        run(hall.open, vote)
+    run(votes.annul_vote, hall.client, vote, "The servers were replaced")
+    assert run(hall.client.end_meeting, hall.name)
 
 
 def test_the_audit_finds_a_plain_vote_whose_card_stands_for_another_member(run, hall, monkeypatch):

@@ -21,6 +21,7 @@ from quorate_client import (
     VoteState,
     validation,
 )
+from quorate_client.errors import local_error
 from quorate_common.messages import message_of
 from quorate_office.meetings.meeting_key import (
     charter_of,
@@ -76,7 +77,8 @@ def open_secret_vote(
 ) -> ActionResult:
     """Fix who is entitled and announce the vote, as `Client.open_vote` does for a plain one.
 
-    Raises LocalError if the key is missing, or if the result would reveal how somebody voted.
+    Raises LocalError if the key is missing, if the result would reveal how somebody voted, or if
+    the nodes do not sign the vote in time.
     """
     found = client.get_meeting(meeting)
     if (prepared := found.vote(vote)) is None:
@@ -97,8 +99,13 @@ def open_secret_vote(
         unsigned = client.define_secret_vote(charter, vote, asked, opened.entitled)
         definition = sign_as_chair(unsigned, chair)
         result = client.announce_sealed(definition, (), ())
-        if result.outcome is ActionOutcome.DONE:
-            actions.await_signatures(client, definition)
+        is_done = result.outcome is ActionOutcome.DONE
+        if is_done and actions.await_signatures(client, definition) is SealedStage.ANNOUNCED:
+            raise local_error(
+                "most of the meeting's nodes have not signed the vote; it opens when they do. If "
+                "they were replaced since secret votes were set up, annul it and vote openly",
+                code="secret-vote-unsigned",
+            )
         return MeetingResult(result.outcome, refused_because=result.refused_because)
 
     for _ in range(actions.MAX_ATTEMPTS - 1):  # a new voting card changes the roll

@@ -120,7 +120,6 @@ def audit(
     steps = step_hashes(record)
     coverage = signature_coverage(record, steps[-1] if steps else b"", report)
     roll = _audit_roll(record, coverage, report)
-    record.people = roll.people
     if record.board is not None:
         for place, problem in board_problems(record, roll.people):
             report.add_finding(f"{archive.BOARD_ROWS}, row {place + 1}", problem, coverage.board)
@@ -206,7 +205,11 @@ def _audit_roll(record: Record, coverage: Coverage, report: Report) -> RollAudit
         report.add_finding(
             archive.ROLL, "has rows after the definition's, and there is no board yet"
         )
-    report.add_check("voters", len(roll.people), "a registrar signed for each of them")
+    record.people = roll.people
+    persons = len(record.persons())
+    report.add_check("voters", persons, "a registrar signed for each of them")
+    if cards := len(roll.people) - persons:
+        report.add_note(f"Voting cards of meetings on the roll, which are not people: {cards:,}.")
     if roll.reissued or roll.added_late:
         since = f"lost letters replaced {roll.reissued}, voters added {roll.added_late}"
         report.add_note(f"Since the freeze: {since}.")

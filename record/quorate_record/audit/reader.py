@@ -22,6 +22,7 @@ from quorate_record.formats.definition import Definition
 from quorate_record.formats.setup import Announcement
 from quorate_record.formats.signed_messages import Head
 from quorate_record.formats.tally import Attestation, Opening, Outcome, split_entries
+from quorate_record.meetings import is_card_group
 
 Read = TypeVar("Read")
 _EMPTY_HEAD = Head.of(())
@@ -101,6 +102,14 @@ class Record:
     @cached_property
     def _roots(self) -> Mapping[tuple[int, int], bytes]:
         return {place: merkle.root(entries) for place, entries in self.lists.items()}
+
+    def persons(self) -> dict[int, RollEntry]:
+        """Return the roll without meetings' voting cards, unless their group may vote here."""
+        return {
+            number: entry
+            for number, entry in self.people.items()
+            if not is_card_group(entry.group) or entry.group in self.definition.groups
+        }
 
     def voted(self) -> Headcount:
         """Return the number of ballots on the board, and their weight."""

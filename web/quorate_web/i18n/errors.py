@@ -37,6 +37,10 @@ ERROR_TEXTS: Mapping[str, Text] = {
     "secret-vote-too-large": lazy(
         "A secret vote in a meeting holds about 10,000 members. Hold this one as an election."
     ),
+    "secret-vote-unsigned": lazy(
+        "Most servers have not signed this vote yet. It opens when they do. If they were replaced "
+        "since you set up secret votes, annul it and vote openly."
+    ),
     "secret-vote-too-few": lazy(
         "A secret vote needs at least %(least)s members who are present or represented."
     ),

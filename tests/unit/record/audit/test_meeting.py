@@ -7,10 +7,12 @@ import pytest
 
 from quorate_proto.signing.encoding import from_json, to_json
 from quorate_record.audit.audit import audit
+from quorate_record.audit_request import AuditRequest, run_audit
 from quorate_record.formats import archive
 from quorate_record.formats.charter import Charter
 from quorate_record.formats.definition import Definition
 from support import second_reader
+from support.sealed.memory_cluster import VOTERS
 from support.sealed.secret_vote import CARD, CHEATS, SecretVote, cheated_record, honest_record
 from support.second_reader import meeting
 from support.second_reader.basis import WrongError
@@ -40,6 +42,14 @@ def test_an_honest_vote_passes_with_the_meetings_fingerprint(weighted, weights, 
         "weight": {"entitled": 14, "needed": 7, "voted": 13},
         "met": True,
     }
+
+
+def test_cards_are_not_missed_on_the_registrars_list():
+    rows = "".join(f"{number},{name},\n" for number, name in enumerate(VOTERS, 1))
+    letters = {"letters.csv": f"number,name,salt\n{rows}".encode()}
+    report = run_audit(AuditRequest(records={"r": honest_record()}, e=PINNED, letters=letters))
+    assert report.findings == []
+    assert any(note.endswith("which are not people: 1.") for note in report.notes)
 
 
 def test_the_fingerprint_of_another_meeting_is_refused():
