@@ -1,8 +1,9 @@
 """A real browser. Tests that need one are skipped by name where there is none."""
 
 import shutil
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager
+from functools import cache
 from pathlib import Path
 
 import pytest
@@ -29,17 +30,25 @@ def chromium_program() -> str | None:
     return HEADLESS_SHELL or FULL_BROWSER
 
 
-@pytest.fixture(scope="module")
-def chromium(chromium_program: str | None) -> Iterator[Browser]:
-    """Debian's Chromium; make a context for each test.
+@pytest.fixture(scope="package")
+def launch() -> Iterator[Callable[[str | None], Browser]]:
+    """Start each browser once for all files of this folder.
 
-    While it runs its library keeps an event loop: no test beside it in a file may be async.
+    Meanwhile Playwright keeps an event loop in this thread, so no test here may run another.
     """
-    options = launch_options(chromium_program)
     with sync_playwright() as playwright:
-        browser = playwright.chromium.launch(**options)
-        yield browser
-        browser.close()
+        yield cache(lambda program: playwright.chromium.launch(**launch_options(program)))
+
+
+@pytest.fixture(scope="module")
+def chromium(
+    launch: Callable[[str | None], Browser], chromium_program: str | None
+) -> Iterator[Browser]:
+    """Debian's Chromium; make a context for each test."""
+    browser = launch(chromium_program)
+    yield browser
+    for context in browser.contexts:
+        context.close()
 
 
 @pytest.fixture

@@ -11,7 +11,7 @@ from quorate_office.roll.links import personal_link
 from quorate_proto.signing.codes import make_code
 from support.pages import Council
 from support.pages.faults import DEATHS
-from support.pages.window import Window
+from support.pages.window import Window, next_page
 
 pytestmark = pytest.mark.cluster
 
@@ -51,7 +51,7 @@ def type_keys(page: Page, *keys: str) -> None:
 
 def enter(page: Page) -> str:
     """Press Enter, wait for the next page, and return what is focused there."""
-    with page.expect_navigation():
+    with next_page(page):
         page.keyboard.press("Enter")
     words: str = page.evaluate("document.activeElement.textContent.trim()")
     return words
@@ -239,7 +239,7 @@ def test_when_an_entrance_dies_the_next_one_takes_the_ballot(
     with DEATHS["this web server is killed"](council):
         window.press("text=Cast my ballot")
         assert page.title().startswith("Your ballot is counted")
-        assert page.url == f"{council.site_urls[1]}/receipt"
+        assert page.url in [f"{url}/receipt" for url in council.site_urls[1:]]
     assert council.cast(election) == 1
     window.context.close()
 

@@ -9,7 +9,7 @@ from playwright.sync_api import Browser, Error, Page, expect
 from quorate_counting import Question
 from support.pages import Council, Visitor
 from support.pages.chromium import FULL_BROWSER
-from support.pages.window import Window
+from support.pages.window import Window, next_page
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
@@ -52,13 +52,13 @@ def go_back_through_history(page: Page) -> Iterator[None]:
     session = page.context.new_cdp_session(page)
     for entry in reversed(session.send("Page.getNavigationHistory")["entries"][1:-1]):
         try:
-            with page.expect_navigation():
+            with next_page(page), page.expect_navigation():  # the latter raises the page's error
                 session.send("Page.navigateToHistoryEntry", {"entryId": entry["id"]})
         except Error as error:
             if "ERR_CACHE_MISS" not in error.message:
                 raise
             page.wait_for_selector("body.neterror", state="attached")
-            with page.expect_navigation():
+            with next_page(page):
                 session.send("Page.reload")
         page.wait_for_selector("h1")
         yield

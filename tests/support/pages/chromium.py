@@ -6,6 +6,7 @@ pages. A new context costs it a third of the CPU time.
 
 import os
 import shutil
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -14,6 +15,11 @@ from support.pages.https import CHROMIUM_ARGS
 
 HEADLESS_SHELL = shutil.which("chromium-headless-shell")
 FULL_BROWSER = shutil.which("chromium") or shutil.which("google-chrome")
+_LAUNCHER = Path(__file__).with_name("steady_network.py")
+_FRUGAL = (
+    *("--disable-gpu", "--disable-software-rasterizer", "--in-process-gpu"),
+    "--ignore-certificate-errors",  # the context's option alone takes a second handshake
+)
 
 
 def launch_options(program: str | None) -> dict[str, Any]:
@@ -21,4 +27,8 @@ def launch_options(program: str | None) -> dict[str, Any]:
     if program is None:
         pytest.skip("needs a browser: Debian's package chromium")
     sandbox = [] if os.geteuid() else ["--no-sandbox"]  # root has none
-    return {"executable_path": program, "args": [*sandbox, "--disable-gpu", *CHROMIUM_ARGS]}
+    return {
+        "executable_path": _LAUNCHER,
+        "env": os.environ | {"TEST_BROWSER": program},
+        "args": [*sandbox, *_FRUGAL, *CHROMIUM_ARGS],
+    }

@@ -1,5 +1,7 @@
 """A real browser's window before one of the web servers, and somebody who looks closely at it."""
 
+from collections.abc import Generator
+from contextlib import contextmanager
 from typing import Any
 
 from playwright.sync_api import Browser, Page, Request, ViewportSize
@@ -10,6 +12,17 @@ TIMEOUT_MS = 30_000
 PHONE, DESKTOP = ViewportSize(width=390, height=800), ViewportSize(width=1280, height=900)
 _STATUS = "Failed to load resource: the server responded with a status of 4"
 """What Chromium writes when an answer says what is wrong: no mistake of the page."""
+
+
+@contextmanager
+def next_page(page: Page) -> Generator[None]:
+    """Wait after the block until another document has loaded.
+
+    `expect_navigation` would also end at `history.replaceState`, which pages call after loading.
+    """
+    page.wait_for_load_state()
+    with page.expect_event("load"):
+        yield
 
 
 class Window:
@@ -46,5 +59,6 @@ class Window:
 
     def press(self, button: str) -> None:
         """Press a button that leads to another page, and wait for that."""
-        with self.page.expect_navigation():
+        self.page.locator(button).first.wait_for()  # its own page may still be on the way
+        with next_page(self.page):
             self.page.click(button)

@@ -1,0 +1,46 @@
+#!/usr/bin/env -S python3 -IS
+"""Run the program in $TEST_BROWSER without news of this machine's network interfaces.
+
+Whenever an interface gains or loses an address, Chromium fails the requests that are connecting
+(ERR_NETWORK_CHANGED), even on loopback. Other tests start containers at the same time, and each
+container has an interface. Chromium has no switch for this, but it assumes a steady network if it
+cannot open a netlink socket. A seccomp filter refuses it that: see seccomp(2).
+"""
+
+import ctypes
+import errno
+import os
+import socket
+import struct
+import sys
+
+SOCKET_CALLS = {"x86_64": 41, "aarch64": 198}
+PR_SET_SECCOMP, PR_SET_NO_NEW_PRIVS, SECCOMP_MODE_FILTER = 22, 38, 2
+LOAD, SKIP_UNLESS, RETURN = 0x20, 0x15, 0x06  # classic BPF
+CALL, FIRST_ARGUMENT = 0, 16  # offsets in `seccomp_data`
+ALLOW, FAIL = 0x7FFF0000, 0x00050000
+
+
+def refuse_netlink(socket_call: int) -> None:
+    """Make `socket(AF_NETLINK, ...)` fail in this process and its children, if Linux allows it."""
+    steps = [
+        (LOAD, 0, 0, CALL),
+        (SKIP_UNLESS, 0, 3, socket_call),
+        (LOAD, 0, 0, FIRST_ARGUMENT),
+        (SKIP_UNLESS, 0, 1, socket.AF_NETLINK),
+        (RETURN, 0, 0, FAIL | errno.EAFNOSUPPORT),
+        (RETURN, 0, 0, ALLOW),
+    ]
+    code = ctypes.create_string_buffer(b"".join(struct.pack("HBBI", *step) for step in steps))
+    prctl = ctypes.CDLL(None).prctl
+    prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0)
+    prctl(
+        PR_SET_SECCOMP, SECCOMP_MODE_FILTER, struct.pack("HP", len(steps), ctypes.addressof(code))
+    )
+
+
+if __name__ == "__main__":
+    if sys.platform == "linux" and os.uname().machine in SOCKET_CALLS:
+        refuse_netlink(SOCKET_CALLS[os.uname().machine])
+    browser = os.environ["TEST_BROWSER"]
+    os.execv(browser, [browser, *sys.argv[1:]])  # noqa: S606
