@@ -3,6 +3,7 @@
 import sys
 from collections.abc import Generator, Iterable
 from contextlib import contextmanager
+from dataclasses import replace
 from pathlib import Path
 from typing import Annotated
 
@@ -21,6 +22,7 @@ from quorate_cli.output.roll import (
     group_change_warning,
     plan_json,
     plan_lines,
+    respelled_error,
     second_ballot_warning,
 )
 from quorate_client import (
@@ -37,12 +39,12 @@ from quorate_client import (
 from quorate_client.files.io import read_file_or_pipe, write_file
 from quorate_counting.display import quoted
 from quorate_office.roll.apply import RollUpdater, open_elections, risks_second_ballot
-from quorate_office.roll.credentials import CodeList
+from quorate_office.roll.credentials import CodeList, Letter
 from quorate_office.roll.csv_import import ListOptions, read_member_list
 from quorate_office.roll.csv_table import COLUMNS, MAX_BYTES, roll_as_csv, voter_row
 from quorate_office.roll.eligibility import Filter
 from quorate_office.roll.findings import summarize
-from quorate_office.roll.plan import Plan, compare
+from quorate_office.roll.plan import Plan, compare, find_respelled
 from quorate_proto.signing.roll import Remove
 from quorate_proto.v1.roll_pb2 import Voter
 
@@ -171,7 +173,14 @@ def import_(  # noqa: PLR0913 - what officers' files differ in
     yes: Annotated[
         bool,
         typer.Option(
-            "--yes", help="Do not ask whether new voters are others than the missing ones."
+            "--yes", help="Do not ask. A name that looks like a corrected one is then refused."
+        ),
+    ] = False,
+    new_people: Annotated[
+        bool,
+        typer.Option(
+            "--new-people",
+            help="During an election: confirm that no new name is a missing voter's corrected one.",
         ),
     ] = False,
 ) -> None:
@@ -207,9 +216,8 @@ def import_(  # noqa: PLR0913 - what officers' files differ in
         _print_notes(map(group_change_warning, open_elections(client, plan.moved)))
         if risks_second_ballot(client, plan):
             console.print_note(second_ballot_warning(plan))
-            # Scripts for earlier releases cannot answer, and must keep working.
-            if prompts.in_terminal() and not dry_run:
-                prompts.confirm("Are they all new people?", yes=yes)
+            if not (dry_run or new_people):
+                _require_new_people(client, plan, letters or (), yes=yes)
         if dry_run:
             lines = plan_lines(plan, remove=remove_absent)
             document = plan_json(plan, done=0, remove=remove_absent)
@@ -224,6 +232,19 @@ def import_(  # noqa: PLR0913 - what officers' files differ in
         lines.append(f"for the letters: {codes}; it has the codes, so keep it secret")
     document = plan_json(plan, done=done, remove=remove_absent)
     console.print_result(document, *lines, as_json=settings.json)
+
+
+def _require_new_people(
+    client: Client, plan: Plan, letters: Iterable[Letter], *, yes: bool
+) -> None:
+    """Ask whether the new names are new people, or else refuse those that look corrected."""
+    if prompts.in_terminal() and not yes:
+        prompts.confirm("Are they all new people?", yes=False)
+        return
+    # Other names pass: scripts for earlier releases import lists that some have joined and left.
+    respelled = list(find_respelled(plan, letters))
+    if risks_second_ballot(client, replace(plan, maybe_known=respelled)):
+        raise LocalError(respelled_error([entry.display_name for entry in respelled]))
 
 
 def _apply(

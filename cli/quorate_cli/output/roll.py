@@ -107,6 +107,15 @@ def second_ballot_warning(plan: Plan) -> str:
     )
 
 
+def respelled_error(names: Sequence[str]) -> str:
+    """Refuse new names that resemble missing ones."""
+    return (
+        f"new names resemble missing voters' ({_first_names(names)}); correct those voters with "
+        "`quorate roll edit`, or confirm with --new-people that they are other people; "
+        "nothing was done"
+    )
+
+
 def _first_names(names: Sequence[str]) -> str:
     hidden = len(names) - _MAX_NAMES_LISTED
     return ", ".join(names[:_MAX_NAMES_LISTED]) + (f" and {hidden:,} more" if hidden > 0 else "")

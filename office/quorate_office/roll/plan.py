@@ -9,6 +9,7 @@ import unicodedata
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
+from difflib import get_close_matches
 
 from quorate_client import LocalError
 from quorate_common import sample_members
@@ -18,10 +19,13 @@ from quorate_office.roll.credentials import Letter
 from quorate_office.roll.csv_import import Entries, Entry
 from quorate_office.roll.findings import Finding, note
 from quorate_office.roll.matching import LoginIds, Matcher, Person, known_people, typo_variants
-from quorate_proto.signing.confusables import tidy, visual_form
+from quorate_proto.signing.confusables import name_key, tidy, visual_form
 from quorate_proto.v1.roll_pb2 import Voter
 
 DEFAULT_GROUP = "members"
+MIN_RESEMBLANCE = 0.75
+"""Of a corrected spelling, by difflib's ratio. A relative with another first name has about 0.7."""
+MAX_COMPARISONS = 50_000
 
 
 def find_renamed(new: Sequence[Entry], others: Sequence[Voter]) -> Iterator[Finding]:
@@ -201,6 +205,31 @@ def _maybe_known(
         is_distinct = entry.member_number and entry.group not in unnumbered
         if entry.line in similar or (has_gaps and not is_distinct):
             yield entry
+
+
+def find_respelled(plan: Plan, letters: Iterable[Letter]) -> Iterator[Entry]:
+    """Yield those of `plan.maybe_known` whose name resembles an absent voter's.
+
+    Voters with different member numbers are different people. Beyond MAX_COMPARISONS pairs of
+    names, only a difference of one letter is found.
+    """
+    numbered = {letter.name for letter in letters if letter.member_number}
+    for has_number in (False, True):
+        new = [entry for entry in plan.maybe_known if bool(entry.member_number) == has_number]
+        absent = [each for each in plan.absent if not (has_number and each.name in numbered)]
+        lines = {finding.line for finding in find_renamed(new, absent)}
+        compared = absent if len(new) * len(absent) <= MAX_COMPARISONS else ()
+        known = [form for each in compared for form in _forms(each.display_name or each.name)]
+        for entry in new:
+            forms = _forms(entry.display_name)
+            close = (get_close_matches(form, known, 1, MIN_RESEMBLANCE) for form in forms)
+            if entry.line in lines or any(close):
+                yield entry
+
+
+def _forms(name: str) -> set[str]:
+    """Return a name as written and with sorted words. Names with digits resemble no others."""
+    return set() if any(map(str.isdecimal, name)) else {name.casefold(), name_key(name)}
 
 
 def _with_login_ids(

@@ -331,3 +331,17 @@ def test_a_damaged_code_list_is_refused_by_line_and_column(terminal):
     codes = Path("letters.csv")
     codes.write_bytes(codes.read_bytes().replace(b",board,3,", b",board,n/a,"))
     assert "line 3: was changed: the column 'weight' does not" in imported(terminal, exit_code=6)
+
+
+@pytest.mark.parametrize("corrected", ["Kathrine Meier", "Catherine Mayer"])
+def test_a_script_cannot_import_a_corrected_spelling_during_an_election(terminal, corrected):
+    put(f"{MEMBERS}Katherine Meier,board,1\n")
+    imported(terminal)
+    lunch = ("lunch", "--group", "board", "--choice", "soup", "--for", "1h")
+    terminal.ask("election", "create", *lunch, *AS_ALICE)
+    put(f"{MEMBERS}{corrected},board,1\n")
+    for options in ((), ("--yes",), ("--remove-absent",)):
+        assert "--new-people" in imported(terminal, *options, exit_code=6)
+    assert corrected not in voters(terminal)
+    imported(terminal, "--new-people")
+    assert corrected in voters(terminal)
