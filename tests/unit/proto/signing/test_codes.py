@@ -5,7 +5,14 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from hypothesis import given
 from hypothesis import strategies as st
 
-from quorate_proto.signing.codes import ALPHABET, derive_seeds, format_code, make_code, read_code
+from quorate_proto.signing.codes import (
+    ALPHABET,
+    derive_lookup,
+    derive_seeds,
+    format_code,
+    make_code,
+    read_code,
+)
 from support.trust import vectors
 
 TRUST = vectors()
@@ -38,6 +45,11 @@ def test_a_printed_code_round_trips(random: bytes) -> None:
     assert read_code(format_code(code)) == read_code(code.lower()) == code
     bits = "".join(f"{ALPHABET.index(c):05b}" for c in code[:25])
     assert bits == "".join(f"{byte:08b}" for byte in random)[:125]
+
+
+def test_format_2_has_the_lookup_key_of_the_specification() -> None:
+    """The example in docs/internals/authentication.md, computed with sha256sum."""
+    assert derive_lookup(CODE).hex() == "b16736894edf57544e9f1e0c8f648108"
 
 
 def test_a_letter_is_printed_in_groups_of_five() -> None:
