@@ -22,6 +22,7 @@ from quorate_record.trustees.files import (
     Accepted,
     Checked,
     Draft,
+    LossNotice,
     LossObjection,
     PublicKeys,
     RecoveryShares,
@@ -70,6 +71,12 @@ def closed(**changes: object) -> tuple[SealedElection, MemoryRelay]:
 
 def publish(election: SealedElection, relay: MemoryRelay) -> None:
     relay.record = record(election.files(), election)
+
+
+def with_a_ballot_less(election: SealedElection) -> bytes:
+    files = election.files()
+    fewer = b"".join(files[archive.BOARD_ROWS].splitlines(keepends=True)[1:])
+    return record(sign_board(election, files | {archive.BOARD_ROWS: fewer}), election)
 
 
 def restored(
@@ -155,6 +162,8 @@ def test_from_a_new_key_to_the_opening_every_file_is_the_command_lines(chromium:
     for name in election.voters:
         election.cast(name, [1])
     election.close()
+    relay.record = with_a_ballot_less(election)
+    trustee.visit(YOUR_TURN)  # looking binds the key to nothing
     publish(election, relay)
     trustee.visit(YOUR_TURN)
     assert trustee.code() == format_fingerprint(election.held.step_hashes()[0])
@@ -162,6 +171,8 @@ def test_from_a_new_key_to_the_opening_every_file_is_the_command_lines(chromium:
     assert relay.openings == []
     with trustee.page.expect_response("**/opening"):
         trustee.press(OPEN)
+    relay.record = with_a_ballot_less(election)
+    trustee.visit("The page has stopped")
     assert relay.openings == [opened_by_python(election, 1)]
     publish(election, relay)
     trustee.visit("You have opened your lock")
@@ -177,9 +188,7 @@ def test_from_a_new_key_to_the_opening_every_file_is_the_command_lines(chromium:
 
 def test_a_key_opens_one_input_only_and_empty_storage_is_a_second_copy(chromium: Browser) -> None:
     election, relay = closed()
-    honest, files = relay.record, election.files()
-    fewer = b"".join(files[archive.BOARD_ROWS].splitlines(keepends=True)[1:])
-    other = record(sign_board(election, files | {archive.BOARD_ROWS: fewer}), election)
+    honest, other = relay.record, with_a_ballot_less(election)
     first = restored(chromium, election, relay, 1, "Have you begun to open before?")
     accessible(first, "copy")
     first.press(NEVER, YOUR_TURN)
@@ -270,6 +279,38 @@ def test_an_owner_objects_to_a_false_loss_and_then_nobody_helps(chromium: Browse
     election.give(pb.Command(put_note=pb.PutNote(what="here", object=payload)))
     publish(election, relay)
     helper.visit("It is not your turn yet")
+
+
+STORED_KEYS = """() => new Promise((resolve) => {
+  indexedDB.open("quorate-trustee").onsuccess = ({ target }) => {
+    const request = target.result.transaction("entries").objectStore("entries").getAllKeys();
+    request.onsuccess = () => resolve(request.result.filter(([, name]) => name === "key").length);
+  };
+})"""
+
+
+def test_a_found_backup_ends_the_report_and_no_copy_outlives_its_link(chromium: Browser) -> None:
+    election, relay = closed()
+    election.open(1)
+    publish(election, relay)
+    relay.files.append(LossNotice(election.definition.e, 2).written)
+    trustee = relay.trustee(chromium, 2)
+    trustee.visit("You have reported")
+    trustee.page.get_by_text("I have found my backup").click()
+    trustee.enter_backup(backup_file(election.trustees[1].seed, ELECTION_ID), PASSWORD)
+    trustee.press("Restore my key", "Have you begun to open before?")
+    assert relay.received[0] == LossNotice(election.definition.e, 2, found=True).written
+
+    earlier = format_fingerprint(election.held.step_hashes()[0])
+    trustee.page.get_by_label("Code of the ballots").fill(earlier)
+    trustee.press("Compare the code")
+    trustee.reads("the code of an earlier step")
+
+    trustee.link, relay.is_closed = trustee.link.replace("#", "#new-"), True
+    trustee.visit("The election is over")
+    assert trustee.page.evaluate(STORED_KEYS) == 1
+    trustee.press("Delete my key", "Your key is deleted")
+    assert trustee.page.evaluate(STORED_KEYS) == 0
 
 
 def test_the_saved_file_works_from_disk_and_deletes_the_key_at_the_end(

@@ -89,7 +89,9 @@ class OpeningState:
 
     def reported_lost(self) -> list[str]:
         """Return the trustees who say that a needed key is lost, which is not declared yet."""
-        reported = self._senders(LossNotice.NAME) - self._senders(LossObjection.NAME)
+        sent = (LossNotice.read(it.content) for it in self.files if it.name == LossNotice.NAME)
+        reported = {each.trustee for each in sent if not each.found}
+        reported -= self._senders(LossObjection.NAME)
         return [self._name(each) for each in sorted(reported) if self._needs_substitute(each)]
 
     def offers(self) -> list[Loss]:

@@ -229,6 +229,11 @@ def begin(
     session, step = context.session, context.audited.steps[layer - 1]
     log_key = _log_key(layer)
     if paper is not None and not step.startswith(paper):
+        if any(each.startswith(paper) for each in context.audited.steps):  # as a substitute notes
+            raise RefusedError(
+                "that is the code of an earlier step, and it is in order: enter the next code on "
+                "your paper, or use --never-opened if there is none"
+            )
         raise RefusedError("your paper names other ballots than these; a key may open only one set")
     if paper is None and needs_statement(session, layer):
         if not first:

@@ -162,19 +162,25 @@ def _signed(members: FieldReader) -> Signed:
 
 @dataclass(frozen=True, slots=True)
 class LossNotice(TrusteeFile):
-    """A trustee's notice that their key is lost. It proves nothing: it only alerts the others."""
+    """A trustee's notice that their key is lost. It proves nothing: it only alerts the others.
+
+    With `found`, it replaces the trustee's earlier notice, and takes it back.
+    """
 
     NAME = "lost-key"
     e: bytes
     trustee: int
+    found: bool = False
 
     def _as_json(self) -> Mapping[str, object]:
-        return {"election": to_base64(self.e), "trustee": self.trustee}
+        found = {"found": True} if self.found else {}
+        return {"election": to_base64(self.e), "trustee": self.trustee, **found}
 
     @classmethod
     def _parse(cls, members: FieldReader) -> Self:
         trustee = members.integer("trustee", 1, MAX_TRUSTEES)
-        return cls(members.data("election", HASH_BYTES), trustee)
+        found = members.has("found") and members.flag("found")
+        return cls(members.data("election", HASH_BYTES), trustee, found)
 
 
 @dataclass(frozen=True, slots=True)

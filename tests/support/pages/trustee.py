@@ -106,7 +106,7 @@ class MemoryRelay:
         self.record = b""
         self.received: list[bytes] = []
         self.openings: list[bytes] = []
-        self.is_down = False
+        self.is_down = self.is_closed = False
         self._page = build(PACKAGE).content
 
     @classmethod
@@ -145,5 +145,6 @@ class MemoryRelay:
                 "files": list(map(to_base64, self.files)),
                 "definition": to_base64(self.definition.written) if self.definition else "",
                 "record": bool(self.record),
+                "closed": self.is_closed,
             }
             route.fulfill(json=listed, headers=headers)

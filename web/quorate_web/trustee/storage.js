@@ -6,6 +6,8 @@
  * Rule 2. An entry is on disk before its operation takes effect. Without storage nothing is done.
  * Rule 3. The key is encrypted under the link's token, which is not stored. Browsers may let all
  * files on a disk share their storage.
+ * Rule 4. Each link has its own slot. An index lists a trustee's slots, so that deleting the key
+ * also finds the copies under replaced links.
  */
 
 import { digest, tag } from "../booth/crypto/encoding.js";
@@ -15,6 +17,7 @@ import { Refusal } from "./refusal.js";
 
 const DATABASE = "quorate-trustee";
 const STORE = "entries";
+const SLOT = "slot ";
 
 /**
  * Run one transaction, and return its result once it is committed.
@@ -94,18 +97,22 @@ export class SigningLog {
 /** The key that belongs to one link and election. */
 export class KeyStore {
   #token;
+  #slot;
   #entries;
+  #index;
 
-  /** @param {string} token @param {SigningLog} entries */
-  constructor(token, entries) {
+  /** @param {string} token @param {Uint8Array} slot @param {SigningLog} index */
+  constructor(token, slot, index) {
     this.#token = token;
-    this.#entries = entries;
+    this.#slot = slot;
+    this.#entries = new SigningLog(slot);
+    this.#index = index;
   }
 
-  /** @param {string} token @param {Uint8Array} electionId */
-  static async open(token, electionId) {
+  /** @param {string} token @param {Uint8Array} electionId @param {number} trustee */
+  static async open(token, electionId, trustee) {
     const slot = await digest(concat(tag("trustee-storage"), electionId, utf8(token)));
-    return new KeyStore(token, new SigningLog(slot));
+    return new KeyStore(token, slot, new SigningLog(concat(electionId, Uint8Array.of(trustee))));
   }
 
   async load() {
@@ -115,12 +122,21 @@ export class KeyStore {
 
   /** Store a key, unless another tab was first. @param {import("./crypto/backup.js").Secret} secret */
   async save(secret) {
+    await this.#index.recordOnce(SLOT + toBase64(this.#slot), this.#slot);
     await this.#entries.recordOnce("key", await lock(secret, this.#token));
     navigator.storage?.persist?.().catch(() => {}); // a request only: the backup is the safeguard
   }
 
+  /** Return whether the trustee has stored a key here, under any link. */
+  async hasCopies() {
+    return (await this.#index.all(SLOT)).length > 0;
+  }
+
   async destroy() {
-    await this.#entries.delete("key");
+    for (const slot of await this.#index.all(SLOT)) {
+      await new SigningLog(slot).delete("key");
+      await this.#index.delete(SLOT + toBase64(slot));
+    }
     await this.#entries.recordOnce("destroyed");
   }
 

@@ -172,7 +172,11 @@ def _confirm(step: bytes, *, yes: bool) -> None:
             "Write this code on your paper. It identifies the only ballots your key will open:"
         )
         console.print_note("", f"    {format_fingerprint(step)}", "")
-    confirm("Is it on your paper?", yes=yes)
+        console.print_note(
+            "If another copy of your key gave you a different code for this step, answer no and "
+            "tell everybody."
+        )
+    confirm("Is it on your paper, as your only code for this step?", yes=yes)
 
 
 def _opening_key(workdir: Workdir, context: DecryptionContext, shares: Sequence[Path]) -> LayerKey:

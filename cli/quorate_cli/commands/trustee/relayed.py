@@ -1,6 +1,7 @@
 """`quorate trustee next`: fetches a trustee's files by their link, and runs the due step."""
 
 from collections.abc import Callable
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
 from typing import Annotated, NamedTuple
@@ -70,7 +71,7 @@ def next_(  # noqa: PLR0913 - one argument per option
         str | None, name_option("--stand-in-for", "NAME", "Offer to open for this trustee.")
     ] = None,
     have_key: Annotated[
-        bool, typer.Option("--have-key", help="Object that your key is not lost.")
+        bool, typer.Option("--have-key", help="Tell the others that your key is not lost.")
     ] = False,
     sync_only: Annotated[
         bool, typer.Option("--sync-only", help="Only fetch and send files. Needs no key.")
@@ -104,8 +105,10 @@ def next_(  # noqa: PLR0913 - one argument per option
             opening.stand_in, RECORD, owner=owner, words_from=words_from, as_json=as_json
         )
     elif have_key:
-        step = partial(opening.have_key, RECORD, words_from=words_from, as_json=as_json)
+        step = _have_key_step(link, view, _Options(words_from, yes, as_json))
     else:
+        if _loss_notice(view) is not None:
+            console.print_note("note: you have reported your key as lost; if not, add --have-key")
         step = _due_step(view, _Options(words_from, yes, as_json))
     if isinstance(step, str):
         document = {"trustee": view.name, "sent": sent, "status": step}
@@ -198,6 +201,23 @@ def _report_loss(link: RelayLink, view: RelayView, *, yes: bool) -> str:
     confirm("Are your key and the 53 characters on your paper both lost?", yes=yes)
     link.send(LossNotice(view.definition.e, view.number).written)
     return "sent: the others are told when the ballots are opened. Phone them, and the officer."
+
+
+def _loss_notice(view: RelayView) -> LossNotice | None:
+    """Return the trustee's report of a lost key, unless it was taken back."""
+    notices = view.parsed(LossNotice.read)
+    return next((each for each in notices if each.trustee == view.number and not each.found), None)
+
+
+def _have_key_step(link: RelayLink, view: RelayView, options: _Options) -> Step:
+    """Take back the report of a lost key, and object if the loss is declared already."""
+    if (notice := _loss_notice(view)) is not None:
+        with use_signing_log(Workdir.find(None)) as log:
+            checked = audited(accepted_definition(log), RECORD)
+        link.send(replace(notice, found=True).written)
+        if not checked.history.active_losses(view.number):
+            return "sent: the others are told that you have your key. Phone them, and the officer."
+    return partial(opening.have_key, RECORD, words_from=options.words_from, as_json=options.as_json)
 
 
 def _due_step(view: RelayView, options: _Options) -> Step:

@@ -128,6 +128,14 @@ def test_a_second_copy_of_a_key_needs_the_paper_note_or_a_statement() -> None:
     assert there.session.signing_log.get("word") is not None
 
 
+def test_the_code_of_an_earlier_step_raises_no_alarm_and_opens_nothing() -> None:
+    there = visit(desk_of(2, copy=True), stage(1))
+    with pytest.raises(RefusedError, match="code of an earlier step"):
+        begin(there, 2, there.audited.steps[0][:20])
+    with pytest.raises(RefusedError, match="second copy"):
+        begin(there, 2)
+
+
 def test_evidence_against_a_trustee_stops_the_next_until_officers_let_it_go() -> None:
     desk = desk_of(2)
     dropped, known = with_a_dropped_ballot()

@@ -53,6 +53,9 @@ const FILES = {
   "trustee-backup": { election: data(16), salt: data(16), sealed: data(48) },
 };
 
+/** @type {Record<string, object>} */
+const OPTIONAL = { "lost-key": { found: oneOf(true) } };
+
 /** These have no version. */
 const EVIDENCE = {
   layer: {
@@ -89,7 +92,7 @@ export function readFile(written) {
   const table = [FILES, EVIDENCE].find((each) => Object.hasOwn(each, value.kind));
   if (!table) throw fieldError("kind", "is not known");
   const common = table === FILES ? { kind: name, version: oneOf(1) } : { kind: name };
-  return { ...object({ ...table[value.kind], ...common })(value, "file"), written };
+  return { ...object({ ...table[value.kind], ...common }, OPTIONAL[value.kind])(value, "file"), written };
 }
 
 /**

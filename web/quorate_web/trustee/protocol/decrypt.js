@@ -92,8 +92,15 @@ async function startWaits({ audited: { history, steps }, definition, log, now },
 export const isUnknownCopy = async ({ log }, layer) =>
   !(await log.get(MADE)) && !(await log.get(`opens ${layer}`));
 
+/** Return the hash of the layer's input, unless the key is bound to another. @param {Context} context @param {number} layer */
+export async function allowedInput({ audited, log }, layer) {
+  const step = audited.steps[layer - 1];
+  ensure(equal((await log.get(`opens ${layer}`)) ?? step, step), "other-ballots");
+  return step;
+}
+
 /**
- * Bind the key to the layer's input, and return its hash for the trustee's paper.
+ * Bind the key to the layer's input.
  *
  * @param {Context} context must have passed `requireReady`
  * @param {number} layer
@@ -103,13 +110,16 @@ export const isUnknownCopy = async ({ log }, layer) =>
 export async function begin(context, layer, { paper, isFirst = false } = {}) {
   const { audited, definition, keys, log, number } = context;
   const step = audited.steps[layer - 1];
-  ensure(!paper || equal(step.subarray(0, paper.length), paper), "paper-differs");
+  if (paper) {
+    const isNoted = (/** @type {Uint8Array} */ each) => equal(each.subarray(0, paper.length), paper);
+    // A substitute's paper also has the codes of earlier layers.
+    ensure(isNoted(step), audited.steps.some(isNoted) ? "paper-earlier" : "paper-differs");
+  }
   if (!paper && (await isUnknownCopy(context, layer))) {
     ensure(isFirst, "key-copy");
     await log.recordOnce("word", await keys.signing.sign(neverOpened(definition.e, number)));
   }
   ensure(equal(await log.recordOnce(`opens ${layer}`, step), step), "other-ballots");
-  return step;
 }
 
 /**

@@ -22,11 +22,18 @@ const MIN_TRUSTEES_FOR_RECOVERY = 3;
 export const relayedKeys = ({ files, name }) =>
   files.find((file) => file.kind === "trustee-keys" && file.name === name);
 
+/** Return whether a trustee's report of a lost key stands. @param {Situation["files"]} files @param {number} number */
+export const isReportedLost = (files, number) =>
+  files.some(({ kind, trustee, found }) => kind === "lost-key" && trustee === number && !found);
+
 /** The step for a browser without the key. @param {Situation} situation @returns {Promise<Step>} */
 export async function missingKeyStep(situation) {
   const { definition, electionId, files, hasRecord, number, relay, store, trustees } = situation;
   if (await store.isDestroyed()) return { view: "destroyed" };
-  if (situation.isClosed) return { view: "over" };
+  if (situation.isClosed) {
+    if (!(await store.hasCopies())) return { view: "over" };
+    return { view: "destroy-earlier", actions: { destroy: () => store.destroy() } };
+  }
   const published = relayedKeys(situation);
   if (!published && !definition) {
     const create = async () => {
@@ -48,7 +55,7 @@ export async function missingKeyStep(situation) {
     const election = await electionHash(/** @type {Uint8Array} */ (definition));
     await relay.sendFile(writeFile("lost-key", { election, trustee: number }));
   };
-  const isReported = files.some(({ kind, trustee }) => kind === "lost-key" && trustee === number);
+  const isReported = isReportedLost(files, number);
   const canRebuild = trustees.length >= MIN_TRUSTEES_FOR_RECOVERY;
   const remedy = !hasRecord ? "start-again" : canRebuild ? "rebuild" : "none";
   return { view: "restore", facts: { isReported, remedy }, actions: { restore, report } };

@@ -7,10 +7,11 @@ import { equal, toBase64 } from "../../booth/formats/bytes.js";
 import { readFingerprint, toBase32 } from "../../booth/formats/definition.js";
 import { blockingParty } from "../audit/evidence.js";
 import { trusteeNumbers } from "../crypto/shares.js";
-import { isEvidence, readFile } from "../formats/files.js";
-import { begin, isUnknownCopy, nameOf, openBallots, requireReady } from "../protocol/decrypt.js";
+import { isEvidence, readFile, writeFile } from "../formats/files.js";
+import { allowedInput, begin, isUnknownCopy, nameOf, openBallots, requireReady } from "../protocol/decrypt.js";
 import * as recovery from "../protocol/key_recovery.js";
 import { ensure, Refusal } from "../refusal.js";
+import { isReportedLost } from "./key.js";
 
 /** @typedef {import("../protocol/decrypt.js").Context} Context */
 /** @typedef {import("./trustee.js").Situation} Situation */
@@ -33,6 +34,9 @@ export async function openingStep(session, situation) {
     return { view: "destroy", facts, actions: { destroy: () => store.destroy() } };
   }
   if (history.final || turn > definition.trustees.length) return { view: "await-result" };
+  if (isReportedLost(files, number) && !situation.isClosed) {
+    await relay.sendFile(writeFile("lost-key", { election: definition.e, found: true, trustee: number }));
+  }
   if (!turn) return { view: "await-close", facts: { ends: history.ends, fingerprint: definition.printed } };
 
   const evidence = [...files.filter(isEvidence), ...(await log.all(EVIDENCE)).map(readFile)];
@@ -70,6 +74,7 @@ async function openStep(context, { files, relay }, loss) {
     await requireReady(context, layer);
     layerKey = { layer, key: context.keys.opening, helpers: [] };
   }
+  const isSubstitute = context.audited.history.losses.some(({ by, isRefuted }) => by === context.number && !isRefuted);
   if (await isUnknownCopy(context, layer)) {
     // The code of these ballots is not shown here, so that it cannot be copied from the screen.
     const actions = {
@@ -78,15 +83,19 @@ async function openStep(context, { files, relay }, loss) {
         await begin(context, layer, { paper: parsed("paper-form", () => readFingerprint(typed)) });
       },
     };
-    return { view: "copy", actions };
+    return { view: "copy", facts: { isSubstitute }, actions };
   }
-  const step = await begin(context, layer);
+  const step = await allowedInput(context, layer);
   const facts = {
     code: toBase32(step.subarray(0, FINGERPRINT_BYTES)),
     count: context.audited.lists[layer - 1].reduce((sum, { entries }) => sum + entries.length, 0),
     owner: loss ? nameOf(context, layer) : "",
+    isSubstitute,
   };
-  const open = async () => relay.sendOpening(await openBallots(context, layerKey));
+  const open = async () => {
+    await begin(context, layer);
+    await relay.sendOpening(await openBallots(context, layerKey));
+  };
   return { view: "open", facts, actions: { open, evidence: (file) => keepEvidence(context, file) } };
 }
 
@@ -129,7 +138,7 @@ async function standInStep(context, { files, relay }, loss) {
     .map((layer) => ({
       layer,
       name: nameOf(context, layer),
-      isReported: files.some(({ kind, trustee }) => kind === "lost-key" && trustee === layer),
+      isReported: isReportedLost(files, layer),
     }));
   const facts = {
     next: nameOf(context, loss?.by ?? turn),

@@ -50,7 +50,7 @@ export class Trustee {
     const name = draft?.trustees[relayed.number - 1];
     ensure(draft && name, "link-unknown");
     const { election: electionId, title, trustees } = draft;
-    const store = await KeyStore.open(this.#token, electionId);
+    const store = await KeyStore.open(this.#token, electionId, relayed.number);
     const situation = { ...relayed, relay: this.#relay, store, electionId, name, trustees };
     try {
       return { title, name, ...(await this.#stepIn(situation)) };

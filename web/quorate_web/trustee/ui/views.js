@@ -125,20 +125,23 @@ export const VIEWS = {
       button("help.button", () => act("help"), { owner }),
       evidenceForm(act),
     ],
-    copy: (_, { act }) => [
+    copy: ({ isSubstitute }, { act }) => [
       heading("copy"),
       paragraph("copy.text"),
+      isSubstitute && paragraph("open.substitute"),
       make("h2", {}, say("copy.paper")),
       form("copy.paper.button", ({ paper }) => act("paper", () => paper), field("paper", "text")),
       make("h2", {}, say("copy.first")),
       warning("copy.first.warning"),
       plainButton("copy.first.button", () => act("first")),
     ],
-    open: ({ code, count, owner }, { act }) => [
+    open: ({ code, count, owner, isSubstitute }, { act }) => [
       heading(owner ? "open.for" : "open", { owner }),
       paragraph("open.checked", { count }),
       paragraph("open.text"),
+      isSubstitute && paragraph("open.substitute"),
       codeBox("field.paper", code),
+      warning("open.warning"),
       button("open.button", () => act("open")),
       evidenceForm(act),
     ],
@@ -147,6 +150,11 @@ export const VIEWS = {
     "await-result": () => waiting("await-result"),
     destroy: ({ isAnnulled }, { act }) => [
       heading(isAnnulled ? "destroy.annulled" : "destroy"),
+      paragraph("destroy.text"),
+      button("destroy.button", () => act("destroy")),
+    ],
+    "destroy-earlier": (_, { act }) => [
+      heading("over"),
       paragraph("destroy.text"),
       button("destroy.button", () => act("destroy")),
     ],
