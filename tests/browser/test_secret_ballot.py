@@ -23,6 +23,11 @@ def start_voting(window, backup):
     page, opening = window.open("/draft/new?template=person"), "form[action='/secret/announce']"
     for field, text in {"title": TITLE, "q0.text": "Who?", "q0.choices": "Ann\nBen"}.items():
         page.fill(f"[name='{field}']", text)
+    early = page.get_by_role("checkbox", name="Officers may end it early")
+    page.check("[name=sealed][value=yes]")
+    expect(early).not_to_be_checked()
+    page.check("[name=sealed][value=officer]")
+    expect(early).to_be_checked()
     window.press("#election .save button")
     expect(page.locator("main")).to_contain_text("The member list is frozen")
     words = page.inner_text("#suggested")

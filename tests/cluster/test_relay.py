@@ -204,7 +204,10 @@ def test_three_trustees_carry_no_file_although_a_key_and_the_leader_are_lost(clu
         vote_and_close(client, club, relay)
         assert club.progress()["awaited"] == ["Ada"]
         assert "waiting for Ada" in club.next("Cyn")
+        club.next("Bea", "--lost", "--yes")
+        assert "you have your key" in club.next("Bea", "--have-key")
         assert "opened: 2 ballots" in club.next("Ada", "--yes")
+        assert club.progress()["awaited"] == ["Bea"]
 
         (club.folder / "Bea/bea.secret").unlink()
         assert "--lost" in club.next("Bea", exit_code=6)
@@ -230,7 +233,8 @@ def test_three_trustees_carry_no_file_although_a_key_and_the_leader_are_lost(clu
     turn, last = "Your turn to open the ballots", "Please destroy your key"
     stand_in = "Can you stand in? board"
     assert club.subjects("Ada") == [*setup, turn, stand_in, "Please help with a lost key", last]
-    assert club.subjects("Bea") == [*setup, "Your key is declared lost", last]
+    assert club.subjects("Bea") == [*setup, turn, "Your key is declared lost", last]
+    assert "saved copy" in text_of(club.mail.to("bea@example.org")[-1])
     assert club.subjects("Cyn") == [*setup, stand_in, turn, turn, last]
     on_nodes = b"".join(f.read_bytes() for f in cluster.folder.rglob("*") if f.is_file())
     assert not any(token.encode() in on_nodes for token in relay.contacts().tokens)
@@ -270,7 +274,10 @@ def test_the_desk_moves_on_by_itself_and_asks_only_for_the_officers_yes(cluster,
     yes = {"file": "e.toml", "sure": "yes"}
     desk.post("/sealed/go-on", data=yes | {"step": "FREEZE"})
     eventually(lambda: club.subjects("Cyn")[1:] or None, "all are asked to accept")
-    shows(desk, "compare this fingerprint")
+    assert club.officer("page", "trustee").strip() in shows(desk, "compare this fingerprint")
+    assert "is frozen until" in desk.get("/roll").text
+    end = datetime.fromtimestamp(relay.setup.definition().ends_us / 1e6, UTC)
+    assert f"end of council, {end:%Y-%m-%d}" in club.officer("roll", "remove", "ann", exit_code=3)
     for name in (*NAMES, *NAMES):
         club.next(name, "--yes")
     shows(desk, "The election can be announced")

@@ -143,7 +143,7 @@ def define(desk: Desk, club: Club) -> None:
     assert "5 lost ones may be replaced" in club.officer("freeze", "board.toml", "--yes")
     assert "already frozen" in club.officer("freeze", "board.toml", "--yes")
     refused = desk.type("roll", "strike", "voter0", exit_code=3)
-    assert "until officers announce what it was frozen for" in refused
+    assert "until the end of an election that is not announced yet" in refused
 
 
 def agree(club: Club) -> None:

@@ -9,6 +9,7 @@ from quorate_node.auth.officers import OfficerKey
 from quorate_node.auth.tokens import TokenIssuer
 from quorate_node.errors import invalid_token
 from quorate_proto.internal import command_pb2 as pb
+from quorate_record.formats.definition import Definition
 from quorate_replication import Elections, NotCommitted, Outcome, Replica
 from quorate_replication.state import limits
 from quorate_replication.state.roll.voters import Voter
@@ -161,7 +162,19 @@ def _describe_freezes(state: Elections) -> str:
     for election_id, _ in state.freezes:
         election = state.by_id(election_id)
         if election is None:
-            waits.append("until officers announce what it was frozen for, or thaw it")
+            waits.append(_describe_setup(state, election_id))
         else:
             waits.append(f"until the end of {election.name}, {format_time(election.end_us)}")
     return "; ".join(waits)
+
+
+def _describe_setup(state: Elections, election_id: bytes) -> str:
+    """Before the announcement, the nodes know the end only if they relay the definition."""
+    relay = state.relays.get(election_id)
+    try:
+        planned = Definition.read(b"" if relay is None else relay.definition)
+    except ValueError:
+        end = "an election that is not announced yet (see `ends` in its file)"
+    else:
+        end = f"{planned.title}, {format_time(planned.ends_us)}"
+    return f"until the end of {end}, unless officers unfreeze it before the announcement"

@@ -64,6 +64,10 @@ TEXTS: Mapping[str, str] = {
         "The link is yours alone, and the same in every mail. Do not pass it on. Always use the "
         "same browser and device."
     ),
+    "trustee.saved": (
+        "If you use a saved copy of the page or the command line, go there instead of following "
+        "the link. Never give your backup to the website then."
+    ),
     "trustee.lost": "The key of {name} is reported lost.",
     "trustee.keys.subject": "Please make your key: {title}",
     "trustee.keys.text": (

@@ -25,7 +25,7 @@ def compose_turn(
         *([say("trustee.lost", name=one_line(turn.owner))] if turn.owner else []),
         say(f"trustee.{turn.task}.text", title=title),
     ]
-    button, notes = say("trustee.button"), [say("trustee.keep")]
+    button, notes = say("trustee.button"), [say("trustee.keep"), say("trustee.saved")]
     if organisation.contact:
         notes.append(say("letter.ask", contact=one_line(organisation.contact)))
     html = html_template().render(

@@ -76,6 +76,10 @@ class Relays:
         self._is_over = is_over
         self._by_id: dict[bytes, Relay] = {}
 
+    def get(self, election_id: bytes) -> Relay | None:
+        """Return an election's relay."""
+        return self._by_id.get(election_id)
+
     def find(self, link: bytes) -> tuple[Relay, int] | None:
         """Return the relay of a link, and the number of its trustee."""
         for relay in self.freeze():

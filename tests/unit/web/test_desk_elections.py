@@ -223,3 +223,13 @@ def test_the_turnout_is_sampled_while_no_page_is_open(cluster, tmp_path, monkeyp
 def test_people_are_elected_by_secret_ballot_unless_the_officer_chooses_otherwise(desk, template):
     chosen = shown(desk.get(f"/draft/new?template={template}").text).get("sealed")
     assert chosen == (None if template == "motion" else ["officer"])
+
+
+def test_with_trustees_an_early_end_needs_a_tick_of_its_own():
+    filled = {**fields_of("lunch", LUNCH, "UTC"), "close_by_hand": ["yes"], "sealed": ["officer"]}
+    assert read_form(filled)[0].definition.close_by_hand
+    filled |= {"sealed": ["yes"], "trustees": ["Ada\nBea"]}
+    assert not read_form(filled)[0].definition.close_by_hand
+    written, _ = read_form(filled | {"trustees_close_by_hand": ["yes"]})
+    edited = fields_of("lunch", written.definition, "UTC", written.sealed)
+    assert read_form(edited)[0].definition.close_by_hand

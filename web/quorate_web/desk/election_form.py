@@ -53,6 +53,8 @@ WAITS = ("wait_board", "wait_last", "complaints")
 SEALED_NUMBERS = ("opening_days", "min_class")
 HELD_MIN_CLASS = "held_min_class"
 """The field for `min_class` if the officer holds the key, where it has another default."""
+TRUSTEES_CLOSE_BY_HAND = "trustees_close_by_hand"
+"""The field for `close_by_hand` if there are trustees, where it is not ticked at first."""
 OPEN_DAYS, EVENING = 7, 20
 MAX_DERIVED_NAME_CHARS = 40
 QUESTION_TEMPLATES: Mapping[str, Mapping[str, str]] = {
@@ -133,6 +135,8 @@ def fields_of(
         waits = {term: timedelta(seconds=getattr(sealed, term)) for term in WAITS}
         filled |= {term: [format_duration(wait)] for term, wait in waits.items()}
     filled |= {flag: ["yes"] for flag in FLAGS if getattr(definition, flag)}
+    if definition.close_by_hand and filled["sealed"] == ["yes"]:
+        filled[TRUSTEES_CLOSE_BY_HAND] = ["yes"]
     quorum = common_quorum(definition.questions)
     rule = rule_fields("quorum", quorum.as_json() if quorum else {})
     filled |= {name: [value] for name, value in rule.items()}
@@ -251,7 +255,8 @@ def _table(filled: FormFields) -> Table:
     else:
         table |= {"sealed": False, "title": form_value(filled, "title").strip()}
         table["turnout"] = form_value(filled, "turnout") or "everyone"
-    table |= {flag: True for flag in FLAGS if form_value(filled, flag)}
+    fields = {"close_by_hand": TRUSTEES_CLOSE_BY_HAND} if "trustees" in table else {}
+    table |= {flag: True for flag in FLAGS if form_value(filled, fields.get(flag, flag))}
     optional = {
         "description": read_paragraphs(form_value(filled, "description")),
         "quorum": rule_table("quorum", {name: form_value(filled, name) for name in filled}),

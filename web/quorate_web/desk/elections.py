@@ -28,7 +28,7 @@ from quorate_office.sealed.election_key import ElectionKey, retire_key
 from quorate_web.desk.election_form import moment_of, usual_end
 from quorate_web.desk.fields import FormError
 from quorate_web.desk.mail_state import site_for
-from quorate_web.desk.relay_state import progress_of, relay_of
+from quorate_web.desk.relay_state import progress_of, relay_of, trustee_page_hash
 from quorate_web.desk.request import (
     DeskContext,
     DeskError,
@@ -79,6 +79,7 @@ async def _show(
         has_mail_account=ctx.desk.organisation.mail.is_set_up,
         progress=await progress_of(ctx.desk, relay),
         setup_file=relay.setup.file.name if relay else "",
+        trustee_page_hash=trustee_page_hash,
         quorums=_quorums(now),
         runoff=await _runoff(ctx, name) if found.needs_runoff else None,
         share=percentage(turnout.voted, turnout.eligible, gettext=ctx.gettext),

@@ -2,11 +2,14 @@
 
 from collections.abc import Generator
 from contextlib import contextmanager
+from functools import cache
 from threading import Event, Thread
 
 from quorate_client import QuorateError, SealedElection
 from quorate_common.logs import once_a_minute
+from quorate_office.page_check import installed_trustee_page
 from quorate_office.relay.officer import POLL_S, Progress, TrusteeRelay
+from quorate_proto.signing.encoding import digest
 from quorate_web.desk.mail_state import mailer_for
 from quorate_web.desk.request import DeskSite
 
@@ -16,6 +19,12 @@ _CLOSE_TIMEOUT_S = 5
 async def progress_of(desk: DeskSite, relay: TrusteeRelay | None) -> Progress | None:
     """Return the trustees' progress, or None if they have no links."""
     return await desk.run(relay.progress) if relay is not None and relay.is_used else None
+
+
+@cache
+def trustee_page_hash() -> str:
+    """Return the hash of the trustee's page, as `quorate page trustee` prints it."""
+    return digest(installed_trustee_page()).hex()
 
 
 def relay_of(desk: DeskSite, election: SealedElection | None) -> TrusteeRelay | None:

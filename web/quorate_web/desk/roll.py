@@ -1,5 +1,6 @@
 """Desk views of the whole roll: the list of members, and its export."""
 
+import asyncio
 from collections.abc import Sequence
 from datetime import datetime
 from typing import Generic, NamedTuple, TypeVar
@@ -13,6 +14,7 @@ from quorate_office.roll.csv_table import roll_as_csv
 from quorate_office.roll.members import Member, count_by_group, list_members, search_members
 from quorate_proto.v1.election_pb2 import Election
 from quorate_web.desk.request import DeskContext, desk_page
+from quorate_web.desk.sealed import planned_ends
 
 T = TypeVar("T")
 
@@ -51,7 +53,12 @@ async def current_elections(ctx: DeskContext) -> list[Election]:
 
 async def frozen_until(ctx: DeskContext) -> datetime | None:
     """Return the end of the last sealed election that freezes the roll, if there is one."""
-    ends = [each.end_time.ToDatetime() for each in await current_elections(ctx) if each.sealed]
+    elections = [each async for each in ctx.client.list_elections(page_size=PAGE_SIZE)]
+    ends = [e.end_time.ToDatetime() for e in elections if e.sealed and e.state in CURRENT]
+    announced = {each.name for each in elections}
+    if planned := await asyncio.to_thread(planned_ends, ctx.desk.folder, announced):
+        now = await ctx.client.cluster_clock()
+        ends += [end.replace(tzinfo=None) for end in planned if end > now]
     return max(ends, default=None)
 
 

@@ -8,6 +8,7 @@ import asyncio
 import re
 import tempfile
 from collections.abc import Collection, Mapping, Sequence
+from contextlib import suppress
 from datetime import datetime
 from pathlib import Path
 
@@ -25,6 +26,7 @@ from quorate_client import (
 )
 from quorate_client.files.io import read_file, read_toml, write_file
 from quorate_client.sealed.files import read_record
+from quorate_client.validation import from_microseconds
 from quorate_common.messages import message_of
 from quorate_office.election_toml import SEALED_FIELDS as SEALED_MEMBERS
 from quorate_office.election_toml import Table, read_election_file
@@ -49,7 +51,7 @@ from quorate_record.trustees.files import MAX_BYTES, Accepted, Checked, PublicKe
 from quorate_web.desk.election_form import SEALED_NUMBERS, WAITS
 from quorate_web.desk.fields import FieldError
 from quorate_web.desk.mail_state import site_for
-from quorate_web.desk.relay_state import progress_of
+from quorate_web.desk.relay_state import progress_of, trustee_page_hash
 from quorate_web.desk.request import (
     ACTION_ERRORS,
     NO_FILE,
@@ -147,6 +149,16 @@ def unannounced_elections(folder: Path, announced: Collection[str]) -> Sequence[
         if written.sealed is not None and written.name not in announced:
             found.append((path.name, written.name))
     return found
+
+
+def planned_ends(folder: Path, announced: Collection[str]) -> list[datetime]:
+    """Return the ends of the elections that have frozen the roll, and are not announced yet."""
+    ends = list[datetime]()
+    for file, _ in unannounced_elections(folder, announced):
+        with suppress(LocalError):  # the election's own page reports it
+            if (definition := SetupFolder(folder / file).definition()) is not None:
+                ends.append(from_microseconds(definition.ends_us))
+    return ends
 
 
 def load_setup(folder: Path, file: str) -> tuple[SetupFolder, WrittenElection]:
@@ -255,6 +267,7 @@ async def show_setup(
         not_exported=not_exported,
         rules=stated_rules(ctx, written.definition),
         step=step.name,
+        trustee_page_hash=trustee_page_hash,
         unsure=status != 200 and not errors,  # noqa: PLR2004 - HTTP
         warnings=list(map(error_text, warnings)),
         words=STEP_TEXTS[step],

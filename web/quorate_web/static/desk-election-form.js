@@ -18,7 +18,7 @@ async function updatePreview() {
 function showRulesForSecrecy() {
   const sealed = form.elements.sealed.value || "no";
   for (const rules of form.querySelectorAll("[data-sealed]")) {
-    rules.hidden = rules.disabled = rules.dataset.sealed !== sealed && !rules.querySelector(".flaw");
+    rules.hidden = rules.disabled = !rules.dataset.sealed.split(" ").includes(sealed) && !rules.querySelector(".flaw");
   }
 }
 
