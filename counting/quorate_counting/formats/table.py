@@ -50,7 +50,8 @@ _REMARK = re.compile(
 _STATED_COUNT = re.compile(
     rf"(?:total:? |gesamt:? )?([0-9]{{1,9}}) {_COUNTED}"
     r"(?: (?:found|exported|selected|in total))?\.?"
-    rf"|(?:total |number of |anzahl (?:der )?)?{_COUNTED}(?: count)?\s*[:=]? ([0-9]{{1,9}})"
+    r"|(?!(?:ballot|response|member|contact|record|row) [0-9])"  # `Member 7` names one
+    rf"(?:total |number of |anzahl (?:der )?)?{_COUNTED}(?: count)?\s*[:=]? ([0-9]{{1,9}})"
     r"|(?:total|count|anzahl): ([0-9]{1,9})",
     re.IGNORECASE,
 )

@@ -75,6 +75,10 @@ def test_titles_and_footers_are_no_voters_and_their_count_is_checked() -> None:
     assert "does not look like a name" in told(listed("Name\nAnn\nDruck: 1.2.2027\nBen\n"))
 
 
+def test_numbered_sample_members_are_no_totals() -> None:
+    assert names(listed("Name\nMember 1\nMember 2\nMembers: 2\n")) == ["Member 1", "Member 2"]
+
+
 @pytest.mark.parametrize(
     ("where", "left"),
     [
