@@ -2,7 +2,7 @@
 
 import shutil
 from collections.abc import Callable, Iterator
-from contextlib import AbstractContextManager
+from contextlib import AbstractContextManager, nullcontext
 from functools import cache
 from pathlib import Path
 
@@ -57,21 +57,26 @@ def pictures(tmp_path: Path) -> Path:
     return Path(FOLDER or tmp_path)
 
 
+@pytest.fixture(scope="package")
+def firefox_tab(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Firefox]:
+    """One for all files: its start costs more than its tests. They run in one worker."""
+    if FIREFOX is None:
+        pytest.skip("needs Firefox: Debian's package firefox-esr")
+    with firefox(FIREFOX, tmp_path_factory.mktemp("firefox")) as tab:
+        yield tab
+
+
 @pytest.fixture(
     scope="module", params=["chromium", pytest.param("firefox", marks=pytest.mark.long)]
 )
-def booth(
-    request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory
-) -> Iterator[Booth]:
+def booth(request: pytest.FixtureRequest) -> Iterator[Booth]:
     """A page that has the booth's modules, and is served as strictly as the real one."""
     window: AbstractContextManager[Page | Firefox]
     if request.param == "chromium":
         browser: Browser = request.getfixturevalue("chromium")
         window = browser.new_page()
-    elif FIREFOX is None:
-        pytest.skip("needs Firefox: Debian's package firefox-esr")
     else:
-        window = firefox(FIREFOX, tmp_path_factory.mktemp("firefox"))
+        window = nullcontext(request.getfixturevalue("firefox_tab"))
     with serving(BOOTH) as address, window as page:
         booth = Booth(page, address)
         yield booth

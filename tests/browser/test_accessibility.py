@@ -9,7 +9,7 @@ import pytest
 from playwright.sync_api import Browser
 
 from support.pages import Council
-from support.pages.accessibility import barriers
+from support.pages.accessibility import barriers, too_wide
 from support.pages.officer import SEALED, open_desk, tour_of_desk
 from support.pages.pictures import save_picture
 from support.pages.tour import Elections, hold_elections, tour
@@ -18,8 +18,8 @@ from support.sealed.on_nodes import await_trustees
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
-LOCALES = {"en-GB": (), "de-DE": ("phone",)}
-"""The shapes in which each language is checked: English in all, German where room is scarce."""
+LOCALES = {"en-GB": barriers, "de-DE": too_wide}
+"""The check for each language. German has the same markup, and longer words."""
 
 
 @pytest.fixture(scope="module")
@@ -35,7 +35,7 @@ def test_no_page_keeps_anybody_out(
     titles: dict[str, str] = {}
     for number, name in enumerate(tour(council, window, held), 1):
         page = window.page
-        assert not barriers(page, f"{locale}/{number:02} {name}", *LOCALES[locale]), name
+        assert not LOCALES[locale](page, f"{locale}/{number:02} {name}"), name
         assert page.locator("h1").count() == 1, name
         assert page.get_attribute("html", "lang") == locale[:2]
         titles[name] = page.title()
@@ -62,7 +62,7 @@ def test_no_page_of_the_desk_keeps_an_officer_out(
     window = Window(chromium, here, locale=locale)
     page = window.page
     for number, name in enumerate(tour_of_desk(window, secret, held), 1):
-        assert not barriers(page, f"desk {locale}/{number:02} {name}", *LOCALES[locale]), name
+        assert not LOCALES[locale](page, f"desk {locale}/{number:02} {name}"), name
         assert page.locator("h1").count() == 1, name
     assert not window.complaints
     window.context.close()
@@ -76,6 +76,15 @@ def test_the_check_finds_a_barrier_that_only_one_shape_has(chromium: Browser) ->
             </style><p>Some text</p><img width=50 height=50><div style="width: 25rem">Wide</div>""")
         found = [each.partition(": <")[0] for each in barriers(page, "barriers")]
     assert found == ["dark: color-contrast", "desktop: image-alt", "too wide"]
+
+
+def test_the_check_finds_a_barrier_that_only_the_layout_of_a_desktop_has(chromium: Browser) -> None:
+    with chromium.new_page() as page:
+        page.set_content("""<html lang=en><title>Barriers</title><style>
+            @media (min-width: 60rem) { div { height: 2rem; overflow: auto } }
+            </style><div><p>Some<p>lines<p>of<p>text</div>""")
+        found = [each.partition(": <")[0] for each in barriers(page, "layout")]
+    assert found == ["desktop: scrollable-region-focusable"]
 
 
 def test_without_a_script_everything_works_and_a_receipt_prints_without_its_surroundings(

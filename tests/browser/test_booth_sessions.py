@@ -304,4 +304,4 @@ def test_voters_at_every_step_go_on_when_their_web_server_dies(club, browser, tm
     tab.press("Deutsch")
     tab.sees("Ihre Stimme ist abgegeben")
     tab.press("Abmelden")
-    tab.page.wait_for_url(f"{club.council.site_urls[1]}/booth/")
+    tab.page.wait_for_url(lambda url: url.removesuffix("/booth/") in club.council.site_urls[1:])

@@ -22,6 +22,9 @@ DEPLOYMENTS = {
     "one site": (ONE_SITE, ""),
     "three sites": (THREE_SITES, ""),
 }
+STEPS = ("log in", "open the ballot", "check", "change", "cast", "save the receipt")
+POSTED_BY_SCRIPT = ("log in", "cast")
+"""Only at these steps does one site without shared cookies differ from three sites."""
 
 
 @pytest.fixture(scope="module", params=DEPLOYMENTS)
@@ -33,8 +36,13 @@ def site(
         yield council
 
 
-def vote(window: Window, voter: Visitor, election: str, *, is_shared: bool) -> Iterator[str]:
-    """Vote and log out. Yield the name of each step before it is taken."""
+def vote(
+    window: Window, voter: Visitor, election: str, *, is_shared: bool, changes: bool
+) -> Iterator[str]:
+    """Vote and log out. Yield the name of each step before it is taken.
+
+    Any button may lead to another web server: the page also leaves one that is merely slow.
+    """
     page = window.open("/")
 
     def press(button: str) -> None:
@@ -51,15 +59,17 @@ def vote(window: Window, voter: Visitor, election: str, *, is_shared: bool) -> I
     page.check("text=Ben")
     yield "check"
     press("text=Check my ballot")
-    yield "change"
-    press("text=Change it")
-    if page.title().startswith("Fill in"):  # a second login leads straight to the review
-        window.press("text=Check my ballot")
+    if changes:
+        yield "change"
+        press("text=Change it")
+        if page.title().startswith("Fill in"):  # a second login leads straight to the review
+            press("text=Check my ballot")
     expect(page.locator(".answer")).to_contain_text("Ben")
     yield "cast"
     press("text=Cast my ballot")
-    if page.title().startswith("Not cast yet"):
-        window.press("text=Cast my ballot")
+    for _ in range(0 if is_shared else 2):  # once for each other web server
+        if page.title().startswith("Not cast yet"):
+            press("text=Cast my ballot")
     expect(page.locator("h1")).to_contain_text("Your ballot is counted")
     yield "save the receipt"
     with page.expect_download() as saved:
@@ -73,11 +83,12 @@ def test_a_voter_finishes_at_whichever_step_the_web_server_dies(
     site: Council, chromium: Browser
 ) -> None:
     election = site.announce(CHAIR, close_by_hand=True)
-    steps = ("log in", "open the ballot", "check", "change", "cast", "save the receipt")
+    is_shared = bool(site.cookie_domain)
+    steps = POSTED_BY_SCRIPT if ONE_SITE[0] in site.site_urls[0] and not is_shared else STEPS
     windows = [Window(chromium, site.site_urls[0]) for _ in steps]
     walks = [
-        vote(window, site.someone(), election, is_shared=bool(site.cookie_domain))
-        for window in windows
+        vote(window, site.someone(), election, is_shared=is_shared, changes=step == "change")
+        for window, step in zip(windows, steps, strict=True)
     ]
     for step, walk in zip(steps, walks, strict=True):
         assert step in walk  # goes that far, and no further

@@ -18,7 +18,7 @@ from support.sealed.on_nodes import Announced, hold, opened
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 NAME = "Board 2027"
-OPEN_S = 60.0
+STAGE_S = 120.0
 BY_ITSELF_MS = 120_000  # a page asks every half minute, and machines may be busy
 
 
@@ -28,7 +28,9 @@ def announce(codes: dict[str, str], client: Client) -> Announced:
     voters = {name: VoterKey.from_code(name, code, cluster) for name, code in codes.items()}
     numbers = {name: number for number, name in enumerate(voters, 1)}
     questions = (*KINDS, QUESTIONS[0])  # with a motion, the definition and outcome have version 3
-    return hold(client, NAME, voters, numbers, seconds=OPEN_S, questions=questions)
+    return hold(
+        client, NAME, voters, numbers, seconds=3600, questions=questions, close_by_hand=True
+    )
 
 
 def fill_in(visitor: Visitor, chair: str) -> None:
@@ -53,14 +55,16 @@ def reads(visitor: Visitor, chair: str) -> None:
 
 
 def finish(held: Announced, folder: Path, client: Client) -> None:
-    """Let all trustees open, and officers publish and confirm."""
+    """Close the election, let all trustees open, and officers publish and confirm."""
     e = held.definition.e
 
     def at(stage: SealedStage) -> None:
         eventually(
-            lambda: client.get_sealed_election(NAME).stage == stage, f"it is {stage}", 2 * OPEN_S
+            lambda: client.get_sealed_election(NAME).stage == stage, f"it is {stage}", STAGE_S
         )
 
+    closed = client.submit_action("close-early", {"election": to_base64(e)})
+    assert closed.outcome == ActionOutcome.DONE
     at(SealedStage.OPENING)
     for layer, keys in enumerate(held.trustees, 1):
         client.fetch_record(e, folder / "record")

@@ -17,19 +17,25 @@ CHAIR = Question("chair", "Who shall chair?", ("Ann", "Ben"), "plurality")
 _VALUES = "[...document.querySelectorAll('input')].map((each) => each.value).join(' ')"
 
 
-@pytest.fixture(scope="module")
-def chromium_program() -> str | None:
-    """Only the full browser offers to send a form from its history again."""
-    return FULL_BROWSER
-
-
 @pytest.fixture(params=[True, False], ids=["scripts", "no scripts"])
-def window(
-    request: pytest.FixtureRequest, https_council: Council, chromium: Browser
-) -> Iterator[Window]:
-    window = Window(chromium, https_council.site_urls[0], java_script_enabled=request.param)
-    yield window
-    window.context.close()
+def has_scripts(request: pytest.FixtureRequest) -> bool:
+    return request.param
+
+
+@pytest.fixture
+def window(https_council: Council, chromium: Browser, has_scripts: bool) -> Iterator[Window]:
+    window = Window(chromium, https_council.site_urls[0], java_script_enabled=has_scripts)
+    with window.context:
+        yield window
+
+
+@pytest.fixture
+def full_window(https_council: Council, launch, has_scripts: bool) -> Iterator[Window]:
+    """Only the full browser offers to send a form from its history again."""
+    browser = launch(FULL_BROWSER)
+    window = Window(browser, https_council.site_urls[0], java_script_enabled=has_scripts)
+    with window.context:
+        yield window
 
 
 def fill_in(window: Window, voter: Visitor, election: str) -> Page:
@@ -93,9 +99,9 @@ def test_a_kept_ballot_does_not_pass_to_the_next_login(
 
 @pytest.mark.parametrize("next_user", ["nobody", "another voter"])
 def test_back_and_reload_bring_nothing_back_after_a_log_out(
-    https_council: Council, window: Window, next_user: str
+    https_council: Council, full_window: Window, next_user: str
 ) -> None:
-    election = https_council.announce(CHAIR)
+    window, election = full_window, https_council.announce(CHAIR)
     mia, tom = https_council.someone(), https_council.someone()
     page = fill_in(window, mia, election)
     window.context.clear_cookies(name="__Host-quorate")  # so a login form stays in the history

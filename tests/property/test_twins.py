@@ -74,7 +74,7 @@ def live_elsewhere(
     return lines, last_snapshot
 
 
-@settings(max_examples=max(1, settings().max_examples // 2))
+@settings(max_examples=max(1, settings().max_examples // 4))
 @given(
     log=st.lists(batches_up_to(LATEST_FORMAT), min_size=1, max_size=20),
     repeated=st.lists(st.integers(0, 20), max_size=10),

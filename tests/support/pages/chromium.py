@@ -15,10 +15,12 @@ from support.pages.https import CHROMIUM_ARGS
 
 HEADLESS_SHELL = shutil.which("chromium-headless-shell")
 FULL_BROWSER = shutil.which("chromium") or shutil.which("google-chrome")
-_LAUNCHER = Path(__file__).with_name("steady_network.py")
+_LAUNCHER = Path(__file__).with_name("launcher.py")
 _FRUGAL = (
     *("--disable-gpu", "--disable-software-rasterizer", "--in-process-gpu"),
     "--ignore-certificate-errors",  # the context's option alone takes a second handshake
+    # Each window of the full browser would load two pages for its address bar.
+    "--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup,SpareRendererForSitePerProcess",
 )
 
 

@@ -83,12 +83,14 @@ def hold(  # noqa: PLR0913 - an election has that many sides
     seconds: float,
     questions: Sequence[Question] = (CHAIR,),
     description: str = "",
+    close_by_hand: bool = False,
 ) -> Announced:
     """Let voters who are on the roll vote for so long."""
     ends = client.cluster_clock() + timedelta(seconds=seconds)
     ends_us = validation.timestamp(ends, "ends").ToMicroseconds()
     terms = SealedTerms(TRUSTEES, min_cast=1, min_class=1, wait_board=0, wait_last=0, complaints=0)
-    asked = Asked(title, tuple(questions), ("staff",), ends_us, description=description)
+    more = {"description": description, "close_by_hand": close_by_hand}
+    asked = Asked(title, tuple(questions), ("staff",), ends_us, **more)
     written = WrittenElection(title, asked, terms)
     election_id = secrets.token_bytes(16)
     trustees = tuple(derive_keys(secrets.token_bytes(32), election_id) for _ in TRUSTEES)

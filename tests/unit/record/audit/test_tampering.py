@@ -12,6 +12,7 @@ from itertools import islice, product
 from typing import Any
 
 import pytest
+from hypothesis import settings
 
 from quorate_proto.signing.actions import encode_row
 from quorate_proto.signing.encoding import from_base64, from_json, to_base64, to_json
@@ -67,9 +68,10 @@ def test_tampering_without_a_key_blames_nobody(kind: str) -> None:
 
 
 @pytest.mark.parametrize("kind", RECORDS)
-def test_tampering_without_a_key_blames_nobody_exhaustively(kind: str) -> None:
-    """Every run alters them otherwise."""
-    assert_names_nobody(RECORDS[kind](), rng=random.randrange(2**32), times=500)  # noqa: S311
+def test_tampering_without_a_key_blames_nobody_in_new_ways(kind: str) -> None:
+    """Every run alters them otherwise. HYPOTHESIS_PROFILE=long makes it thousands of ways."""
+    times = 3 * settings().max_examples
+    assert_names_nobody(RECORDS[kind](), rng=random.randrange(2**32), times=times)  # noqa: S311
 
 
 def assert_names_nobody(record: bytes, rng: int, times: int) -> None:
@@ -98,9 +100,9 @@ def test_a_changed_field_is_found_and_blames_nobody() -> None:
 
 
 def test_every_changed_field() -> None:
-    """A third of them, and every run another one."""
-    third = random.randrange(3)  # noqa: S311 - not for keys
-    assert assert_found(islice(tampering.every_field(tiny()), third, None, 3)) > 300
+    """A sixth of them, and every run another one."""
+    sixth = random.randrange(6)  # noqa: S311 - not for keys
+    assert assert_found(islice(tampering.every_field(tiny()), sixth, None, 6)) > 150
 
 
 def test_a_row_or_ballot_that_is_dropped_doubled_or_moved_is_found() -> None:

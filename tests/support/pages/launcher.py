@@ -1,10 +1,12 @@
 #!/usr/bin/env -S python3 -IS
-"""Run the program in $TEST_BROWSER without news of this machine's network interfaces.
+"""Start the Chromium in $TEST_BROWSER in a way that Playwright's options cannot express.
 
 Whenever an interface gains or loses an address, Chromium fails the requests that are connecting
 (ERR_NETWORK_CHANGED), even on loopback. Other tests start containers at the same time, and each
 container has an interface. Chromium has no switch for this, but it assumes a steady network if it
 cannot open a netlink socket. A seccomp filter refuses it that: see seccomp(2).
+
+Chromium also heeds only the last `--disable-features`, so ours is joined with Playwright's.
 """
 
 import ctypes
@@ -39,8 +41,15 @@ def refuse_netlink(socket_call: int) -> None:
     )
 
 
+def join_features(arguments: list[str]) -> list[str]:
+    """Return the arguments with a last `--disable-features` that has the features of all."""
+    flag = "--disable-features="
+    lists = [each.removeprefix(flag) for each in arguments if each.startswith(flag)]
+    return [*arguments, flag + ",".join(lists)]
+
+
 if __name__ == "__main__":
     if sys.platform == "linux" and os.uname().machine in SOCKET_CALLS:
         refuse_netlink(SOCKET_CALLS[os.uname().machine])
     browser = os.environ["TEST_BROWSER"]
-    os.execv(browser, [browser, *sys.argv[1:]])  # noqa: S606
+    os.execv(browser, [browser, *join_features(sys.argv[1:])])  # noqa: S606
