@@ -67,6 +67,8 @@ class Together(LoadFileScheduling):
         file: str = super()._split_scope(nodeid)
         if file == "tests/chaos/test_chaos.py":
             return nodeid
+        if file.startswith("tests/browser/") and "firefox" in nodeid.partition("[")[2]:
+            return "firefox"  # they share its start
         return "compose" if file.startswith("tests/compose/") else file
 
 
