@@ -21,6 +21,7 @@ from typer.main import get_command, get_group
 from quorate_cli import streams
 from quorate_cli.options.common import Settings, with_settings
 from quorate_cli.version import VERSION_LINE
+from quorate_common.startup import importing
 
 OLD_COMMANDS = {
     "election": {
@@ -155,7 +156,8 @@ class _LazyCommands(Mapping[str, Command]):
 
     def __getitem__(self, name: str) -> Command:
         role, module, attribute = COMMANDS[name]
-        found: object = getattr(import_module(f"quorate_cli.commands.{module}"), attribute)
+        with importing():
+            found: object = getattr(import_module(f"quorate_cli.commands.{module}"), attribute)
         if isinstance(found, typer.Typer):
             _reflow(found)
             command: Command = get_group(found)

@@ -11,6 +11,7 @@ try:
     from collections.abc import Sequence
 
     from quorate_cli import streams
+    from quorate_common.startup import importing
 except KeyboardInterrupt:  # even these take some milliseconds
     sys.stderr.write("error: interrupted before anything was done\n")
     sys.exit(130)
@@ -24,7 +25,8 @@ def main(arguments: Sequence[str] | None = None) -> int:
         if words == ["--version"] and _print_version():
             return 0
         # Imported under the guard, because the import is slow.
-        from quorate_cli.program import run  # noqa: PLC0415
+        with importing():
+            from quorate_cli.program import run  # noqa: PLC0415
 
         code = run(words)
     if arguments is None:  # the process ends now: keep the command's exit status

@@ -9,15 +9,18 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-import uvloop
+from quorate_common.startup import importing
 
-from quorate_node.commands import check as commands_check
-from quorate_node.commands import contents, examine, health, receipt_keys, replace_disk, streams
-from quorate_node.config import ENVIRONMENT_PREFIX, load_config, wants_json
-from quorate_node.errors import SetupError
-from quorate_node.monitoring.logs import start_logging
-from quorate_node.process import check_setup, serve
-from quorate_node.version import VERSION
+with importing():
+    import uvloop
+
+    from quorate_node.commands import check as commands_check
+    from quorate_node.commands import contents, examine, health, receipt_keys, replace_disk, streams
+    from quorate_node.config import ENVIRONMENT_PREFIX, load_config, wants_json
+    from quorate_node.errors import SetupError
+    from quorate_node.monitoring.logs import start_logging
+    from quorate_node.process import check_setup, serve
+    from quorate_node.version import VERSION
 
 log = logging.getLogger(__name__)
 

@@ -33,6 +33,11 @@ COUNT_TIMEOUT_S = 3600.0
 PAUSE_S = 1.0  # after a child process failed
 RETRY_S = 0.25
 TIMEOUT_S = 5.0
+_CHILD = """\
+from quorate_common.startup import importing
+with importing():
+    from {} import main
+main()"""
 
 
 class _Frozen(NamedTuple):
@@ -116,9 +121,9 @@ async def _count(frozen: _Frozen) -> bytes:
 
 @asynccontextmanager
 async def child_process(module: str, timeout_s: float) -> AsyncGenerator[Process]:
-    """Run a module with pipes for the duration of a block, which a timeout ends silently."""
+    """Run a module's `main` with pipes for a block, which a timeout ends silently."""
     child = await asyncio.create_subprocess_exec(
-        sys.executable, "-P", "-m", module, stdin=PIPE, stdout=PIPE, stderr=DEVNULL
+        sys.executable, "-P", "-c", _CHILD.format(module), stdin=PIPE, stdout=PIPE, stderr=DEVNULL
     )
     try:
         with suppress(TimeoutError):
