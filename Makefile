@@ -28,6 +28,7 @@ simulate: .venv/ready  ## crashes, cuts and clocks under virtual time: SEEDS=100
 
 CHAOS = --seconds $(or $(SECONDS),60) $(if $(SEED),--seed $(SEED)) $(if $(NODES),--nodes $(NODES))
 CHAOS += $(if $(KINDS),--kinds $(KINDS)) $(if $(BREAK),--break $(BREAK)) $(if $(OUT),--out $(OUT))
+CHAOS += $(if $(LIGHT),--light)
 
 chaos: .venv/ready  ## real nodes under real faults, judged: SECONDS=600, or SEED=7 NODES=5 KINDS=kill-all,latency
 	@PYTHONPATH=tests .venv/bin/python -m chaos.run $(CHAOS)

@@ -26,13 +26,15 @@ T = TypeVar("T")
 
 
 def acknowledge_before_commit() -> None:
-    """Say that a change was made when it is only on its way."""
+    """Say that a ballot was counted when it is only on its way."""
     propose = Replica.propose_all
     under_way: set[asyncio.Task[Sequence[Outcome]]] = set()
 
     async def at_once(
         self: Replica, commands: Sequence[pb.Command], timeout_s: float
     ) -> Sequence[Outcome]:
+        if not all(command.HasField("cast_ballot") for command in commands):
+            return await propose(self, commands, timeout_s)
         task = asyncio.create_task(propose(self, commands, timeout_s))
         under_way.add(task)
         task.add_done_callback(under_way.discard)

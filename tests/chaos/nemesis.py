@@ -18,6 +18,8 @@ from chaos.schedule import Planned
 from chaos.stage import Stage
 from quorate_client import QuorateError
 
+MIN_FAULTS = 2  # of the schedule are made however slow the machine is
+
 
 @dataclass(frozen=True, slots=True)
 class _Made:
@@ -59,7 +61,8 @@ class Nemesis:
                 possible = self._possible(planned)
                 if possible is None:
                     continue
-                if self._now() + possible.pause_s + possible.longest_s > until:
+                is_late = self._now() + possible.pause_s + possible.longest_s > until
+                if is_late and len(self.faults) >= MIN_FAULTS:
                     break
                 await asyncio.sleep(possible.pause_s)
                 await self._make(possible)

@@ -20,7 +20,6 @@ from chaos import namespace
 from chaos.broken_node import BROKEN
 from chaos.checker import check
 from chaos.kinds import kinds_for
-from chaos.load.workload import Size
 from chaos.nodes import NodeEnded
 from chaos.records import Run, Verdict, Violation, write_ops
 from chaos.report import document, page, show
@@ -30,7 +29,6 @@ from quorate_client import LocalError
 
 DEFAULT_OUT = Path("chaos-report")
 FAILED, LOCAL_TROUBLE, INTERRUPTED = 1, 6, 130
-HOPELESS = Size(sealed_timeout_s=60.0)  # nodes that break promises may never come to an outcome
 
 
 def main() -> int:
@@ -97,6 +95,7 @@ def _options() -> tuple[Options, Path, bool]:
     add("--kinds", default="", help="only these faults, comma-separated; `none` for none")
     add("--out", type=Path, default=DEFAULT_OUT, help=f"where the report goes ({DEFAULT_OUT})")
     add("--break", dest="broken", choices=sorted(BROKEN), help="break a promise: is it found?")
+    add("--light", action="store_true", help="an eighth of the load, as in CI")
     add("--json", action="store_true", help="print the report as JSON")
     given = parser.parse_args()
     known = kinds_for(given.nodes)
@@ -111,7 +110,7 @@ def _options() -> tuple[Options, Path, bool]:
         nodes=given.nodes,
         kinds=None if not given.kinds else kinds,
         broken=given.broken or "",
-        size=HOPELESS if given.broken else Size(),
+        light=given.light,
     )
     if given.seed is None:  # a program that is started again must not draw another seed
         sys.orig_argv += ["--seed", str(options.seed)]

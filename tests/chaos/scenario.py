@@ -7,7 +7,7 @@ import random
 import sys
 from collections.abc import Sequence
 from contextlib import suppress
-from dataclasses import dataclass, field
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from rich.console import Console
@@ -15,7 +15,7 @@ from rich.console import Console
 from chaos.capabilities import left_out
 from chaos.kinds import kinds_for
 from chaos.load import Workload
-from chaos.load.workload import Size
+from chaos.load.workload import LIGHT, Size
 from chaos.nemesis import Nemesis
 from chaos.nodes import NodeEnded
 from chaos.program import origin_of
@@ -28,6 +28,8 @@ from quorate_client import QuorateError
 FINAL_READS_S = 180.0  # for every question that is left when the faults are over
 NODES = 3
 CALM_S = 1.0  # before the first fault and after the last one, for comparison
+HOPELESS_S = 60.0  # nodes that break promises may never come to a sealed election's outcome
+MIN_COUNTED, MIN_COUNTED_S = 200, 60.0  # on a busy machine a short run goes on until it has so many
 
 
 @dataclass(frozen=True, slots=True)
@@ -39,7 +41,15 @@ class Options:
     nodes: int = NODES
     kinds: tuple[str, ...] | None = None
     broken: str = ""
-    size: Size = field(default_factory=Size)
+    light: bool = False
+
+    @property
+    def size(self) -> Size:
+        """The load. Broken nodes hold sealed elections only if those are what they break."""
+        size = LIGHT if self.light else Size()
+        if not self.broken:
+            return size
+        return replace(size, sealed=self.broken == "forgetful-board", sealed_timeout_s=HOPELESS_S)
 
     @property
     def command(self) -> str:
@@ -48,6 +58,7 @@ class Options:
         words += [f"NODES={self.nodes}"] if self.nodes != NODES else []
         words += [f"KINDS={','.join(self.kinds) or 'none'}"] if self.kinds is not None else []
         words += [f"BREAK={self.broken}"] if self.broken else []
+        words += ["LIGHT=1"] if self.light else []
         return " ".join(words)
 
 
@@ -116,6 +127,8 @@ class _Scene:
                 until = load.now() + seconds
                 await nemesis.run(until)
                 await asyncio.sleep(until - load.now())  # a short schedule is followed by calm
+                while load.counted < MIN_COUNTED and load.now() < until + MIN_COUNTED_S:  # noqa: ASYNC110 - nothing signals it
+                    await asyncio.sleep(CALM_S)
             except NodeEnded as flaw:
                 self._stopped = str(flaw)
             await asyncio.sleep(CALM_S)

@@ -29,6 +29,7 @@ from quorate_client import AsyncClient
 pytestmark = [pytest.mark.cluster, pytest.mark.long, pytest.mark.asyncio(loop_scope="module")]
 
 LONG_S = 600.0  # of a fault that is mended as soon as it has been seen
+PAUSE_S = 0.05  # between two registrations: about one snapshot a second
 TESTS = Path(__file__).parents[1]
 needs_clocks = pytest.mark.skipif(bool(clocks.why_not()), reason=clocks.why_not())
 needs_disks = pytest.mark.skipif(bool(disks.why_not()), reason=disks.why_not())
@@ -57,6 +58,7 @@ async def register_for_ever(client: AsyncClient) -> None:
         with suppress(Exception):  # whatever is done to the cluster
             await client.register_voter(f"voter {number}", group="voters", key=key)
         number += 1
+        await asyncio.sleep(PAUSE_S)
 
 
 def planned(kind: str, target: str, seconds: float = 1.0, **more: object) -> Planned:

@@ -40,6 +40,7 @@ CLOSE_S = 30.0  # for the last elections to be closed everywhere
 class Size:
     """How much load: voters at first and per second, casters and their mean pause in seconds.
 
+    `sealed`: whether sealed elections are held.
     `sealed_timeout_s`: how long after the end of a sealed election its outcome is waited for.
     """
 
@@ -48,7 +49,12 @@ class Size:
     casters: int = 12
     pause_s: float = 0.05
     readers_pause_s: float = 0.15
+    sealed: bool = True
     sealed_timeout_s: float = 150.0  # nodes wait a minute for one that has gone
+
+
+LIGHT = Size(voters=120, more_voters_per_s=2.0, casters=6, pause_s=0.2, readers_pause_s=0.4)
+"""Every kind of call at an eighth of the rate, for a machine that has other work."""
 
 
 class Workload:
@@ -135,7 +141,8 @@ class Workload:
             begin(self._importer.keep_importing(officer, stopping))
             begin(self._holding.keep_holding(officer, stopping))
             begin(self._slips.keep_withdrawing(officer, stopping))
-            begin(self._sealed.keep_holding(stopping))
+            if size.sealed:
+                begin(self._sealed.keep_holding(stopping))
             for number in range(size.casters):
                 timeout_s = CALL_S if number % 3 else IMPATIENT_S
                 is_shared = number % 3 == 1  # as a web server's client, which batches their calls
