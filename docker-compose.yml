@@ -45,7 +45,7 @@ x-web: &web
   command: ["--config", "/web/cluster/web.toml"]
   healthcheck:
     test: ["CMD", "python3", "-P", "-c", "from urllib.request import urlopen; urlopen('http://127.0.0.1:7800/ready', timeout=4)"]
-    interval: 5s
+    interval: 10s
     timeout: 60s  # as for nodes: see Dockerfile
     start_period: 30s
     retries: 3

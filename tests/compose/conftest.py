@@ -1,6 +1,6 @@
 """One image for all, and a cluster that most tests share: each finds it well, and leaves it so."""
 
-from collections.abc import Generator, Iterator, Mapping
+from collections.abc import Callable, Generator, Iterator, Mapping
 
 import pytest
 
@@ -28,11 +28,20 @@ def variables() -> Mapping[str, str]:
 
 
 @pytest.fixture(scope="package")
-def running(
+def new_project(
     variables: Mapping[str, str], tmp_path_factory: pytest.TempPathFactory
-) -> Iterator[Project]:
+) -> Iterator[Callable[..., Project]]:
+    """What makes a project, for `with`. It takes the number of `nodes`."""
+    with image.programs_in_volumes() as programs:
+        yield lambda nodes=3: Project(
+            tmp_path_factory.mktemp("compose"), variables, programs, nodes=nodes
+        )
+
+
+@pytest.fixture(scope="package")
+def running(new_project: Callable[..., Project]) -> Iterator[Project]:
     """The shared cluster. It ends with this folder's tests: its health checks never rest."""
-    with Project(tmp_path_factory.mktemp("compose"), variables) as project:
+    with new_project() as project:
         project.up()
         project.seen_when_up = [project.status(name) for name in project.names]
         yield project
@@ -42,6 +51,5 @@ def running(
 def project(running: Project) -> Project:
     """All nodes run and are ready, whatever the test before has done."""
     if not all(running.is_ready(name) for name in running.names):
-        running.up()
-        running.wait_ready()
+        running.start()
     return running

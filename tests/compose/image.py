@@ -7,10 +7,13 @@ the next build begins with.
 
 import os
 import re
+import secrets
+from collections.abc import Generator
+from contextlib import contextmanager
 
 import pytest
 
-from compose.engine import ROOT, compose_command, run
+from compose.engine import ROOT, compose_command, docker, run
 
 IMAGE = "quorate-test:local"
 PULL_S = "60"
@@ -21,6 +24,23 @@ def build() -> dict[str, str]:
     variables = _base() | {"QUORATE_IMAGE": IMAGE, "COMPOSE_PROJECT_NAME": "quorate-test-build"}
     run(*compose_command(), "build", "init", environment=variables)
     return variables
+
+
+@contextmanager
+def programs_in_volumes() -> Generator[dict[str, str]]:
+    """Copy the image's programs into volumes; yield the folder of each, by the volume's name.
+
+    With the storage driver fuse-overlayfs, every container reads Python anew through a daemon.
+    That is most of what a start costs. A volume has the same files, and all share its page cache.
+    """
+    prefix = f"quorate-test-{secrets.token_hex(4)}"
+    volumes = {f"{prefix}-{folder}": f"/{folder}" for folder in ("usr", "opt")}
+    mounts = [f"--volume={name}:{folder}" for name, folder in volumes.items()]
+    try:
+        docker("run", "--rm", "--network=none", *mounts, "--entrypoint=true", IMAGE)
+        yield volumes
+    finally:
+        run("docker", "volume", "rm", *volumes, check=False)
 
 
 def _base() -> dict[str, str]:

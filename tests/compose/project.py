@@ -4,6 +4,7 @@ import json
 import os
 import secrets
 import subprocess
+import time
 import tomllib
 from collections.abc import Generator, Mapping, Sequence
 from contextlib import contextmanager, suppress
@@ -23,6 +24,8 @@ from quorate_proto.v1 import cluster_pb2, cluster_pb2_grpc
 from support.cluster import eventually, free_ports
 
 LABEL = "com.docker.compose"
+WEB = ("w1", "w2", "w3")
+HEALTH_INTERVAL = "30s"  # every check starts a Python, which costs more than an idle node
 CALL_S = 2.0
 TIMEOUT_S = 180.0  # for a cluster of containers on a busy machine; never a measurement
 
@@ -30,11 +33,18 @@ TIMEOUT_S = 180.0  # for a cluster of containers on a busy machine; never a meas
 class Project:
     """A project of `nodes` nodes in `folder`, for `with`; nothing of it is left at the end.
 
-    `variables` are what Compose is told besides. `seen_when_up`: what the nodes said of themselves
-    when it was first started, at once.
+    `variables` are what Compose is told besides. `programs`: see `image.programs_in_volumes`.
+    `seen_when_up`: what the nodes said of themselves when it was first started, at once.
     """
 
-    def __init__(self, folder: Path, variables: Mapping[str, str], *, nodes: int = 3) -> None:
+    def __init__(
+        self,
+        folder: Path,
+        variables: Mapping[str, str],
+        programs: Mapping[str, str],
+        *,
+        nodes: int = 3,
+    ) -> None:
         self.name = f"quorate-test-{secrets.token_hex(4)}"
         self.names = [f"n{number}" for number in range(1, nodes + 1)]
         self.network = f"{self.name}_cluster"
@@ -51,11 +61,21 @@ class Project:
         for place, port in enumerate(self.pages):
             self.environment[f"QUORATE_W{place + 1}_PORT"] = str(port)
         (folder / "override.yml").write_text(override(nodes, officers=True))
+        (folder / "cheaper.yml").write_text(self._cheaper(programs))
         self.environment["COMPOSE_FILE"] = os.pathsep.join(
-            map(str, (ROOT / "docker-compose.yml", folder / "override.yml"))
+            map(str, (ROOT / "docker-compose.yml", folder / "override.yml", folder / "cheaper.yml"))
         )
         self.seen_when_up: Sequence[cluster_pb2.NodeStatus | None] = ()
         self._profile: Profile | None = None
+
+    def _cheaper(self, programs: Mapping[str, str]) -> str:
+        """Return a Compose file that mounts these volumes, and checks health less often."""
+        mounts = [f"{name}:{folder}:ro" for name, folder in programs.items()]
+        tool = {"volumes": mounts}
+        server = tool | {"healthcheck": {"interval": HEALTH_INTERVAL}}
+        services = {"init": tool, "cli": tool} | dict.fromkeys((*self.names, *WEB), server)
+        volumes = {name: {"external": True} for name in programs}
+        return json.dumps({"services": services, "volumes": volumes})
 
     def __enter__(self) -> Self:
         return self
@@ -80,15 +100,18 @@ class Project:
         """Run Compose on this project."""
         return run(*compose_command(), *arguments, environment=self.environment, check=check)
 
-    def up(self, *services: str) -> None:
-        """Start its nodes, or these services, and wait until Compose says that they are healthy."""
-        services = services or tuple(self.names)
+    def up(self) -> None:
+        """Start its nodes, and wait until Compose says that they are healthy."""
         if compose_command() == V2:
-            self.compose("up", "--detach", "--wait", *services)
+            self.compose("up", "--detach", "--wait", *self.names)
             return
-        self.compose("up", "--detach", *services)
-        for name in services:
-            eventually(partial(self.is_healthy, name), f"{name} is healthy", TIMEOUT_S)
+        self.compose("up", "--detach", *self.names)
+        self.wait_healthy(*self.names)
+
+    def start(self) -> None:
+        """Start its nodes, and wait until they say that they are ready, which is sooner."""
+        self.compose("up", "--detach", *self.names)
+        self.wait_ready()
 
     def quorate(self, *arguments: str, check: bool = True) -> subprocess.CompletedProcess[str]:
         """Run a command in the officer's container."""
@@ -116,9 +139,16 @@ class Project:
         known: dict[str, Any] = json.loads(docker("inspect", self.container(service)))[0]
         return known
 
-    def is_healthy(self, service: str) -> bool:
-        """Tell what the container's own health check has found."""
-        return str(self.inspect(service)["State"]["Health"]["Status"]) == "healthy"
+    def wait_healthy(self, *services: str) -> None:
+        """Wait until these containers' own health checks have passed."""
+        filters = ("--filter", self._mine, "--filter", "health=healthy")
+
+        def are_healthy() -> bool:
+            time.sleep(1.0)  # `docker` is a large program
+            healthy = docker("ps", *filters, "--format", f'{{{{.Label "{LABEL}.service"}}}}')
+            return set(services) <= set(healthy.split())
+
+        eventually(are_healthy, f"{', '.join(services)}: healthy", TIMEOUT_S)
 
     def address(self, service: str) -> str:
         """Return a container's address on the cluster's network; empty if it has none."""
@@ -142,6 +172,10 @@ class Project:
         if self._profile is None:
             self._profile = self._fetch()
         return self._profile
+
+    def forget_profile(self) -> None:
+        """Fetch it again when it is needed: the cluster has new certificates."""
+        self._profile = None
 
     def _fetch(self) -> Profile:
         """Copy what is in the officers' volume, and put the published ports into it."""

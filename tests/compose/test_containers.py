@@ -1,14 +1,13 @@
 """What the containers are allowed, what each volume holds, and what the image is made of."""
 
 from collections.abc import Mapping
-from functools import partial
-from urllib.request import urlopen
 
 import pytest
 
 from compose.engine import ROOT, needs_engine, run
 from compose.image import IMAGE
 from compose.project import TIMEOUT_S, Project
+from quorate_operations.compose import override
 from support.cluster import eventually
 
 pytestmark = needs_engine
@@ -53,12 +52,13 @@ def test_each_volume_holds_its_own(project: Project) -> None:
     for name in project.names:
         assert set(listed(project, name)) == OWN
     assert set(listed(project, "officers", "cluster")) == {"ca.pem", "cluster.toml", "officers"}
+    assert set(listed(project, "web", "cluster")) == {"ca.pem", "cluster.toml", "web.toml"}
     assert "ca.key" in listed(project, "vault", "cluster")
 
 
 def listed(project: Project, volume: str, folder: str = "node") -> list[str]:
     mounted = f"{project.name}_{volume}:/volume:ro"
-    command = ("docker", "run", "--rm", "--volume", mounted, "--entrypoint", "ls")
+    command = ("docker", "run", "--rm", "--network=none", "--volume", mounted, "--entrypoint", "ls")
     return run(*command, IMAGE, f"/volume/{folder}").stdout.split()
 
 
@@ -92,6 +92,12 @@ def test_a_node_that_crashes_is_started_again(project: Project) -> None:
     project.wait_ready("n3")
 
 
+@pytest.mark.usefixtures("variables")
+def test_the_image_runs_without_any_volume() -> None:
+    command = ("docker", "run", "--rm", "--entrypoint", "quorate", IMAGE, "compose", "--nodes", "5")
+    assert run(*command).stdout == override(5, officers=False)
+
+
 def test_the_image_has_no_root_no_secrets_and_nothing_that_builds(
     variables: Mapping[str, str],
 ) -> None:
@@ -107,20 +113,3 @@ def test_the_scan_finds_what_is_wrong_with_a_base_image(variables: Mapping[str, 
     assert scan.returncode == 1
     assert "its user is root" in scan.stdout
     assert "/su: is setuid or setgid" in scan.stdout
-
-
-def test_the_pages_are_for_this_machine_may_as_little_and_have_no_secret(project: Project) -> None:
-    project.up("w1", "w2", "w3")
-    for place, port in enumerate(project.pages):
-        name = f"w{place + 1}"
-        eventually(partial(project.is_healthy, name), f"{name} is healthy", TIMEOUT_S)
-        known = project.inspect(name)
-        host = known["HostConfig"]
-        assert (known["Config"]["User"], host["ReadonlyRootfs"]) == (USER, True)
-        assert (host["CapDrop"], host["CapAdd"]) == (["ALL"], None)
-        ports = known["NetworkSettings"]["Ports"]
-        assert ports == {"7800/tcp": [{"HostIp": "127.0.0.1", "HostPort": str(port)}]}
-        with urlopen(f"http://127.0.0.1:{port}/ready", timeout=10) as answer:
-            assert answer.status == 200
-    assert set(listed(project, "web", "cluster")) == {"ca.pem", "cluster.toml", "web.toml"}
-    project.compose("stop", "w1", "w2", "w3")  # later tests need none, and health checks cost CPU

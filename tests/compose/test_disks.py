@@ -25,9 +25,8 @@ def test_a_node_whose_volume_was_deleted_does_not_vote_until_it_is_told_and_has_
     project.compose("stop", "n2")
     said = project.compose("run", "--rm", "-T", "init", "--replace", "n2").stdout
     assert said == "n2 has a new disk: it will catch up before it votes\n"
-    project.up("n2")
+    project.start()
     assert "this member's new disk has caught up: it votes again" in project.log("n2")
-    project.wait_ready()
     project.wait_same()
 
 

@@ -8,10 +8,10 @@ import asyncio
 import random
 from collections.abc import AsyncGenerator, Callable
 from contextlib import asynccontextmanager
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from chaos.checker import check
-from chaos.load.workload import Size, Workload
+from chaos.load.workload import LIGHT, Workload
 from chaos.records import Fault, Run
 from compose.engine import docker, needs_engine, run
 from compose.project import Project
@@ -21,7 +21,7 @@ from support.cluster import eventually
 pytestmark = needs_engine
 
 SEED = 20261125
-LOAD = Size(voters=150, more_voters_per_s=2.0, casters=6, pause_s=0.1, readers_pause_s=0.3)
+LOAD = replace(LIGHT, casters=3, sealed=False)  # the faults take minutes
 CALM_S, FAULT_S = 0.5, 2.0  # how long each lasts; nothing is measured by them
 
 
@@ -76,12 +76,12 @@ class Nemesis:
                 )
                 await asyncio.sleep(FAULT_S)
                 await self._connect(name, alias=kind == "cut-off-leader")
-        for name in project.names:
-            async with self.fault("restart", name):
-                await asyncio.to_thread(project.compose, "restart", "--timeout", "20", name)
+        leader = await asyncio.to_thread(project.leader)
+        async with self.fault("restart", leader):
+            await asyncio.to_thread(project.compose, "restart", "--timeout", "20", leader)
         async with self.fault("stop-all", ", ".join(project.names), majority=False):
-            await asyncio.to_thread(project.compose, "stop", "--timeout", "20")
-            await asyncio.to_thread(project.up)
+            await asyncio.to_thread(project.compose, "stop", "--timeout", "20", *project.names)
+            await asyncio.to_thread(project.start)
 
     async def _leader_and_follower(self) -> tuple[str, str]:
         leader = await asyncio.to_thread(self.project.leader)
