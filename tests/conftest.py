@@ -45,7 +45,8 @@ IGNORED = ignored()  # before anything is changed
 SECOND_TRY_FOLDERS = ("browser", "cluster", "compose", "conformance", "hostile", "release", "web")
 LONGEST_FIRST = (
     "simulation",
-    "compose/test_tour",  # has clusters of its own: before the shared one is up
+    "compose/test_tour",  # this and the next have their own clusters: before the shared one is up
+    "compose/test_five",
     "compose",
     "cluster/test_operating",
     "chaos",
@@ -53,8 +54,8 @@ LONGEST_FIRST = (
     "cluster",
     "hostile",  # takes every core by itself: not beside the simulation, chaos and the type checkers
     "web",
+    "browser",  # late: containers that come and go disturb its network
     "property",
-    "browser",
     "conformance",
     "unit",
 )

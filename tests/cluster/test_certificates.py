@@ -3,9 +3,9 @@
 import datetime as dt
 import os
 import re
+import shlex
 import shutil
 import subprocess
-import sys
 import threading
 from collections.abc import Iterator
 from contextlib import suppress
@@ -33,6 +33,7 @@ from quorate_operations.pki.inventory import list_certificates
 from quorate_operations.pki.issue import issue_officer, renew
 from quorate_operations.pki.revoke import revoke
 from quorate_operations.pki.store import CertificateStore
+from support import programs
 from support.cluster import LocalCluster, eventually
 from support.monitoring import get
 from support.pages.web_server import WebServer, vote_on_page
@@ -42,11 +43,6 @@ pytestmark = [pytest.mark.cluster, pytest.mark.long]
 KEY = Ed25519PrivateKey.generate()
 LEAF_LIFE = dt.timedelta(days=825)
 GUIDE = Path(__file__).parents[2] / "docs/operations/certificates.md"
-QUORATE = f"""#!{sys.executable}
-import sys
-from quorate_cli.main import main
-sys.exit(main())
-"""
 SCP = """#!/bin/bash -e
 folder=${{*: -1}}
 [[ $folder == */quorate-web/ ]] && exec cp "${{@:1:$#-1}}" "{web}"
@@ -82,7 +78,7 @@ class Voters:
         self._thread.join()
 
     def _run(self) -> None:
-        while not self._done.is_set():
+        while not self._done.wait(0.1):
             with Client(self.profile) as client:
                 voter = VoterKey("ann", KEY)
                 self.outcomes.append(client.cast_ballot("tea", "green", by=voter).outcome)
@@ -250,28 +246,40 @@ def chapter() -> list[str]:
     return "".join(blocks).splitlines()
 
 
+def type_line(line: str, folder: Path, environment: dict[str, str]):
+    program, *words = shlex.split(line, comments=True)
+    if program == "quorate":
+        return programs.run(program, *words, cwd=folder, env=environment)
+    typed = ["bash", "-c", line]
+    return subprocess.run(
+        typed, cwd=folder, env=environment, capture_output=True, text=True, check=False
+    )
+
+
+def has_reloaded(web: WebServer, before: int) -> bool:
+    return web.log.read_text().count("reloaded") > before
+
+
 def test_the_guides_chapter_works_line_by_line(tmp_path: Path) -> None:
     """The nodes run from folders of their own, which get what `scp` brings them."""
     machines = LocalCluster(tmp_path / "machines")
-    desk, programs = tmp_path / "desk", tmp_path / "bin"
+    desk, scp = tmp_path / "desk", tmp_path / "bin/scp"
     shutil.copytree(machines.folder, desk / "cluster")
-    programs.mkdir()
-    (programs / "quorate").write_text(QUORATE)
+    scp.parent.mkdir()
     web = WebServer(tmp_path / "web", desk / "cluster")
-    (programs / "scp").write_text(SCP.format(machines=machines.folder / "nodes", web=web.folder))
-    for program in programs.iterdir():
-        program.chmod(0o755)
-    environment = os.environ | {"PATH": f"{programs}:{os.environ['PATH']}"}
+    scp.write_text(SCP.format(machines=machines.folder / "nodes", web=web.folder))
+    scp.chmod(0o755)
+    environment = os.environ | {"PATH": f"{scp.parent}:{os.environ['PATH']}"}
     lines = chapter()
     assert len(lines) > 30
     with machines, web:
         for line in (*lines, "quorate status --wait"):
-            typed = ["bash", "-c", line]
-            done = subprocess.run(
-                typed, cwd=desk, env=environment, capture_output=True, text=True, check=False
-            )
+            if line.startswith("scp cluster/ca.pem root@vote1"):
+                reloads = web.log.read_text().count("reloaded")
+            done = type_line(line, desk, environment)
             assert (done.returncode, done.stderr) == (0, ""), line
             if line.startswith("scp cluster/ca.pem root@vote3"):  # before and after the last step
+                eventually(partial(has_reloaded, web, reloads), "the web server has the new file")
                 vote_on_page(web.address, desk / "cluster")
         assert (web.folder / "ca.pem").read_bytes() == (desk / "cluster/ca.pem").read_bytes()
     assert "no node answers" not in web.log.read_text()

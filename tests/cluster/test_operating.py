@@ -2,9 +2,9 @@
 
 import re
 import shutil
+import subprocess
 import sys
 from collections.abc import Generator
-from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
@@ -16,7 +16,7 @@ WHY_NOT = why_not()
 pytestmark = [
     pytest.mark.cluster,
     pytest.mark.long,
-    pytest.mark.timeout(900),  # three machines install software side by side
+    pytest.mark.timeout(900),  # the first one waits for the installation
     pytest.mark.skipif(bool(WHY_NOT), reason=f"no machines can be made here: {WHY_NOT}"),
 ]
 
@@ -25,6 +25,7 @@ GUIDES = ROOT / "docs" / "operations"
 HOSTS = {f"n{number}": f"vote{number}.example.org" for number in (1, 2, 3)}
 NOT_COPIED = shutil.ignore_patterns(".*", "__pycache__")
 BEGIN = "cd quorate\n. .venv/bin/activate\n"
+SOFTWARE = re.compile(r"^(apt-get|python3 -m venv|/opt/quorate/bin/pip) .*\n", re.MULTILINE)
 
 # Nobody listens for ssh on the machines: what is copied there is put into their files at once.
 SCP = """\
@@ -72,8 +73,9 @@ def cluster() -> Generator[Cluster]:
         _can_copy(desk, hosts)
         desk.run(f"cd quorate\n{_with_venv(desk)}", internet=True)
         nodes = {name: hosts[host] for name, host in HOSTS.items()}
-        with ThreadPoolExecutor() as pool:
-            list(pool.map(_install, nodes, nodes.values()))
+        for name, machine in nodes.items():
+            _install(name, nodes)
+            machine.run(commands("Set up a firewall"))
         yield desk, nodes
 
 
@@ -99,14 +101,19 @@ def _can_copy(desk: Place, hosts: dict[str, Place]) -> None:
         (desk.files / "machines" / name).symlink_to(host.files)
 
 
-def _install(name: str, machine: Place) -> None:
-    _do_there(name, machine, "Install each node")
-    machine.run(commands("Set up a firewall"))
+def _install(name: str, nodes: dict[str, Place]) -> None:
+    """Install a node. pip is slow and the same everywhere, so the others copy what n1 has got."""
+    given = commands("Install each node")
+    if name != "n1":
+        there, here = (nodes[each].files / "opt" for each in ("n1", name))
+        subprocess.run(["cp", "-a", there / "quorate", here], check=True)
+        given, left_out = SOFTWARE.subn("", given)
+        assert left_out == 3
+    _do_there(name, nodes[name], given)
 
 
-def _do_there(name: str, machine: Place, heading: str) -> None:
+def _do_there(name: str, machine: Place, given: str) -> None:
     """Type what begins with the name of the node on its machine."""
-    given = commands(heading)
     assert given.startswith("NODE=n1\n")
     machine.run(given.replace("NODE=n1", f"NODE={name}", 1))
 
@@ -245,9 +252,9 @@ def test_a_cluster_that_lost_two_of_three_disks_goes_on(cluster: Cluster) -> Non
         BEGIN + commands("Recover from the loss of most disks")
     )
     for name in ("n1", "n2"):
-        _do_there(name, nodes[name], "Restart each remaining machine")
+        _do_there(name, nodes[name], commands("Restart each remaining machine"))
     desk.run(BEGIN + commands("Set up a new machine"))
-    _do_there("n3", nodes["n3"], "Install each node")
+    _install("n3", nodes)
     _all_are_ready(desk)
     told = desk.run(f"{BEGIN}quorate election result 'New chair'")
     assert re.search(r"^Barbara +1\b", told, re.MULTILINE), told

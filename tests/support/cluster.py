@@ -28,7 +28,7 @@ from support.waiting import NeverHappenedError
 
 T = TypeVar("T")
 TIMEOUT_S = 30.0  # how long a condition is awaited before the test fails; never a measurement
-MIN_POLL_S, MAX_POLL_S = 0.02, 0.25
+MIN_POLL_S, MAX_POLL_S = 0.02, 0.5
 LAST_LINES = 15
 
 
