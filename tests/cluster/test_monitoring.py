@@ -161,16 +161,20 @@ def test_a_real_prometheus_fills_the_dashboard_and_tells_of_a_dead_node(
             ask_without_a_token(cluster)  # a rate needs a rejection between two scrapes
             return bool(watching.answers(expression))
 
+        def wait_silent(alert: str) -> None:
+            """Here an alert fires at once, also for a failover or for one late scrape."""
+            eventually(lambda: not watching.fires(alert), f"{alert} is silent")
+
         for expression in dashboard_expressions():
             eventually(partial(has_data, expression), expression)
-        assert not watching.fires("QuorateNodeDown")
-        assert not watching.fires("QuorateNoBallots")
+        wait_silent("QuorateNodeDown")
+        wait_silent("QuorateNoBallots")
         first, second, _ = cluster.names
         cluster.kill(first)
         address = cluster.plan.nodes[0].metrics
         assert address is not None
         down = partial(watching.fires, "QuorateNodeDown", instance=address)
         eventually(down, "an alert for the node")
-        assert not watching.fires("QuorateNoBallots")
+        wait_silent("QuorateNoBallots")
         cluster.kill(second)
         eventually(partial(watching.fires, "QuorateNoBallots"), "an alert for the cluster")
