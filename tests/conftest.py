@@ -1,8 +1,8 @@
 """Hypothesis profiles: `ci` unless HYPOTHESIS_PROFILE says `long` (then add `--timeout=0`).
 
 And who runs beside whom, where several workers do (pytest-xdist): the tests of a file stay
-together, since they share a cluster; so do all that share the one Docker engine. What takes long
-begins first.
+together, since they share a cluster; so do all that share the cluster of containers. What takes
+long begins first.
 """
 
 import gc
@@ -43,10 +43,10 @@ IGNORED = ignored()  # before anything is changed
 # Tests of real processes, which a busy machine can make late. Not chaos or the simulation: there, a
 # run that does not end is a finding.
 SECOND_TRY_FOLDERS = ("browser", "cluster", "compose", "conformance", "hostile", "release", "web")
+OWN_CONTAINERS = ("compose/test_tour", "compose/test_five")
 LONGEST_FIRST = (
     "simulation",
-    "compose/test_tour",  # this and the next have their own clusters: before the shared one is up
-    "compose/test_five",
+    *OWN_CONTAINERS,  # in one process, before the shared cluster is up
     "compose",
     "cluster/test_operating",
     "chaos",
@@ -62,7 +62,7 @@ LONGEST_FIRST = (
 
 
 class Together(LoadFileScheduling):
-    """A file to a worker, and all that is about containers to one; chaos runs share nothing."""
+    """A file to a worker, and those about containers to two; chaos runs share nothing."""
 
     def _split_scope(self, nodeid: str) -> str:
         file: str = super()._split_scope(nodeid)
@@ -70,6 +70,8 @@ class Together(LoadFileScheduling):
             return nodeid
         if file.startswith("tests/browser/") and "firefox" in nodeid.partition("[")[2]:
             return "firefox"  # they share its start
+        if file.removeprefix("tests/").startswith(OWN_CONTAINERS):
+            return "compose, with clusters of their own"
         return "compose" if file.startswith("tests/compose/") else file
 
 

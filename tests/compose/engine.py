@@ -76,6 +76,6 @@ def why_not() -> str:
 needs_engine = [
     pytest.mark.compose,
     pytest.mark.skipif(bool(why_not()), reason=why_not()),
-    pytest.mark.timeout(900),  # the first one waits for the image
+    pytest.mark.timeout(1500),  # the first one waits for the image
 ]
 """For `pytestmark`."""

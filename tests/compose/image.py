@@ -5,6 +5,7 @@ one that is made of Debian's packages. Base images stay here, and so does what w
 the next build begins with.
 """
 
+import fcntl
 import os
 import re
 import secrets
@@ -21,8 +22,10 @@ PULL_S = "60"
 
 def build() -> dict[str, str]:
     """Build IMAGE; return the variables that Compose was told."""
-    variables = _base() | {"QUORATE_IMAGE": IMAGE, "COMPOSE_PROJECT_NAME": "quorate-test-build"}
-    run(*compose_command(), "build", "init", environment=variables)
+    with (ROOT / "Dockerfile").open() as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)  # a second worker waits, and then finds every layer
+        variables = _base() | {"QUORATE_IMAGE": IMAGE, "COMPOSE_PROJECT_NAME": "quorate-test-build"}
+        run(*compose_command(), "build", "init", environment=variables)
     return variables
 
 
