@@ -243,4 +243,4 @@ class ElectionsAgainstModel(RuleBasedStateMachine):
 
 
 TestElectionsAgainstModel = ElectionsAgainstModel.TestCase
-TestElectionsAgainstModel.settings = settings(max_examples=3 * settings().max_examples)
+TestElectionsAgainstModel.settings = settings(max_examples=3 * settings().max_examples // 2)

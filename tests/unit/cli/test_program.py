@@ -476,6 +476,7 @@ def test_an_empty_folder_name_is_a_mistake_on_the_command_line(
     assert not Path("cluster.toml").exists()
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("arguments", [("key", "show", "alice.pem"), ("key", "show", "missing")])
 @pytest.mark.parametrize("as_json", [(), ("--json",)])
 @pytest.mark.usefixtures("terminal")

@@ -10,6 +10,8 @@ import pytest
 from support.cluster import eventually
 from support.terminal import AS_ALICE, Terminal
 
+pytestmark = pytest.mark.long
+
 INTERRUPTED_AT = """
 import os, signal, sys
 

@@ -12,6 +12,8 @@ from quorate_replication.state.snapshot import dump
 from support.state_commands import END, HOUR, NOON, Machine, cast, create, register
 from support.terminal import Terminal
 
+pytestmark = pytest.mark.long
+
 PORTS = ("--client-port", "22901")
 
 

@@ -16,6 +16,8 @@ from quorate_client.errors import LocalError, NotDone
 from quorate_operations.chaos.docker import ComposeTarget, Project
 from quorate_operations.chaos.model import Repair
 
+pytestmark = pytest.mark.long
+
 DOCKER = """\
 import json, pathlib, sys
 words = sys.argv[1:]

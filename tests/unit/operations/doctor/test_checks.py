@@ -35,6 +35,8 @@ from quorate_proto.v1.members_pb2 import Member
 from support.cluster import free_ports
 from support.terminal import shell
 
+pytestmark = pytest.mark.long
+
 IS_ROOT = os.geteuid() == 0
 
 
@@ -268,7 +270,6 @@ def left_out(check, folder):
     return {each.code for each in findings if each.where == check and each.level == Level.FACT}
 
 
-@pytest.mark.long
 def test_checks_that_need_node_folders_are_not_fine_without_them(folder):
     shutil.rmtree(folder / "nodes")
     report = run_checks(folder)
