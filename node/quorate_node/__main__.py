@@ -9,20 +9,22 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
+from quorate_common.startup import importing
 from quorate_common.system import LINUX, exit_for_lack_of_linux
 
 if not LINUX:
     exit_for_lack_of_linux("quorate-node")
 
-import uvloop
+with importing():
+    import uvloop
 
-from quorate_node.commands import check as commands_check
-from quorate_node.commands import contents, examine, health, receipt_keys, replace_disk, streams
-from quorate_node.config import ENVIRONMENT_PREFIX, load_config, wants_json
-from quorate_node.errors import SetupError
-from quorate_node.monitoring.logs import start_logging
-from quorate_node.process import check_setup, serve
-from quorate_node.version import VERSION
+    from quorate_node.commands import check as commands_check
+    from quorate_node.commands import contents, examine, health, receipt_keys, replace_disk, streams
+    from quorate_node.config import ENVIRONMENT_PREFIX, load_config, wants_json
+    from quorate_node.errors import SetupError
+    from quorate_node.monitoring.logs import start_logging
+    from quorate_node.process import check_setup, serve
+    from quorate_node.version import VERSION
 
 log = logging.getLogger(__name__)
 

@@ -1,8 +1,9 @@
 """A real browser. Tests that need one are skipped by name where there is none."""
 
 import shutil
-from collections.abc import Iterator
-from contextlib import AbstractContextManager
+from collections.abc import Callable, Iterator
+from contextlib import AbstractContextManager, nullcontext
+from functools import cache
 from pathlib import Path
 
 import pytest
@@ -29,17 +30,25 @@ def chromium_program() -> str | None:
     return HEADLESS_SHELL or FULL_BROWSER
 
 
-@pytest.fixture(scope="module")
-def chromium(chromium_program: str | None) -> Iterator[Browser]:
-    """Debian's Chromium; make a context for each test.
+@pytest.fixture(scope="package")
+def launch() -> Iterator[Callable[[str | None], Browser]]:
+    """Start each browser once for all files of this folder.
 
-    While it runs its library keeps an event loop: no test beside it in a file may be async.
+    Meanwhile Playwright keeps an event loop in this thread, so no test here may run another.
     """
-    options = launch_options(chromium_program)
     with sync_playwright() as playwright:
-        browser = playwright.chromium.launch(**options)
-        yield browser
-        browser.close()
+        yield cache(lambda program: playwright.chromium.launch(**launch_options(program)))
+
+
+@pytest.fixture(scope="module")
+def chromium(
+    launch: Callable[[str | None], Browser], chromium_program: str | None
+) -> Iterator[Browser]:
+    """Debian's Chromium; make a context for each test."""
+    browser = launch(chromium_program)
+    yield browser
+    for context in browser.contexts:
+        context.close()
 
 
 @pytest.fixture
@@ -48,21 +57,26 @@ def pictures(tmp_path: Path) -> Path:
     return Path(FOLDER or tmp_path)
 
 
+@pytest.fixture(scope="package")
+def firefox_tab(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Firefox]:
+    """One for all files: its start costs more than its tests. They run in one worker."""
+    if FIREFOX is None:
+        pytest.skip("needs Firefox: Debian's package firefox-esr")
+    with firefox(FIREFOX, tmp_path_factory.mktemp("firefox")) as tab:
+        yield tab
+
+
 @pytest.fixture(
     scope="module", params=["chromium", pytest.param("firefox", marks=pytest.mark.long)]
 )
-def booth(
-    request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory
-) -> Iterator[Booth]:
+def booth(request: pytest.FixtureRequest) -> Iterator[Booth]:
     """A page that has the booth's modules, and is served as strictly as the real one."""
     window: AbstractContextManager[Page | Firefox]
     if request.param == "chromium":
         browser: Browser = request.getfixturevalue("chromium")
         window = browser.new_page()
-    elif FIREFOX is None:
-        pytest.skip("needs Firefox: Debian's package firefox-esr")
     else:
-        window = firefox(FIREFOX, tmp_path_factory.mktemp("firefox"))
+        window = nullcontext(request.getfixturevalue("firefox_tab"))
     with serving(BOOTH) as address, window as page:
         booth = Booth(page, address)
         yield booth

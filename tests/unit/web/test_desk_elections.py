@@ -234,3 +234,13 @@ def test_a_quorum_says_what_it_counts(desk, cluster, counts, label):
     question = replace(LUNCH.questions[0], quorum=Quorum(Threshold(7), counts=counts))
     cluster.elections["lunch"] = replace(LUNCH, questions=(question,))
     assert f">{label}: 1,234, needed: 7." in desk.get("/election?name=lunch").text
+
+
+def test_with_trustees_an_early_end_needs_a_tick_of_its_own():
+    filled = {**fields_of("lunch", LUNCH, "UTC"), "close_by_hand": ["yes"], "sealed": ["officer"]}
+    assert read_form(filled)[0].definition.close_by_hand
+    filled |= {"sealed": ["yes"], "trustees": ["Ada\nBea"]}
+    assert not read_form(filled)[0].definition.close_by_hand
+    written, _ = read_form(filled | {"trustees_close_by_hand": ["yes"]})
+    edited = fields_of("lunch", written.definition, "UTC", written.sealed)
+    assert read_form(edited)[0].definition.close_by_hand

@@ -52,7 +52,7 @@ export class Trustee {
     ensure(draft && name, "link-unknown");
     const { election: electionId, trustees } = draft;
     const about = { title: relayed.meeting || draft.title, name, isTeller: Boolean(relayed.meeting) };
-    const store = await KeyStore.open(this.#token, electionId);
+    const store = await KeyStore.open(this.#token, electionId, relayed.number);
     const situation = { ...relayed, relay: this.#relay, store, electionId, name, trustees };
     try {
       return { ...about, ...(await this.#stepIn(situation)) };
