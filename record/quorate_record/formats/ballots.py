@@ -22,6 +22,7 @@ import re
 from base64 import urlsafe_b64decode
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
+from functools import lru_cache
 from typing import NamedTuple, Self, cast
 
 from quorate_counting import Answer, check
@@ -183,6 +184,8 @@ def _bytes(written: bytes) -> bytes:
 
 MAX_PROOFS = 25
 _MAX_DEPTH = 64
+_root_signers = lru_cache(256)(valid_signers)
+"""The ballots of a tree share its signatures. The key has the signatures, the keys and the root."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -239,7 +242,7 @@ class Receipt:
             root = merkle.root_by_path(self.leaf, proof.index, proof.size, proof.path)
             if root is not None:
                 message = signed_messages.receipts(definition.cluster, Head(proof.size, root))
-                found |= valid_signers(proof.signatures, definition.nodes, message)
+                found |= _root_signers(proof.signatures, definition.nodes, message)
         return frozenset(found)
 
     def has_voter_signature(self) -> bool:
