@@ -6,6 +6,10 @@ Three nodes, three web servers with their default limits, the desk and the phone
 machine, and all phones have one address. The chair's clicks are requests to the desk. The screen is
 its projector page, reloaded as often as its script does. Every phone taps at the same instant, on
 a new connection. Exits with 1 if a result differs from the acknowledged ballots.
+
+In a secret vote, a phone has the question once it has fetched the signed definition. Real phones
+seal their ballots on their own processors, so these do it before the clock starts. They check their
+receipts on the clock.
 """
 
 import argparse
@@ -157,8 +161,7 @@ class Benchmark(Demo):
         opened = time.monotonic()
         await chair.click("/meeting/open", vote=name, seen=vote.draft.digest.hex())
         question_s = await hall.all_show(name, "open") - opened
-        tapped = time.monotonic()
-        await hall.cast_all(ledger, random.Random(name))  # noqa: S311 - it decides choices
+        cast_s = await hall.cast_all(ledger, random.Random(name))  # noqa: S311 - it decides choices
         closed = time.monotonic()
         await chair.click("/meeting/close", vote=name)
         explained = ""
@@ -179,7 +182,7 @@ class Benchmark(Demo):
         return {
             "kind": kind,
             "ballots": members,
-            **dict(zip(STEPS, (question_s, closed - tapped, result_s), strict=True)),
+            **dict(zip(STEPS, (question_s, cast_s, result_s), strict=True)),
             "result on every phone": phones_s,
             "cpu_s": used_s,
             "explained": explained,

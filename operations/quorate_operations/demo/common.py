@@ -184,7 +184,7 @@ class Demo:
         title: str,
         total: int,
         done: Callable[[], int],
-        jobs: Sequence[Coroutine[None, None, None]],
+        jobs: Sequence[Coroutine[None, None, object]],
     ) -> None:
         """Run the jobs while a progress bar shows how many of `total` steps are `done`."""
         with self._stage.part(title, total) as show:

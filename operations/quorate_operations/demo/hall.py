@@ -29,7 +29,7 @@ from quorate_office.roll.plan import compare
 from quorate_operations.cluster_folder import PROFILE, WEB_SETTINGS, to_toml
 from quorate_operations.demo.common import HOST, READY_WITHIN_S, Ledger, free_ports
 from quorate_operations.demo.http_client import Server
-from quorate_operations.demo.phone import COUNTED, RETRY_S, Phone, View
+from quorate_operations.demo.phone import COUNTED, RETRY_S, Cast, Phone
 from quorate_operations.processes.process_table import WebServer
 from quorate_operations.processes.spawn import ChildProcess, running, start_process, wait_all
 from quorate_operations.supervisor.run import LOGS
@@ -168,23 +168,22 @@ class Hall:
 
     async def all_show(self, vote: str, state: str) -> float:
         """Wait until every phone shows a vote in a state. Returns when the last one did."""
-        waits = (
-            phone.until(lambda view: (view.vote, view.state) == (vote, state))
-            for phone in self.phones
-        )
-        views = await _within(STEP_TIMEOUT_S, f"every phone to show '{state}'", waits)
-        return max(view.since for view in views)
+        waits = (phone.shows(vote, state) for phone in self.phones)
+        return max(await _within(STEP_TIMEOUT_S, f"every phone to show '{state}'", waits))
 
-    async def cast_all(self, ledger: Ledger, rng: random.Random, *, spread_s: float = 0) -> None:
-        """Let every phone cast the ballots that it shows, at a random time within `spread_s`."""
+    async def cast_all(self, ledger: Ledger, rng: random.Random, *, spread_s: float = 0) -> float:
+        """Let every phone cast the ballots that it shows, at a random time within `spread_s`.
 
-        async def vote(phone: Phone, view: View, delay_s: float, choices: list[int]) -> None:
+        All ballots are filled in and sealed first. Returns the seconds that casting them took.
+        """
+
+        async def vote(delay_s: float, ballots: list[tuple[int, Cast]]) -> None:
             await asyncio.sleep(delay_s)
-            for card, choice in zip(view.cards, choices, strict=True):
+            for choice, cast in ballots:
                 began = time.monotonic()
                 try:
                     async with asyncio.timeout(STEP_TIMEOUT_S):
-                        outcome = await phone.cast(view, card, choice)
+                        outcome = await cast()
                 except TimeoutError:
                     ledger.no_answer("timeout", indefinite=True)
                 else:
@@ -194,13 +193,18 @@ class Hall:
                         ledger.rejected[outcome] += 1
                 ledger.settle(time.monotonic() - began)
 
-        def choose(phone: Phone) -> list[int]:
-            return rng.choices(range(len(MOTION_CHOICES)), _CHOICE_WEIGHTS, k=len(phone.view.cards))
+        def fill_in(phone: Phone) -> list[tuple[int, Cast]]:
+            cards = phone.view.cards
+            choices = rng.choices(range(len(MOTION_CHOICES)), _CHOICE_WEIGHTS, k=len(cards))
+            return list(zip(choices, map(phone.fill_in, cards, choices), strict=True))
 
-        await wait_all(
-            vote(phone, phone.view, rng.uniform(0, spread_s), choose(phone))
-            for phone in self.phones
-        )
+        filled = []
+        for phone in self.phones:
+            filled.append((rng.uniform(0, spread_s), fill_in(phone)))
+            await asyncio.sleep(0)  # the phones keep reading their streams
+        tapped = time.monotonic()
+        await wait_all(vote(delay_s, ballots) for delay_s, ballots in filled)
+        return time.monotonic() - tapped
 
 
 @asynccontextmanager

@@ -10,9 +10,9 @@ import asyncio
 import json
 import secrets
 import time
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from contextlib import suppress
-from functools import lru_cache
+from functools import lru_cache, partial
 from http import HTTPStatus
 from typing import Any, NamedTuple
 from urllib.parse import urlencode
@@ -35,6 +35,9 @@ SILENCE_S = 8.0
 ANSWER_TIMEOUT_S = 30.0
 RETRY_S = 0.25
 _SEED_BYTES = 32
+
+Cast = Callable[[], Awaitable[str]]
+"""Casts a ballot, and returns COUNTED or the reason for its rejection."""
 
 
 class View(NamedTuple):
@@ -63,6 +66,7 @@ class Phone:
         self._letter, self._cluster, self._meeting = letter, cluster, meeting
         self._servers = servers
         self._session = ""
+        self._definition: Definition | None = None
         self._changed = asyncio.Event()
 
     @property
@@ -97,18 +101,30 @@ class Phone:
             await self._changed.wait()
         return self.view
 
-    async def cast(self, view: View, card: int, choice: int) -> str:
-        """Cast one of the view's ballots, and return COUNTED or the reason for its rejection."""
-        if view.e:
-            return await self._cast_sealed(view.e, card, choice)
-        ballot = {"vote": view.vote, "card": str(card), "id": secrets.token_hex(16)}
-        return await self._submit("/meeting/cast", **ballot, q0=str(choice))
+    async def shows(self, vote: str, state: str) -> float:
+        """Wait until the page shows a vote in a state, and return since when.
 
-    async def _cast_sealed(self, e: str, card: int, choice: int) -> str:
-        """Seal a ballot, and send it until a majority of the nodes has signed for it or refused."""
-        definition = _read_definition((await self._insist(f"/sealed/election?e={e}")).body)
-        ballot = self._seal(definition, card, choice)
-        form = {"election": e, "number": str(ballot.number)}
+        The question of an open secret vote comes from its definition, which the page fetches.
+        """
+        view = await self.until(lambda view: (view.vote, view.state) == (vote, state))
+        if not view.e or state != "open":
+            return view.since
+        answer = await self._insist(f"/sealed/election?e={view.e}")
+        self._definition = _read_definition(answer.body)
+        return time.monotonic()
+
+    def fill_in(self, card: int, choice: int) -> Cast:
+        """Fill in a ballot of the vote that the page `shows`, and seal it if the vote is secret."""
+        if not self.view.e:
+            ballot = {"vote": self.view.vote, "card": str(card), "id": secrets.token_hex(16)}
+            return partial(self._submit, "/meeting/cast", **ballot, q0=str(choice))
+        if self._definition is None or to_base64(self._definition.e) != self.view.e:
+            raise QuorateError("a phone does not show the secret vote's question")
+        return partial(self._cast_sealed, self._seal(self._definition, card, choice))
+
+    async def _cast_sealed(self, ballot: Envelope) -> str:
+        """Send a ballot until a majority of the nodes has signed for it or refused."""
+        form = {"election": to_base64(ballot.definition.e), "number": str(ballot.number)}
         form |= {name: to_base64(getattr(ballot, name)) for name in ("key", "ballot", "signature")}
         evaluator = QuorumEvaluator(ballot, ())
         while True:
