@@ -7,7 +7,7 @@ import httpx2
 import pytest
 import segno
 
-from quorate_client import Client, VoterKey
+from quorate_client import Client, LocalError, VoterKey
 from quorate_office.meetings.attendance import door_code
 from quorate_office.roll.apply import RollUpdater
 from quorate_office.roll.credentials import CodeList
@@ -15,6 +15,7 @@ from quorate_office.roll.csv_import import Entry
 from quorate_office.roll.links import personal_link
 from quorate_office.roll.members import reissue_code
 from quorate_office.roll.plan import Plan
+from quorate_office.roll.renewal import renew_codes
 from quorate_proto.signing.codes import derive_card_code
 from quorate_record.meetings import MeetingTerms, card_name
 from support.cluster import LocalCluster, eventually
@@ -247,3 +248,17 @@ def test_a_header_does_not_change_where_a_request_comes_from(desk) -> None:
     headers = ({"X-Forwarded-For": f"192.0.2.{number}"} for number in range(60))
     tries = (desk.browser.post("/open", data={"secret": "?"}, headers=each) for each in headers)
     assert any(each.status_code == 429 for each in tries)
+
+
+def test_fresh_codes_take_over_proxies_and_spare_other_meetings(client, letters) -> None:
+    """This runs last: it adds a group."""
+    RollUpdater(client, letters).apply(Plan(new=[Entry(0, name, "guests", 1) for name in "AB"]))
+    assert client.put_meeting("thaw", MeetingTerms(b"t" * 16, "T", ("guests",), max_proxies=1))
+    old = letters["B"]
+    card = client.give_proxy("thaw", letters["A"].number, old.number, holder_code=old.code).card
+    with pytest.raises(LocalError, match="break the links of thaw"):
+        renew_codes(client, letters, "another", ["guests"])
+    assert renew_codes(client, letters, "thaw", ["guests"]) == 2
+    code, cluster = derive_card_code(letters["B"].code, card), client.get_roll_head().cluster
+    keys = VoterKey.from_code(card_name(card), code, cluster)
+    assert client.get_voter(keys.name).public_key == keys.public_bytes

@@ -1,6 +1,5 @@
 """Applies an import plan: it saves the codes first, then signs and submits the changes."""
 
-import logging
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from collections.abc import Set as AbstractSet
 from dataclasses import dataclass
@@ -11,21 +10,18 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from quorate_client import (
     Client,
     ElectionState,
-    MeetingState,
-    NotDone,
     PutRollBatchOutcome,
     RollChange,
     RollChanged,
     VoterKey,
 )
+from quorate_office.roll.cards import renew_cards
 from quorate_office.roll.credentials import CodeList, Letter
 from quorate_office.roll.csv_import import Entry
 from quorate_office.roll.plan import Plan
 from quorate_proto.signing.codes import derive_lookup, derive_seeds
 from quorate_proto.signing.roll import Add, Change, Reissue, Remove, hash_name
 from quorate_proto.v1.roll_pb2 import Voter, VoterDetails
-
-log = logging.getLogger(__name__)
 
 _ALREADY_ISSUED = (PutRollBatchOutcome.NUMBER_TAKEN, PutRollBatchOutcome.KEY_TAKEN)
 
@@ -88,7 +84,7 @@ class RollUpdater:
             if known is None or not _is_valid(known, voter, cluster):
                 return RollChanged(PutRollBatchOutcome.VERSION_WRONG, 0)
             self.publish([voter])
-            self._renew_cards(known)
+            renew_cards(self.client, [known])
             return RollChanged(PutRollBatchOutcome.DONE, 0)
         letter = self.letters.reissue_code(voter)
         self.letters.save()
@@ -97,24 +93,8 @@ class RollUpdater:
         result = self.client.change_roll([RollChange(act, name)], progress=self.progress)
         if result.outcome == PutRollBatchOutcome.DONE:
             self.publish([self.client.get_voter(name)])
-            self._renew_cards(letter)
+            renew_cards(self.client, [letter])
         return result
-
-    def _renew_cards(self, holder: Letter) -> None:
-        """Give new keys to the voting cards that a voter holds, since they derive from the code."""
-        if not self.client.get_roll_head().takes_details:  # older nodes have no meetings
-            return
-        running = (each for each in self.client.list_meetings() if each.state != MeetingState.ENDED)
-        for name in [each.name for each in running]:
-            for proxy in self.client.get_meeting(name, numbers=True).proxies:
-                if proxy.holder != holder.number:
-                    continue
-                try:
-                    self.client.give_proxy(
-                        name, proxy.member, proxy.holder, holder_code=holder.code
-                    )
-                except NotDone as error:  # the voter's own new code must still be handed over
-                    log.warning("%s: enter this voter's proxies again: %s", name, error)
 
     def publish(
         self,

@@ -1,0 +1,31 @@
+"""New keys for the voting cards of proxy holders, whose codes they derive from."""
+
+import logging
+from collections.abc import Iterable
+
+from quorate_client import Client, MeetingState, MeetingSummary, QuorateError
+from quorate_office.roll.credentials import Letter
+
+log = logging.getLogger(__name__)
+
+
+def unended_meetings(client: Client) -> list[MeetingSummary]:
+    """Return the meetings that are planned or in progress."""
+    if not client.get_roll_head().takes_details:  # older nodes have no meetings
+        return []
+    return [each for each in client.list_meetings() if each.state != MeetingState.ENDED]
+
+
+def renew_cards(client: Client, letters: Iterable[Letter]) -> None:
+    """Let the cards that these voters hold follow their new codes.
+
+    A failure is only logged: the new codes are in force, and must still be handed over.
+    """
+    codes = {letter.number: letter.code for letter in letters}
+    try:
+        for meeting in unended_meetings(client):
+            for proxy in client.get_meeting(meeting.name, numbers=True).proxies:
+                if code := codes.get(proxy.holder):
+                    client.give_proxy(meeting.name, proxy.member, proxy.holder, holder_code=code)
+    except QuorateError as error:
+        log.warning("if a voter with a new code holds proxies, enter them again: %s", error)
