@@ -81,6 +81,8 @@ def _next_vote(meeting: Meeting) -> MeetingVote:
 
 def _open(settings: Settings, client: Client, name: str, vote: MeetingVote, folder: Path) -> None:
     is_new = votes.is_unopened(vote)
+    if not is_new and vote.state == VoteState.OPENING:
+        raise Rejected("ELECTION_NOT_OPEN", f"{vote.name} is not open yet; wait, or annul it")
     if not is_new and vote.state != VoteState.OPEN:
         raise Rejected("VOTE_OPENED", f"{vote.name} is over; `quorate meeting repeat` repeats it")
     with interrupt_hint(["meeting", "show", name, *settings.flags()]):

@@ -193,7 +193,7 @@ class DocumentBuilder:
             return await self.run_child(task, **arguments)
         try:
             return await asyncio.to_thread(TASKS[task], arguments, self._store)
-        except ValueError as error:  # a child would fail, and the node go on
+        except Exception as error:  # a child would fail, and the node go on
             raise StoreError(f"the work on an election's {task} failed") from error
 
     async def run_child(self, task: str, **arguments: object) -> Mapping[str, Any]:
