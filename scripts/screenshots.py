@@ -131,7 +131,7 @@ def new_page(browser: Browser, width: int, url: str) -> Page:
 
 def press(page: Page, selector: str) -> None:
     """Click, and wait for the next page."""
-    with page.expect_navigation():
+    with page.expect_event("load"):
         page.click(selector)
 
 

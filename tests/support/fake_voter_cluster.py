@@ -121,6 +121,9 @@ class StandIn:
     async def list_meetings(self) -> list[object]:
         return []
 
+    async def get_meeting(self, name: str, **_: object) -> Any:
+        raise NotFound(name)
+
     async def get_election_details(self, _: str) -> ElectionDetails:
         return ElectionDetails(self._told(), self.definition, datetime.now(UTC))
 
