@@ -7,8 +7,8 @@ ballot is received at its node, gathers with others for an entry of the log whil
 costs the leader and both followers some work for the entry and a little for each ballot, and is
 answered once a follower and the leader have it on disk. See docs/operations/scaling.md.
 
-The service times, in milliseconds of CPU, come from docs/reference/performance.md, fitted
-to the rates there: the first table compares them.
+The service times, in milliseconds of CPU, are fitted to the rates of one run of `make bench`: the
+first table compares them.
 """
 
 import heapq
