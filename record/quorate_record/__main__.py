@@ -107,8 +107,9 @@ def _parser() -> ArgumentParser:
     commands = parser.add_subparsers(required=True, metavar="COMMAND")
     audit = commands.add_parser("audit", help="check every signature, rule and count in a record")
     audit.add_argument("record", nargs="+", help="the record; several copies are compared")
+    audit.add_argument("--fingerprint", help="the election fingerprint, from a letter or the link")
     audit.add_argument(
-        "--fingerprint", "--election", help="the election fingerprint, from a letter or the link"
+        "--election", dest="fingerprint", metavar="E", help="the older name of --fingerprint"
     )
     audit.add_argument(
         "--ca", metavar="HASH", help="the hash of the CA's key, if you have no fingerprint"
