@@ -44,6 +44,21 @@ def voter() -> Generator[TestClient]:
         yield client
 
 
+@pytest.mark.parametrize("value", [None, "", "0", "1", "00" * 16])
+def test_every_address_answers_a_voter_who_is_logged_in(
+    voter: TestClient, value: str | None
+) -> None:
+    """Random requests skip routes, and one of them logs the voter out."""
+    names = [*KNOWN, "card", "meeting", "number", "present", "vote"]
+    fields = {} if value is None else dict.fromkeys(names, value)
+    for method, path in ROUTES:
+        voter.post("/login", data={"name": "Ada", "code": LIKELY[-1]})
+        answer = (
+            voter.get(path, params=fields) if method == "GET" else voter.post(path, data=fields)
+        )
+        assert answer.status_code < 500, path
+
+
 @given(route=st.sampled_from(ROUTES), fields=FIELDS)
 def test_every_form_and_address_has_an_answer(
     voter: TestClient, route: tuple[str, str], fields: dict[str, str | list[str]]

@@ -57,6 +57,7 @@ class StandIn:
         self.state = ElectionState.ELECTION_STATE_OPEN
         self.voted = False
         self.feed_version: int | None = None
+        self.attendance_version: int | None = None
         self.cast = CastBallotOutcome.COUNTED
         self.checked = CheckBallotOutcome.COUNTED
         self.results = GetResultsOutcome.AVAILABLE
@@ -122,6 +123,9 @@ class StandIn:
         return []
 
     async def get_meeting(self, name: str, **_: object) -> Any:
+        raise NotFound(name)
+
+    async def check_in(self, name: str, *_: object, **__: object) -> Any:
         raise NotFound(name)
 
     async def get_election_details(self, _: str) -> ElectionDetails:
