@@ -109,7 +109,11 @@ def test_kept_trustees_finish_a_sealed_election(user):
 def test_a_backup_is_restored_and_its_elections_go_on(user):
     (user.folder / "cluster").rename(user.folder / "lost")
     with kept_ports():
-        user.run("restore", "cluster.backup", "cluster", "--client-port", str(KEPT_PORT))
+        done = user.ask("restore", "cluster.backup", "cluster", "--client-port", str(KEPT_PORT))
         with user.cluster():
-            check_reports(user, "voter list", "election result", "vote --check")
+            check_reports(user, "voter list", "election list", "election result", "vote --check")
             check_voting_goes_on(user)
+            assert (done["annulled"], done["to_annul"]) == ([], ["merger", "statutes"])
+            for name in done["to_annul"]:
+                annulled = user.ask("election", "annul", name, "--reason=restored", "--yes")
+                assert annulled["annulled_because"] == "restored"

@@ -138,7 +138,8 @@ def restore(  # noqa: PLR0913  one argument per option
 
     The new cluster has the same roll, elections and results, but a new identity. Voters need its
     cluster.toml and ca.pem, and keep their keys. Changes made after the backup are lost. A sealed
-    election that was not final is annulled, and must be held again.
+    election that was not final is annulled, and must be held again. If the backup is from before
+    version 0.3, you annul it yourself.
 
     Example: quorate restore backups cluster2 --key backup.key --desk-folder desk2
 
@@ -159,11 +160,12 @@ def restore(  # noqa: PLR0913  one argument per option
         "lost": None if newer is None else newer._asdict(),
         "desk_files": done.desk_files,
         "annulled": list(done.annulled),
+        "to_annul": list(done.to_annul),
     }
     lines = [
         *backup_lines(done.backup, f"restored: {done.backup.path}"),
         *summary_lines(done.contents),
-        *_sealed_lines(done),
+        *sealed_lines(done),
         *_desk_lines(done, desk_folder),
         *data_loss_lines(done.backup, newer),
         *cluster.summary_lines(directory, plan, done.cluster),
@@ -171,7 +173,8 @@ def restore(  # noqa: PLR0913  one argument per option
     console.print_result(document, *lines, as_json=as_json)
 
 
-def _sealed_lines(done: Restored) -> list[str]:
+def sealed_lines(done: Restored) -> list[str]:
+    """Say what became of each sealed election that was under way."""
     return [
         f"annulled: {name}; it is sealed and was not final, so hold it again"
         if name in done.annulled
@@ -296,7 +299,7 @@ def pluralize(number: int, name: str) -> str:
 def _open_election_line(election: ElectionSummary, now: datetime, *, sealed: bool) -> str:
     ballots = pluralize(election.ballots, "ballot")
     if sealed:
-        return f"{election.name}: {ballots}; sealed, so a restore annuls it"
+        return f"{election.name}: {ballots}; sealed, so a restored cluster cannot finish it"
     if election.end_time <= now:
         ended = (
             f"ended {format_time(election.end_time)}, so a restored cluster closes it with these "

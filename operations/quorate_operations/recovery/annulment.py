@@ -5,6 +5,8 @@ missing from the backup, so a result would be wrong.
 
 Rule 1: they are annulled in the initial state, so no node ever accepts a ballot for one.
 Rule 2: each annulment is an ordinary action in the audit log, signed by the new registrar.
+Rule 3: a backup made before version 0.3 is restored unchanged, because a release's data must open
+whole. The registrar annuls its elections, as in that release.
 """
 
 import secrets
@@ -21,6 +23,7 @@ from cryptography.hazmat.primitives.serialization import (
     load_pem_private_key,
 )
 
+from quorate_client import Backup
 from quorate_client.keys import OfficerKey
 from quorate_common.data_format import LATEST_FORMAT
 from quorate_office.sealed.actions import annulment
@@ -34,6 +37,12 @@ from quorate_proto.signing.encoding import to_json
 from quorate_proto.signing.roll import signer_of
 
 REASON = "the cluster was restored from a backup, which may lack ballots"
+_RESTORED_UNCHANGED = ("0.1.", "0.2.")
+
+
+def is_restored_unchanged(backup: Backup) -> bool:
+    """Return whether a backup comes from a version whose restore annulled nothing."""
+    return backup.header.version.startswith(_RESTORED_UNCHANGED)
 
 
 def annul_unfinished(

@@ -11,7 +11,7 @@ Rule 3: every node starts from the same state, including the one whose disk it c
 
 `restore` uses a backup. The new cluster has the same roll, elections and results, but its own id,
 CA and secret. Its nodes never talk to the old ones, and no voter's signature or token is valid in
-both. Sealed elections that were under way are annulled in it.
+both. Sealed elections that were under way are annulled in it; see `annulment`.
 """
 
 import json
@@ -51,7 +51,7 @@ from quorate_operations.pki.store import REVOKED
 from quorate_operations.processes.process_table import contents_command
 from quorate_operations.provision import InitialState, NewCluster, Plan, check_target, provision
 from quorate_operations.provision.layout import initial_state_name
-from quorate_operations.recovery.annulment import annul_unfinished
+from quorate_operations.recovery.annulment import annul_unfinished, is_restored_unchanged
 from quorate_operations.recovery.inspect import (
     BACKUP_SUFFIX,
     Disk,
@@ -230,6 +230,11 @@ class Restored:
     annulled: tuple[str, ...] = ()
     """The names of the sealed elections that were under way, and are annulled now."""
 
+    @property
+    def to_annul(self) -> tuple[str, ...]:
+        """The names of those that were under way, and that the registrar must still annul."""
+        return tuple(name for name in self.contents.unfinished_sealed if name not in self.annulled)
+
 
 def restore(
     file: Path,
@@ -267,14 +272,14 @@ def restore(
             raise LocalError(f"the desk's folder must lie outside {directory}")
         files = files_to_restore(desk.files if desk else {}, desk_folder, with_registrar=False)
         write_desk(files, desk_folder)
-    remaining: set[str] = set()
+    remaining = set(contents.unfinished_sealed)
 
     def amend(state: InitialState, registrar: Identity | None) -> InitialState:
-        if not contents.unfinished_sealed:
+        if not remaining or is_restored_unchanged(backup):
             return state
         state = annul_unfinished(contents, state, registrar)
         after = parse_summary(run_node_command(contents_command(), [state.state]))
-        remaining.update(after.unfinished_sealed)  # if the audit log is full
+        remaining.intersection_update(after.unfinished_sealed)  # if the audit log is full
         return state
 
     cluster = provision(directory, plan, initial_state, amend)
