@@ -8,6 +8,7 @@ from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, pr
 
 from quorate_replication.storage.disk import OsDisk
 from quorate_replication.storage.wal import WriteAheadLog
+from quorate_replication.storage.wal_recovery import NO_OP
 from quorate_replication.transport.messages import Entry
 
 NAMES = st.sampled_from(["n1", "n2", "né3"])
@@ -23,6 +24,7 @@ class WalMachine(RuleBasedStateMachine):
         self.term = 0
         self.vote: str | None = None
         self.committed = 0
+        self.snapshot_index = 0
 
     @initialize(segment_bytes=st.sampled_from([1, 200, 1_000, 1 << 20]))
     def begin(self, segment_bytes: int) -> None:
@@ -62,12 +64,13 @@ class WalMachine(RuleBasedStateMachine):
     def cut(self, back: int) -> None:
         index = max(self.committed - back, self.log[0].index)
         del self.log[: index - self.log[0].index]
+        self.snapshot_index = index
         self.journal.compact(index)
 
     @rule(ahead=st.integers(0, 1000), term=st.integers(1, 9))
     def reset(self, ahead: int, term: int) -> None:
         self.committed = self.committed + ahead + 1
-        self.log = [Entry(b"\x01", self.committed, term)]
+        self.log = [Entry(NO_OP, self.committed, term)]
         self.journal.reset(self.committed, term)
 
     @rule(ahead=st.integers(1, 3), name=st.none() | NAMES)
@@ -90,6 +93,11 @@ class WalMachine(RuleBasedStateMachine):
         self.journal = self.open()
         first = self.log[0].index if self.log else 1
         assert self.journal.first_index <= first
+        if self.journal.first_index == self.snapshot_index:
+            # The snapshot holds this entry, so its segment may be gone and leave a sentinel.
+            sentinel = Entry(NO_OP, first, self.log[0].term)
+            if self.journal.log[0] == sentinel:
+                self.log[0] = sentinel
         if self.log and self.journal.first_index < first:
             self.journal.compact(first)  # as `align` does
 
@@ -114,3 +122,19 @@ class WalMachine(RuleBasedStateMachine):
 
 
 TestWalAgainstAList = WalMachine.TestCase
+
+
+def test_the_last_entry_of_a_snapshot_comes_back_without_its_command():
+    machine = WalMachine()
+    try:
+        machine.begin(segment_bytes=1)
+        machine.append([b"a ballot"], newer=False)
+        machine.sync()
+        machine.append([b"the next"], newer=False)
+        machine.commit(ahead=1)
+        machine.cut(back=0)
+        machine.restart()
+        machine.is_the_list()
+        assert machine.journal.log == [Entry(NO_OP, 1, 1), Entry(b"the next", 2, 1)]
+    finally:
+        machine.teardown()
