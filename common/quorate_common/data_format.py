@@ -29,6 +29,8 @@ class DataFormat(enum.IntEnum):
     Also voters' display names, the lookup keys of their codes, the relay of trustees' files,
     general meetings, erasure, deletion and retention, and officers' names in the audit log.
     """
+    SEALED_V4 = 6
+    """Sealed definitions of version 4."""
 
 
 LATEST_FORMAT = int(max(DataFormat))
