@@ -40,3 +40,12 @@ NEEDS_FORMAT_5 = (
     "format 5, which the cluster enables once every node runs version 0.3 or newer; finish the "
     "upgrade and try again"
 )
+NEEDS_FORMAT_6 = (
+    "this use of the members' weights needs data format 6, which the cluster enables once every "
+    "node runs version 0.4 or newer; finish the upgrade and try again"
+)
+
+
+def upgrade_advice(needed: int) -> str:
+    """Return why a cluster that has not enabled this format refuses an action."""
+    return NEEDS_FORMAT_6 if needed >= DataFormat.SEALED_V4 else NEEDS_FORMAT_5

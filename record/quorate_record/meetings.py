@@ -161,6 +161,7 @@ class VoteDraft(_Document):
         secret: its ballots are sealed.
         excluded: the members who take no part in it.
         weighted: as in `Definition`, as is `publish_by_hand`.
+        count_every_ballot: if it is secret and weighted, ballots of a rare weight are opened too.
     """
 
     title: str
@@ -170,6 +171,7 @@ class VoteDraft(_Document):
     description: str = ""
     weighted: bool = False
     publish_by_hand: bool = False
+    count_every_ballot: bool = False
 
     def definition(self, terms: MeetingTerms, ends_us: int) -> Definition:
         """Return the definition of its election, with the meeting's groups and quorum."""
@@ -188,6 +190,7 @@ class VoteDraft(_Document):
 
     def _as_json(self) -> dict[str, object]:
         optional = {
+            "count_every_ballot": self.count_every_ballot,
             "description": self.description,
             "excluded": sorted(set(self.excluded)),
             "publish_by_hand": self.publish_by_hand,
@@ -216,6 +219,7 @@ class VoteDraft(_Document):
             description=_description(fields),
             weighted=_flag(fields, "weighted"),
             publish_by_hand=_flag(fields, "publish_by_hand"),
+            count_every_ballot=_flag(fields, "count_every_ballot"),
         )
 
 

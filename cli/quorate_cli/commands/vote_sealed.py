@@ -111,7 +111,8 @@ class Booth:
             entry = client.get_my_entry(by=by)
             check_ballot_key(entry, by)
             weights = {of.weight for of in definition.classes}
-            is_entitled = entry.group in definition.groups and entry.weight in weights
+            weight = definition.ballot_weight(entry.number, entry.weight)
+            is_entitled = entry.group in definition.groups and weight in weights
             if definition.meeting:
                 is_entitled = bool(definition.meeting.weight_of(entry.number))
             if not is_entitled:
@@ -119,7 +120,6 @@ class Booth:
             console.print_note(*heading(self.election))
             if not self.election.is_identified:
                 _confirm_fingerprint()
-            weight = definition.ballot_weight(entry.number, entry.weight)
             console.print_note(*introduction(definition, weight, path))
             seed, withdrawn = f"{definition.title}\0{by.name}", self.election.withdrawn
             paper = Paper(definition.description, seed, withdrawn, client.get_attachment)

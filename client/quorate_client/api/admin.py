@@ -26,7 +26,7 @@ from quorate_client.models import (
     parse_outcome,
 )
 from quorate_client.transport.call import Call, Method
-from quorate_common.data_format import NEEDS_FORMAT_5, DataFormat
+from quorate_common.data_format import DataFormat, upgrade_advice
 from quorate_common.messages import Message
 from quorate_counting.definition import Definition
 from quorate_proto.signing.actions import ID_BYTES, action_message, row_signer
@@ -360,17 +360,17 @@ class AdminApi(ClientBase):
             yield
         except InvalidRequest:
             if needs:
-                await self._check_format_5()
+                await self._check_format(DataFormat.ELECTORATES)
             raise
 
-    async def _check_format_5(self) -> None:
+    async def _check_format(self, needed: DataFormat) -> None:
         """Raise NotDone if the cluster still writes an older data format."""
         try:
             nodes = (await self.cluster_status()).nodes
         except NotDone:
             return  # the node's own refusal stands
-        if all(node.format < DataFormat.ELECTORATES for node in nodes):
-            raise NotDone(NEEDS_FORMAT_5)
+        if all(node.format < needed for node in nodes):
+            raise NotDone(upgrade_advice(needed))
 
     async def _send_as_registrar(
         self, call: Call, method: Method[D, A], request: D, kind: type[O]

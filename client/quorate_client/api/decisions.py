@@ -5,6 +5,7 @@ from quorate_client.api.admin import AdminApi
 from quorate_client.api.elections import ElectionQueries
 from quorate_client.errors import NotDone, NotFound, Unknown
 from quorate_client.models import ActionOutcome, ActionResult
+from quorate_common.data_format import DataFormat
 from quorate_proto.signing.encoding import to_base64
 
 
@@ -50,5 +51,5 @@ class DecisionsApi(ElectionQueries, AdminApi):
         async with self._needing_format_5():
             result = await self.submit_action(what, named | fields, act_id=act_id)
         if result.outcome is ActionOutcome.ACT_REFUSED:  # an older node's answer, if it is sealed
-            await self._check_format_5()
+            await self._check_format(DataFormat.ELECTORATES)
         return result

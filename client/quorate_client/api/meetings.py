@@ -34,6 +34,7 @@ from quorate_client.meeting_models import (
 )
 from quorate_client.models import ActionOutcome, PutRollBatchOutcome
 from quorate_client.tokens import Credential, VoterKey
+from quorate_common.data_format import DataFormat
 from quorate_counting.rules import Presence
 from quorate_proto.signing.codes import RANDOM_BYTES, derive_card_code, make_code, read_code
 from quorate_proto.signing.encoding import digest, from_json, to_base64, to_json
@@ -218,6 +219,8 @@ class MeetingsApi(RollApi, AdminApi):
         """
         if (found := await self._find_meeting(meeting, act_id)) is None:
             return VoteResult(ActionOutcome.MEETING_NOT_FOUND)
+        if draft.count_every_ballot:  # an older node would call the draft invalid
+            await self._check_format(DataFormat.SEALED_V4)
         written = normalize("NFC", draft.written.decode()).encode()  # as a sealed record needs it
         fields = _naming(meeting, found.terms.meeting_id) | {
             "draft": to_base64(digest(written)),

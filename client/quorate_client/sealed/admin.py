@@ -34,6 +34,7 @@ from quorate_client.transport.call import Failure, classify_error, trailing_meta
 from quorate_client.transport.channels import NotConnected
 from quorate_client.transport.routes import Route
 from quorate_client.validation import new_request_id
+from quorate_common.data_format import DataFormat
 from quorate_counting.definition import Definition as PlainDefinition
 from quorate_proto.signing.actions import ID_BYTES
 from quorate_proto.signing.encoding import FieldReader, from_json, to_base64, to_json
@@ -73,7 +74,10 @@ class SealedAdminApi(AuditLogApi, RollApi, ElectionQueries, AdminApi):
         await self._check_audit_log(cluster)
         now_us = await self._now_us()
         facts = ClusterFacts(cluster, ca, await self._signers(), rows, now_us, self._other_cas(ca))
-        return build_definition(written, election_id, trustees, facts)
+        definition = build_definition(written, election_id, trustees, facts)
+        if definition.by_heads:  # refused before the roll is frozen, and trustees sign
+            await self._check_format(DataFormat.SEALED_V4)
+        return definition
 
     async def make_charter(
         self, meeting_id: bytes, chair: bytes, trustees: Sequence[Trustee]
@@ -95,12 +99,20 @@ class SealedAdminApi(AuditLogApi, RollApi, ElectionQueries, AdminApi):
         )
 
     async def define_secret_vote(
-        self, charter: Charter, name: str, asked: PlainDefinition, entitled: EntitledSet
+        self,
+        charter: Charter,
+        name: str,
+        asked: PlainDefinition,
+        entitled: EntitledSet,
+        *,
+        count_every_ballot: bool = False,
     ) -> Definition:
         """Build the definition of a meeting's vote, for its chair to sign. Raises LocalError."""
         now_us, head = await self._now_us(), await self.get_roll_head()
         facts = VoteFacts(Head(head.rows, head.root), now_us, self._other_cas(charter.ca))
-        return build_secret_vote(charter, name, asked, entitled, facts)
+        return build_secret_vote(
+            charter, name, asked, entitled, facts, count_every_ballot=count_every_ballot
+        )
 
     async def _now_us(self) -> int:
         return validation.timestamp(await self.cluster_clock(), "now").ToMicroseconds()

@@ -2,7 +2,9 @@
 
 Rule 1. The roll is replayed from its log, up to the head that the definition names. So anyone with
         the log gets the same numbers.
-Rule 2. An election that would reveal how somebody voted, such as by a rare weight, is refused.
+Rule 2. An election that would reveal how somebody voted, such as by a rare weight, is refused,
+        unless its officer has chosen to count every ballot.
+Rule 3. Ballots are mixed apart by weight only if a question uses the weights.
 """
 
 from collections import Counter
@@ -33,6 +35,7 @@ from quorate_record.formats.definition import (
     WeightClass,
     max_ballot_bytes,
     needs_weights,
+    small_in_meeting,
     weight_classes,
 )
 from quorate_record.formats.meeting_vote import MIN_BALLOTS, MeetingVote
@@ -112,11 +115,15 @@ def build_definition(
     voters = replay_roll(facts.roll)
     classes = Counter(weight for group, weight in voters.values() if group in plain.groups)
     is_stated = plain.states_weighting or plain.weighted or written.ignores_weights
-    _check_weights(classes, terms, weighted=is_stated)
     if not plain.weighted and set(classes) != {1}:  # in a sealed election weights are the default
         questions = tuple(replace(each, weighted=plain.is_weighted(each)) for each in questions)
+    by_heads = is_stated and len(classes) > 1 and not needs_weights(questions)
+    if by_heads:
+        classes = Counter({1: classes.total()})
+    _check_weights(classes, terms, weighted=is_stated)
     definition = replace(
         definition,
+        by_heads=by_heads,
         classes=tuple(WeightClass(weight, classes[weight]) for weight in sorted(classes)),
         questions=questions,
         reissues=_reissues(len(voters)) if terms.reissues is None else terms.reissues,
@@ -136,8 +143,14 @@ class VoteFacts:
     other_cas: tuple[bytes, ...] = ()
 
 
-def build_secret_vote(
-    charter: Charter, name: str, asked: PlainDefinition, entitled: EntitledSet, facts: VoteFacts
+def build_secret_vote(  # noqa: PLR0913 - a released signature
+    charter: Charter,
+    name: str,
+    asked: PlainDefinition,
+    entitled: EntitledSet,
+    facts: VoteFacts,
+    *,
+    count_every_ballot: bool = False,
 ) -> Definition:
     """Return a meeting's secret vote, for its chair to sign. Raises LocalError."""
     questions, members = asked.questions, entitled.presence.members
@@ -146,7 +159,10 @@ def build_secret_vote(
     by_heads = bool(entitled.weights) and not needs_weights(questions)
     meeting = MeetingVote(charter.chair, entitled, by_heads)
     classes = weight_classes(map(meeting.weight_of, entitled.voters))
-    _check_vote_classes(classes)
+    small = small_in_meeting(asked, count_every_ballot=count_every_ballot)
+    min_class = MIN_BALLOTS if small == "withhold" else 1
+    _check_people(meeting, min_class)
+    _check_class_count(len(classes))
     terms = SealedTerms.held_by_officer()
     definition = Definition(
         auditors=(),
@@ -163,7 +179,7 @@ def build_secret_vote(
         late_roll=False,
         meeting=meeting,
         min_cast=MIN_BALLOTS,
-        min_class=MIN_BALLOTS,
+        min_class=min_class,
         nodes=charter.nodes,
         opening_days=terms.opening_days,
         opens_us=0,  # with its announcement, whatever any clock says
@@ -174,7 +190,7 @@ def build_secret_vote(
         reissues=_reissues(members.voters),
         roll=facts.roll,
         salt=token_bytes(ID_BYTES),
-        small="withhold",
+        small=small,
         title=name,
         trustees=charter.trustees,
         wait_board_s=0,
@@ -189,18 +205,26 @@ def build_secret_vote(
     return definition
 
 
-def _check_vote_classes(classes: Sequence[WeightClass]) -> None:
-    """Refuse a meeting's vote in which some ballots could never be opened."""
-    if sum(each.holders for each in classes) < MIN_BALLOTS:
+def _check_people(meeting: MeetingVote, min_class: int) -> None:
+    """Refuse a meeting's vote in which too few people cast the ballots, or those of one weight.
+
+    A proxy's holder counts once: they know all the ballots that they cast.
+    """
+    holders = {proxy.card: proxy.holder for proxy in meeting.entitled.proxies}
+    casters = {(holders.get(n, n), meeting.weight_of(n)) for n in meeting.entitled.voters}
+    if len({person for person, _ in casters}) < MIN_BALLOTS:
         raise local_error(
-            f"a secret vote needs at least {MIN_BALLOTS} members who are present or represented",
+            f"a secret vote needs at least {MIN_BALLOTS} members who vote in person; proxies do "
+            "not count towards that",
             code="secret-vote-too-few",
             least=MIN_BALLOTS,
         )
-    if rare := ", ".join([str(of.weight) for of in classes if of.holders < MIN_BALLOTS][:5]):
+    people = weight_classes(weight for _, weight in casters)
+    if rare := ", ".join([str(of.weight) for of in people if of.holders < min_class][:5]):
         raise local_error(
             f"fewer than {MIN_BALLOTS} of those who may vote have the weight {rare}, which would "
-            "reveal their votes; give everybody one vote, or vote openly",
+            'reveal their votes; count every ballot (small = "accept"), give everybody one vote, '
+            "or vote openly",
             code="secret-vote-rare-weights",
             least=MIN_BALLOTS,
             weights=rare,
@@ -256,14 +280,7 @@ def _check_weights(classes: Mapping[int, int], terms: SealedTerms, *, weighted: 
             "or weighted = false for one vote each",
             code="weights-unconfirmed",
         )
-    if len(classes) > MAX_CLASSES:
-        raise local_error(
-            f"the roll has {len(classes)} different weights, and at most {MAX_CLASSES} "
-            "are allowed; group voters into bands of equal weight",
-            code="too-many-weights",
-            count=len(classes),
-            most=MAX_CLASSES,
-        )
+    _check_class_count(len(classes))
     few = {weight: held for weight, held in classes.items() if held < terms.min_class}
     if not few:
         return
@@ -281,11 +298,22 @@ def _check_weights(classes: Mapping[int, int], terms: SealedTerms, *, weighted: 
     raise local_error(
         f"fewer than {terms.min_class} voters (min_class) have these weights: "
         f"{examples}. A rare weight can identify a voter; group voters into bands of "
-        "equal weight",
+        'equal weight, or count every ballot with small = "accept" and min_class = 1',
         code="rare-weights",
         least=terms.min_class,
         weights=examples,
     )
+
+
+def _check_class_count(count: int) -> None:
+    if count > MAX_CLASSES:
+        raise local_error(
+            f"the roll has {count} different weights, and at most {MAX_CLASSES} "
+            "are allowed; group voters into bands of equal weight",
+            code="too-many-weights",
+            count=count,
+            most=MAX_CLASSES,
+        )
 
 
 def _padded_length(questions: Sequence[Question]) -> int:

@@ -96,7 +96,7 @@ class SealedVotingApi(RollApi):
             raise ValueError("no ballot key")  # never: it was checked
         key = entry.ballot_key
         definition, seed = election.definition, token_bytes(SEED_BYTES)
-        if definition.meeting:
+        if definition.meeting or definition.by_heads:
             weight = definition.ballot_weight(entry.number, entry.weight)
         else:
             weight = await self._weight_of(by, definition, entry.weight)

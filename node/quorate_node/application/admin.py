@@ -5,7 +5,7 @@ from collections.abc import Callable, Coroutine, Mapping, Sequence
 from hashlib import sha256
 from typing import Any, NamedTuple, ParamSpec, TypeVar, cast
 
-from quorate_common.data_format import NEEDS_FORMAT_5, DataFormat
+from quorate_common.data_format import DataFormat, upgrade_advice
 from quorate_common.messages import Message
 from quorate_counting.decision import needs_meeting
 from quorate_counting.definition import MAX_TITLE_BYTES, Definition, DefinitionError
@@ -101,7 +101,7 @@ class AdminApplication:
             await self._confusables.check_definition(*definition, timeout_s)
         enabled = self._replica.status.configuration.format
         if await self._replica.read(lambda state: needs_newer_format(state, act, enabled)):
-            raise NotCommitted(NEEDS_FORMAT_5)
+            raise NotCommitted(upgrade_advice(enabled + 1))
         action = parse_action(act.what, act.object)
         await self._check_meeting_document(action, act.attachment, timeout_s)
         if act.what == "casting-vote" and isinstance(action, SealedAction):

@@ -77,7 +77,7 @@ def _count(
 ) -> dict[int, int]:
     voters = (unpack(packed) for _, packed in roll.in_order())
     held = Counter(
-        voter.weight
+        definition.class_of(voter.weight)
         for voter in voters
         if voter.registered
         and voter.number

@@ -5,6 +5,7 @@ it, or continue what another one began.
 """
 
 from contextlib import suppress
+from functools import partial
 from pathlib import Path
 from typing import Literal, NamedTuple
 
@@ -86,17 +87,24 @@ def open_secret_vote(
     if prepared.sealed:
         return MeetingResult(ActionOutcome.VOTE_OPENED)
     charter, asked = charter_of(found.terms), prepared.draft.definition(found.terms, 0)
+    define = partial(
+        client.define_secret_vote,
+        charter,
+        vote,
+        asked,
+        count_every_ballot=prepared.draft.count_every_ballot,
+    )
     with unlock(folder, found.terms) as session:
         chair = session.keys.signing
     if prepared.state is VoteState.PREPARED and found.state is MeetingState.OPEN:
         # A refusal must come before the vote is shown as opening.
-        client.define_secret_vote(charter, vote, asked, client.get_entitled(meeting, vote))
+        define(client.get_entitled(meeting, vote))
 
     def attempt() -> ActionResult:
         opened = client.open_vote(meeting, vote, draft=draft or prepared.draft.digest)
         if opened.entitled is None:
             return opened
-        unsigned = client.define_secret_vote(charter, vote, asked, opened.entitled)
+        unsigned = define(opened.entitled)
         definition = sign_as_chair(unsigned, chair)
         result = client.announce_sealed(definition, (), ())
         is_done = result.outcome is ActionOutcome.DONE

@@ -66,7 +66,7 @@ def _ballot_problems(record: Record, row: BoardRow, person: RollEntry | None) ->
     if definition.meeting:
         if not definition.meeting.weight_of(row.number):
             yield f"number {row.number} is not in the entitled set"
-    elif person.group not in definition.groups or person.weight not in weights:
+    elif person.group not in definition.groups or weight not in weights:
         yield f"number {row.number} may not vote here"
     elif late and not definition.late_roll:
         yield f"number {row.number} came on the roll too late"

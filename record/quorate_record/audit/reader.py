@@ -122,11 +122,11 @@ class Record:
             return d.meeting.entitled.presence.voting
         allowed = {each.weight for each in d.classes}
         weights = [
-            person.weight
+            d.class_of(person.weight)
             for person in self.people.values()
             if not person.is_removed
             and person.group in d.groups
-            and person.weight in allowed
+            and d.class_of(person.weight) in allowed
             and (d.late_roll or person.since < d.roll.count)
         ]
         return Headcount(len(weights), sum(weights))
@@ -137,10 +137,7 @@ class Record:
 
     def withheld(self) -> list[int]:
         """Return the weights with so few ballots that they stay sealed."""
-        if self.definition.small == "accept":
-            return []
-        least = self.definition.min_cast
-        return sorted(weight for weight, ballots in self.cast.items() if len(ballots) < least)
+        return self.definition.withheld({weight: len(of) for weight, of in self.cast.items()})
 
 
 def split_lines(data: bytes) -> list[bytes]:

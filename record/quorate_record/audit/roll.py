@@ -93,7 +93,8 @@ class RollAuditor:
         held: dict[int, int] = {}
         for person in self.people.values():
             if not person.is_removed and person.group in self._definition.groups:
-                held[person.weight] = held.get(person.weight, 0) + 1
+                weight = self._definition.class_of(person.weight)
+                held[weight] = held.get(weight, 0) + 1
         return held
 
     def _check_row(self, place: int, row: bytes) -> Iterator[str]:

@@ -11,11 +11,13 @@ Rule 5: in a meeting's vote, the entitled set says who may cast, and `groups` wh
 
 from base64 import b32decode, b32encode
 from collections import Counter
-from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import dataclass, field
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
 
+from quorate_common.data_format import DataFormat
 from quorate_counting import Question, QuestionError
 from quorate_counting.decision import needs_meeting
+from quorate_counting.definition import Definition as PlainDefinition
 from quorate_counting.questions import MAX_TEXT_BYTES
 from quorate_proto.signing.ed25519 import is_of_small_order
 from quorate_proto.signing.encoding import FieldReader, MemberError, from_json, to_base64, to_json
@@ -57,6 +59,8 @@ RULES_VERSION = 3
 
 Its outcome states the electorate.
 """
+WEIGHTS_VERSION = 4
+"""The version with `by_heads`, and with meetings' votes that count every ballot."""
 OFFICER = "officer"
 """The only value of `key_holder`."""
 MAX_TITLE_BYTES, MAX_NAME_BYTES = 1000, 256
@@ -85,6 +89,12 @@ class WeightClass:
     holders: int
 
 
+def data_format_of(version: int) -> DataFormat:
+    """Return the data format that a cluster needs for a definition of this version."""
+    newer = {RULES_VERSION: DataFormat.ELECTORATES, WEIGHTS_VERSION: DataFormat.SEALED_V4}
+    return newer.get(version, DataFormat.OFFICERS)
+
+
 def weight_classes(weights: Iterable[int]) -> tuple[WeightClass, ...]:
     """Return the classes of voters with these weights."""
     return tuple(WeightClass(*each) for each in sorted(Counter(weights).items()))
@@ -97,6 +107,12 @@ def needs_weights(questions: Sequence[Question]) -> bool:
         or (each.quorum and each.quorum.counts == "ballots" and each.quorum.by != "heads")
         for each in questions
     )
+
+
+def small_in_meeting(asked: PlainDefinition, *, count_every_ballot: bool) -> str:
+    """Return `small` for a meeting's vote. Its draft's choice holds only if it uses weights."""
+    stated = [replace(each, weighted=asked.is_weighted(each)) for each in asked.questions]
+    return "accept" if count_every_ballot and needs_weights(stated) else "withhold"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -137,6 +153,8 @@ class Definition:
     key_holder: str = ""
     """`OFFICER` if the only trustee is the officer who runs the election, or else empty."""
     meeting: MeetingVote | None = None
+    by_heads: bool = False
+    """Whether every ballot has weight 1, whatever the roll says. A meeting has its own flag."""
     version: int = field(init=False, compare=False)
     """The oldest version that can express it."""
     written: bytes = field(init=False, repr=False, compare=False)
@@ -150,6 +168,8 @@ class Definition:
         has_new_field = self.description or self.close_by_hand or self.key_holder or self.meeting
         if has_new_field or any(question.version > 1 for question in self.questions):
             version = RULES_VERSION
+        if self.by_heads or (self.meeting and self.small == "accept"):
+            version = WEIGHTS_VERSION
         object.__setattr__(self, "version", version)
         object.__setattr__(self, "written", to_json(self._as_json()))
         object.__setattr__(self, "e", election_hash(self.written))
@@ -175,7 +195,16 @@ class Definition:
 
     def ballot_weight(self, number: int, on_roll: int) -> int:
         """Return the weight of an entitled voter's ballot, given their weight on the roll."""
-        return (self.meeting.weight_of(number) if self.meeting else 0) or on_roll
+        return (self.meeting.weight_of(number) if self.meeting else 0) or self.class_of(on_roll)
+
+    def class_of(self, on_roll: int) -> int:
+        """Return the weight of a ballot outside a meeting, given its voter's weight on the roll."""
+        return 1 if self.by_heads else on_roll
+
+    def withheld(self, cast: Mapping[int, int]) -> list[int]:
+        """Return the weights that stay sealed, given the number of ballots of each."""
+        least = self.min_cast if self.small == "withhold" else 1
+        return sorted(weight for weight, ballots in cast.items() if 0 < ballots < least)
 
     def entry_bytes(self, layer: int) -> int:
         """Return the length of a ballot after `layer` layers are decrypted."""
@@ -216,6 +245,8 @@ class Definition:
             members["description"] = self.description
         if self.close_by_hand:
             members["close_by_hand"] = True
+        if self.by_heads:
+            members["by_heads"] = True
         if self.key_holder:
             members["key_holder"] = self.key_holder
         if self.meeting:
@@ -271,21 +302,20 @@ def trustee_json(trustee: Trustee) -> dict[str, str]:
 
 
 def _read(members: FieldReader) -> Definition:
-    version = members.integer("version", 1, RULES_VERSION)
+    version = members.integer("version", 1, WEIGHTS_VERSION)
     others = members.array("other_cas", 1, MAX_OTHER_CAS) if members.has("other_cas") else []
     has_description = members.has("description")
     if members.array("suite") != SUITE:
         raise members.error("suite", f"must be {SUITE}: this program knows no other")
-    close_by_hand, has_key_holder = members.has("close_by_hand"), members.has("key_holder")
-    if close_by_hand and not members.flag("close_by_hand"):
-        raise members.error("close_by_hand", "must be true, or missing")
+    has_key_holder = members.has("key_holder")
     if has_key_holder and members.text("key_holder") != OFFICER:
         raise members.error("key_holder", f'must be "{OFFICER}", or missing')
     definition = Definition(
         auditors=members.each("auditors", lambda each: _signer(each, "key"), 0, MAX_AUDITORS),
+        by_heads=_is_set(members, "by_heads"),
         ca=members.data("ca", HASH_BYTES),
         classes=members.each("classes", _class, 1, MAX_CLASSES),
-        close_by_hand=close_by_hand,
+        close_by_hand=_is_set(members, "close_by_hand"),
         cluster=members.data("cluster", ID_BYTES),
         complaints_s=members.integer("complaints"),
         description=members.text("description", MAX_TEXT_BYTES, least=1) if has_description else "",
@@ -318,6 +348,12 @@ def _read(members: FieldReader) -> Definition:
     for member, reason in _inconsistencies(definition):
         raise members.error(member, reason)
     return definition
+
+
+def _is_set(members: FieldReader, flag: str) -> bool:
+    if members.has(flag) and not members.flag(flag):
+        raise members.error(flag, "must be true, or missing")
+    return members.has(flag)
 
 
 def _signer(members: FieldReader, key: str) -> Signer:
@@ -374,6 +410,8 @@ def _inconsistencies(definition: Definition) -> Iterator[tuple[str, str]]:
         yield "classes", "must ascend by weight, none of them twice"
     if min(each.holders for each in d.classes) < d.min_class:
         yield "classes", f"a weight has fewer than {d.min_class} holders (min_class)"
+    if d.by_heads and (d.meeting or weights != [1] or needs_weights(d.questions)):
+        yield "by_heads", "is only for an election that uses no weights, outside a meeting"
     if list(d.groups) != sorted(set(d.groups)):
         yield "groups", "must ascend, none of them twice"
     if d.opens_us >= d.ends_us:
@@ -401,7 +439,7 @@ def _meeting_inconsistencies(d: Definition) -> Iterator[tuple[str, str]]:
         yield "meeting", "cannot be by heads: a question needs the weights"
     if d.late_roll:
         yield "late_roll", "must be false in a meeting"
-    if d.small != "withhold" or d.min_cast < MIN_BALLOTS:
+    if d.min_cast < MIN_BALLOTS or (d.small != "withhold" and not needs_weights(d.questions)):
         yield "min_cast", f"fewer than {MIN_BALLOTS} ballots must stay sealed in a meeting"
     if len(d.trustees) > MAX_TELLERS:
         yield "trustees", f"must be at most {MAX_TELLERS} in a meeting"

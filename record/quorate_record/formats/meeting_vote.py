@@ -12,7 +12,7 @@ from quorate_record.meetings import EntitledSet
 
 MAX_TELLERS = 3
 MIN_BALLOTS = 3
-"""Fewer ballots of one weight stay sealed. The chair cannot lower this."""
+"""Fewer ballots of one weight stay sealed, unless a weighted vote counts every ballot."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -124,6 +124,8 @@ class Electorates:
         if not holds(election, SealedBox):
             return self._roll.groups.of(election.box.groups)
         voters = self._roll.signed_groups.weights(election.box.groups)
+        if election.box.terms.by_heads:
+            return Headcount(sum(voters.values()), sum(voters.values()))
         weights = {each.weight for each in election.box.terms.classes} & voters.keys()
         return Headcount(sum(voters[w] for w in weights), sum(voters[w] * w for w in weights))
 
@@ -135,7 +137,8 @@ class Electorates:
         late = filter(
             None, map(self._signed_voters.sealed_voter, () if freeze is None else freeze.added)
         )
-        weights = [v.weight for v in late if v.group in terms.groups and v.weight in allowed]
+        joined = (terms.class_of(voter.weight) for voter in late if voter.group in terms.groups)
+        weights = [weight for weight in joined if weight in allowed]
         return Headcount(len(weights), sum(weights))
 
 

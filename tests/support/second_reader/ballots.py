@@ -46,9 +46,9 @@ class Ballots(Beginning):
         must(all(a["number"] < b["number"] for a, b in pairwise(self.ballots)), "the rows' order")
         weights = {each["weight"] for each in d["classes"]}
         entitled = {
-            number: who["weight"]
+            number: self.weight(who)
             for number, who in self.people.items()
-            if who["group"] in d["groups"] and who["weight"] in weights
+            if who["group"] in d["groups"] and self.weight(who) in weights
         }
         entitled = meeting.ballots(d["meeting"]) if "meeting" in d else entitled
         for row in self.ballots:

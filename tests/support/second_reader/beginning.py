@@ -89,7 +89,11 @@ class Beginning:
         must(d.get("close_by_hand", True), "close_by_hand is false")
         if "key_holder" in d:
             must(d["key_holder"] == "officer" and len(d["trustees"]) == 1, "the key holder")
-        must(d["version"] == (3 if new else 1 + ("other_cas" in d)), "another version")
+        newest = "by_heads" in d or ("meeting" in d and d["small"] == "accept")
+        version = 4 if newest else 3 if new else 1 + ("other_cas" in d)
+        must(d["version"] == version, "another version")
+        if "by_heads" in d:
+            must(d["by_heads"] and "meeting" not in d and not meeting.uses_weights(d), "by_heads")
         if "meeting" in d:
             meeting.check_definition(d)
         must("meeting" in d or not any(map(is_about_presence, d["questions"])), "no meeting")
@@ -173,13 +177,17 @@ class Beginning:
             self.classes()
         must(self.board is not None or len(self.rolls) == frozen, "a longer roll without a board")
 
+    def weight(self, who: Any) -> int:
+        """Return the weight of a voter's ballot, outside a meeting."""
+        return 1 if "by_heads" in self.d else int(who["weight"])
+
     def classes(self) -> None:
         """Count who holds each weight at the freeze."""
         if "meeting" in self.d:
             meeting.check_roll(self.d, self.people)
             return
         held = Counter(
-            who["weight"]
+            self.weight(who)
             for who in self.people.values()
             if who["group"] in self.d["groups"] and not who["gone"]
         )

@@ -152,9 +152,9 @@ class Record(Deeds):
         """Return who voted, by the board, and who was entitled, by the roll."""
         classes = {each["weight"] for each in self.d["classes"]}
         entitled = [
-            who["weight"]
+            self.weight(who)
             for who in self.people.values()
-            if who["group"] in self.d["groups"] and who["weight"] in classes and not who["gone"]
+            if who["group"] in self.d["groups"] and self.weight(who) in classes and not who["gone"]
             if self.d["late_roll"] or not who["late"]
         ]
         voted = [row["weight"] for row in self.ballots]
@@ -169,7 +169,7 @@ class Record(Deeds):
     def rules(self, said: Any) -> None:
         """Check what needs no count: turnout, quorums, withdrawals, and that ties were ties."""
         voted, entitled = self.turnout()
-        stated = [voted._asdict(), entitled._asdict()] if self.d["version"] == 3 else [None, None]
+        stated = [voted._asdict(), entitled._asdict()] if self.d["version"] >= 3 else [None, None]
         must(jcs([said.get("voted"), said.get("electorate")]) == jcs(stated), "the turnout")
         for found, question in zip(said["questions"], self.d["questions"], strict=True):
             quorum = quorum_of(question, voted, entitled, **self.presence())

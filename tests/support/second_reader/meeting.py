@@ -21,6 +21,12 @@ def _casters(entitled: Any) -> dict[int, int]:
     }
 
 
+def uses_weights(d: Any) -> bool:
+    quorums = [question.get("quorum", {}) for question in d["questions"]]
+    by_weight = any("by" in quorum and "counts" not in quorum for quorum in quorums)
+    return by_weight or any(question.get("weighted", True) for question in d["questions"])
+
+
 def check_definition(d: Any) -> None:
     meeting, entitled = d["meeting"], d["meeting"]["entitled"]
     present, proxies = entitled["present"], entitled["proxies"]
@@ -34,11 +40,9 @@ def check_definition(d: Any) -> None:
     must(all(holder in present for _, holder, _ in proxies), "an absent holder")
     held = Counter(ballots(meeting).values())
     must(held == {of["weight"]: of["holders"] for of in d["classes"]}, "the classes")
-    for question in d["questions"] if meeting.get("by_heads") else ():
-        quorum = question.get("quorum", {})
-        must(question.get("weighted") is False, "a weighted question by heads")
-        must("by" not in quorum or "counts" in quorum, "a quorum of weights by heads")
-    must(not d["late_roll"] and d["small"] == "withhold" and d["min_cast"] >= 3, "a meeting's rule")
+    must(not (meeting.get("by_heads") and uses_weights(d)), "weights in a vote by heads")
+    must(d["small"] == "withhold" or uses_weights(d), "few ballots opened without weights")
+    must(not d["late_roll"] and d["min_cast"] >= 3, "a meeting's rule")
     keys = [trustee["signing_key"] for trustee in d["trustees"]]
     must(len(keys) <= 3 and ("key_holder" in d) == (keys == [meeting["chair"]]), "the tellers")
 

@@ -18,7 +18,7 @@ DEFINITION = {
     "reissues": "n", "roll": HEAD, "salt": 16, "small": "s", "suite": "any", "title": "s",
     "trustees": [{"deposit_key": 32, "name": "s", "opening_key": 32, "signing_key": 32}],
     "version": "n", "wait_board": "n", "wait_last": "n", "close_by_hand?": "f",
-    "key_holder?": "s",
+    "key_holder?": "s", "by_heads?": "f",
     "meeting?": {"by_heads?": "f", "chair": 32, "entitled": ENTITLED, "signature": 64},
 }  # fmt: skip
 ACCOUNT = {

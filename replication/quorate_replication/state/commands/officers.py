@@ -9,7 +9,7 @@ from contextlib import suppress
 from hashlib import sha256
 from typing import Any, TypeVar
 
-from quorate_common.data_format import DataFormat
+from quorate_common.data_format import LATEST_FORMAT, DataFormat
 from quorate_counting.decision import needs_meeting
 from quorate_proto.internal import command_pb2 as pb
 from quorate_proto.signing.actions import ID_BYTES
@@ -23,12 +23,14 @@ from quorate_record.action_types import (
     ElectionAction,
     Extend,
     PutDraft,
+    PutVote,
     SealedAction,
     SetCreators,
     TakeOver,
     parse_action,
 )
-from quorate_record.formats.definition import RULES_VERSION
+from quorate_record.formats.definition import data_format_of
+from quorate_record.meetings import VoteDraft
 from quorate_replication.state import limits
 from quorate_replication.state.ballot_box.contest import ContestBox, parse_definition
 from quorate_replication.state.commands import decisions, deletion, erasure, meetings, sealed
@@ -78,20 +80,29 @@ def needs_newer_format(state: StateStore, act: pb.Act, data_format: int) -> bool
     """Return whether an action, or the definition in it, is newer than a data format."""
     if act.what in ACTION_TYPES and ACTION_TYPES[act.what].since > data_format:
         return True
-    if data_format >= DataFormat.ELECTORATES:
+    if data_format >= LATEST_FORMAT:
         return False
     with suppress(ValueError):  # the handler rejects what is malformed
-        match parse_action(act.what, act.object):
-            case PutDraft(definition=digest) if digest:
-                return parse_definition(act.attachment).version > 1
-            case Announce(name=name) if name in state.drafts:
-                return parse_definition(state.drafts[name]).version > 1
-            case SealedAction() if act.what == "announce":
-                definition = FieldReader(from_json(act.attachment)).mapping("definition")
-                return definition.get("version") == RULES_VERSION
-            case _:
-                pass
+        return _format_of_document(state, act) > data_format
     return False
+
+
+def _format_of_document(state: StateStore, act: pb.Act) -> DataFormat:
+    """Return the format that the definition or draft of an action needs. Raises ValueError."""
+    match parse_action(act.what, act.object):
+        case PutDraft(definition=digest) if digest and parse_definition(act.attachment).version > 1:
+            return DataFormat.ELECTORATES
+        case Announce(name=name) if (
+            name in state.drafts and parse_definition(state.drafts[name]).version > 1
+        ):
+            return DataFormat.ELECTORATES
+        case PutVote(draft=digest) if digest and VoteDraft.read(act.attachment).count_every_ballot:
+            return DataFormat.SEALED_V4
+        case SealedAction() if act.what == "announce":
+            definition = FieldReader(from_json(act.attachment)).mapping("definition")
+            return data_format_of(FieldReader(definition).integer("version"))
+        case _:
+            return DataFormat.OFFICERS
 
 
 def _is_well_formed(act: pb.Act, max_attachment_bytes: int) -> bool:

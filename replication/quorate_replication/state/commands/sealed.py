@@ -46,6 +46,7 @@ from quorate_record.formats.definition import (
     RULES_VERSION,
     Definition,
     read_head,
+    small_in_meeting,
 )
 from quorate_record.formats.setup import Accept, Announcement, trustee_gaps
 from quorate_record.formats.signed_messages import Head, read_signatures, signatures_json
@@ -342,7 +343,9 @@ def _check_meeting_vote(state: StateStore, terms: Definition, entitled: Entitled
     if not is_new or state.freezes.is_full or not _has_meetings_charter(state, terms):
         return Outcome.ACT_REFUSED
     draft, log = VoteDraft.read(vote.draft), state.signed.log
-    if not _has_rules_of(terms, draft.definition(meeting.terms, 0), entitled):
+    drafted = draft.definition(meeting.terms, 0)
+    small = small_in_meeting(drafted, count_every_ballot=draft.count_every_ballot)
+    if terms.small != small or not _has_rules_of(terms, drafted, entitled):
         return Outcome.DRAFT_CHANGED
     now = meetings.entitled_set(state, meeting, draft.excluded, entitled.revision)
     is_current = terms.roll == Head(len(log.rows), log.root) and now.digest == entitled.digest

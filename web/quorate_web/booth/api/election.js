@@ -3,7 +3,7 @@
 
 import { missingSignatures } from "../formats/announcement.js";
 import { equal, fromBase64, toBase64 } from "../formats/bytes.js";
-import { readDefinition } from "../formats/definition.js";
+import { classOf, readDefinition } from "../formats/definition.js";
 import { ballotWeights } from "../formats/meeting.js";
 import { VoterError } from "../voter/voter_error.js";
 import { getJson } from "./http.js";
@@ -53,7 +53,7 @@ export async function fetchElection(e, voter) {
   const definition = await fetchDefinition(e);
   const isOwn = definition.meeting
     ? ballotWeights(definition.meeting).has(voter.number)
-    : definition.groups.includes(voter.group) && definition.classes.some((of) => of.weight === voter.weight);
+    : definition.groups.includes(voter.group) && definition.classes.some((of) => of.weight === classOf(definition, voter.weight));
   if (!isOwn) throw new VoterError("election-not-yours");
   names.set(e, voter.elections.find((each) => each.e === e)?.name ?? "");
   return definition;

@@ -11,8 +11,8 @@ import { isPublicKey } from "../crypto/hpke.js";
 import { CodedError } from "../errors.js";
 import { regroupBits, toHex } from "./bytes.js";
 import { fromJson } from "./canonical_json.js";
-import { checkMeetingVote, meetingFields } from "./meeting.js";
-import { needsVersion3, question } from "./questions.js";
+import { ballotWeights, checkMeetingVote, meetingFields } from "./meeting.js";
+import { needsVersion3, needsWeights, question } from "./questions.js";
 import { data, fieldError, flag, integer, list, object, oneOf, text } from "./schema.js";
 import { electionHash } from "./signed_messages.js";
 
@@ -64,11 +64,12 @@ const fields = object(
       1,
       7,
     ),
-    version: oneOf(1, 2, 3),
+    version: oneOf(1, 2, 3, 4),
     wait_board: integer(),
     wait_last: integer(),
   },
   {
+    by_heads: oneOf(true),
     close_by_hand: oneOf(true),
     description: text(4000, 1),
     key_holder: oneOf("officer"),
@@ -96,11 +97,13 @@ const fields = object(
  */
 export async function readDefinition(written) {
   const read = fields(fromJson(written), "definition");
-  const hasNewField = read.close_by_hand || read.description || read.key_holder || read.meeting;
-  const version = hasNewField || read.questions.some(needsVersion3) ? 3 : read.other_cas ? 2 : 1;
+  const version = versionOf(read);
   if (read.version !== version) throw fieldError("definition.version", `must be ${version} for this content`);
   if (read.key_holder && read.trustees.length > 1) throw fieldError("definition.key_holder", "must be the only trustee");
   if (read.suite.join() !== "32,1,1") throw fieldError("definition.suite", "is not known here");
+  if (read.by_heads && (read.meeting || read.classes.some((of) => of.weight > 1) || needsWeights(read.questions))) {
+    throw fieldError("definition.by_heads", "is only for an election that uses no weights, outside a meeting");
+  }
   checkMeetingVote(read);
   const keys = [
     ...read.auditors.map((each) => each.key),
@@ -112,6 +115,30 @@ export async function readDefinition(written) {
   const majority = Math.floor(read.nodes.length / 2) + 1;
   return Object.freeze({ ...read, e, printed: formatFingerprint(e), written, majority });
 }
+
+/** Return the oldest version that can express a definition. @param {ReturnType<typeof fields>} read */
+function versionOf({ by_heads, close_by_hand, description, key_holder, meeting, other_cas, questions, small }) {
+  if (by_heads || (meeting && small === "accept")) return 4;
+  if (close_by_hand || description || key_holder || meeting || questions.some(needsVersion3)) return 3;
+  return other_cas ? 2 : 1;
+}
+
+/**
+ * Return the weight of a ballot outside a meeting, given its voter's weight on the roll.
+ *
+ * @param {Definition} definition
+ * @param {number} onRoll
+ */
+export const classOf = ({ by_heads }, onRoll) => (by_heads ? 1 : onRoll);
+
+/**
+ * Return the weight of an entitled voter's ballot, given their entry on the roll.
+ *
+ * @param {Definition} definition
+ * @param {{number: number, weight: number}} voter
+ */
+export const ballotWeight = (definition, { number, weight }) =>
+  (definition.meeting && ballotWeights(definition.meeting).get(number)) ?? classOf(definition, weight);
 
 /**
  * Return the first 20 bytes of E, as somebody typed or copied them from a letter. Throws CodedError.

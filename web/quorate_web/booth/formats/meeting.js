@@ -9,6 +9,7 @@ import { isSigned } from "../crypto/ed25519.js";
 import { digest, tag } from "../crypto/encoding.js";
 import { concat, equal } from "./bytes.js";
 import { fromJson, toJson } from "./canonical_json.js";
+import { needsWeights } from "./questions.js";
 import { data, fieldError, integer, list, object, oneOf } from "./schema.js";
 import { electionHash } from "./signed_messages.js";
 
@@ -84,9 +85,9 @@ export function checkMeetingVote({ classes, key_holder, late_roll, meeting, min_
   const held = new Map();
   for (const weight of ballotWeights(meeting).values()) held.set(weight, (held.get(weight) ?? 0) + 1);
   require(held.size === classes.length && classes.every((of) => held.get(of.weight) === of.holders), "has other weights than the classes");
-  const needsWeights = questions.some(({ quorum, weighted }) => weighted !== false || (quorum?.by && !quorum.counts));
-  require(!meeting.by_heads || !needsWeights, "cannot be by heads");
-  require(!late_roll && small === "withhold" && min_cast >= MIN_BALLOTS && trustees.length <= MAX_TELLERS, "breaks a rule for meetings");
+  require(!meeting.by_heads || !needsWeights(questions), "cannot be by heads");
+  require(small === "withhold" || needsWeights(questions), "must withhold few ballots");
+  require(!late_roll && min_cast >= MIN_BALLOTS && trustees.length <= MAX_TELLERS, "breaks a rule for meetings");
   const isChairAlone = trustees.length === 1 && equal(trustees[0].signing_key, meeting.chair);
   require(Boolean(key_holder) === isChairAlone, "does not match the key holder");
 }

@@ -203,3 +203,6 @@ const isRank = ({ choices }, rank) =>
     (choice, at) =>
       Number.isInteger(choice) && choice < choices.length && choice > (at ? rank[at - 1] : -1),
   );
+
+/** Return whether a count, or a quorum of ballots, depends on the ballots' weights. @param {Question[]} questions */
+export const needsWeights = (questions) => questions.some(({ quorum, weighted }) => weighted !== false || (quorum?.by && !quorum.counts));

@@ -5,6 +5,7 @@ import { fetchAttachments } from "../api/attachments.js";
 import { readVote } from "../form/answers.js";
 import { withdrawnFrom } from "../form/offer.js";
 import { questionFieldset } from "../form/question.js";
+import { ballotWeight } from "../formats/definition.js";
 import { hint, paragraph, stepIndicator } from "../ui/components.js";
 import { make, verbatim } from "../ui/dom.js";
 import { localized } from "../ui/i18n.js";
@@ -62,7 +63,7 @@ export function showBallot(visit, orders) {
     deadline.notice(form),
     definition.close_by_hand && hint("about.early"),
     comparisonNotice(definition, voter),
-    weightNotice(definition, voter.weight),
+    weightNotice(definition, ballotWeight(definition, voter)),
     secrecyNotice(definition),
     definition.description && prose(definition.description),
     form,

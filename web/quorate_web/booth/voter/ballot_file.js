@@ -13,8 +13,7 @@ import { sealBallot } from "../crypto/onion.js";
 import { CodedError } from "../errors.js";
 import { equal, toBase64 } from "../formats/bytes.js";
 import { fromJson, toJson } from "../formats/canonical_json.js";
-import { readDefinition } from "../formats/definition.js";
-import { ballotWeights } from "../formats/meeting.js";
+import { ballotWeight, readDefinition } from "../formats/definition.js";
 import { isAnswer } from "../formats/questions.js";
 import { receiptSchema, signersOf } from "../formats/receipt.js";
 import { anything, data, integer, list, object, oneOf } from "../formats/schema.js";
@@ -135,7 +134,7 @@ export async function ballotFromBackupCode(text, definition, keys, number, weigh
  * @returns {Promise<Ballot>}
  */
 async function signed({ definition, number, weight: onRoll, signer, vote }, seed) {
-  const weight = (definition.meeting && ballotWeights(definition.meeting).get(number)) ?? onRoll;
+  const weight = ballotWeight(definition, { number, weight: onRoll });
   const key = signer.publicKey;
   // A copy, which later changes to the form cannot reach.
   const kept = /** @type {unknown[]} */ (fromJson(toJson(vote)));
