@@ -8,7 +8,6 @@ Rule 1. Redirects are not followed: a page that sends browsers elsewhere is not 
 Rule 2. Every response has a size limit, and one deadline covers them all.
 """
 
-import ssl
 import zlib
 from collections.abc import Generator, Iterator
 from contextlib import contextmanager, suppress
@@ -22,6 +21,7 @@ from urllib.parse import urlsplit
 
 from quorate_client import LocalError, NotDone
 from quorate_common.address import format_host
+from quorate_office.tls import system_context
 from quorate_record.formats import trustee_page
 from quorate_record.formats.booth_manifest import (
     INDEX,
@@ -162,7 +162,7 @@ def fetch_page(site_url: str, timeout_s: float) -> ServedPage:
     parts = urlsplit(site_url)
     host, port = parts.hostname or "", parts.port
     if parts.scheme == "https":
-        context = ssl.create_default_context()
+        context = system_context()
         connection: HTTPConnection = HTTPSConnection(host, port, timeout=timeout_s, context=context)
     else:
         connection = HTTPConnection(host, port, timeout=timeout_s)

@@ -18,6 +18,7 @@ from starlette.applications import Starlette
 from quorate_client import LocalError
 from quorate_common.logs import once_a_minute
 from quorate_office.organisation import FILE_NAME, MAX_LOGO_BYTES, Organisation
+from quorate_office.tls import system_context
 from quorate_web.rendering import Renderer
 from quorate_web.settings import Settings
 
@@ -73,10 +74,11 @@ async def copy_organisation(settings: Settings) -> None:
 
 def copy_from_desk(url: str, folder: Path) -> None:
     """Fetch a desk's public settings and logo. What is invalid leaves `folder` as it was."""
+    context = system_context() if url.startswith("https:") else None
 
     def fetch(name: str) -> bytes:
         address = f"{url.rstrip('/')}/looks/{name}"
-        with urlopen(address, timeout=COPY_TIMEOUT_S) as response:  # noqa: S310 - Settings checks it
+        with urlopen(address, timeout=COPY_TIMEOUT_S, context=context) as response:  # noqa: S310 - Settings checks it
             content: bytes = response.read(MAX_LOGO_BYTES)
         return content
 

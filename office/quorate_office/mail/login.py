@@ -6,6 +6,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 
 from quorate_client.errors import LocalError, local_error
+from quorate_office.tls import system_context
 
 
 @dataclass(frozen=True, slots=True)
@@ -46,6 +47,6 @@ class Login:
 def tls_context(ca: str) -> ssl.SSLContext:
     """Return a context that verifies by a CA's file, or by the system's CAs. Raises LocalError."""
     try:
-        return ssl.create_default_context(cafile=ca or None)
+        return ssl.create_default_context(cafile=ca) if ca else system_context()
     except OSError as error:
         raise LocalError(f"{ca}: not a readable CA certificate: {error.strerror}") from None
