@@ -180,6 +180,50 @@ def test_a_run_gives_up_on_mail_that_is_never_settled_and_says_so(officer, serve
     assert "2 mails left" in officer.type("mail", "invite", election, "--yes", exit_code=5)
     assert sorted(server.recipients) == [BEN, BEN, CYN, DAN]
     assert list(states(officer, election).values())[:2] == ["deferred", "unknown"]
+    assert needs_paper(election) == ["Ada", "Eve"]
+
+
+def needs_paper(election):
+    letters = Mailer(Path()).unreachable(election, CodeList(Path("letters.csv")))
+    return sorted(each.name for each in letters)
+
+
+@pytest.mark.parametrize(
+    ("step", "reply", "names"),
+    [
+        ("RCPT", "554 5.7.1 <{}>: access denied", ["Ada", "Cyn", "Dan"]),
+        ("DATA", "554 5.7.1 not allowed", ["Ada", "Dan"]),
+        ("RCPT", "550 5.1.1 no such user", ["Ada"]),
+        ("RCPT", "450 4.1.2 <{}>: domain not found", ["Ben"]),
+    ],
+)
+def test_an_address_that_fails_while_others_work_gets_paper(  # noqa: PLR0913
+    officer, server, election, *, step, reply, names
+):
+    for address in (f"{name.lower()}@example.org" for name in names):
+        server.script[step, address] = [reply.format(address)] * 99
+    done = officer.ask("mail", "invite", election, "--yes")
+    assert (done["sent"], done["refused"], done["left"]) == (4 - len(names), len(names), 0)
+    assert needs_paper(election) == [*names, "Eve"]
+
+
+@pytest.mark.parametrize(
+    ("reply", "taken"),
+    [
+        ("550 5.1.0 <vote@example.org>: unknown here", 0),
+        ("550 5.1.1 mailbox unavailable", 0),
+        ("554 5.7.1 <{}>: access denied", 0),
+        ("450 4.1.2 <{}>: domain not found", 0),
+        ("554 5.7.1 account suspended", 2),
+    ],
+)
+def test_a_failure_that_everybody_meets_marks_nobody(officer, server, election, reply, taken):
+    for address in ADDRESSES[taken:]:
+        server.script["RCPT", address] = [reply.format(address)] * 99
+    assert reply[:9] in officer.type("mail", "invite", election, "--yes", exit_code=4)
+    server.script.clear()
+    officer.type("mail", "invite", election, "--yes")
+    assert sorted(server.recipients) == ADDRESSES
 
 
 def test_the_daily_limit_holds_across_runs_and_is_in_the_estimate(officer, server, election):

@@ -23,7 +23,7 @@ from quorate_office.mail.login import Login
 from quorate_office.mail.message import Mail, Sender, encode, logo_part
 from quorate_office.mail.outbox import Outbox
 from quorate_office.mail.pacing import Pacer, estimate_s
-from quorate_office.mail.planning import failed_addresses, is_over, reconcile
+from quorate_office.mail.planning import failed_addresses, is_over, reconcile, stalled_addresses
 from quorate_office.mail.queue import (
     FAILED,
     PENDING,
@@ -265,10 +265,10 @@ class Mailer:
             return queue.deliveries(batch)
 
     def unreachable(self, election: str | None, letters: Iterable[Letter]) -> list[Letter]:
-        """Return the voters who need paper: they have no address, or mail to it has failed."""
+        """Return the voters who need paper: they have no address, or mail does not reach it."""
         with open_queue(self._queue_folder, create=False) as queue:
             rows = [row for each in queue.batches(election) for row in queue.deliveries(each.id)]
-        failed = failed_addresses(rows)
+        failed = failed_addresses(rows).keys() | stalled_addresses(rows)
         return [each for each in letters if not each.email or (each.name, each.email) in failed]
 
     def words(self, election: str, kind: Kind) -> Words:
@@ -419,8 +419,11 @@ class Mailer:
                 return mail.to, encode(mail, sender, delivery.token, plan.composer.language)
 
             pacer = Pacer(self._account(election), queue.handovers(now))
-            until = time.time() + REPLAN_S
-            return loop.run(queue, plan.pending, write=write, pacer=pacer, until=until), stored
+            until, sent = time.time() + REPLAN_S, plan.counts[State.SENT]
+            ending = loop.run(
+                queue, plan.pending, write=write, pacer=pacer, until=until, already_sent=sent
+            )
+            return ending, stored
 
     @contextmanager
     def _locked(self) -> Generator[None]:

@@ -10,6 +10,8 @@ from quorate_office.roll.credentials import Letter
 
 REMINDER_GAP_S = 12 * 3600
 """A reminder that is asked for within this time of the last one continues that one."""
+_STALLED_ATTEMPTS = 7
+"""As many as one run makes before it gives up."""
 _UNSENT = frozenset({State.WAITING, State.DEFERRED, State.NO_ADDRESS})
 
 
@@ -63,6 +65,14 @@ def failed_addresses(deliveries: Iterable[Delivery]) -> dict[tuple[str, str], De
     in_order = sorted(settled, key=lambda each: each.changed)
     latest = {(each.voter, each.address): each for each in in_order}
     return {key: each for key, each in latest.items() if each.state in FAILED}
+
+
+def stalled_addresses(deliveries: Sequence[Delivery]) -> set[tuple[str, str]]:
+    """Return the login ids and addresses that the server keeps deferring, and no code reached."""
+    deferred = (each for each in deliveries if each.state == State.DEFERRED)
+    reached = (each for each in deliveries if each.state == State.SENT and each.code_hash)
+    stalled = {(d.voter, d.address) for d in deferred if d.attempts >= _STALLED_ATTEMPTS}
+    return stalled - {(each.voter, each.address) for each in reached}
 
 
 def _first_state(address: str) -> tuple[State, str]:

@@ -237,6 +237,12 @@ class MailQueue:
             execute("UPDATE deliveries SET state = ? WHERE state = ?", states)
             execute("DELETE FROM handovers WHERE at <= ?", (now - DAY_S,))
 
+    def mark_refused(self, token: str, reply: str) -> None:
+        """Record that the address is to blame for the last attempt's failure."""
+        with self._transaction(sync=False) as execute:
+            values = (State.REFUSED, reply, token)
+            execute("UPDATE deliveries SET state = ?, reply = ? WHERE token = ?", values)
+
     def mark_bounced(self, token: str, reason: str, now: float) -> bool:
         """Record a bounce. Returns false if the mail is not known, or has bounced before."""
         with self._transaction() as execute:

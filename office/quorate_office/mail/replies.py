@@ -9,13 +9,19 @@ from quorate_counting.display import visible
 MAX_REPLY_CHARS = 300
 _CLOSING, _PERMANENT, _TRANSACTION_FAILED = 421, 500, 554
 _ENHANCED = re.compile(r"(?<![\d.])5\.\d{1,3}\.\d{1,3}(?!\.?\d)")
-_ABOUT_ADDRESS = re.compile(r"5\.1\.([0-46]|10)|5\.2\.[12]|5\.4\.[14]|5\.6\.7")
-"""5.1.7 and 5.1.8 are about the sender's address."""
+_ABOUT_ADDRESS = re.compile(r"5\.1\.([1-46]|10)|5\.2\.[12]|5\.4\.[14]|5\.6\.7")
 _ADDRESS_CODES = frozenset({501, 550, 551, 552, 553, 556})
-_ABOUT_SENDER = re.compile(
-    r"(?i)\b(relay|sender|sending|auth|log ?in|spam|polic|block|limit|rate|too many|daily)"
+_ABOUT_SENDER = re.compile(r"(?i)\b(sender|from address|mail from)\b|[ #][45]\.1\.[78]\b")
+_ABOUT_ACCOUNT = re.compile(
+    r"(?i)\b(relay|sending|authenticat|auth\b|log ?in|limit|rate|too many|daily|client host)"
+    r"|[ #]5\.4\.5\b"
 )
-_ADDRESS = re.compile(r"\S+@\S+")
+_ABOUT_POLICY = re.compile(r"(?i)\b(spam|polic|block|authori|denied)")
+_NO_SUCH_ADDRESS = re.compile(
+    r"(?i)[ #]4\.(1\.[1-3]|4\.4)\b|\b(no such|unknown|unroute?able) (domain|host|user|address)"
+    r"|\b(domain|host|user) (name )?(not found|unknown|does not exist)"
+)
+_ADDRESS = re.compile(r"""[^\s<>()\[\]"=:;,]+@[\w.-]*\w""")
 _CODE = re.compile(r"(?i)(code(=|%3D))[\w-]+")
 
 
@@ -32,6 +38,8 @@ class Outcome(Enum):
     UNKNOWN = auto()
     BLOCKED = auto()
     """Not sent, and no other mail would be: the login, a policy or a quota is at fault."""
+    REJECTED = auto()
+    """Not sent, for good. How other mails fare shows whether the address or the sender is why."""
 
 
 class Attempt(NamedTuple):
@@ -49,21 +57,43 @@ class Step(Enum):
     DATA = auto()
 
 
-def classify(step: Step, code: int, text: str) -> Outcome:
-    """Return the meaning of a negative reply. In doubt, the sender is at fault, not the voter."""
+def classify(step: Step, code: int, text: str, sender: str = "", recipient: str = "") -> Outcome:
+    """Return the meaning of a negative reply. Whom it names counts for more than its status.
+
+    Many servers object to the sender only after RCPT, with a status for addresses.
+    """
     if code < _PERMANENT:
         is_general = code == _CLOSING or step == Step.SESSION
         return Outcome.UNAVAILABLE if is_general else Outcome.DEFERRED
     if step == Step.SESSION:
         return Outcome.BLOCKED
-    if enhanced := _ENHANCED.search(text):
+    words = _ADDRESS.sub("", text)
+    blames_sender = _ABOUT_SENDER.search(words) or (sender != recipient and names(text, sender))
+    if blames_sender and not (names(text, recipient) or "recipient" in words.lower()):
+        return Outcome.BLOCKED
+    if not blames_sender and _is_about_address(step, code, words):
+        return Outcome.REFUSED
+    return Outcome.BLOCKED if _ABOUT_ACCOUNT.search(words) else Outcome.REJECTED
+
+
+def _is_about_address(step: Step, code: int, words: str) -> bool:
+    if enhanced := _ENHANCED.search(words):
         # A mailbox that is full or disabled after the whole transaction may be the sender's own.
         is_unclear = code == _TRANSACTION_FAILED and enhanced[0].startswith("5.2.")
-        about_address = _ABOUT_ADDRESS.fullmatch(enhanced[0]) is not None and not is_unclear
-    else:
-        about_sender = _ABOUT_SENDER.search(_ADDRESS.sub("", text))
-        about_address = step == Step.RECIPIENT and code in _ADDRESS_CODES and not about_sender
-    return Outcome.REFUSED if about_address else Outcome.BLOCKED
+        return _ABOUT_ADDRESS.fullmatch(enhanced[0]) is not None and not is_unclear
+    has_other_cause = _ABOUT_ACCOUNT.search(words) or _ABOUT_POLICY.search(words)
+    return step == Step.RECIPIENT and code in _ADDRESS_CODES and not has_other_cause
+
+
+def names(reply: str, address: str) -> bool:
+    """Return whether a reply quotes an address."""
+    return address.lower() in (each.lstrip("'") for each in _ADDRESS.findall(reply.lower()))
+
+
+def finds_no_recipient(reply: str) -> bool:
+    """Return whether a 4xx reply says that the recipient's domain or mailbox does not exist."""
+    words = _ADDRESS.sub("", reply)
+    return _NO_SUCH_ADDRESS.search(words) is not None and not _ABOUT_SENDER.search(words)
 
 
 def clean_reply(text: str) -> str:

@@ -4,6 +4,10 @@ Rule 1. A mail that fails for now goes to the back, so no address holds up the o
 Rule 2. Each pass without progress is followed by a longer pause. After the last, the run ends.
 Rule 3. A mail of unknown outcome is repeated once in a run. A server that keeps every mail and
         then hangs up must not fill a voter's inbox.
+Rule 4. A refusal is held against an address only once other mails show that the sender is not at
+        fault. Until then the mail counts as waiting.
+Rule 5. Servers defer a mistyped domain for ever. An address that they still cannot find after the
+        last pause is refused, if most of the batch was sent.
 """
 
 import time
@@ -15,13 +19,17 @@ from typing import Any, NamedTuple, Protocol
 
 from quorate_office.mail.pacing import Pacer
 from quorate_office.mail.queue import Delivery, MailQueue, State
-from quorate_office.mail.replies import Attempt, Outcome
+from quorate_office.mail.replies import Attempt, Outcome, finds_no_recipient, names
 
 RETRY_PAUSES_S = (1, 2, 4, 8, 15, 30)
 """Together a minute, which outlasts a provider's limit per minute."""
 MAX_DEFERRALS_IN_A_ROW = 50
 """More than that means that the server is throttling, so the pass ends."""
 MAX_UNKNOWN_IN_A_RUN = 2
+MAX_REFUSALS_IN_A_ROW = 20
+"""So many that may be the sender's fault end the run."""
+_MAX_WRONG_ADDRESSES = 2
+"""If a server refuses more, and takes none, it objects to the sender whatever it says."""
 _STATES = {
     Outcome.SENT: State.SENT,
     Outcome.DEFERRED: State.DEFERRED,
@@ -29,6 +37,7 @@ _STATES = {
     Outcome.REFUSED: State.REFUSED,
     Outcome.UNKNOWN: State.UNKNOWN,
     Outcome.BLOCKED: State.WAITING,
+    Outcome.REJECTED: State.WAITING,
 }
 
 
@@ -88,8 +97,11 @@ class SendLoop:
         self._transport, self._stop, self._report = transport, stop, report
         self._unknown = Counter[str]()
         self._fruitless_passes = 0
+        self._sent_in_batch = 0
+        self._held = dict[Delivery, Attempt]()  # rule 4: refused since the last mail was sent
+        self._not_found = dict[Delivery, Attempt]()  # rule 5
 
-    def run(  # noqa: C901 - the rules above, in one place
+    def run(  # noqa: PLR0913 - the parts of a plan
         self,
         queue: MailQueue,
         deliveries: Iterable[Delivery],
@@ -97,14 +109,36 @@ class SendLoop:
         write: Callable[[Delivery], tuple[str, bytes]],
         pacer: Pacer,
         until: float,
+        already_sent: int = 0,
     ) -> Ending | None:
         """Send `deliveries`. Returns None at the time `until`, for the caller to check the roll.
 
-        `write` returns a delivery's recipient and content.
+        `write` returns a delivery's recipient and content. `already_sent` counts the batch's mails
+        that the server has taken before.
         """
         ordered = sorted(deliveries, key=lambda delivery: delivery.attempts)
         self._update(left=len(ordered), resume_at=0.0)
         pending = deque(each for each in ordered if self._may_repeat(each))
+        self._sent_in_batch, self._held, self._not_found = already_sent, {}, {}
+        ending = self._send_all(queue, pending, write, pacer, until)
+        if ending not in {Ending.DONE, Ending.DEFERRED}:
+            return ending
+        if len(self._not_found) <= self._sent_in_batch:
+            self._refuse(queue, self._not_found)
+        if not self._are_addresses_at_fault():
+            self._update(reason=next(iter(self._held.values())).reply)
+            return Ending.BLOCKED
+        self._refuse(queue, self._held)
+        return Ending.DEFERRED if self.progress.left else Ending.DONE
+
+    def _send_all(  # noqa: C901 - rules 1 to 3, in one place
+        self,
+        queue: MailQueue,
+        pending: deque[Delivery],
+        write: Callable[[Delivery], tuple[str, bytes]],
+        pacer: Pacer,
+        until: float,
+    ) -> Ending | None:
         while pending:
             settled, deferrals = False, 0
             for _ in range(len(pending)):
@@ -113,13 +147,13 @@ class SendLoop:
                     return Ending.DAILY_LIMIT
                 if self._stop.wait(max(pacer.rate_allows_at() - time.time(), 0)):
                     return Ending.STOPPED
-                if time.time() >= until:
+                if time.time() >= until and not self._held:
                     return None
                 delivery = pending.popleft()
                 outcome = self._attempt(queue, delivery, *write(delivery), pacer)
-                if outcome == Outcome.BLOCKED:
+                if outcome == Outcome.BLOCKED or len(self._held) >= MAX_REFUSALS_IN_A_ROW:
                     return Ending.BLOCKED
-                if outcome in {Outcome.SENT, Outcome.REFUSED}:
+                if outcome in {Outcome.SENT, Outcome.REFUSED, Outcome.REJECTED}:
                     settled, deferrals = True, 0
                     continue
                 if self._may_repeat(delivery):
@@ -130,7 +164,7 @@ class SendLoop:
             self._fruitless_passes = 0 if settled else self._fruitless_passes + 1
             if pending and not settled and (ending := self._back_off()):
                 return ending
-        return Ending.DEFERRED if self.progress.left else Ending.DONE
+        return Ending.DONE
 
     def pause(self, until: float) -> bool:
         """Wait without a connection. Returns false if the run is stopped meanwhile."""
@@ -157,21 +191,45 @@ class SendLoop:
             began, has_left = time.time(), True
             queue.begin_sending(delivery.token, began)
 
-        outcome, reply = self._transport.send(recipient, content, before_body)
+        outcome, reply = attempt = self._transport.send(recipient, content, before_body)
+        if outcome == Outcome.REFUSED and not self._sent_in_batch:
+            outcome = Outcome.REJECTED
         handed_over = outcome in {Outcome.SENT, Outcome.UNKNOWN}
         pacer.record(began, handed_over=handed_over)
-        own_reply = "" if outcome == Outcome.BLOCKED else reply  # which is no fault of the voter
+        own_reply = "" if _STATES[outcome] == State.WAITING else reply  # no fault of the voter
         refund = has_left and not handed_over
         queue.finish(delivery.token, _STATES[outcome], own_reply, time.time(), refund=refund)
         self._unknown[delivery.token] += outcome == Outcome.UNKNOWN
+        self._not_found.pop(delivery, None)
+        if outcome == Outcome.REJECTED:
+            self._held[delivery] = attempt
+        elif outcome == Outcome.DEFERRED and finds_no_recipient(reply):
+            self._not_found[delivery] = attempt
         sent, refused, left, *_ = self.progress
         if outcome == Outcome.SENT:
             self._update(sent=sent + 1, left=left - 1)
+            self._sent_in_batch += 1
+            self._refuse(queue, self._held)
         elif outcome == Outcome.REFUSED:
             self._update(refused=refused + 1, left=left - 1)
         else:
             self._update(reason=reply)
         return outcome
+
+    def _are_addresses_at_fault(self) -> bool:
+        """Judge the refusals at the end of a run, which no later mail can explain."""
+        held = self._held
+        if self._sent_in_batch:
+            return len(held) == 1 or all(names(held[each].reply, each.address) for each in held)
+        are_clear = all(each.outcome == Outcome.REFUSED for each in held.values())
+        return are_clear and len(held) <= _MAX_WRONG_ADDRESSES
+
+    def _refuse(self, queue: MailQueue, attempts: dict[Delivery, Attempt]) -> None:
+        """Mark the addresses as refused, and empty `attempts`."""
+        while attempts:
+            delivery, attempt = attempts.popitem()
+            queue.mark_refused(delivery.token, attempt.reply)
+            self._update(refused=self.progress.refused + 1, left=self.progress.left - 1)
 
     def _may_repeat(self, delivery: Delivery) -> bool:
         return self._unknown[delivery.token] < MAX_UNKNOWN_IN_A_RUN

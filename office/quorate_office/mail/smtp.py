@@ -49,10 +49,11 @@ class SmtpTransport:
         self._mails = 0
         self._was_reached = False
         self._body_sent = False
+        self._recipient = ""
 
     def send(self, recipient: str, content: bytes, before_body: Callable[[], None]) -> Attempt:
         """Try once to send a mail. `before_body` is called at the last moment to back out."""
-        self._body_sent = False
+        self._body_sent, self._recipient = False, recipient
         if self._mails >= MAILS_PER_CONNECTION:
             self.close()
         try:
@@ -174,7 +175,8 @@ class SmtpTransport:
             return text
         if code // 100 not in {4, 5}:
             raise smtplib.SMTPException(f"unexpected reply: {text}")
-        raise _NegativeReplyError(Attempt(classify(step, code, text), text))
+        outcome = classify(step, code, text, self._sender, self._recipient)
+        raise _NegativeReplyError(Attempt(outcome, text))
 
     def _text(self, reply: tuple[int, bytes | str]) -> str:
         code, text = reply

@@ -56,6 +56,16 @@ def test_implicit_tls_verifies_the_ca_and_the_name(tls):
         assert send(f"smtps://127.0.0.1:{server.port}", ca=tls.ca).outcome == Outcome.SENT
 
 
+@pytest.mark.skipif(sys.platform != "linux", reason="it replaces the trust store of Linux")
+def test_the_system_is_asked_if_openssl_knows_no_ca(tls, monkeypatch, tmp_path):
+    monkeypatch.setenv("SSL_CERT_FILE", str(tmp_path / "missing"))
+    monkeypatch.setenv("SSL_CERT_DIR", str(tmp_path))
+    monkeypatch.setattr("truststore._openssl._CA_FILE_CANDIDATES", [tls.ca])
+    with MailServer(ssl_context=tls.context) as server:
+        assert send(f"smtps://127.0.0.1:{server.port}").outcome == Outcome.SENT
+        assert send(f"smtps://localhost:{server.port}").reply.code == "mail-untrusted"
+
+
 def test_only_a_server_on_this_machine_may_do_without_trusted_tls(tls, monkeypatch):
     with MailServer() as plain, MailServer(tls_context=tls.context) as self_signed:
         assert send(plain.url).outcome == send(self_signed.url).outcome == Outcome.SENT
@@ -128,12 +138,17 @@ def test_an_international_address_needs_smtputf8(supported, outcome):
         (Step.RECIPIENT, "554 5.7.1 relay access denied", Outcome.BLOCKED),
         (Step.RECIPIENT, "550 5.1.8 bad sender", Outcome.BLOCKED),
         (Step.RECIPIENT, "550 5.4.5 daily quota", Outcome.BLOCKED),
-        (Step.DATA, "550 rejected", Outcome.BLOCKED),
+        (Step.DATA, "550 rejected", Outcome.REJECTED),
+        (Step.RECIPIENT, f"554 5.7.1 <{ADA}>: access denied", Outcome.REJECTED),
+        (Step.RECIPIENT, f"550 5.7.1 {ADA} has blocked this sender", Outcome.REJECTED),
+        (Step.RECIPIENT, "550 5.1.1 <Vote@example.org>: user unknown", Outcome.BLOCKED),
+        (Step.RECIPIENT, "550 5.1.1 <devote@example.org>: user unknown", Outcome.REFUSED),
+        (Step.RECIPIENT, "553 5.1.3 malformed sender", Outcome.BLOCKED),
         (Step.SESSION, "550 5.1.1 no such sender", Outcome.BLOCKED),
     ],
 )
 def test_a_reply_blames_the_voter_only_if_it_is_about_their_address(step, reply, outcome):
-    assert classify(step, int(reply[:3]), reply) == outcome
+    assert classify(step, int(reply[:3]), reply, "vote@example.org", ADA) == outcome
 
 
 def test_a_stored_reply_has_no_code_and_no_control_characters():
