@@ -1,5 +1,11 @@
 """What everything rests on, in a browser: Python's bytes, and cases in which libraries differ."""
 
+from collections.abc import Iterator
+
+import pytest
+from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
+from cryptography.hazmat.primitives.asymmetric.x25519 import X25519PublicKey
+
 from quorate_proto.signing import merkle
 from quorate_proto.signing.ed25519 import is_signed
 from quorate_proto.signing.encoding import to_base64, to_json
@@ -7,7 +13,7 @@ from quorate_record.crypto import hpke
 from quorate_record.crypto.onion import derive
 from quorate_record.formats.x25519 import is_public_key
 from support import edwards
-from support.booth import Booth
+from support.booth import WITHOUT_CURVES, Booth
 from support.vectors import wycheproof
 
 unhex = bytes.fromhex
@@ -17,6 +23,16 @@ const flaws = async (cases, read) => Promise.all(cases.map(async (each) => {
   try { await read(each); return ""; } catch (error) { return error.code ?? String(error); }
 }));
 """
+SECRETS = [bytes(32), bytes(range(32)), bytes(range(31, -1, -1)), b"\x80" * 32, b"\xff" * 32]
+"""WebKitGTK refuses a private key that begins with a zero byte."""
+
+
+@pytest.fixture(params=["WebCrypto", pytest.param("TweetNaCl", marks=pytest.mark.long)])
+def each_library(booth: Booth, request: pytest.FixtureRequest) -> Iterator[None]:
+    if request.param == "TweetNaCl":
+        booth.run(WITHOUT_CURVES)
+    yield
+    booth.run("delete crypto.subtle.importKey; delete crypto.subtle.generateKey;")
 
 
 def test_bytes_are_written_in_one_way(booth: Booth) -> None:
@@ -49,6 +65,41 @@ def test_json_is_written_as_python_does_and_in_no_other_way(booth: Booth) -> Non
     assert found == ["json-written"] * len(spellings)
 
 
+@pytest.mark.usefixtures("each_library")
+def test_keys_and_signatures_are_those_of_python(booth: Booth) -> None:
+    cases = [(seed, bytes(length)) for seed in SECRETS for length in (0, 1, 300)]
+    made = booth.run(
+        """return Promise.all(given.cases.map(async ([seed, message]) => {
+          const signer = await t.createSigner(seed);
+          return [signer.publicKey, await signer.sign(message)];
+        }));""",
+        cases=cases,
+    )
+    keys = [(Ed25519PrivateKey.from_private_bytes(seed), message) for seed, message in cases]
+    assert made == [[key.public_key().public_bytes_raw(), key.sign(each)] for key, each in keys]
+
+
+@pytest.mark.usefixtures("each_library")
+def test_a_key_exchange_gives_and_refuses_what_python_does(booth: Booth) -> None:
+    def exchange(secret: bytes, point: bytes) -> bytes | str:
+        try:
+            return hpke.private_key(secret).exchange(X25519PublicKey.from_public_bytes(point))
+        except ValueError:
+            return "OperationError"
+
+    cases = [(unhex(secret), unhex(point)) for _, point, secret, _ in wycheproof("x25519")]
+    points = [start + u for start in (0, edwards.P - 1, 2**255) for u in (0, 1, 2, 9)]
+    cases += [(secret, u.to_bytes(32, "little")) for secret in SECRETS for u in points]
+    made = booth.run(
+        """return Promise.all(given.cases.map(async ([secret, point]) =>
+          (await t.createExchange(secret))(point).catch((error) => error.name)));""",
+        cases=cases,
+    )
+    assert made == [exchange(*case) for case in cases]
+    assert "OperationError" in made
+
+
+@pytest.mark.usefixtures("each_library")
 def test_a_signature_is_good_exactly_where_python_says_so(booth: Booth) -> None:
     cases = [(unhex(key), unhex(m), unhex(s)) for _, key, m, s, _ in wycheproof("ed25519")]
     message, secret, nonce = b"a ballot", 12345, 67890
@@ -83,6 +134,7 @@ def test_something_is_sealed_to_the_keys_that_python_takes(booth: Booth) -> None
     assert found == [is_public_key(key) for key in keys]
 
 
+@pytest.mark.usefixtures("each_library")
 def test_what_is_sealed_in_a_browser_opens_in_python(booth: Booth) -> None:
     """`hpke.unseal` is the library's; RFC 9180's own vectors are in the unit tests."""
     own = hpke.private_key(bytes(range(32)))

@@ -21,6 +21,7 @@ from quorate_record.voters.ballot_file import BallotFile
 from quorate_web.middleware.rate_limit import Rate
 from quorate_web.views import login, sealed_api
 from support import fake_sealed, tampering, trust
+from support.booth import WITHOUT_CURVES
 from support.booth_voter import Visitor
 from support.client_fakes import FakeCluster
 from support.pages.accessibility import barriers
@@ -498,10 +499,18 @@ def test_the_booth_loads_in_eight_requests(ada: Visitor) -> None:
 
 
 def test_an_old_browser_that_cannot_run_the_page_is_told_so(ada: Visitor) -> None:
-    ada.page.add_init_script("crypto.subtle.generateKey = () => Promise.reject(new Error())")
+    ada.page.add_init_script("delete Array.prototype.findLast")
     ada.page.route("**/booth.bundle.js", lambda route: route.fulfill(body="?", content_type=SCRIPT))
     ada.page.reload()
     expect(ada.page.get_by_role("heading", name="This browser is too old")).to_be_visible()
+
+
+def test_a_browser_without_the_curves_votes(ada: Visitor) -> None:
+    ada.page.add_init_script(WITHOUT_CURVES)
+    ada.follow_personal_link(**LETTER)
+    ada.choose("Red")
+    ada.press("Cast my ballot")
+    ada.sees("3 of 3 servers have signed")
 
 
 def test_a_browser_without_abort_signal_timeout_votes(ada: Visitor) -> None:

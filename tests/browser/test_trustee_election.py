@@ -13,6 +13,7 @@ from quorate_office.relay.officer import TrusteeRelay
 from quorate_proto.signing.encoding import from_base64, to_base64
 from quorate_record.crypto.trustee_keys import derive_keys
 from support import programs
+from support.booth import WITHOUT_CURVES
 from support.cluster import LocalCluster, eventually
 from support.pages.trustee import BrowserTrustee, seed_in
 from support.web_app import web_app
@@ -145,6 +146,7 @@ def set_up(club, ada, bea):
 
 def test_the_record_passes_the_audit_although_a_key_is_lost(chromium, cluster, club, tmp_path):
     ada = from_disk(chromium, club.links["Ada"], tmp_path / "saved.html")
+    ada.context.add_init_script(WITHOUT_CURVES)
     club.type("page", "trustee", "--save", "published.html")
     assert Path("saved.html").read_bytes() == Path("published.html").read_bytes()
     bea = BrowserTrustee(chromium, club.links["Bea"])

@@ -19,9 +19,16 @@ MODULES = (
     *("errors", "formats/bytes", "formats/canonical_json", "formats/definition"),
     *("formats/announcement", "formats/questions", "formats/archive", "audit/record"),
     *("crypto/hpke", "crypto/ed25519", "crypto/encoding", "crypto/merkle", "crypto/onion"),
-    *("voter/codes", "voter/login_message", "voter/ballot_file", "voter/quorum"),
+    *("crypto/curves", "voter/codes", "voter/login_message", "voter/ballot_file", "voter/quorum"),
     *("audit/election", "audit/worker_client", "counting/count"),
 )
+WITHOUT_CURVES = """
+for (const method of ["importKey", "generateKey"]) {
+  crypto.subtle[method] = (...given) => given.some((it) => /^(Ed|X)25519$/.test(it.name ?? it))
+    ? Promise.reject(new DOMException("unknown algorithm", "NotSupportedError"))
+    : SubtleCrypto.prototype[method].apply(crypto.subtle, given);
+}"""
+"""A script that takes Ed25519 and X25519 out of a page's WebCrypto."""
 _POLICY = (
     "default-src 'none'; script-src 'self'; worker-src 'self'; connect-src 'self'; "
     "trusted-types quorate; require-trusted-types-for 'script'"

@@ -5,7 +5,7 @@ under its name. Only its `import` and `export` keywords, and its relative addres
 
 This is no JavaScript parser. It accepts these forms at the start of a line, and refuses all others:
 
-    import { a, b as c } from "./x.js";      import * as x from "./x.js";
+    import { a, b as c } from "./x.js";      import * as x from "./x.js";      import "./x.js";
     export const a = ...      export [async] function a ...      export class A ...
 
 Rule 1. Modules run in the browser's order: depth first, each once.
@@ -19,7 +19,9 @@ from collections.abc import Mapping
 
 SUFFIX = ".bundle.js"
 _REFERENCE = re.compile(r'"(\.\.?/[\w./-]+)\.bundle\.js"')
-_IMPORT = re.compile(r'^import (?:\{([\w$\s,]*)\}|\* as ([\w$]+)) from "([^"]+)";', re.MULTILINE)
+_IMPORT = re.compile(
+    r'^import (?:(?:\{([\w$\s,]*)\}|\* as ([\w$]+)) from )?"([^"]+)";', re.MULTILINE
+)
 _EXPORT = re.compile(r"^export (?=(?:const|class|function|async function) ([\w$]+))", re.MULTILINE)
 _UNSUPPORTED = re.compile(r"^(?:import[\s\"'{*]|export\b).*", re.MULTILINE)
 _DYNAMIC_IMPORT = re.compile(r'(?<=\bimport\(")\.\.?/[^"]+(?="\)(?!\.[A-Z]))')  # not a JSDoc type
@@ -97,6 +99,8 @@ class _Joiner:
             raise ValueError(f"{importer}: must not import the entry module, {name}")
         if name not in self._begun:
             self.add(name)
+        if not (found[1] or found[2]):
+            return ""
         imported = [each.split() for each in (found[1] or "").split(",") if each.strip()]
         if unknown := {words[0] for words in imported} - {*_EXPORT.findall(self._source(name))}:
             raise ValueError(f"{importer}: {name} does not export {', '.join(sorted(unknown))}")

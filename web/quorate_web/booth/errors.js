@@ -9,7 +9,7 @@
 /** Every code with its sentence. */
 export const ERROR_MESSAGES = Object.freeze({
   "browser-insecure": "This page works over https only (or on this very machine).",
-  "browser-old": "This browser can't seal a ballot: it takes Chrome 137, Firefox 130 or Safari 17.",
+  "browser-old": "This browser can't seal a ballot: it takes Chrome 103, Firefox 115 or Safari 15.5.",
   "code-letters": "A code has no {letters}.",
   "code-length": "A code has 26 letters and digits, and this has {count}.",
   "code-wrong": "A letter or digit of the code is wrong: compare it with the letter.",

@@ -18,6 +18,7 @@ import { deriveLookup, readCode } from "/booth/voter/codes.js";
 
 /** Return the steps of a secret vote. Each throws Unavailable if it should be tried again. */
 export async function secretVotes({ member, fingerprint, servers, liveServer, texts }) {
+  checkBrowser().catch(() => document.body.classList.add("cannot-seal")); // before any vote opens
   await loadCatalogues();
   setLanguage(document.documentElement.lang);
   const votes = new Map();

@@ -5,11 +5,12 @@
  * Browsers do the first; for the second they differ, so it is a list.
  */
 
-import { concat, fromBase64, toHex } from "../formats/bytes.js";
-import { importPrivateKey } from "./private_keys.js";
+import { concat, toHex } from "../formats/bytes.js";
+import { sign, signingPublicKey, verify } from "./curves.js";
 
 const KEY_BYTES = 32;
 const SIGNATURE_BYTES = 64;
+const GROUP_ORDER = "1000000000000000000000000000000014def9dea2f79cd65812631a5cf5d3ed"; // big-endian
 const SMALL_ORDER = new Set([
   // y, little-endian, without the sign of x: both signs count.
   "0000000000000000000000000000000000000000000000000000000000000000",
@@ -22,7 +23,7 @@ const SMALL_ORDER = new Set([
 ]);
 
 /**
- * A signer, whose private key cannot be exported from the browser.
+ * A signer, which does not hand out its private key.
  *
  * @typedef {{publicKey: Uint8Array, sign: (message: Uint8Array) => Promise<Uint8Array>}} Signer
  */
@@ -34,14 +35,9 @@ const SMALL_ORDER = new Set([
  * @returns {Promise<Signer>}
  */
 export async function createSigner(seed) {
-  // Only an extractable key reveals its public half, so the signing key is imported separately.
-  const open = await importPrivateKey("Ed25519", seed, true, ["sign"]);
-  const { x } = await crypto.subtle.exportKey("jwk", open);
-  const key = await importPrivateKey("Ed25519", seed, false, ["sign"]);
   return Object.freeze({
-    publicKey: fromBase64(x ?? ""),
-    sign: async (/** @type {Uint8Array} */ message) =>
-      new Uint8Array(await crypto.subtle.sign("Ed25519", key, message)),
+    publicKey: await signingPublicKey(seed),
+    sign: (/** @type {Uint8Array} */ message) => sign(seed, message),
   });
 }
 
@@ -65,13 +61,7 @@ export function hasSmallOrder(key) {
 export async function isSigned(key, message, signature) {
   if (key.length !== KEY_BYTES || signature.length !== SIGNATURE_BYTES) return false;
   if (hasSmallOrder(key) || hasSmallOrder(signature)) return false;
-  let imported;
-  try {
-    imported = await crypto.subtle.importKey("raw", key, "Ed25519", false, ["verify"]);
-  } catch (error) {
-    // Some browsers refuse a key that is not on the curve. Such a key verifies nothing.
-    if (error instanceof DOMException && error.name === "DataError") return false;
-    throw error;
-  }
-  return crypto.subtle.verify("Ed25519", imported, signature, message);
+  // Section 5.1.7 wants the scalar below the group's order. TweetNaCl does not check that.
+  if (toHex(signature.slice(KEY_BYTES).reverse()) >= GROUP_ORDER) return false;
+  return verify(key, message, signature);
 }

@@ -7,8 +7,8 @@
  */
 
 import { concat, toHex, utf8 } from "../formats/bytes.js";
+import { createExchange } from "./curves.js";
 import { u8 } from "./encoding.js";
-import { importPrivateKey } from "./private_keys.js";
 
 const KEM = Uint8Array.from([...utf8("KEM"), 0, 32]); // RFC 9180, section 4.1
 const HPKE = Uint8Array.from([...utf8("HPKE"), 0, 32, 0, 1, 0, 1]); // section 5.1
@@ -46,9 +46,9 @@ export function isPublicKey(key) {
  * @param {Uint8Array} ephemeral 32 secret bytes that are used for this box alone
  */
 export async function seal(publicKey, info, plain, ephemeral) {
-  const own = await importPrivateKey("X25519", ephemeral, false, ["deriveBits"]);
-  const enc = await exchange(own, BASE_POINT);
-  const { key, iv } = await keySchedule(await exchange(own, publicKey), enc, publicKey, info);
+  const exchange = await createExchange(ephemeral);
+  const enc = await exchange(BASE_POINT);
+  const { key, iv } = await keySchedule(await exchange(publicKey), enc, publicKey, info);
   const sealed = await crypto.subtle.encrypt({ name: "AES-GCM", iv }, key, plain);
   return concat(enc, new Uint8Array(sealed));
 }
@@ -74,16 +74,6 @@ export async function keySchedule(shared, enc, publicKey, info) {
   const iv = await expand(HPKE, scheduled, "base_nonce", context, 12);
   const key = await crypto.subtle.importKey("raw", raw, "AES-GCM", false, ["encrypt", "decrypt"]);
   return { key, iv };
-}
-
-/**
- * @param {CryptoKey} own
- * @param {Uint8Array} theirs
- */
-export async function exchange(own, theirs) {
-  const key = await crypto.subtle.importKey("raw", theirs, "X25519", false, []);
-  const shared = await crypto.subtle.deriveBits({ name: "X25519", public: key }, own, 256);
-  return new Uint8Array(shared);
 }
 
 /**

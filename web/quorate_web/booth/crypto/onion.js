@@ -57,10 +57,11 @@ export async function sealBallot(definition, weight, ballotPublicKey, vote, seed
 }
 
 /**
- * Throw CodedError unless this browser supports Ed25519 and X25519.
+ * Throw CodedError unless this browser can sign and seal a ballot.
  */
 export async function checkBrowser() {
   if (!globalThis.crypto?.subtle) throw new CodedError("browser-insecure");
+  if (!("findLast" in Array.prototype)) throw new CodedError("browser-old"); // as in start.js
   try {
     const seed = crypto.getRandomValues(new Uint8Array(SEED_BYTES));
     await createSigner(seed);

@@ -10,7 +10,7 @@ import { CodedError } from "../errors.js";
 import { equal, fromUtf8, utf8 } from "./bytes.js";
 
 const DEPTH = 16; // of lists and objects in one another
-const LONE_SURROGATE = /[\uD800-\uDBFF](?![\uDC00-\uDFFF])|(?<![\uD800-\uDBFF])[\uDC00-\uDFFF]/;
+const LONE_SURROGATE = /\p{Surrogate}/u;
 
 /**
  * Return canonical JSON. Throws CodedError for a value that has none.

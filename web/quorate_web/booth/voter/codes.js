@@ -140,7 +140,7 @@ export async function deriveLookup(code) {
 }
 
 /**
- * Return a voter's two keys; none of them can be exported.
+ * Return a voter's two keys.
  *
  * @param {string} code as `readCode` returns it
  * @param {Uint8Array} clusterId 16 bytes

@@ -1,15 +1,15 @@
 // @ts-check
 /** A trustee's keys for one election, derived from one seed, and HPKE decryption with them. */
 
+import { createExchange } from "../../booth/crypto/curves.js";
 import { createSigner } from "../../booth/crypto/ed25519.js";
 import { derive, tag } from "../../booth/crypto/encoding.js";
-import { BASE_POINT, exchange, keySchedule } from "../../booth/crypto/hpke.js";
-import { importPrivateKey } from "../../booth/crypto/private_keys.js";
+import { BASE_POINT, keySchedule } from "../../booth/crypto/hpke.js";
 
 export const KEY_BYTES = 32;
 export const BOX_OVERHEAD_BYTES = 48;
 
-/** @typedef {{privateKey: CryptoKey, publicKey: Uint8Array}} KeyPair */
+/** @typedef {{exchange: Awaited<ReturnType<typeof createExchange>>, publicKey: Uint8Array}} KeyPair */
 /** @typedef {Awaited<ReturnType<typeof deriveKeys>>} TrusteeKeys */
 
 /** @param {number} length */
@@ -22,8 +22,8 @@ export const randomBytes = (length) => crypto.getRandomValues(new Uint8Array(len
  * @returns {Promise<KeyPair>}
  */
 export async function keyPair(raw) {
-  const privateKey = await importPrivateKey("X25519", raw, false, ["deriveBits"]);
-  return { privateKey, publicKey: await exchange(privateKey, BASE_POINT) };
+  const exchange = await createExchange(raw);
+  return { exchange, publicKey: await exchange(BASE_POINT) };
 }
 
 /**
@@ -49,13 +49,11 @@ export async function deriveKeys(seed, electionId) {
  * @param {Uint8Array} info
  * @param {Uint8Array} box
  */
-export async function unseal({ privateKey, publicKey }, info, box) {
+export async function unseal({ exchange, publicKey }, info, box) {
   if (box.length < BOX_OVERHEAD_BYTES) return null;
   const enc = box.subarray(0, KEY_BYTES);
-  const point = enc.slice();
-  point[KEY_BYTES - 1] &= 0x7f; // RFC 7748 ignores this bit; do not rely on every browser to
   try {
-    const { key, iv } = await keySchedule(await exchange(privateKey, point), enc, publicKey, info);
+    const { key, iv } = await keySchedule(await exchange(enc), enc, publicKey, info);
     const plain = await crypto.subtle.decrypt({ name: "AES-GCM", iv }, key, box.subarray(KEY_BYTES));
     return new Uint8Array(plain);
   } catch (error) {
@@ -65,7 +63,7 @@ export async function unseal({ privateKey, publicKey }, info, box) {
 }
 
 /**
- * Return whether WebCrypto rejected its input: a wrong tag, or a point of low order.
+ * Return whether a decryption rejected its input: a wrong tag, or a point of low order.
  *
  * @param {unknown} error
  */

@@ -152,7 +152,7 @@ export const DE = {
   "refused.wait-voters": "Die Wählenden müssen erst Zeit haben, ihre Stimmzettel zu prüfen. Kommen Sie am {until} wieder.",
   "refused.wait-owner": "{name} muss erst Zeit haben, dem Verlust zu widersprechen. Kommen Sie am {until} wieder.",
   "refused.wait-helpers": "Um für {name} zu öffnen, brauchen Sie Anteile anderer Vertrauenspersonen. Bisher haben Sie {count} von {needed}.",
-  "refused.browser": "Diesem Browser fehlt die nötige Kryptografie. Nehmen Sie Chrome oder Edge 137, Firefox 130, Safari 17 oder neuer.",
+  "refused.browser": "Diesem Browser fehlt die nötige Kryptografie. Nehmen Sie Chrome oder Edge 103, Firefox 115, Safari 16 oder neuer.",
   "refused.storage": "Dieser Browser lässt die Seite nichts speichern. Erlauben Sie Websitedaten, schaffen Sie Platz, oder nehmen Sie einen anderen Browser.",
   "refused.offline": "Der Server antwortet nicht. Nichts ist verloren. Prüfen Sie Ihre Verbindung, und versuchen Sie es noch einmal.",
   "refused.broken": "Etwas Unerwartetes ist schiefgegangen. Laden Sie die Seite neu. Wenn das nicht hilft, sagen Sie es der Wahlleitung.",

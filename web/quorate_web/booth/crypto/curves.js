@@ -1,0 +1,86 @@
+// @ts-check
+/**
+ * The operations of Ed25519 and X25519, by WebCrypto or else by TweetNaCl.
+ *
+ * Rule 1. WebCrypto goes first, since it is far faster and runs in constant time.
+ * Rule 2. TweetNaCl does each operation that WebCrypto refuses. One test at the start would not do:
+ * WebKitGTK has both curves, and refuses a private key that begins with a zero byte.
+ * Rule 3. Inputs on which libraries differ are settled outside them, here and in `ed25519.js`.
+ */
+
+import { concat, fromBase64, fromHex } from "../formats/bytes.js";
+import "../vendor/nacl-fast.js";
+
+const { nacl } = /** @type {any} */ (globalThis);
+const KEY_BYTES = 32;
+/** RFC 8410. Keys are never given as JWK: one browser takes a JWK with another key's public half. */
+const PKCS8_PREFIX = {
+  Ed25519: fromHex("302e020100300506032b657004220420"),
+  X25519: fromHex("302e020100300506032b656e04220420"),
+};
+
+/** Return the Ed25519 public key of a seed. @param {Uint8Array} seed @returns {Promise<Uint8Array>} */
+export async function signingPublicKey(seed) {
+  try {
+    const { x } = await crypto.subtle.exportKey("jwk", await importPrivateKey("Ed25519", seed, "sign"));
+    return fromBase64(x ?? "");
+  } catch {
+    return nacl.sign.keyPair.fromSeed(seed).publicKey;
+  }
+}
+
+/** @param {Uint8Array} seed @param {Uint8Array} message @returns {Promise<Uint8Array>} */
+export async function sign(seed, message) {
+  try {
+    return new Uint8Array(await crypto.subtle.sign("Ed25519", await importPrivateKey("Ed25519", seed, "sign"), message));
+  } catch {
+    return nacl.sign.detached(message, nacl.sign.keyPair.fromSeed(seed).secretKey);
+  }
+}
+
+/**
+ * Check a signature's equation, and nothing else. Use `isSigned` of `ed25519.js`.
+ *
+ * @param {Uint8Array} key
+ * @param {Uint8Array} message
+ * @param {Uint8Array} signature
+ * @returns {Promise<boolean>}
+ */
+export async function verify(key, message, signature) {
+  try {
+    const imported = await crypto.subtle.importKey("raw", key, "Ed25519", false, ["verify"]);
+    return await crypto.subtle.verify("Ed25519", imported, signature, message);
+  } catch {
+    return nacl.sign.detached.verify(message, signature, key);
+  }
+}
+
+/**
+ * Return the X25519 function of a private key. It throws an OperationError for a point of low order.
+ *
+ * @param {Uint8Array} secret 32 bytes
+ * @returns {Promise<(publicKey: Uint8Array) => Promise<Uint8Array>>}
+ */
+export async function createExchange(secret) {
+  const own = await importPrivateKey("X25519", secret, "deriveBits").catch(() => null);
+  return async (publicKey) => {
+    const point = publicKey.slice();
+    point[KEY_BYTES - 1] &= 0x7f; // RFC 7748 ignores this bit; do not rely on every browser to
+    const shared = (own && (await deriveBits(own, point).catch(() => null))) ?? nacl.scalarMult(secret, point);
+    if (nacl.verify(shared, new Uint8Array(KEY_BYTES))) throw new DOMException("the point has low order", "OperationError");
+    return shared;
+  };
+}
+
+/** @param {CryptoKey} own @param {Uint8Array} point */
+async function deriveBits(own, point) {
+  const theirs = await crypto.subtle.importKey("raw", point, "X25519", false, []);
+  return new Uint8Array(await crypto.subtle.deriveBits({ name: "X25519", public: theirs }, own, 8 * KEY_BYTES));
+}
+
+/** @param {keyof typeof PKCS8_PREFIX} curve @param {Uint8Array} secret @param {KeyUsage} usage */
+function importPrivateKey(curve, secret, usage) {
+  // One browser takes 31 bytes, too, and makes some key of them.
+  if (secret.length !== KEY_BYTES) throw new RangeError("a private key has 32 bytes");
+  return crypto.subtle.importKey("pkcs8", concat(PKCS8_PREFIX[curve], secret), curve, true, [usage]);
+}
