@@ -9,6 +9,7 @@
 5. A question that has none of these rules keeps the result of its counter, without a `decision`.
 6. In a meeting a quorum of attendance is a share of all members, and excluded ones count towards
    it if they attend. They are not in the base of a quorum of ballots, nor of any majority.
+7. A tie that stands can go to a run-off too. That changes no result.
 """
 
 from collections.abc import Collection, Sequence
@@ -101,7 +102,7 @@ def decide(question: Question, result: Result, lot: Lot, context: Context) -> Re
         result = _decide_motion(question, result, context)
     elif question.default_option:
         is_adopted = any(choice in question.candidates for choice in result.elected)
-        fails: Decision = "tied" if _has_standing_tie(result) else "rejected"
+        fails: Decision = "tied" if _standing_tie(result) else "rejected"
         result = replace(result, decision="adopted" if is_adopted else fails)
     else:
         result = _decide_seats(question, result, lot, context)
@@ -112,10 +113,13 @@ def decide(question: Question, result: Result, lot: Lot, context: Context) -> Re
     quorum = check_quorum(question.quorum, voted, context.entitled or Headcount(), context.presence)
     if quorum.met:
         return replace(result, quorum=quorum)
+    return replace(without_winners(result), quorum=quorum, decision="no-quorum")
+
+
+def without_winners(result: Result) -> Result:
+    """Return a result that shows its votes, and elects nobody."""
     return replace(
         result,
-        quorum=quorum,
-        decision="no-quorum",
         elected=(),
         runoff=(),
         ties=tuple(tie for tie in result.ties if tie.round and tie.step != "elect"),
@@ -137,23 +141,55 @@ def with_casting_vote(question: Question, result: Result, *, yes: bool) -> Resul
     return replace(result, decision="rejected", casting_vote="no")
 
 
+def runoff_candidates(question: Question, result: Result) -> tuple[int, ...]:
+    """Return who goes to a run-off after a missed majority or a standing tie; often nobody."""
+    tie = _standing_tie(result)
+    if tie is None:
+        return result.runoff
+    if result.decision in {"no-quorum", "undecided"} or len(result.elected) >= question.seats:
+        return ()
+    if tie.step == "elect":
+        return tuple(each for each in question.candidates if each in tie.among)
+    # The tie stopped the count on its way, so everybody who was still in it goes on.
+    out = {*result.elected, *result.withdrawn, *(each.of for each in result.rounds)}
+    return tuple(each for each in question.candidates if each not in out)
+
+
 def runoff_question(question: Question, result: Result) -> Question:
-    """Return the run-off for the open seats, in which most votes win. Raises ValueError if none."""
-    if result.decision != "run-off":
+    """Return the run-off for the open seats. Raises ValueError if there is none.
+
+    Most votes win. Only a count that a tie stopped on its way, or that has a default option, keeps
+    its method.
+    """
+    candidates, tie = runoff_candidates(question, result), _standing_tie(result)
+    if not candidates:
         raise ValueError(f"question {question.id} needs no run-off")
     others = [at for at in range(len(question.choices)) if at not in question.candidates]
-    choices, seats = [*result.runoff, *others], question.seats - len(result.elected)
+    choices, seats = [*candidates, *others], question.seats - len(result.elected)
+    names = tuple(question.choices[at] for at in choices)
     details = tuple(question.details[at] for at in choices) if question.details else ()
-    return replace(
+    narrowed = replace(
         question,
-        choices=tuple(question.choices[at] for at in choices),
+        choices=names,
         details=details if any(each.as_json() for each in details) else (),
-        method="plurality",
         seats=seats,
         min=1,
-        max=seats,
+        max=min(question.max, len(names)),
+        ratios=tuple(each for each in question.ratios if each[0] in names),
+    )
+    if question.default_option or (tie and tie.step != "elect"):
+        return narrowed
+    return replace(
+        narrowed,
+        method="plurality",
+        max=min(seats, len(names)),
         majority=None,
         runoff=2,
+        top=5,
+        grades=(),
+        no_opinion=False,
+        threshold=None,
+        list_sizes=(),
     )
 
 
@@ -191,15 +227,15 @@ def _decide_seats(question: Question, result: Result, lot: Lot, context: Context
     decision: Decision = "vacant"
     if len(result.elected) == question.seats:
         decision = "elected"
-    elif _has_standing_tie(result):
+    elif _standing_tie(result):
         decision = "tied"
     elif result.runoff:
         decision = "run-off"
     return replace(result, decision=decision)
 
 
-def _has_standing_tie(result: Result) -> bool:
-    return any(not tie.chosen for tie in result.ties)
+def _standing_tie(result: Result) -> Tie | None:
+    return next((tie for tie in result.ties if not tie.chosen), None)
 
 
 def _elect_by_yes_votes(question: Question, result: Result, lot: Lot, context: Context) -> Result:

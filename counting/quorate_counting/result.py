@@ -19,12 +19,15 @@ from quorate_counting.registry import METHODS
 _JSON_INTEGER_LIMIT = 2**53
 """From this value on, JSON numbers are not interoperable."""
 
-Decision = Literal["", "adopted", "rejected", "no-quorum", "tied", "elected", "run-off", "vacant"]
+Decision = Literal[
+    "", "adopted", "rejected", "no-quorum", "tied", "elected", "run-off", "vacant", "undecided"
+]
 """The outcome of a question that has decision rules; "" for any other.
 
 A motion is adopted, rejected, or tied until the chair's casting vote. With a default option,
 another option is adopted or all are rejected. In an election of people, "elected" fills every
 seat, "tied" leaves one to a tie that stands, and "run-off" and "vacant" leave some open.
+No count is "undecided": `withheld.py` derives that for any question, when its result is shown.
 """
 
 
@@ -145,6 +148,8 @@ class Result:
             threshold.
         withdrawn: the candidates who withdrew. Their figures are 0.
         casting_vote: "yes" or "no", once the chair has decided a tied motion.
+        withheld: the votes of ballots that stay sealed, or with `withheld_at_most` an upper bound.
+            Only `withheld.py` sets these two, and the canonical form lacks them.
     """
 
     blank: int
@@ -168,6 +173,8 @@ class Result:
     dropped: tuple[int, ...] = ()
     withdrawn: tuple[int, ...] = ()
     casting_vote: str = ""
+    withheld: int = 0
+    withheld_at_most: bool = False
 
     @property
     def seats_by_choice(self) -> tuple[int, ...]:
@@ -311,7 +318,7 @@ def _read_string(written: object) -> str:
 
 
 def _read_decision(written: Any) -> Decision:  # noqa: ANN401 - checked here
-    if written not in get_args(Decision):
+    if written not in get_args(Decision) or written == "undecided":
         raise ValueError
     return cast("Decision", written)
 

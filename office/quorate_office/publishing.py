@@ -20,7 +20,8 @@ from quorate_counting.formats import BallotSet, Candidate, write_abif, write_blt
 from quorate_counting.publishing.certificate import MAX_ORGANISATION_LENGTH, certificate
 from quorate_counting.publishing.export import write_certificate_page
 from quorate_counting.publishing.publication import Publication
-from quorate_counting.publishing.sentences import Translate, untranslated
+from quorate_counting.publishing.sentences import Translate, capitalized, untranslated
+from quorate_counting.publishing.sentences import outcome as describe_outcome
 from quorate_counting.rules import Headcount
 from quorate_counting.slate import Slate
 from quorate_office.i18n import SOURCE_LANGUAGE, translations
@@ -29,6 +30,7 @@ from quorate_proto.signing.encoding import from_json
 from quorate_record.audit.audit import audit
 from quorate_record.audit.reader import Record
 from quorate_record.formats import archive, ballots
+from quorate_record.formats.definition import needs_weights
 from quorate_record.formats.tally import Outcome, is_weighted
 
 
@@ -45,16 +47,29 @@ def fetch_publication(
     sealed = now.election.sealed
     election = client.get_sealed_election(name, e=sealed) if sealed else None
     about_sealed = describe_sealed(election, translations(language).gettext) if election else ()
-    return read_publication(name, results, now, about_sealed)
+    return read_publication(name, results, now, about_sealed, sealed=election)
+
+
+def undecided_questions(client: Client, name: str) -> list[str]:
+    """Return the ids of the questions that withheld ballots leave undecided, once published."""
+    results = client.get_results(name)
+    undecided = fetch_publication(client, name, results).undecided if results.result else ()
+    return [question.id for question in undecided]
 
 
 def read_publication(
-    name: str, results: Results, now: ElectionDetails | None, about_sealed: Iterable[str] = ()
+    name: str,
+    results: Results,
+    now: ElectionDetails | None,
+    about_sealed: Iterable[str] = (),
+    *,
+    sealed: SealedElection | None = None,
 ) -> Publication:
     """Build a publication from a node's AVAILABLE results. Raises LocalError.
 
     `now` is ignored if the results have only counts, as from a node of version 0.1 or with an end
-    after the year 2255. `about_sealed` has the sentences of `describe_sealed`.
+    after the year 2255. `about_sealed` has the sentences of `describe_sealed`. A sealed election
+    needs `sealed`, fetched after the results: only that says which ballots are withheld.
     """
     if now is None or not results.result:
         choices = [count.choice for count in results.counts]
@@ -75,6 +90,10 @@ def read_publication(
     if found.electorate is None and (turnout := now.election.turnout).eligible:
         electorate = Headcount(turnout.eligible, turnout.eligible_weight)
         found = replace(found, electorate=electorate, voted_weight=turnout.voted_weight)
+    if now.election.sealed and not needs_weights(now.definition.questions):
+        found = replace(found, voted_weight=None)  # such a board may have every ballot at weight 1
+    if sealed is not None:
+        found = _with_withheld(found, sealed)
     starts = (now.election.open_time, now.election.announce_time)
     return replace(
         found,
@@ -82,6 +101,25 @@ def read_publication(
         opened_us=max(each.ToMicroseconds() for each in starts),
         closed_us=now.election.end_time.ToMicroseconds(),
     )
+
+
+def _with_withheld(publication: Publication, sealed: SealedElection) -> Publication:
+    response = sealed.response
+    if response.withheld_ballots:
+        withheld = Headcount(response.withheld_ballots, response.withheld_weight)
+        return publication.withholding(withheld)
+    outcome = Outcome.read(response.outcome)
+    if not outcome.withheld:
+        return publication
+    # Older nodes name only the weights. Each has too few ballots, and none of those was counted.
+    most = sealed.definition.min_cast - 1
+    heads, weight = most * len(outcome.withheld), most * sum(outcome.withheld)
+    for question, result in publication.counted:
+        if not publication.definition.is_weighted(question):
+            heads = min(heads, publication.voted - result.valid - result.blank)
+        elif outcome.voted:
+            weight = min(weight, outcome.voted.weight - result.valid - result.blank)
+    return publication.withholding(Headcount(heads, weight), at_most=True)
 
 
 def write_certificate(
@@ -126,6 +164,8 @@ def write_ballots(
     title = publication.title
     if len(questions) > 1:
         title = f"{title}: {' '.join(question.text.split())}"
+    if result.decision == "undecided":
+        title = f"{title} ({capitalized(describe_outcome(question, result))})"
     slate = Slate(replace(question, none_of_the_above=""), result.withdrawn)
     standing, void = slate.translate(profile)
     candidates = tuple(

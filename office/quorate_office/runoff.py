@@ -1,7 +1,7 @@
-"""Builds the run-off of an election in which candidates missed the required majority.
+"""Builds the run-off of an election in which candidates missed the majority, or are tied.
 
 The run-off is an election of its own, with the same groups, rules and description. It has one
-question for each that needs a run-off, and in it the most votes win. A sealed election's run-off
+question for each that needs a run-off: see `runoff_question`. A sealed election's run-off
 is sealed too, with the same trustees, who make new keys for it.
 """
 
@@ -10,7 +10,7 @@ from datetime import datetime
 
 from quorate_client import LocalError, SealedElection, SealedTerms, WrittenElection, validation
 from quorate_client.errors import local_error
-from quorate_counting.decision import runoff_question
+from quorate_counting.decision import runoff_candidates, runoff_question
 from quorate_counting.definition import Definition, DefinitionError
 from quorate_counting.publishing.publication import Publication
 from quorate_office.weighting import with_one_vote_each
@@ -19,7 +19,7 @@ from quorate_record.formats.definition import Definition as SealedDefinition
 
 def needs_runoff(publication: Publication) -> bool:
     """Return whether any question of a result has gone to a run-off."""
-    return any(result.decision == "run-off" for result in publication.results)
+    return any(runoff_candidates(*counted) for counted in publication.counted)
 
 
 def require_runoff(publication: Publication) -> None:
@@ -63,7 +63,7 @@ def plan_runoff(
         questions=tuple(
             runoff_question(question, result)
             for question, result in publication.counted
-            if result.decision == "run-off"
+            if runoff_candidates(question, result)
         ),
         opens_us=0,
         ends_us=validation.timestamp(ends, "ends").ToMicroseconds(),

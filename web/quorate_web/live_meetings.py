@@ -230,8 +230,9 @@ class LiveMeeting:
             return Scene(election, await self._attachments.statements(self._client, questions))
         results = await self._client.get_results(vote.name)
         if results.outcome == GetResultsOutcome.AVAILABLE:
-            publication, e = read_publication(vote.name, results, election), vote.sealed
+            e = vote.sealed
             sealed = await self._client.get_sealed_election(vote.name, e=e) if e else None
+            publication = read_publication(vote.name, results, election, sealed=sealed)
             return Scene(election, publication=publication, sealed=sealed)
         due = {GetResultsOutcome.COUNTING, GetResultsOutcome.ELECTION_OPEN}
         return Scene(election, is_counting=results.outcome in due)

@@ -2,6 +2,7 @@
 
 import sys
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 from pathlib import Path
 from typing import Annotated, Literal
 
@@ -360,7 +361,8 @@ def _refuse(file: Path, error: BallotFileError, *, as_json: bool) -> None:
 def _show(held: BallotSet, result: Result, start: str, *, whole: bool) -> None:
     title = f"{held.title}: " if held.title else ""
     ties = "" if whole else _by_chance(held.question, result)
-    words = CountWording(held.question, result, held.question.choices, held.decimals)
+    summed_up = result if whole else replace(result, ties=())  # `ties` has said it
+    words = CountWording(held.question, summed_up, held.question.choices, held.decimals)
     console.print_line(f"{start}{title}{brief_verdict(words)}{ties}")
     if whole:
         standing = [each for each in held.candidates if not each.withdrawn]

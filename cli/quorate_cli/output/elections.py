@@ -13,7 +13,7 @@ from quorate_client import ElectionDetails, ElectionState, SealedTerms
 from quorate_client.validation import from_microseconds
 from quorate_counting.definition import Definition
 from quorate_counting.details import ChoiceDetails
-from quorate_counting.publishing.rules import describe_rules
+from quorate_counting.publishing.rules import describe_rules, describe_tie_rule
 from quorate_counting.questions import Question
 from quorate_counting.registry import PLURALITY
 from quorate_counting.result import QuorumCheck
@@ -62,7 +62,7 @@ def ballot_lines(
         yield ""
         yield from question_lines(number, question)
         rules = describe_rules(question, weighted=bool(question.weighted), entitled=entitled)
-        yield from (f"   {sentence}" for sentence in rules)
+        yield from (f"   {sentence}" for sentence in rules + describe_tie_rule(question))
 
 
 def question_lines(number: int, question: Question) -> Iterator[str]:

@@ -190,7 +190,8 @@ def _first_threshold(words: CountWording) -> tuple[int, str]:
     """Return the line for the totals: a majority, a list's threshold or the first quota."""
     result = words.result
     needed = _needed(words, result.rounds[0]) if result.rounds else result.needed
-    return (0, "") if result.decision == "no-quorum" else (needed, _label(words, needed))
+    is_moot = result.decision in {"no-quorum", "undecided"}
+    return (0, "") if is_moot else (needed, _label(words, needed))
 
 
 def _label(words: CountWording, needed: int) -> str:
@@ -204,7 +205,7 @@ def _label(words: CountWording, needed: int) -> str:
 def _yes_votes_chart(words: CountWording) -> Chart:
     question, result, gettext = words.question, words.result, words.gettext
     majority = question.majority or Majority()
-    invalid = result.void if majority.of == "yes+no+invalid" else 0
+    invalid = result.void + result.withheld if majority.of == "yes+no+invalid" else 0
     scale = max(result.valid, result.base, *result.needed_by_choice)
     note = gettext("{yes} yes, {no} no, {abstain} abstained; {needed} needed")
     rows = list[Row]()

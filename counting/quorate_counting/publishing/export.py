@@ -7,6 +7,7 @@ each choice in each round:
 2. A cell that begins like a formula gets an apostrophe, against CSV injection. Control and
    bidi-override characters are escaped.
 3. The CSV has every fact that the page and the terminal show.
+4. Every `amount` is a number. It is 0 in a row that only has a text.
 """
 
 import csv
@@ -17,6 +18,7 @@ from itertools import permutations
 
 import jinja2
 
+from quorate_counting.decision import with_casting_vote
 from quorate_counting.display import visible
 from quorate_counting.publishing.certificate import Certificate
 from quorate_counting.publishing.charts import marks
@@ -39,9 +41,16 @@ def write_json(publication: Publication) -> bytes:
     `counts` is present if it has one question, of the kind "choosing". The digest is of the
     canonical form (RFC 8785) of `result`. A casting vote follows the committed count and changes
     `result`, so the digest is then of `committed_result`.
+
+    A sealed election has `undecided`: the ids of the questions whose outcome withheld ballots could
+    change. `outcomes` then says so too, while `result` stays as the nodes signed it.
     """
     document: dict[str, object] = {"election": publication.name, "outcome": "AVAILABLE"}
-    if publication.definition.version > 1 or any(each.withdrawn for each in publication.results):
+    has_withheld = any(each.withheld for each in publication.results)
+    has_withdrawn = any(each.withdrawn for each in publication.results)
+    if publication.about_sealed or has_withheld:
+        document["undecided"] = [question.id for question in publication.undecided]
+    if publication.definition.version > 1 or has_withdrawn or has_withheld:
         document["outcomes"] = [outcome_json(*counted) for counted in publication.counted]
     [(question, result), *more] = publication.counted
     if question.kind == "choosing" and not more:
@@ -67,7 +76,12 @@ def _result_json(publication: Publication) -> dict[str, object]:
     committed = json.loads(publication.content)
     if not any(result.casting_vote for result in publication.results):
         return {"result": committed}
-    decided = [json.loads(result.canonical(question)) for question, result in publication.counted]
+    decided = list[object]()
+    for (question, shown), written in zip(publication.counted, committed["questions"], strict=True):
+        result = Result.from_json(question, written)
+        if shown.casting_vote:
+            result = with_casting_vote(question, result, yes=shown.casting_vote == "yes")
+        decided.append(json.loads(result.canonical(question)))
     return {"result": committed | {"questions": decided}, "committed_result": committed}
 
 
@@ -86,8 +100,8 @@ def write_csv(publication: Publication) -> bytes:
     writer.writerow(COLUMNS)
     for question, result in publication.counted:
         start = (question.id, " ".join(question.text.split()))
-        for row in _csv_rows(question, result):
-            writer.writerow([_escape_cell(cell) for cell in (*start, *row)])
+        for *labels, amount, elected in _csv_rows(question, result):
+            writer.writerow(map(_escape_cell, (*start, *labels, amount or "0", elected)))
     for what, amount in _csv_election_rows(publication):
         writer.writerow(map(_escape_cell, ("", publication.title, "", what, "", amount, "")))
     return text.getvalue().encode("utf-8-sig")
@@ -99,12 +113,13 @@ def _csv_election_rows(publication: Publication) -> Iterator[tuple[str, str]]:
     if electorate := publication.electorate:
         yield "entitled", str(electorate.voters)
         if publication.definition.uses_weights and electorate.weight:
-            yield "weight of the ballots", str(publication.voted_weight or 0)
+            if publication.voted_weight is not None:
+                yield "weight of the ballots", str(publication.voted_weight)
             yield "weight of those entitled", str(electorate.weight)
     for sentence in publication.about_sealed:
-        yield f"note: {sentence}", ""
+        yield f"note: {sentence}", "0"
     if publication.digest:
-        yield f"SHA-256: {publication.digest}", ""
+        yield f"SHA-256: {publication.digest}", "0"
 
 
 def _csv_rows(question: Question, result: Result) -> Iterator[Sequence[str]]:
@@ -112,6 +127,9 @@ def _csv_rows(question: Question, result: Result) -> Iterator[Sequence[str]]:
     words, places = CountWording(question, result, question.choices), _places(result)
     for name, votes in (("valid", result.valid), ("blank", result.blank), ("void", result.void)):
         yield "", name, "", words.figure(votes), ""
+    if result.withheld:
+        what = "withheld at most" if result.withheld_at_most else "withheld"
+        yield "", what, "", words.figure(result.withheld), ""
     for number, choice in enumerate(question.choices):
         amount = words.figure(result.counts[number]) if result.counts else ""
         what = counts_label(question) if result.counts else "place"

@@ -14,6 +14,7 @@ from quorate_counting.definition import Definition
 from quorate_counting.questions import Question
 from quorate_counting.result import Result
 from quorate_counting.rules import Headcount
+from quorate_counting.withheld import with_withheld
 
 
 @dataclass(frozen=True, slots=True)
@@ -92,6 +93,24 @@ class Publication:
         profile = {pack(question, (choice,)): votes for choice, votes in enumerate(counts)}
         result = count(replace(question, ties="none"), profile, b"")
         return cls(name, definition, (result,), sum(counts))
+
+    def withholding(self, withheld: Headcount, *, at_most: bool = False) -> "Publication":
+        """Return it with the ballots that stay sealed. They change `results`, but not `content`."""
+        results = (
+            with_withheld(
+                question,
+                result,
+                withheld.weight if self.definition.is_weighted(question) else withheld.voters,
+                at_most=at_most,
+            )
+            for question, result in self.counted
+        )
+        return replace(self, results=tuple(results))
+
+    @property
+    def undecided(self) -> tuple[Question, ...]:
+        """The questions whose outcome withheld ballots could change."""
+        return tuple(each for each, result in self.counted if result.decision == "undecided")
 
     @property
     def title(self) -> str:

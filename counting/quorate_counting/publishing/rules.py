@@ -57,6 +57,14 @@ _ATTENDANCE = {  # by heads, by a share of the weight, and by a fixed weight
         _("a weight of {} must be present or represented"),
     ),
 }
+_TIE_RULES = {
+    "lot": _("If the votes leave a tie, the computer draws lots."),
+    "ballot-order": _("If the votes leave a tie, the choice that is earlier on the ballot wins."),
+    "reverse-ballot-order": _(
+        "If the votes leave a tie, the choice that is later on the ballot wins."
+    ),
+    "none": _("If the votes leave a tie, it stands, and a run-off can decide it."),
+}
 
 
 def describe_rules(
@@ -84,6 +92,31 @@ def describe_rules(
         sentences.append(gettext("Each ballot counts with its voter's weight."))
     elif question.weighted is False:
         sentences.append(gettext("Each voter has one vote, whatever their weight."))
+    return sentences
+
+
+def describe_tie_rule(question: Question, gettext: Translate = untranslated) -> list[str]:
+    """Return the sentence on the last tie-break. A motion's is among its `describe_rules`."""
+    return [] if question.counting_method.is_motion else [gettext(_TIE_RULES[question.ties])]
+
+
+def describe_withdrawal(question: Question, gettext: Translate = untranslated) -> list[str]:
+    """Return what a candidate's withdrawal does to the ballots that are already cast."""
+    if question.max == 1:
+        sentences = [gettext("Ballots already cast for this candidate become void.")]
+    else:
+        rest = gettext("Other ballots still count for the other candidates.")
+        if question.kind == "ranking":
+            rest = gettext("On other ballots, later preferences move up.")
+        sentences = [gettext("Ballots that name only withdrawn candidates become void."), rest]
+    majority = question.majority
+    if majority and majority.of == "yes+no" and not question.counting_method.yes_or_no:
+        sentences.append(
+            gettext(
+                "The majority is calculated without void ballots, so a minority of the voters may "
+                "then elect somebody."
+            )
+        )
     return sentences
 
 

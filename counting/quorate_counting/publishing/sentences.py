@@ -31,6 +31,11 @@ _COMMON_TIE_BREAKS = {
     "ballot-order": _("the order on the ballot"),
     "reverse-ballot-order": _("the reversed order on the ballot"),
 }
+_NOTHING_DECIDED = {
+    "no-quorum": _("no quorum: nothing is decided"),
+    "undecided": _("no decision: withheld ballots could change the outcome"),
+}
+_MAX_TIED_IN_HEADLINE = 3
 _BUILT_IN_NAMES = (_("Yes"), _("No"), _("Abstain"), _("None of the above"))
 """The names that a definition has by default, listed here for the translation catalogues."""
 
@@ -123,13 +128,13 @@ class CountWording:
         """Return who is elected or what is decided. `capital` leaves a name's spelling alone."""
         template, values = self._decision() or self._winners()
         sentence = (capitalized(template) if capital else template).format(*values)
-        return sentence + self._open_seats()
+        return sentence + self._open_seats() + self._last_tie_break()
 
     def _decision(self) -> tuple[str, Sequence[str]] | None:
         """Return the template and values of an outcome that elects nobody."""
         question, result, gettext = self.question, self.result, self.gettext
-        if result.decision == "no-quorum":
-            return gettext("no quorum: nothing is decided"), ()
+        if result.decision in _NOTHING_DECIDED:
+            return gettext(_NOTHING_DECIDED[result.decision]), ()
         if question.counting_method.is_motion:
             votes = self.figure(result.counts[YES]), self.figure(result.counts[NO])
             templates = {
@@ -176,6 +181,25 @@ class CountWording:
             several = gettext("; {empty} of {seats} seats stay empty")
         return (one if empty == 1 else several).format(empty=empty, seats=seats)
 
+    def _last_tie_break(self) -> str:
+        """Return the clause on ties that the lot or the ballot's order broke, and no voter."""
+        gettext = self.gettext
+        ties = [tie for tie in self.result.ties if tie.by in _COMMON_TIE_BREAKS]
+        if not ties or self.result.decision in _NOTHING_DECIDED:
+            return ""
+        clause = gettext("; {by} decided a tie between {names}")
+        if ties[1:]:
+            clause = gettext("; {by} decided {count} ties")
+        elif len(ties[0].among) > _MAX_TIED_IN_HEADLINE:
+            clause = gettext("; {by} decided a tie")
+        by = gettext(_COMMON_TIE_BREAKS[ties[0].by])
+        return clause.format(by=by, count=len(ties), names=self.join(ties[0].among))
+
+    def withheld(self) -> str:
+        """Return the number of withheld votes."""
+        votes = self.figure(self.result.withheld)
+        return self.gettext("at most {}").format(votes) if self.result.withheld_at_most else votes
+
     def join(self, choices: Iterable[int]) -> str:
         """Return the names of some choices as a list in a sentence."""
         return join_names([self.names[choice] for choice in choices], self.gettext)
@@ -207,6 +231,8 @@ class CountWording:
         sentence.append(gettext("{} blank").format(self.figure(result.blank)))
         if result.void:
             sentence.append(gettext("{} void").format(self.figure(result.void)))
+        if result.withheld:
+            sentence.append(gettext("{} withheld").format(self.withheld()))
         if result.quota:
             sentence.append(gettext("quota {}").format(self.figure(result.quota // result.unit)))
         return ", ".join(sentence)

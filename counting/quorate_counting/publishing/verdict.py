@@ -39,6 +39,8 @@ def verdict(words: CountWording) -> Verdict:
     result, headline = words.result, words.outcome(capital=True) + "."
     if result.decision == "no-quorum":
         return Verdict(headline, (*_quorum(words), *_withdrawals(words)))
+    if result.decision == "undecided":
+        return Verdict(headline, (*_withheld(words), *_withdrawals(words), *_quorum(words)))
     reasons = (
         *_majority(words),
         *_motion_tie(words),
@@ -46,6 +48,7 @@ def verdict(words: CountWording) -> Verdict:
         *_vacancies(words),
         *_list_threshold(words),
         *_withdrawals(words),
+        *_withheld(words),
         *_quorum(words),
     )
     return Verdict(headline, reasons, tuple(_explanation(words)))
@@ -55,6 +58,12 @@ def brief_verdict(words: CountWording) -> str:
     """Return the headline and the reasons in one line, or only the outcome if no rule applied."""
     said = verdict(words)
     return " ".join((said.headline, *said.reasons)) if said.reasons else words.outcome()
+
+
+def announcement(words: CountWording) -> str:
+    """Return the headline, with any standing tie and the votes that were not counted."""
+    ties = (words.tie(tie) for tie in words.result.ties if not tie.chosen)
+    return " ".join((verdict(words).headline, *ties, *_withdrawals(words), *_withheld(words)))
 
 
 def outcome_json(question: Question, result: Result) -> dict[str, object]:
@@ -195,10 +204,33 @@ def _list_threshold(words: CountWording) -> Iterator[str]:
 
 
 def _withdrawals(words: CountWording) -> Iterator[str]:
-    if withdrawn := words.result.withdrawn:
-        one = words.gettext("{} withdrew, and is left out of the count.")
-        several = words.gettext("{} withdrew, and are left out of the count.")
-        yield (several if withdrawn[1:] else one).format(words.join(withdrawn))
+    result, majority, gettext = words.result, words.question.required_majority, words.gettext
+    if not result.withdrawn:
+        return
+    one = gettext("{} withdrew, and is left out of the count.")
+    several = gettext("{} withdrew, and are left out of the count.")
+    yield (several if result.withdrawn[1:] else one).format(words.join(result.withdrawn))
+    if result.void:
+        cast = result.valid + result.blank + result.void + result.withheld
+        yield gettext(
+            "Ballots that named nobody else are void. Void votes in all: {void} of {cast}."
+        ).format(void=words.figure(result.void), cast=words.figure(cast))
+        if majority and majority.of == "yes+no":
+            yield gettext("The majority is calculated without them.")
+
+
+def _withheld(words: CountWording) -> Iterator[str]:
+    result, gettext = words.result, words.gettext
+    if not result.withheld:
+        return
+    yield gettext(
+        "Votes withheld: {}. Too few ballots have their weight to keep them secret, so they stay "
+        "sealed."
+    ).format(words.withheld())
+    if result.decision == "undecided":
+        yield gettext("To reach a decision, the vote must be repeated.")
+    else:
+        yield gettext("They could not have changed the outcome.")
 
 
 def _explanation(words: CountWording) -> Iterator[str]:

@@ -34,6 +34,7 @@ from quorate_proto.internal import command_pb2 as commands
 from quorate_proto.signing.encoding import to_json
 from quorate_proto.v1 import election_pb2 as pb
 from quorate_proto.v1 import election_pb2_grpc
+from quorate_record.formats.definition import needs_weights
 from quorate_replication import Outcome
 
 MIN_WATCH_INTERVAL_S = 1.0  # so that a watcher cannot time individual ballots
@@ -123,7 +124,8 @@ def _is_settled(view: ElectionView) -> bool:
 
 def _turnout(view: ElectionView, eligible: Headcount) -> pb.Turnout:
     terms, voted = view.terms, view.voted
-    weighted = terms.uses_weights and (not view.box.e or terms.version > 1)  # else it is not kept
+    is_weight_kept = not view.box.e or (terms.version > 1 and needs_weights(terms.questions))
+    weighted = terms.uses_weights and is_weight_kept
     return pb.Turnout(
         eligible=eligible.voters,
         voted=voted.voters,

@@ -69,6 +69,8 @@ class RecordService(record_pb2_grpc.RecordServiceServicer):
             deleted_us=0 if source.deletion is None else source.deletion.at_us,
             unopened=lost.unopened,
             copies=lost.copies,
+            withheld_ballots=lost.withheld_ballots,
+            withheld_weight=lost.withheld_weight,
             contested=len(progress.life.differs) if sealed.outcome else 0,
             withdrawn={
                 question_id: pb.GetSealedElectionResponse.Withdrawn(choices=choices)

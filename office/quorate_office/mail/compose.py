@@ -15,7 +15,7 @@ from quorate_common.messages import Message
 from quorate_counting.display import visible
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.sentences import CountWording, display_names
-from quorate_counting.publishing.verdict import verdict
+from quorate_counting.publishing.verdict import announcement
 from quorate_office.i18n import translations
 from quorate_office.letters.mailing import Mailing
 from quorate_office.letters.wording import Wording
@@ -162,8 +162,8 @@ def _outcomes(publication: Publication, language: str) -> Sequence[str]:
     def questions() -> Iterator[str]:
         for question, result in publication.counted:
             names = [one_line(name) for name in display_names(question, gettext)]
-            headline = verdict(CountWording(question, result, names, gettext=gettext)).headline
-            yield f"{one_line(question.text)}\n{headline}".strip()
+            said = announcement(CountWording(question, result, names, gettext=gettext))
+            yield f"{one_line(question.text)}\n{said}".strip()
 
     about_sealed = "\n".join(map(one_line, publication.about_sealed))
     return [*questions(), *([about_sealed] if about_sealed else [])]

@@ -19,7 +19,7 @@ from quorate_client import (
     VoteState,
 )
 from quorate_client.errors import local_error
-from quorate_counting.decision import runoff_question
+from quorate_counting.decision import runoff_candidates, runoff_question
 from quorate_counting.display import quoted
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.questions import Question
@@ -163,7 +163,7 @@ def add_runoff(client: Client, meeting: str, name: str, title: str = "") -> str:
     questions = tuple(
         runoff_question(question, result)
         for question, result in zip(first.draft.questions, publication.results, strict=True)
-        if result.decision == "run-off"
+        if runoff_candidates(question, result)
     )
     draft = replace(first.draft, questions=questions)
     title = title or f"Run-off: {title_for(first.draft.title)}"

@@ -263,21 +263,28 @@ class KeptResult(_message.Message):
     RESULT_FIELD_NUMBER: _builtins.int
     UNOPENED_FIELD_NUMBER: _builtins.int
     COPIES_FIELD_NUMBER: _builtins.int
+    WITHHELD_BALLOTS_FIELD_NUMBER: _builtins.int
+    WITHHELD_WEIGHT_FIELD_NUMBER: _builtins.int
     result: _builtins.bytes
     """of an election with a definition: the canonical result, compressed (RFC 1950)"""
     unopened: _builtins.int
-    """of a sealed election, as in GetSealedElectionResponse, as is the next"""
+    """of a sealed election, as in GetSealedElectionResponse, as are the next"""
     copies: _builtins.int
+    withheld_ballots: _builtins.int
+    """since format 6, as is the next"""
+    withheld_weight: _builtins.int
     def __init__(
         self,
         *,
         result: _builtins.bytes = ...,
         unopened: _builtins.int = ...,
         copies: _builtins.int = ...,
+        withheld_ballots: _builtins.int = ...,
+        withheld_weight: _builtins.int = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["copies", b"copies", "result", b"result", "unopened", b"unopened"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["copies", b"copies", "result", b"result", "unopened", b"unopened", "withheld_ballots", b"withheld_ballots", "withheld_weight", b"withheld_weight"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

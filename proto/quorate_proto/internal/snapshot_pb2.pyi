@@ -449,13 +449,17 @@ class DeletionState(_message.Message):
     RESULT_FIELD_NUMBER: _builtins.int
     UNOPENED_FIELD_NUMBER: _builtins.int
     COPIES_FIELD_NUMBER: _builtins.int
+    WITHHELD_BALLOTS_FIELD_NUMBER: _builtins.int
+    WITHHELD_WEIGHT_FIELD_NUMBER: _builtins.int
     at_us: _builtins.int
     ballots: _builtins.int
     """how many there were"""
     result: _builtins.bytes
-    """this and the next two as in KeptResult (command.proto)"""
+    """this and the rest as in KeptResult (command.proto)"""
     unopened: _builtins.int
     copies: _builtins.int
+    withheld_ballots: _builtins.int
+    withheld_weight: _builtins.int
     def __init__(
         self,
         *,
@@ -464,10 +468,12 @@ class DeletionState(_message.Message):
         result: _builtins.bytes = ...,
         unopened: _builtins.int = ...,
         copies: _builtins.int = ...,
+        withheld_ballots: _builtins.int = ...,
+        withheld_weight: _builtins.int = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["at_us", b"at_us", "ballots", b"ballots", "copies", b"copies", "result", b"result", "unopened", b"unopened"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["at_us", b"at_us", "ballots", b"ballots", "copies", b"copies", "result", b"result", "unopened", b"unopened", "withheld_ballots", b"withheld_ballots", "withheld_weight", b"withheld_weight"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

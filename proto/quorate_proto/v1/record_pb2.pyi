@@ -150,6 +150,8 @@ class GetSealedElectionResponse(_message.Message):
     WITHDRAWN_FIELD_NUMBER: _builtins.int
     LAYER_FIELD_NUMBER: _builtins.int
     DELETED_US_FIELD_NUMBER: _builtins.int
+    WITHHELD_BALLOTS_FIELD_NUMBER: _builtins.int
+    WITHHELD_WEIGHT_FIELD_NUMBER: _builtins.int
     definition: _builtins.bytes
     """canonical JSON, as are the next two"""
     announcement: _builtins.bytes
@@ -184,6 +186,11 @@ class GetSealedElectionResponse(_message.Message):
     """the layer that `waits_for` has to open, from 1; 0 if there is none"""
     deleted_us: _builtins.int
     """when its ballots and its record were deleted; 0 if they were not"""
+    withheld_ballots: _builtins.int
+    """With the outcome: the ballots on the board that stay sealed because too few have their weight, and the sum of
+    their weights. Both are 0 from a node before version 0.4, and if the ballots were deleted before data format 6.
+    """
+    withheld_weight: _builtins.int
     @_builtins.property
     def withdrawn(self) -> _containers.MessageMap[_builtins.str, Global___GetSealedElectionResponse.Withdrawn]:
         """By question id, the candidates who have withdrawn. The record has the signed actions."""
@@ -209,10 +216,12 @@ class GetSealedElectionResponse(_message.Message):
         withdrawn: _abc.Mapping[_builtins.str, Global___GetSealedElectionResponse.Withdrawn] | None = ...,
         layer: _builtins.int = ...,
         deleted_us: _builtins.int = ...,
+        withheld_ballots: _builtins.int = ...,
+        withheld_weight: _builtins.int = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["announcement", b"announcement", "annulled_because", b"annulled_because", "certificates", b"certificates", "complaints_until_us", b"complaints_until_us", "contested", b"contested", "copies", b"copies", "definition", b"definition", "deleted_us", b"deleted_us", "ends_us", b"ends_us", "layer", b"layer", "may_open_us", b"may_open_us", "outcome", b"outcome", "overdue_us", b"overdue_us", "stage", b"stage", "unopened", b"unopened", "voted", b"voted", "waits_for", b"waits_for", "withdrawn", b"withdrawn"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["announcement", b"announcement", "annulled_because", b"annulled_because", "certificates", b"certificates", "complaints_until_us", b"complaints_until_us", "contested", b"contested", "copies", b"copies", "definition", b"definition", "deleted_us", b"deleted_us", "ends_us", b"ends_us", "layer", b"layer", "may_open_us", b"may_open_us", "outcome", b"outcome", "overdue_us", b"overdue_us", "stage", b"stage", "unopened", b"unopened", "voted", b"voted", "waits_for", b"waits_for", "withdrawn", b"withdrawn", "withheld_ballots", b"withheld_ballots", "withheld_weight", b"withheld_weight"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

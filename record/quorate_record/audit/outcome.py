@@ -1,13 +1,14 @@
 """The last part of an audit: recounting the decrypted ballots, and reporting progress."""
 
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 
-from quorate_counting import Question, Result
+from quorate_counting import Headcount, Question, Result
 from quorate_counting.decision import awaits_casting_vote, with_casting_vote
 from quorate_counting.publishing import sentences
 from quorate_counting.publishing.verdict import brief_verdict, outcome_json
 from quorate_counting.questions import YES
+from quorate_counting.withheld import with_withheld
 from quorate_record.audit.actions import SECOND_US, ElectionHistory
 from quorate_record.audit.blame import Coverage
 from quorate_record.audit.reader import Record
@@ -173,7 +174,7 @@ def _recount(  # noqa: PLR0913, PLR0917 - a record, and what the audit knows of 
     last, lists = len(record.definition.trustees), _last_lists(record)
     counted = count_record(record, history, outcome.actions, step)
     if counted.written == record.files[archive.OUTCOME]:
-        results = list(_decided(record, counted, history, report))
+        results = list(_with_withheld(record, _decided(record, counted, history, report)))
         report.results = list(map(_sentence, record.definition.questions, results))
         report.outcomes = list(map(outcome_json, record.definition.questions, results))
         report.add_check(
@@ -202,6 +203,19 @@ def _decided(
             what = f"has a casting vote on the question {question.id!r}, which is not tied"
             report.add_finding(archive.ACTIONS, what)
         yield result
+
+
+def withheld_ballots(record: Record) -> Headcount:
+    """Return the number of ballots on the board that stay sealed, and their weight."""
+    weights = [weight for weight in record.withheld() for _ in record.cast[weight]]
+    return Headcount(len(weights), sum(weights))
+
+
+def _with_withheld(record: Record, results: Iterable[Result]) -> Iterator[Result]:
+    withheld = withheld_ballots(record)
+    for question, result in zip(record.definition.questions, results, strict=True):
+        votes = withheld.weight if tally.is_weighted(question) else withheld.voters
+        yield with_withheld(question, result, votes)
 
 
 def _notes(record: Record, outcome: Outcome) -> Iterator[str]:

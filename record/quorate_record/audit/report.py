@@ -164,6 +164,7 @@ def as_json(report: Report, now_us: int = 0) -> dict[str, object]:
         "reached": report.reached,
         "results": report.results,
         "title": report.title,
+        "undecided": [each["id"] for each in report.outcomes if each["decision"] == "undecided"],
         "unknowable": list(UNKNOWABLE),
     }
 

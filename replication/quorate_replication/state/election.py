@@ -77,6 +77,9 @@ class Deletion(NamedTuple):
     unopened: int = 0
     """Of a sealed election: the ballots that did not open. `copies` were left out."""
     copies: int = 0
+    withheld_ballots: int = 0
+    """Of a sealed election: the ballots that stayed sealed. The next is their weight."""
+    withheld_weight: int = 0
 
 
 Box_co = TypeVar("Box_co", bound=BallotBox, default=BallotBox, covariant=True)

@@ -153,7 +153,7 @@ class Elections(StateStore):
             case "put_voter_details" if batch.version >= DataFormat.ELECTORATES:
                 return put_details(self.signed.voters, command.put_voter_details)
             case "expire_election" if batch.version >= DataFormat.ELECTORATES:
-                return deletion.expire(self, command.expire_election)
+                return deletion.expire(self, command.expire_election, batch.version)
             case "put_relay" if batch.version >= DataFormat.ELECTORATES:
                 return self.relays.put(command.put_relay)
             case "put_relay_file" if batch.version >= DataFormat.ELECTORATES:

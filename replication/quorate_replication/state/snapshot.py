@@ -335,7 +335,15 @@ def _electorate(record: pb.ElectorateState) -> Electorate:
 
 
 def _deletion(record: pb.DeletionState) -> Deletion:
-    return Deletion(record.at_us, record.ballots, record.result, record.unopened, record.copies)
+    return Deletion(
+        record.at_us,
+        record.ballots,
+        record.result,
+        record.unopened,
+        record.copies,
+        record.withheld_ballots,
+        record.withheld_weight,
+    )
 
 
 _Raw = TypeVar("_Raw")

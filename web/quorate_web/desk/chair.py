@@ -18,7 +18,7 @@ from quorate_client import (
     VoteState,
 )
 from quorate_counting.decision import awaits_casting_vote, check_quorum
-from quorate_counting.publishing.rules import describe_rules
+from quorate_counting.publishing.rules import describe_rules, describe_tie_rule
 from quorate_counting.publishing.sections import Section, sections
 from quorate_counting.publishing.sentences import display_names
 from quorate_counting.questions import Question
@@ -57,6 +57,7 @@ class Item(NamedTuple):
         lacks_quorum: too few attended when it opened, so it cannot decide anything.
         irregularities: sentences on secret ballots that did not count.
         tied: the motions that wait for the casting vote.
+        needs_repeat: withheld ballots left it undecided, and it has not been repeated.
     """
 
     number: int
@@ -68,6 +69,7 @@ class Item(NamedTuple):
     irregularities: Sequence[str] = ()
     tied: Sequence[Question] = ()
     needs_runoff: bool = False
+    needs_repeat: bool = False
 
 
 async def _item(ctx: DeskContext, meeting: Meeting, vote: MeetingVote) -> Item:
@@ -81,6 +83,7 @@ async def _item(ctx: DeskContext, meeting: Meeting, vote: MeetingVote) -> Item:
             gettext=ctx.gettext,
             names=display_names(each, ctx.gettext),
         )
+        + describe_tie_rule(each, ctx.gettext)
     ]
     label = vote.draft.title
     if len(vote.draft.questions) == 1:
@@ -95,6 +98,7 @@ async def _item(ctx: DeskContext, meeting: Meeting, vote: MeetingVote) -> Item:
         irregularities=list(describe_irregularities(sealed, ctx.gettext)) if sealed else (),
         tied=[each[0] for each in publication.counted if awaits_casting_vote(*each)],
         needs_runoff=needs_runoff(publication) and votes.runoff_name(vote.name) not in names,
+        needs_repeat=bool(publication.undecided) and votes.repeat_name(vote.name) not in names,
     )
 
 
@@ -115,9 +119,10 @@ async def _result(ctx: DeskContext, vote: MeetingVote) -> CountedVote | None:
     results = await ctx.client.get_results(vote.name)
     if results.outcome != GetResultsOutcome.AVAILABLE:
         return None
-    found = read_publication(vote.name, results, await ctx.client.get_election_details(vote.name))
-    e = vote.sealed
-    result = CountedVote(found, await ctx.client.get_sealed_election(vote.name, e=e) if e else None)
+    details, e = await ctx.client.get_election_details(vote.name), vote.sealed
+    sealed = await ctx.client.get_sealed_election(vote.name, e=e) if e else None
+    found = read_publication(vote.name, results, details, sealed=sealed)
+    result = CountedVote(found, sealed)
     if not any(awaits_casting_vote(*each) for each in found.counted):
         if len(kept) >= MAX_KEPT_RESULTS:
             kept.clear()

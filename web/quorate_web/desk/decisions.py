@@ -102,12 +102,13 @@ async def _plan(ctx: DeskContext) -> WrittenElection:
         raise DeskError(lazy("Nothing is counted yet."))
     now = await ctx.client.get_election_details(first)
     e = now.election.sealed
+    sealed = await ctx.client.get_sealed_election(first, e=e) if e else None
     return plan_runoff(
-        read_publication(first, results, now),
+        read_publication(first, results, now, sealed=sealed),
         name=name,
         ends=parse_time(moment_of("runoff_ends", ends, zone)),
         title=title,
-        sealed=await ctx.client.get_sealed_election(first, e=e) if e else None,
+        sealed=sealed,
     )
 
 

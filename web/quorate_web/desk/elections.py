@@ -16,7 +16,10 @@ from quorate_client import (
     SealedElection,
 )
 from quorate_client.validation import from_microseconds, parse_time
+from quorate_counting.decision import runoff_candidates, runoff_question
 from quorate_counting.publishing.percentages import percentage
+from quorate_counting.publishing.publication import Publication
+from quorate_counting.publishing.rules import describe_withdrawal
 from quorate_counting.publishing.sections import sections
 from quorate_counting.questions import Question
 from quorate_counting.result import QuorumCheck
@@ -80,9 +83,9 @@ async def _show(
         setup_file=relay.setup.file.name if relay else "",
         trustee_page_hash=trustee_page_hash,
         quorums=_quorums(now),
-        runoff=await _runoff(ctx, name) if found.needs_runoff else None,
+        runoff=await _runoff(ctx, publication) if publication and found.needs_runoff else None,
         share=percentage(turnout.voted, turnout.eligible, gettext=ctx.gettext),
-        standing=_standing(now),
+        standing=_standing(ctx, now),
         voting_site=site_for(ctx.desk, ctx.desk.organisation, now.election.groups).rstrip("/"),
         zone=form_value(ctx.filled, "zone") or ctx.zone,
     )
@@ -128,15 +131,18 @@ def _quorums(now: ElectionDetails) -> dict[QuorumCheck, list[int]]:
     return sharing
 
 
-def _standing(now: ElectionDetails) -> list[tuple[Question, dict[str, str]]]:
-    """Return each question with the candidates who can withdraw, by their value in the form."""
+def _standing(
+    ctx: DeskContext, now: ElectionDetails
+) -> list[tuple[Question, dict[str, str], list[str]]]:
+    """Return each question with who can withdraw, by their value in the form, and the effects."""
     if not (now.election.definition_hash or now.election.sealed):  # created by a voter
         return []
-    found = list[tuple[Question, dict[str, str]]]()
+    found = list[tuple[Question, dict[str, str], list[str]]]()
     for number, question in enumerate(now.definition.questions):
         gone = now.withdrawn.get(question.id, ())
         if left := [choice for choice in question.candidates if choice not in gone]:
-            found.append((question, {f"{number}.{at}": question.choices[at] for at in left}))
+            names = {f"{number}.{at}": question.choices[at] for at in left}
+            found.append((question, names, describe_withdrawal(question, ctx.gettext)))
     return found
 
 
@@ -145,10 +151,16 @@ class RunoffOffer(NamedTuple):
 
     name: str
     ends: str
+    most_votes_win: bool
 
 
-async def _runoff(ctx: DeskContext, name: str) -> RunoffOffer:
-    return RunoffOffer(default_name(name), usual_end(await ctx.client.cluster_clock(), ctx.zone))
+async def _runoff(ctx: DeskContext, first: Publication) -> RunoffOffer:
+    questions = (runoff_question(*each) for each in first.counted if runoff_candidates(*each))
+    return RunoffOffer(
+        default_name(first.name),
+        usual_end(await ctx.client.cluster_clock(), ctx.zone),
+        all(each.counting_method.most_votes_win for each in questions),
+    )
 
 
 @desk_page

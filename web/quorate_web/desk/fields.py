@@ -29,7 +29,7 @@ LABELS: Mapping[str, Text] = {
     "max": lazy("A voter chooses at most"),
     "top": lazy("Most points"),
     "grades": lazy("Grades"),
-    "ties": lazy("If nothing else decides a tie"),
+    "ties": lazy("If the votes leave a tie"),
     "majority": lazy("Majority needed"),
     "casting_vote": lazy("The chair has a casting vote in a tie"),
     "runoff": lazy("Candidates in a run-off, for each seat"),

@@ -41,7 +41,7 @@ from quorate_common.system import LINUX
 from quorate_counting.definition import Definition
 from quorate_counting.display import isolated
 from quorate_counting.publishing.publication import Publication
-from quorate_counting.publishing.rules import describe_rules
+from quorate_counting.publishing.rules import describe_rules, describe_tie_rule
 from quorate_counting.questions import Question
 from quorate_counting.registry import PLURALITY
 from quorate_office import practice
@@ -578,6 +578,9 @@ def stated_rules(ctx: DeskContext, definition: Definition) -> list[tuple[Questio
         names = list(map(isolated, question.choices))
         weighted = definition.is_weighted(question)
         sentences += describe_rules(question, weighted=weighted, gettext=gettext, names=names)
+        sentences += describe_tie_rule(question, gettext)
+        if question.ties == "lot" and not method.is_motion:
+            sentences.append(gettext("To hold a run-off instead, edit the question."))
         stated.append((question, sentences))
     return stated
 

@@ -169,7 +169,7 @@ async def _state(
     results = await ctx.client.get_results(name)
     if results.outcome != GetResultsOutcome.AVAILABLE:
         return "COUNTING" if results.outcome == GetResultsOutcome.COUNTING else state.name, None
-    return "PUBLISHED", read_publication(name, results, details)
+    return "PUBLISHED", read_publication(name, results, details, sealed=sealed)
 
 
 async def find_election(ctx: DeskContext, name: str) -> Election | None:

@@ -171,7 +171,8 @@ async def _publication(
     if now is None or not now.election.sealed:
         return read_publication(name, results, now)
     election = await ctx.client.get_sealed_election(name, e=now.election.sealed)
-    return read_publication(name, results, now, describe_sealed(election, translate))
+    about_sealed = describe_sealed(election, translate)
+    return read_publication(name, results, now, about_sealed, sealed=election)
 
 
 async def _show_pending(ctx: RequestContext, name: str, results: Results) -> Response:

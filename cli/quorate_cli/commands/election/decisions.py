@@ -41,9 +41,10 @@ from quorate_client.files.io import read_file, write_file
 from quorate_client.validation import from_microseconds
 from quorate_counting.decision import awaits_casting_vote
 from quorate_counting.naming import find_name
+from quorate_counting.publishing.rules import describe_withdrawal
 from quorate_counting.questions import Question
 from quorate_office.election_toml import format_election_file, read_election_file
-from quorate_office.publishing import fetch_publication
+from quorate_office.publishing import fetch_publication, undecided_questions
 from quorate_office.runoff import default_name, needs_runoff, plan_runoff
 from quorate_proto.signing.encoding import to_base64, to_json
 
@@ -72,7 +73,8 @@ def withdraw_candidate(  # noqa: PLR0913 - an action's usual options
     """Record that a candidate has withdrawn.
 
     For the registrar, until the election closes. The candidate cannot be elected. Ballots that name
-    them stay valid, and later preferences move up. This cannot be undone.
+    nobody else become void, which can lower the majority that is needed. On other ballots, later
+    preferences move up. This cannot be undone.
 
     Example: quorate election withdraw-candidate board "Ben Okri"
     """
@@ -88,6 +90,7 @@ def withdraw_candidate(  # noqa: PLR0913 - an action's usual options
             raise rejected("NOT_A_CANDIDATE", candidate)
         asked = _only(list(standing), f"{candidate} stands in several questions")
         whom = f"{standing[asked]} from the question {asked} of {name}"
+        console.print_note(" ".join(describe_withdrawal(_narrow(questions, asked)[0])))
         confirm(f"Withdraw {whom}? This cannot be undone.", yes=yes or repeated is not None)
         with interrupt_hint(settings.election_command("show", name)):
             act = client.withdraw_candidate(name, asked, standing[asked], act_id=repeated)
@@ -132,6 +135,10 @@ def casting_vote(  # noqa: PLR0913 - an action's usual options
         if len(motions) > 1:
             motions = _tied_motions(client, name) or motions
         asked = _only(motions, "several motions allow a casting vote")
+        if asked in undecided_questions(client, name):
+            raise Rejected(
+                "NOT_TIED", "no decision: withheld ballots could break the tie; repeat the vote"
+            )
         confirm(
             f"Record the chair's {vote} on the motion {asked} of {name}? It will be {decision}, "
             "and this cannot be undone.",
@@ -204,7 +211,7 @@ def runoff(  # noqa: PLR0913 - an election has that many properties
     ] = None,
     yes: YesOption = False,
 ) -> None:
-    """Hold the run-off of an election in which candidates missed the majority.
+    """Hold the run-off of an election in which candidates missed the majority, or are tied.
 
     For the registrar. The run-off has the same groups, rules and description, and most votes win.
     Shows it, asks you to confirm, and announces it. If the election was sealed, this writes the

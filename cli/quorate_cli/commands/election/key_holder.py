@@ -17,6 +17,7 @@ from quorate_cli.output.outcomes import Rejected, rejected
 from quorate_cli.output.times import format_time
 from quorate_client import Client, LocalError, SealedElection, SealedStage, WrittenElection
 from quorate_client.files.io import read_file_or_pipe
+from quorate_office.publishing import undecided_questions
 from quorate_office.sealed import key_holder
 from quorate_office.sealed.actions import await_signatures, draft_warnings
 from quorate_office.sealed.election_key import ElectionKey, read_backup, remember_folder
@@ -155,11 +156,15 @@ def open_(  # noqa: PLR0913 - one argument per option
                     key_holder.open_ballots(client, election, trustee, never_opened=never_opened)
             require_done(key_holder.check_and_publish(client, election))
         election = sealed_election(client, name)
+        undecided = undecided_questions(client, name)
     withheld = FieldReader(from_json(election.response.outcome)).array("withheld")
     lines = [f"{'opened, checked and' if is_new else 'already'} published: the result of {name}"]
     if withheld:
         least = election.definition.min_cast
         lines.append(f"Where fewer than {least} ballots have one weight, they are not counted.")
+    if undecided:
+        asked = ", ".join(undecided)
+        lines.append(f"No decision on {asked}: withheld ballots could change the outcome.")
     lines.append(f"See it: {command_line('quorate', *settings.election_command('result', name))}")
     if election.stage != SealedStage.FINAL:
         confirm_it = command_line("quorate", *settings.election_command("confirm", name))
@@ -169,6 +174,7 @@ def open_(  # noqa: PLR0913 - one argument per option
         "outcome": "DONE" if is_new else "UNCHANGED",
         "stage": election.stage.name,
         "withheld": withheld,
+        "undecided": undecided,
     }
     console.print_result(document, *lines, as_json=settings.json)
 

@@ -19,7 +19,7 @@ from quorate_cli.output import console
 from quorate_cli.output.meetings import vote_json
 from quorate_client import Client, LocalError, VoteResult
 from quorate_counting import Question, QuestionError
-from quorate_counting.publishing.rules import describe_rules
+from quorate_counting.publishing.rules import describe_rules, describe_tie_rule
 from quorate_office.meetings.refusals import require
 from quorate_office.meetings.votes import draft_of, find_vote, title_for
 
@@ -204,6 +204,10 @@ def _report(settings: Settings, client: Client, name: str, put: VoteResult, verb
     console.print_result(
         {"meeting": name, "outcome": "DONE", "number": place, **vote_json(vote)},
         f"{verb}: vote {place} ({vote.name}{', secret' * vote.draft.secret}), {vote.draft.title}",
-        *(f"  {rule}" for question in vote.draft.questions for rule in describe_rules(question)),
+        *(
+            f"  {rule}"
+            for question in vote.draft.questions
+            for rule in describe_rules(question) + describe_tie_rule(question)
+        ),
         as_json=settings.json,
     )

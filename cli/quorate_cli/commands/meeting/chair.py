@@ -181,7 +181,7 @@ def _show_result(settings: Settings, client: Client, vote: MeetingVote, *, wait:
 def runoff(
     settings: Settings, name: MeetingArgument, which: VoteArgument, *, codes: CodesOption = None
 ) -> None:
-    """Open the run-off of a vote in which candidates missed the majority.
+    """Open the run-off of a vote in which candidates missed the majority, or are tied.
 
     For the registrar.
 

@@ -11,14 +11,17 @@ rebuild that board, and fetches it from another member.
 import asyncio
 import json
 from collections import deque
-from collections.abc import Iterable, Iterator, Mapping
-from typing import Any, NamedTuple
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from typing import Any, NamedTuple, TypeVar
 
+from quorate_counting import Headcount
 from quorate_node.counting.cache import child_process
 from quorate_node.sealed.record.blob_sync import BlobSync
 from quorate_node.sealed.record.blobs import Blob, BlobStore, StoreError
 from quorate_node.sealed.record.child import TASKS, board_record
 from quorate_proto.signing.encoding import from_base64, to_base64, u64
+from quorate_record.audit.outcome import withheld_ballots
+from quorate_record.audit.reader import Record
 from quorate_record.formats.ballots import BoardRow, head_json
 from quorate_record.formats.definition import Definition
 from quorate_record.formats.signed_messages import Head
@@ -29,15 +32,19 @@ from quorate_replication.state.collections import SortedView
 from quorate_replication.state.commands.sealed import history_of
 from quorate_replication.state.roll.voters import unpack
 
+_T = TypeVar("_T")
+
 
 class Losses(NamedTuple):
-    """The ballots that did not open and the duplicates that were dropped, over all layers.
+    """The ballots that did not open, were dropped as duplicates, or are withheld.
 
     They are shown with the result, to explain why there are fewer votes than ballots.
     """
 
     unopened: int = 0
     copies: int = 0
+    withheld_ballots: int = 0
+    withheld_weight: int = 0
 
 
 class OpeningReader:
@@ -45,24 +52,12 @@ class OpeningReader:
 
     def __init__(self, store: BlobStore, blob_sync: BlobSync) -> None:
         self._store, self._blob_sync = store, blob_sync
-        self._lost: dict[bytes, Losses] = {}  # cached by the outcome's hash
 
     async def read(self, sha256: bytes) -> Opening:
         """Return an account, fetching it if necessary. Raises StoreError."""
         if await self._blob_sync.fetch(sha256) is None:
             raise StoreError("no member that answers has a trustee's account")
         return await asyncio.to_thread(lambda: Opening.read(self._store.read(sha256)))
-
-    async def lost(self, sealed: SealedBox) -> Losses:
-        """Return an election's losses, which are zero until it is counted. Raises StoreError."""
-        if not sealed.outcome:
-            return Losses()
-        if sealed.outcome not in self._lost:
-            every = [await self.read(of.account) for step in sealed.steps for of in step.files]
-            self._lost[sealed.outcome] = Losses(
-                sum(len(each.unopened) for each in every), sum(each.surplus for each in every)
-            )
-        return self._lost[sealed.outcome]
 
 
 HASH_BYTES, SIZE_BYTES = 32, 8
@@ -112,6 +107,7 @@ class DocumentBuilder:
         self._blob_sync = blob_sync
         self.trustees = OpeningReader(store, blob_sync)
         self._lock = asyncio.Lock()
+        self._losses: dict[bytes, Losses] = {}  # cached by the outcome's hash
 
     async def board(self, e: bytes) -> Head:
         """Store the board and return its Merkle head."""
@@ -145,12 +141,30 @@ class DocumentBuilder:
 
     async def weights(self, e: bytes) -> list[int]:
         """Return the weights whose ballots are to be opened."""
+        return await self._query_board(e, Record.weights)
+
+    async def losses(self, sealed: SealedBox) -> Losses:
+        """Return an election's losses, which are zero until it is counted."""
+        if not sealed.outcome or sealed.ballots is None:
+            return Losses()
+        if sealed.outcome not in self._losses:
+            files = (of for step in sealed.steps for of in step.files)
+            every = [await self.trustees.read(of.account) for of in files]
+            withheld = Headcount()
+            if sum(each.taken for each in every if each.layer == 1) < sealed.ballots.count:
+                withheld = await self._query_board(sealed.e, withheld_ballots)
+            self._losses[sealed.outcome] = Losses(
+                sum(len(each.unopened) for each in every),
+                sum(each.surplus for each in every),
+                *withheld,
+            )
+        return self._losses[sealed.outcome]
+
+    async def _query_board(self, e: bytes, query: Callable[[Record], _T]) -> _T:
         board, sealed = await self.board_of(e), await self._sealed(e)
-
-        def query() -> list[int]:
-            return board_record(sealed.terms, self._store.lines(board.file.sha256)).weights()
-
-        return await asyncio.to_thread(query)
+        return await asyncio.to_thread(
+            lambda: query(board_record(sealed.terms, self._store.lines(board.file.sha256)))
+        )
 
     async def accounts(self, e: bytes) -> list[Opening]:
         """Return the accounts of the last layer that was opened."""

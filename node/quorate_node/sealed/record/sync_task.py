@@ -225,8 +225,13 @@ class RecordStore:
     async def losses(self, progress: ElectionProgress) -> Losses:
         """Return the ballots that the trustees left out. Raises StoreError."""
         if (deletion := progress.source.deletion) is not None:
-            return Losses(deletion.unopened, deletion.copies)
-        return await self.documents.trustees.lost(progress.source.sealed)
+            return Losses(
+                deletion.unopened,
+                deletion.copies,
+                deletion.withheld_ballots,
+                deletion.withheld_weight,
+            )
+        return await self.documents.losses(progress.source.sealed)
 
     async def since_us(self, step: bytes) -> int:
         """Return when this node received a step, or 0."""

@@ -10,6 +10,7 @@ Rule 4: the retention period runs by the cluster clock alone, so one wrong clock
 import zlib
 from hashlib import sha256
 
+from quorate_common.data_format import DataFormat
 from quorate_proto.internal import command_pb2 as pb
 from quorate_record.action_types import Delete, SetRetention
 from quorate_replication.state import limits
@@ -77,10 +78,10 @@ def delete(state: StateStore, action: Delete, act: pb.Act, batch: pb.Batch) -> O
     if election is None:
         return Outcome.ELECTION_NOT_FOUND
     reading_us = batch.clock_us if limits.is_time(batch.clock_us) else 0
-    return _delete(state, election, act.kept, max(state.clock.now_us, reading_us))
+    return _delete(state, election, act.kept, max(state.clock.now_us, reading_us), batch.version)
 
 
-def expire(state: StateStore, command: pb.ExpireElection) -> Outcome:
+def expire(state: StateStore, command: pb.ExpireElection, version: int) -> Outcome:
     """Delete an election's ballots if its retention period has passed."""
     election = state.elections.get(command.name)
     if election is None:
@@ -88,18 +89,24 @@ def expire(state: StateStore, command: pb.ExpireElection) -> Outcome:
     due_us = expire_us(state, election)
     if election.deletion is None and (due_us is None or state.clock.now_us < due_us):
         return Outcome.NOT_EXPIRED
-    outcome = _delete(state, election, command.kept, state.clock.now_us)
+    outcome = _delete(state, election, command.kept, state.clock.now_us, version)
     if outcome is Outcome.ACCEPTED:
         log_event(state, "expire", {"name": election.name})
     return outcome
 
 
-def _delete(state: StateStore, election: Election, kept: pb.KeptResult, now_us: int) -> Outcome:
+def _delete(
+    state: StateStore, election: Election, kept: pb.KeptResult, now_us: int, version: int
+) -> Outcome:
     if (outcome := check_deletion(state, election)) is not Outcome.ACCEPTED:
         return outcome
     deletion = Deletion(now_us, election.voted.voters)
     if holds(election, SealedBox):  # its outcome is a file, which the nodes keep
         deletion = deletion._replace(unopened=kept.unopened, copies=kept.copies)
+        if version >= DataFormat.SEALED_V4:
+            deletion = deletion._replace(
+                withheld_ballots=kept.withheld_ballots, withheld_weight=kept.withheld_weight
+            )
     elif holds(election, ContestBox) and not election.annulled_because:
         if not kept.result:  # it was counted only after the proposing node had looked
             return Outcome.ELECTION_OPEN

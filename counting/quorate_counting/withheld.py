@@ -1,0 +1,87 @@
+"""Ballots that stay sealed because too few have their weight. They never decide.
+
+1. A question is undecided if its withheld ballots could change its decision, who is elected, or
+   who goes to a run-off. It then has no winner, no run-off and no casting vote.
+2. Withheld ballots count towards a quorum, so a missed quorum stands.
+3. A motion or a plurality question is counted again for each choice, with all withheld votes given
+   to that choice. Every other method is undecided.
+4. The signed result never changes. `with_withheld` derives the one that people are shown.
+
+The booth has the same rules in `booth/counting/withheld.js`.
+"""
+
+from dataclasses import replace
+
+from quorate_counting.answers import pack
+from quorate_counting.counter import count
+from quorate_counting.decision import Context, without_winners
+from quorate_counting.questions import Question
+from quorate_counting.registry import PLURALITY
+from quorate_counting.result import Result
+from quorate_counting.rules import Headcount
+
+
+def with_withheld(
+    question: Question, result: Result, votes: int, *, at_most: bool = False
+) -> Result:
+    """Return a result with its withheld votes, and without an outcome that they could change.
+
+    `votes` is the weight of the withheld ballots, or their number if the question counts heads.
+    `at_most` says that it is an upper bound.
+    """
+    if not votes:
+        return result
+    void = max(0, result.void - votes) if result.decision else result.void  # see `Result.void`
+    shown = replace(result, void=void, withheld=votes, withheld_at_most=at_most)
+    if could_change(question, result, votes):
+        return replace(without_winners(shown), decision="undecided", dropped=())
+    return shown
+
+
+def could_change(question: Question, result: Result, votes: int) -> bool:
+    """Return whether this many withheld votes could change a question's outcome."""
+    if not votes or result.decision == "no-quorum":
+        return False
+    method = question.counting_method
+    if not (method.is_motion or method is PLURALITY) or _could_open_runoff(question, result):
+        return True
+    counted = _outcome(question, result)
+    return any(
+        _outcome(question, _recount(question, result, choice, votes)) != counted
+        for choice in range(len(question.choices))
+        if choice not in result.withdrawn
+    )
+
+
+def _could_open_runoff(question: Question, result: Result) -> bool:
+    """Return whether seats are vacant only because too few candidates have any vote.
+
+    This is the one change that may need the votes to be spread over several choices.
+    """
+    if result.decision != "vacant" or not question.majority or not question.runoff:
+        return False
+    against = sum(result.counts) - sum(result.counts[each] for each in question.candidates)
+    standing = len(question.candidates) - len(result.withdrawn)
+    return standing > question.seats and against < result.needed
+
+
+def _recount(question: Question, result: Result, choice: int, votes: int) -> Result:
+    """Count the totals again, with more votes for one choice."""
+    profile = {pack(question, (each,)): total for each, total in enumerate(result.counts)}
+    profile[pack(question, (choice,))] += votes
+    majority, base = question.required_majority, result.base
+    if majority and majority.of == "yes+no":  # every other base has the withheld votes already
+        base += votes
+    rules = replace(
+        question,
+        quorum=None,
+        majority=majority and replace(majority, of="entitled"),  # which fixes the base
+        ties="none" if question.ties == "lot" else question.ties,  # other ballots, another lot
+    )
+    return count(rules, profile, b"", Context(entitled=Headcount(base, base)))
+
+
+def _outcome(question: Question, result: Result) -> object:
+    if question.counting_method.is_motion:
+        return result.decision
+    return set(result.elected), result.runoff
