@@ -99,9 +99,8 @@ def test_votes_of_every_kind_are_cast_in_browsers_and_each_open_page_finds_its_o
             reads(page, choice)
         page.page.get_by_role("link", name="See the result").click()
         page.page.get_by_role("link", name="Verify this election").click()
-        page.sees("The ballots are verified, but not every count")
+        page.sees("The result is verified")
         page.sees("Each of the 3 ballots is signed")
-        page.sees("this page lacks the method majority-judgment")
         for page in pages:
             page.page.context.close()
             assert not page.complaints

@@ -42,10 +42,10 @@ from support.tampering import every_entry, every_field
 _ENTRY = b"""
 import { fromBase64, toBase64 } from "./booth/formats/bytes.js";
 import { readDefinition } from "./booth/formats/definition.js";
-import { auditRecord } from "./trustee/audit/record.js";
 import { deriveKeys } from "./trustee/crypto/keys.js";
 import { readFile } from "./trustee/formats/files.js";
 import { begin, openBallots, requireReady } from "./trustee/protocol/decrypt.js";
+import { auditRecord } from "./trustee/protocol/record.js";
 import { sessionFor } from "./trustee/protocol/setup.js";
 import { Refusal } from "./trustee/refusal.js";
 
@@ -384,7 +384,7 @@ CASES: dict[str, tuple[str, Callable[[], Case]]] = {
     "an unsigned action": ("actions", lambda: with_action(lambda of: own(of, "annul", reason=""))),
     "annulled": ("final", lambda: with_action(lambda of: about(of, "annul", reason="a fire"))),
     "an outcome before the opening": (
-        "actions",
+        "outcome",
         lambda: with_action(lambda of: about(of, "outcome", hash=to_base64(bytes(32)))),
     ),
     "a list is not shuffled": (

@@ -12,6 +12,7 @@ import pytest
 
 from quorate_counting import Context, Headcount, Question, count, pack
 from quorate_counting.decision import needs_meeting
+from quorate_counting.registry import METHODS, find_method
 from quorate_counting.rules import Presence
 from quorate_record.audit.audit import audit
 from quorate_record.formats import archive, tally
@@ -23,7 +24,6 @@ from support.sealed.secret_vote import CHEATS, SecretVote, cheated_record, hones
 from support.trust.stages import E
 
 RELEASED = Path(__file__).parents[1] / "release/kept/bf226af.tar.gz"
-RANKED_OR_SCORED = ("irv", "scottish-stv", "schulze", "score")
 MAJORITIES = [
     {"majority": share | {"of": of}}
     for share, of in product(
@@ -32,8 +32,13 @@ MAJORITIES = [
     )
 ]
 VARIANTS = [
-    *({"method": each} for each in ("plurality", "approval", "yes-no-abstain", *RANKED_OR_SCORED)),
-    *({"method": each, "none_of_the_above": True} for each in ("approval", *RANKED_OR_SCORED)),
+    *({"method": each.short_name} for each in METHODS.values()),
+    *(
+        {"method": each.short_name, option: value}
+        for option, value in (("none_of_the_above", True), ("threshold", {"at_least": "1/5"}))
+        for each in METHODS.values()
+        if option in each.options
+    ),
     *({"method": each, **rule} for each in ("plurality", "yes-no-abstain") for rule in MAJORITIES),
     *({"method": "motion", **rule} for rule in ({}, {"casting_vote": True}, *MAJORITIES)),
     {"method": "approval", "none_of_the_above": True, "runoff": 3, **MAJORITIES[0]},
@@ -68,6 +73,13 @@ def random_question(rng, variant):
         fields["ties"] = rng.choice(["lot", "lot", "none", "ballot-order", "reverse-ballot-order"])
     if variant["method"] not in ("motion", "irv") and "default_option" not in variant:
         fields["seats"] = rng.randint(1, 3)
+    method = find_method(variant["method"])
+    if method.scale == "grades" and not method.yes_or_no:
+        fields["grades"] = list("0123456789"[: rng.choice([2, 4, 10])])
+    if method.lists:
+        fields["seats"] = rng.randint(1, 9)
+        if rng.random() < 0.5:
+            fields["list_sizes"] = [rng.randint(1, 3) for _ in fields["choices"]]
     if rng.random() < 0.2:
         fields["quorum"] = rng.choice(QUORUMS)
     return Question.from_json(fields | {"weighted": rng.random() < 0.7})
@@ -129,7 +141,7 @@ def test_an_honest_record_is_verified_with_progress(booth: Booth) -> None:
         const steps = [];
         const request = { task: "election", record: given.record };
         const report = await t.runInWorker(request, (...each) => steps.push(each));
-        return [{ ...report, definition: null }, steps];
+        return [{ ...report, definition: null, withheld: null }, steps];
         """,
         record=trust.record(),
     )

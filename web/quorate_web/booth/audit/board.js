@@ -11,21 +11,18 @@ import * as messages from "../formats/signed_messages.js";
 import { head } from "./reader.js";
 
 const ROW = new RegExp(
-  '^\\{"ballot":"([\\w-]+)","key":"([\\w-]{43})","number":(\\d{1,16}),' +
-    '"signature":"([\\w-]{86})","weight":(\\d{1,16})\\}$',
+  '^\\{"ballot":"([\\w-]+)","key":"([\\w-]{43})","number":([1-9]\\d{0,15}),' +
+    '"signature":"([\\w-]{86})","weight":([1-9]\\d{0,15})\\}$',
 );
 const fields = object({ actions: head, ballots: head, roll: head, signatures: signedBy("node") });
 
-/**
- * A ballot; `key` and `signature` as they are written.
- *
- * @typedef {{ballot: Uint8Array, key: string, number: number, signature: string, weight: number}} Row
- */
+/** @typedef {{ballot: Uint8Array, key: Uint8Array, number: number, signature: Uint8Array, weight: number}} Row */
 
 /**
- * `message`: the bytes that `signers` signed; `weights`: the weights whose ballots are opened, ascending.
+ * `message`: the bytes that `signers` signed; `weights`: the weights whose ballots are opened, ascending;
+ * `actions`: the length of the audit log that they signed.
  *
- * @typedef {{rows: Row[], message: Uint8Array, signers: string[], weights: number[]}} Board
+ * @typedef {{actions: number, rows: Row[], message: Uint8Array, signers: string[], weights: number[]}} Board
  */
 
 /**
@@ -55,7 +52,7 @@ export async function readBoard(reader) {
   ];
   const rows = reader.read("board.jsonl", () => written.map(rowOf));
   if (!signers || !rows || whole.includes(false)) return null;
-  return { rows, message, signers, weights: weightsOf(rows, definition) };
+  return { actions: parsed.actions.count, rows, message, signers, weights: weightsOf(rows, definition) };
 }
 
 /**
@@ -73,10 +70,8 @@ export const castWith = (board, weight) =>
  * @param {import("../formats/definition.js").Definition} definition
  * @param {Row} row
  */
-export async function isSignedByVoter({ e }, row) {
-  const key = fromBase64(row.key);
-  return isSigned(key, messages.ballot(e, key, await digest(row.ballot)), fromBase64(row.signature));
-}
+export const isSignedByVoter = async ({ e }, { ballot, key, signature }) =>
+  isSigned(key, messages.ballot(e, key, await digest(ballot)), signature);
 
 /**
  * Parse a row. There is one for each voter, so a regular expression does it.
@@ -88,7 +83,7 @@ function rowOf(written) {
   const found = ROW.exec(fromUtf8(written));
   if (!found) throw new CodedError("record-unreadable");
   const [, ballot, key, number, signature, weight] = found;
-  return { ballot: fromBase64(ballot), key, number: Number(number), signature, weight: Number(weight) };
+  return { ballot: fromBase64(ballot), key: fromBase64(key), number: Number(number), signature: fromBase64(signature), weight: Number(weight) };
 }
 
 /**

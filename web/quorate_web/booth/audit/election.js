@@ -1,92 +1,201 @@
 // @ts-check
 /**
- * Universal verification: anybody checks a whole election, without a code.
+ * The audit of a whole election, for "Verify this election" and the trustee's page.
  *
- * It covers all that `record.js` checks, the officers' and the voters' signatures, and the count.
- * Left to `quorate audit`: the rules for changing the roll, for the audit log and for key recovery,
- * and the methods that `counting/` lacks.
+ * Rule 1. It refuses every record that `quorate audit` refuses.
+ * Rule 2. Whatever it does not know, such as a file, a kind of row or a certificate's algorithm, is
+ * a reason to refuse.
+ * Rule 3. It checks the signed steps (`record.js`), then the rules, then the count. Each part relies
+ * on those before it, so the audit ends with the first part that has a finding.
  */
 
-import { digest } from "../crypto/encoding.js";
+import { layerName, writeArchive } from "../formats/archive.js";
 import { equal, toBase64 } from "../formats/bytes.js";
 import { fromJson, toJson } from "../formats/canonical_json.js";
 import { formatFingerprint } from "../formats/definition.js";
 import { charterHash, charterOf } from "../formats/meeting.js";
-import { checkOfficers } from "./officers.js";
+import { anything, list, object } from "../formats/schema.js";
+import { signedBy } from "../formats/signatures.js";
+import * as messages from "../formats/signed_messages.js";
+import { acceptance, areAllAcceptances } from "../formats/trustees.js";
+import { auditActions } from "./actions.js";
+import { auditAuthorizations } from "./authorization.js";
+import { check, checking, Violation } from "./checks.js";
+import { isConsistent } from "./definition.js";
+import { isOpenedByOfficer } from "./meeting.js";
+import { auditCertificates } from "./officers.js";
 import { openRecord, readSteps } from "./record.js";
-import { recount } from "./recount.js";
-import { checkBallots, readElectorate } from "./roll.js";
+import { headcount, recount } from "./recount.js";
+import { auditBallots, auditRoll, electorateOf } from "./roll.js";
 
 /** The parts of the work that are done after the lists, and after the voters' signatures. */
 const [AFTER_LISTS, AFTER_BALLOTS] = [0.4, 0.9];
-const FILES = [
-  ...["definition", "certificates", "announcement", "board", "outcome", "outcome-signatures", "final"].map((name) => `${name}.json`),
-  ...["roll", "board", "actions"].map((name) => `${name}.jsonl`),
-];
+const announcementFields = object({ accepts: list(acceptance), act: anything, checked: list(anything), nodes: signedBy("node") });
 
+/** @typedef {import("../formats/definition.js").Definition} Definition */
+/** @typedef {import("./reader.js").RecordReader} RecordReader */
+/** @typedef {Awaited<ReturnType<typeof readSteps>>} Steps */
+/** `part` runs from 0 to 1. @typedef {(part: number, step: "lists" | "ballots" | "count") => void} Progress */
 /**
- * `meeting`: the fingerprint of the vote's meeting, or "".
- * `reached`: as in a `Verdict`. `results`: see `recount`; null unless the record has an outcome.
+ * A record that keeps the rules. `accepts` is null until the announcement is signed.
  *
- * @typedef {{definition: import("../formats/definition.js").Definition, reached: string,
- *   findings: import("./reader.js").Finding[], ballots: number, closedEarly: Date | null, meeting: string,
+ * @typedef {Steps & {definition: Definition, history: import("./actions.js").History,
+ *   electorate: import("./roll.js").Electorate, accepts: ReturnType<typeof acceptance>[] | null}} Audited
+ */
+/**
+ * `meeting`: the fingerprint of the vote's meeting, or "". `reached`: as in a `Verdict`.
+ * `results`: see `recount`; null unless the record has a published outcome and no findings.
+ * `withheld`: the ballots that stay sealed.
+ *
+ * @typedef {{definition: Definition, reached: string, findings: import("./reader.js").Finding[],
+ *   ballots: number, closedEarly: Date | null, meeting: string, withheld: import("../counting/count.js").Headcount,
  *   results: Awaited<ReturnType<typeof recount>> | null}} Report
  */
 
 /**
- * Verify a record. Throws CodedError if it is none.
+ * Audit a record. `audited` is null if there are findings. Throws CodedError if it is no record.
  *
  * @param {Uint8Array} record
- * @param {(part: number, step: "lists" | "ballots" | "count") => void} [progress] `part` runs from 0 to 1
+ * @param {Progress} [progress]
+ */
+export async function auditElection(record, progress = () => {}) {
+  const reader = await openRecord(record, (part) => progress(part * AFTER_LISTS, "lists"));
+  const { definition, findings } = reader;
+  const steps = await readSteps(reader);
+  const refused = { definition, findings, reached: steps.reached, audited: null, results: null };
+  if (findings.length) return refused;
+  try {
+    await auditArchive(reader, steps, record);
+    const audited = await auditRules(reader, steps, (part) => progress(AFTER_LISTS + part * (AFTER_BALLOTS - AFTER_LISTS), "ballots"));
+    progress(AFTER_BALLOTS, "count");
+    const results = audited.outcome && (await recount(reader, audited));
+    return findings.length ? refused : { ...refused, audited, results: audited.outcome?.act ? results : null };
+  } catch (error) {
+    if (!(error instanceof Violation)) throw error;
+    findings.push(error.finding);
+    return refused;
+  }
+}
+
+/**
+ * Audit a record, and return only what "Verify this election" shows.
+ *
+ * @param {Uint8Array} record
+ * @param {Progress} [progress]
  * @returns {Promise<Report>}
  */
-export async function verifyElection(record, progress = () => {}) {
-  let isReadingLists = true;
-  const reader = await openRecord(record, (part) => isReadingLists && progress(part * AFTER_LISTS, "lists"));
-  const { board, layers, reached, isCounted } = await readSteps(reader);
-  isReadingLists = false;
-  const electorate = board && (await readElectorate(reader));
-  let results = null;
-  if (board && electorate) {
-    await checkOfficers(reader);
-    await checkBallots(reader, board, electorate, (part) => progress(AFTER_LISTS + part * (AFTER_BALLOTS - AFTER_LISTS), "ballots"));
-    progress(AFTER_BALLOTS, "count");
-    if (isCounted) results = await recount(reader, board, layers[layers.length - 1], electorate);
-  }
-  const closedEarly = board && readEarlyClose(reader);
-  if (board && !reader.findings.length) await checkContents(reader, board);
-  const { definition, findings } = reader;
-  const meeting = definition.meeting ? formatFingerprint(await charterHash(charterOf(definition))) : "";
-  return { definition, reached, findings, ballots: board?.rows.length ?? 0, closedEarly, meeting, results };
+export async function verifyElection(record, progress) {
+  const { audited, ...report } = await auditElection(record, progress);
+  const { definition } = report;
+  const { rows = [], weights = [] } = audited?.board ?? {};
+  return {
+    ...report,
+    ballots: rows.length,
+    withheld: headcount(rows.filter(({ weight }) => !weights.includes(weight))),
+    closedEarly: audited?.history.isClosedEarly ? new Date(audited.history.ends / 1000) : null,
+    meeting: definition.meeting ? formatFingerprint(await charterHash(charterOf(definition))) : "",
+  };
 }
 
 /**
- * Return when an officer ended voting early, or null.
+ * Check that the archive has the files of its steps and no others, in its one valid encoding. So no
+ * layer is half there, and no withheld weight was opened.
  *
- * @param {import("./reader.js").RecordReader} reader
+ * @param {RecordReader} reader
+ * @param {Steps} steps
+ * @param {Uint8Array} archive
  */
-function readEarlyClose(reader) {
-  const rows = reader.read("actions.jsonl", () => /** @type {any[]} */ (reader.rows("actions.jsonl").map(fromJson)));
-  const row = rows?.find(({ what, object }) => what === "close-early" && object?.election === toBase64(reader.definition.e));
-  if (row && !reader.definition.close_by_hand) reader.report("close-forbidden");
-  return row ? new Date(row.at / 1000) : null;
+async function auditArchive({ definition, files }, { board, lists, outcome }, archive) {
+  const ifPresent = (/** @type {string} */ name) => (files.has(name) ? [name] : []);
+  const openings = lists.slice(1).flatMap((opened, at) => opened.map(({ weight }) => layerName(at + 1, weight)));
+  const names = new Set([
+    "definition.json",
+    "certificates.json",
+    ...ifPresent("announcement.json"),
+    "roll.jsonl",
+    ...(board ? ["board.jsonl", "board.json"] : []),
+    ...openings.flatMap((name) => [`${name}.list`, `${name}.json`]),
+    ...(outcome ? ["outcome.json", ...ifPresent("outcome-signatures.json")] : []),
+    ...ifPresent("final.json"),
+    "actions.jsonl",
+  ]);
+  for (const name of names) check(files.has(name), "file-missing", name);
+  for (const name of files.keys()) check(names.has(name) || name === "record.json", "file-stray", name);
+  const expected = await writeArchive(definition.e, [...names].map((name) => [name, files.get(name)]));
+  check(equal(expected, archive), "file-other", "record.json");
 }
 
 /**
- * Check that the record lists its own files, and has none that the election cannot have.
- *
- * @param {import("./reader.js").RecordReader} reader
- * @param {import("./board.js").Board} board
+ * @param {RecordReader} reader
+ * @param {Steps} found
+ * @param {(part: number) => void} progress of the ballots
+ * @returns {Promise<Audited>}
  */
-async function checkContents(reader, { weights }) {
-  const { e, trustees } = reader.definition;
-  const openings = trustees.flatMap((_, at) => weights.map((weight) => `layer-${at + 1}/weight-${weight}`));
-  const files = [];
-  for (const [name, content] of reader.files) {
-    if (name === "record.json") continue;
-    if (!FILES.includes(name) && !openings.includes(name.replace(/\.(json|list)$/, ""))) reader.report("file-stray", { file: name });
-    files.push({ name, sha256: toBase64(await digest(content)), size: content.length });
-  }
-  const matches = reader.read("record.json", (listed) => equal(listed, toJson({ election: toBase64(e), files, version: 1 })));
-  if (matches === false) reader.report("file-other", { file: "record.json" });
+async function auditRules(reader, found, progress) {
+  const { definition } = reader;
+  const { board, outcome, steps } = found;
+  check(isConsistent(definition), "file-wrong", "definition.json");
+  const officers = await auditCertificates(reader);
+  const [roll, actions] = [reader.rows("roll.jsonl"), reader.rows("actions.jsonl")];
+  check(board || roll.length === definition.roll.count, "file-other", "roll.jsonl");
+  const voters = await auditRoll(definition, officers, roll);
+  const electorate = electorateOf(definition, voters);
+  if (board) await auditBallots(definition, board, electorate, progress);
+
+  // With nothing to open, the outcome names the log as of the board, which dates no layer.
+  const openedAt = outcome && board?.weights.length ? outcome.actions.count : Infinity;
+  const history = await auditActions({ definition, steps, openedAt, cast: ballotFinder(voters, board) }, officers, actions);
+  check(!definition.meeting || (await isOpenedByOfficer(definition, actions.map(fromJson))), "entitled-wrong", "actions.jsonl");
+  check(!officers.unused.size, "file-other", "certificates.json");
+  const audited = { ...found, definition, history, electorate, accepts: await auditAnnouncement(reader, history) };
+  auditOrder(reader, audited, actions.length);
+  await auditAuthorizations(audited);
+  return audited;
+}
+
+/**
+ * @param {Map<number, import("./roll.js").Voter>} voters
+ * @param {Steps["board"]} board
+ * @returns {import("./actions.js").Facts["cast"]}
+ */
+function ballotFinder(voters, board) {
+  const ballots = new Map([...voters.values()].map(({ key }) => [toBase64(key), new Uint8Array(0)]));
+  for (const { key, ballot } of board?.rows ?? []) ballots.set(toBase64(key), ballot);
+  return (key) => ballots.get(toBase64(key)) ?? null;
+}
+
+/**
+ * Check what a voter's page leaves out: the key shares, and that no signature is invalid.
+ *
+ * @param {RecordReader} reader
+ * @param {Audited["history"]} history
+ */
+async function auditAnnouncement(reader, { announced }) {
+  const { definition, files } = reader;
+  const file = "announcement.json";
+  const written = files.get(file);
+  if (!written) return null;
+  return checking("file-wrong", { file }, async (require) => {
+    const { accepts, act, checked, nodes } = announcementFields(fromJson(written), file);
+    require(definition.meeting || (checked.length === accepts.length && (await areAllAcceptances(definition, accepts))));
+    check(announced && equal(toJson(act), announced.written), "act-other", file);
+    await reader.majority(file, nodes, messages.announced(definition.election, definition.e));
+    return accepts;
+  });
+}
+
+/**
+ * Check that the nodes signed the board, the outcome and the end at the right rows of the audit log.
+ *
+ * @param {RecordReader} reader
+ * @param {Audited} audited
+ * @param {number} rows the length of the log
+ */
+function auditOrder({ files }, { board, history, outcome }, rows) {
+  const { closed, final, outcome: published } = history;
+  const annulledAt = final?.what === "annul" ? final.index : Infinity;
+  check(!board || (closed?.index === board.actions - 1 && board.actions <= annulledAt), "step-misplaced", "board.json");
+  check(!outcome || (board.actions <= outcome.actions.count && outcome.actions.count <= annulledAt), "step-misplaced", "outcome.json");
+  check(published ? outcome?.act && equal(outcome.act.written, published.written) : !outcome?.act, "act-other", "outcome-signatures.json");
+  check(!files.has("final.json") || final?.index === rows - 1, "act-other", "final.json");
 }

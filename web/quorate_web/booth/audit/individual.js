@@ -14,7 +14,7 @@ import { isSignedByVoter } from "./board.js";
 
 /** @typedef {import("../voter/ballot_file.js").Ballot} Ballot */
 /** @typedef {import("./board.js").Board} Board */
-/** @typedef {import("./layers.js").Layer} Layer */
+/** @typedef {import("./layers.js").List} List */
 
 /**
  * One check. `what`:
@@ -32,20 +32,19 @@ import { isSignedByVoter } from "./board.js";
  * Look for a ballot in every list. If it is missing, report the party at fault and return evidence.
  *
  * @param {import("./reader.js").RecordReader} reader
- * @param {{board: Board | null, layers: Layer[]}} found the validly signed steps of the record
+ * @param {{board: Board | null, lists: List[][]}} found the validly signed steps of the record
  * @param {Ballot} ballot
  * @param {number} number the voter's, from their letter
  * @returns {{looks: Check[], evidence: Uint8Array | null}}
  */
-export function findBallot(reader, { board, layers }, ballot, number) {
+export function findBallot(reader, { board, lists }, ballot, number) {
   const isOwn = lastKeyOf(reader, number) === toBase64(ballot.key);
   // Until the board stands the record has the roll as it was frozen, without later letters.
   const missing = board ? "missing" : "not-yet";
   /** @type {Check[]} */
   const checks = [{ what: "key", state: isOwn ? "found" : missing }];
   if (!board) return { checks: [...checks, { what: "board", state: "not-yet" }], evidence: null };
-  const key = toBase64(ballot.key);
-  const row = board.rows.find((each) => each.key === key && equal(each.ballot, ballot.cast));
+  const row = board.rows.find((each) => equal(each.key, ballot.key) && equal(each.ballot, ballot.cast));
   if (!row) {
     checks.push({ what: "board", state: "missing" });
     return { checks, evidence: evidenceAgainstNodes(reader, board, ballot) };
@@ -62,12 +61,12 @@ export function findBallot(reader, { board, layers }, ballot, number) {
   let evidence = null;
   for (const [at, trustee] of trustees.entries()) {
     const what = at + 1 === trustees.length ? "vote" : `layer-${at + 1}`;
-    const opened = layers[at]?.get(weight);
+    const opened = lists[at + 1]?.find((each) => each.weight === weight);
     const isThere = opened?.entries.some((entry) => equal(entry, ballot.layers[at + 1]));
     const state = isThere ? "found" : opened ? "missing" : "not-yet";
     checks.push({ what, who: trustee.name, state });
     if (opened && !isThere && isSealedRight) {
-      evidence ??= evidenceAgainstTrustee(reader, opened.by, ballot, at + 1);
+      evidence ??= evidenceAgainstTrustee(reader, trustees[opened.account.by - 1].name, ballot, at + 1);
     }
   }
   return { checks, evidence };
@@ -114,12 +113,12 @@ export function checkAbstention(reader, board, number) {
  */
 export async function listedKeyOf(definition, board, number) {
   const row = board?.rows.find((each) => each.number === number);
-  return row && (await isSignedByVoter(definition, row)) ? row.key : "";
+  return row && (await isSignedByVoter(definition, row)) ? toBase64(row.key) : "";
 }
 
 /**
  * Return the last ballot key of a number on the roll, as it is written; "" for none. Who signed the
- * roll's items is left to `quorate audit`.
+ * roll's items is left to the audit.
  *
  * @param {import("./reader.js").RecordReader} reader
  * @param {number} number

@@ -34,7 +34,8 @@ export function matchesRoll({ groups, meeting: { entitled } }, voters) {
 }
 
 /**
- * Return whether officers signed the set, and before that each card for its member and holder alone.
+ * Return whether officers signed the set, and before that each card for its member and holder alone,
+ * without revoking it.
  *
  * @param {Definition} definition of a meeting's vote
  * @param {any[]} rows the audit log as JSON values. The caller verifies the signatures.
@@ -42,12 +43,13 @@ export function matchesRoll({ groups, meeting: { entitled } }, voters) {
 export async function isOpenedByOfficer({ e, title, written }, rows) {
   const { entitled } = /** @type {any} */ (fromJson(written)).meeting;
   const announced = rows.findIndex(({ what, object }) => what === "announce" && object?.election === toBase64(e));
-  const own = rows.slice(0, Math.max(announced, 0)).filter(({ object, signature }) => signature && object?.meeting === entitled.meeting);
+  const own = rows.slice(0, announced < 0 ? rows.length : announced).filter(({ object, signature }) => signature && object?.meeting === entitled.meeting);
   const opened = own.findLastIndex(({ what, object }) => what === "meeting-open" && object.vote === title);
   if (own[opened]?.object.entitled !== toBase64(await digest(toJson(entitled)))) return false;
   const links = new Map();
   for (const { what, object: { card, holder, member } } of own.slice(0, opened)) {
     if (what === "meeting-proxy") links.set(card, links.has(card) ? null : { holder, member });
+    if (what === "meeting-revoke") links.set(card, null);
   }
   return entitled.proxies.every(([member, holder, card]) => links.get(card)?.member === member && links.get(card).holder === holder);
 }

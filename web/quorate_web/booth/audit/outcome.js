@@ -10,7 +10,7 @@ import * as messages from "../formats/signed_messages.js";
 import { head } from "./reader.js";
 
 /** Reads a row of the audit log. */
-export const action = object(
+const action = object(
   { at: integer(), by: data(), id: data(), object: anything, signature: data(), what: text(64) },
   { officer: text(256, 1) },
 );
@@ -35,31 +35,34 @@ const outcome = (version) =>
   object(version < 3 ? counted : { ...counted, electorate: headcount, voted: headcount });
 
 /**
- * Return whether there is an outcome that a majority signed, about these lists, and that an officer
- * published.
+ * Return the outcome of these lists, or null if there is no valid one. Once a majority has signed it
+ * and an officer has published it, `act` is that officer's row.
  *
  * @param {import("./reader.js").RecordReader} reader
  * @param {Uint8Array} step the hash of the last one
  */
-export async function hasOutcome(reader, step) {
-  if (!reader.files.has("outcome-signatures.json")) return false;
+export async function readOutcome(reader, step) {
+  const { definition, files } = reader;
+  const [file, signatures] = ["outcome.json", "outcome-signatures.json"];
+  if (!files.has(file) && !files.has(signatures)) return null;
   reader.beginStep("outcome");
-  const parsed = reader.json("outcome.json", outcome(reader.definition.version));
-  const signed = reader.json("outcome-signatures.json", attested);
-  const written = reader.files.get("outcome.json");
-  if (!parsed || !signed || !written) return false;
-  const hash = await digest(written);
-  const message = messages.outcome(reader.definition.e, hash);
+  const parsed = reader.json(file, outcome(definition.version));
+  if (!parsed) return null;
   const rows = reader.rows("actions.jsonl");
-  const signers = await reader.majority("outcome-signatures.json", signed.nodes, message);
+  if (!equal(parsed.step, step)) {
+    reader.report("file-other", { file });
+    return null;
+  }
+  if (!files.has(signatures)) return { ...parsed, act: null };
+  const signed = reader.json(signatures, attested);
+  if (!signed) return null;
+  const { act, nodes } = signed;
+  const hash = await digest(files.get(file));
+  const signers = await reader.majority(signatures, nodes, messages.outcome(definition.e, hash));
   const isWhole = await reader.matchesPrefix("actions.jsonl", rows, parsed.actions);
-  if (!equal(parsed.step, step)) reader.report("file-other", { file: "outcome.json" });
-  const isPublished =
-    signed.act.what === "outcome" &&
-    signed.act.object.hash === toBase64(hash) &&
-    indexOfAction(signed.act, rows) >= 0;
-  if (!isPublished) reader.report("act-other", { file: "outcome-signatures.json" });
-  return signers !== null && isWhole && equal(parsed.step, step) && isPublished;
+  const isPublished = act.what === "outcome" && act.object.hash === toBase64(hash) && indexOfAction(act, rows) >= 0;
+  if (!isPublished) reader.report("act-other", { file: signatures });
+  return signers && isWhole && isPublished ? { ...parsed, act } : null;
 }
 
 /**

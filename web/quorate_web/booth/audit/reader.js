@@ -124,6 +124,7 @@ export class RecordReader {
     const { majority, nodes } = this.definition;
     const keys = nodes.map((node) => node.receipt_key);
     const by = await validSigners(signed, keys, message);
+    if (by.length < signed.length) this.report("signature-invalid", { file });
     if (by.length >= majority) return by.map((number) => nodes[number - 1].name);
     this.report("nodes-few", { file, signed: by.length, nodes: nodes.length });
     return null;

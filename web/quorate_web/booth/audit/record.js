@@ -8,7 +8,7 @@
  * Rule 2. A party is blamed only by its own valid signatures. A copy that differs from what was
  * signed was altered, and blames nobody.
  *
- * `election.js` adds the other voters' signatures and the count.
+ * `election.js` adds the rest of the audit: the other signatures, the rules and the count.
  */
 
 import { CodedError } from "../errors.js";
@@ -20,7 +20,7 @@ import { readDefinition } from "../formats/definition.js";
 import { readBoard } from "./board.js";
 import { checkAbstention, findBallot, listedKeyOf, unacceptedOf } from "./individual.js";
 import { readLayers } from "./layers.js";
-import { hasOutcome, readFinalAttestation } from "./outcome.js";
+import { readFinalAttestation, readOutcome } from "./outcome.js";
 import { RecordReader } from "./reader.js";
 
 /** @typedef {import("../voter/ballot_file.js").Ballot} Ballot */
@@ -87,12 +87,14 @@ export async function openRecord(record, progress) {
 /** Check each step in turn, and return those that count. @param {RecordReader} reader */
 export async function readSteps(reader) {
   const { definition, files } = reader;
-  const nothing = { reached: "defined", board: null, layers: [], isCounted: false };
+  const nothing = { reached: "defined", board: null, lists: [], steps: [], outcome: null };
   const announcement = files.get("announcement.json");
-  if (!announcement && !files.has("board.json")) return nothing;
+  if (!announcement && !files.has("board.json")) {
+    return (await readFinalAttestation(reader)) === "annulled" ? { ...nothing, reached: "annulled" } : nothing;
+  }
   const missing = announcement ? await missingSignatures(definition, announcement) : ["unreadable"];
   if (missing.length) {
-    reader.report("announcement-lacks", { missing: missing.join(", ") });
+    reader.report("announcement-lacks", { file: "announcement.json", missing: missing.join(", ") });
     return nothing;
   }
   const board = await readBoard(reader);
@@ -102,15 +104,16 @@ export async function readSteps(reader) {
   }
   const gap = missingStep(reader, board);
   if (gap) reader.report("file-missing", { file: gap });
-  const { layers, step } = board ? await readLayers(reader, board) : { layers: [], step: null };
-  const isOpened = layers.length === definition.trustees.length;
-  const isCounted = isOpened && step !== null && (await hasOutcome(reader, step));
+  const { lists, steps } = board ? await readLayers(reader, board) : nothing;
+  const layers = steps.length - 1;
+  const outcome = layers === definition.trustees.length ? await readOutcome(reader, steps[layers]) : null;
+  const isCounted = Boolean(outcome?.act);
   const last = await readFinalAttestation(reader);
-  const opened = layers.length ? `layer-${layers.length}` : board ? "board" : "announced";
+  const opened = layers > 0 ? `layer-${layers}` : board ? "board" : "announced";
   const counted = isCounted ? "outcome" : opened;
   if (last === "final" && !isCounted) reader.report("file-missing", { file: "outcome.json" });
   const reached = last === "annulled" || (last && isCounted) ? last : counted;
-  return { reached, board, layers, isCounted };
+  return { reached, board, lists, steps, outcome };
 }
 
 /**

@@ -1,7 +1,7 @@
 // @ts-check
 /** Counting the last trustee's lists again, as `quorate_record.formats.tally` does. */
 
-import { canCount, count, toJsonValues } from "../counting/count.js";
+import { count, toJsonValues } from "../counting/count.js";
 import { sum } from "../counting/seats.js";
 import { CodedError } from "../errors.js";
 import { equal, toBase64 } from "../formats/bytes.js";
@@ -13,16 +13,14 @@ const SPACE = 0x20;
 /**
  * Compare the published outcome with a recount, and report each difference.
  *
- * @param {import("./reader.js").RecordReader} reader whose outcome a majority has signed
- * @param {import("./board.js").Board} board
- * @param {import("./layers.js").Layer} lists the last trustee's
- * @param {import("./roll.js").Electorate} electorate
- * @returns {Promise<(Record<string, any> | null)[]>} each question's result; null if it is not recounted
+ * @param {import("./reader.js").RecordReader} reader
+ * @param {import("./election.js").Audited} audited with an outcome
+ * @returns {Promise<Record<string, any>[]>} each question's result
  */
-export async function recount(reader, board, lists, electorate) {
+export async function recount(reader, { board, electorate, history, lists }) {
   const { e, meeting, questions, version } = reader.definition;
   const published = reader.json("outcome.json", (value) => /** @type {any} */ (value));
-  const { votes, invalid, duplicates } = readVotes(questions, lists);
+  const { votes, invalid, duplicates } = readVotes(questions, lists[lists.length - 1]);
   const presence = meeting && presenceOf(meeting);
   const [entitled, voted] = [presence?.voting ?? headcount([...electorate.values()]), headcount(board.rows)];
   const withheld = [...new Set(board.rows.map(({ weight }) => weight))].filter((weight) => !board.weights.includes(weight));
@@ -33,16 +31,16 @@ export async function recount(reader, board, lists, electorate) {
   }
   if (published.questions.length !== questions.length) reader.report("outcome-wrong", { part: "questions" });
 
-  const withdrawals = readWithdrawals(reader, published.actions.count);
   const results = [];
   for (const [at, question] of questions.entries()) {
     const isWeighted = question.weighted !== false;
     const profile = profileOf(votes, at, isWeighted);
     const missing = (isWeighted ? voted.weight : voted.voters) - sum(profile.map(({ weight }) => weight));
-    const withdrawn = withdrawals.filter((each) => each.question === question.id).map((each) => question.choices.indexOf(each.withdrawn));
+    const withdrawn = history.withdrawn.get(question.id) ?? [];
     const context = { entitled, presence, voted, withdrawn, invalid: missing > 0n ? missing : 0n };
-    const result = canCount(question) ? await count(question, profile, e, context) : null;
-    if (result && !isSame(result, published.questions[at])) reader.report("count-wrong", { question: question.text });
+    const result = await count(question, profile, e, context);
+    if (!isSame(result, published.questions[at])) reader.report("count-wrong", { question: question.text });
+    if (history.castingVotes.has(question.id) && result.decision !== "tied") reader.report("casting-vote-wrong", { question: question.text });
     results.push(result);
   }
   return results;
@@ -55,18 +53,18 @@ const presenceOf = ({ entitled }) =>
   );
 
 /** @param {{weight: number}[]} voters */
-const headcount = (voters) => ({ voters: BigInt(voters.length), weight: sum(voters.map(({ weight }) => BigInt(weight))) });
+export const headcount = (voters) => ({ voters: BigInt(voters.length), weight: sum(voters.map(({ weight }) => BigInt(weight))) });
 
 /**
  * Return the valid votes, the invalid ballots, and the trackers that occur more than once.
  *
  * @param {import("../formats/questions.js").Question[]} questions
- * @param {import("./layers.js").Layer} lists
+ * @param {import("./layers.js").List[]} lists the last trustee's
  */
 function readVotes(questions, lists) {
   const [votes, invalid] = [[], []];
   const [trackers, duplicates] = [new Set(), new Set()];
-  for (const [weight, { entries }] of lists) {
+  for (const { weight, entries } of lists) {
     for (const entry of entries) {
       const ballot = readPlaintext(questions, entry);
       if (!ballot) {
@@ -114,17 +112,4 @@ function profileOf(votes, question, isWeighted) {
     profile.set(key, { answer: answers[question], weight: (profile.get(key)?.weight ?? 0n) + (isWeighted ? weight : 1n) });
   }
   return [...profile.values()];
-}
-
-/**
- * Return the withdrawals among the rows of the audit log that the outcome covers.
- *
- * @param {import("./reader.js").RecordReader} reader
- * @param {number} covered
- * @returns {{question: string, withdrawn: string}[]}
- */
-function readWithdrawals(reader, covered) {
-  const rows = reader.read("actions.jsonl", () => /** @type {any[]} */ (reader.rows("actions.jsonl").slice(0, covered).map(fromJson)));
-  const election = toBase64(reader.definition.e);
-  return (rows ?? []).filter((row) => row.what === "withdraw-candidate" && row.object?.election === election).map((row) => row.object);
 }

@@ -1,84 +1,205 @@
 // @ts-check
 /**
- * The signed roll, and the board's ballots against it. The definition and the board fix the roll's
- * rows. `officers.js` checks the registrar's signatures on them.
+ * The signed roll, and the board's rows against it. Ballots that no voter signed would let their
+ * author subtract them from the result and read the rest.
  */
 
-import { fromJson } from "../formats/canonical_json.js";
+import { mapInBatches } from "../batches.js";
+import { hasSmallOrder, isSigned } from "../crypto/ed25519.js";
+import { digest, tag, u64 } from "../crypto/encoding.js";
+import { merkleRoot } from "../crypto/merkle.js";
+import { concat, equal, toBase64 } from "../formats/bytes.js";
+import { fromJson, toJson } from "../formats/canonical_json.js";
 import { entryBytes } from "../formats/definition.js";
 import { ballotWeights } from "../formats/meeting.js";
+import { anything, data, integer, list, object, oneOf, text } from "../formats/schema.js";
 import { isSignedByVoter } from "./board.js";
-import { isOpenedByOfficer, matchesRoll } from "./meeting.js";
+import { check, checking, Violation } from "./checks.js";
+import { matchesRoll } from "./meeting.js";
 
-const BATCH_SIZE = 500;
-
-/** By number, a voter's current ballot key as it is written, and weight. @typedef {Map<number, {key: string, weight: number}>} Electorate */
-
+/** @typedef {import("../formats/definition.js").Definition} Definition */
+/** @typedef {import("./checks.js").Require} Require */
 /**
- * Return everybody who could vote; null, and a finding, if the roll is not the definition's.
- *
- * @param {import("./reader.js").RecordReader} reader
- * @returns {Promise<Electorate | null>}
+ * @typedef {{group: string, weight: number, key: Uint8Array, version: number, isLate: boolean,
+ *   hasOwnKeys?: boolean, isRemoved?: boolean}} Voter
  */
-export async function readElectorate(reader) {
-  const { classes, groups, late_roll, meeting, roll } = reader.definition;
-  const rows = reader.rows("roll.jsonl");
-  const items = reader.read("roll.jsonl", () => /** @type {any[]} */ (rows.map(fromJson)));
-  if (!items || !(await reader.matchesPrefix("roll.jsonl", rows, roll))) return null;
-  const voters = new Map();
-  for (const [index, item] of items.entries()) {
-    for (const change of item.acts ?? [item]) {
-      const voter = voters.get(change.number);
-      if (change.act === "strike") voters.delete(change.number);
-      else if (voter) Object.assign(voter, change);
-      else if (change.act === "add" && (late_roll || index < roll.count)) voters.set(change.number, { ...change });
+/** Everybody who could vote, with their ballot's key and weight, by number. @typedef {Map<number, {key: Uint8Array, weight: number}>} Electorate */
+
+const FILE = "roll.jsonl";
+const positive = integer(1);
+const keys = { ballot_key: data(32), login_key: data(32) };
+const standing = { group: text(Number.MAX_SAFE_INTEGER), weight: positive };
+const CHANGES = new Map(
+  Object.entries({
+    add: { ...keys, ...standing, name: data(32) },
+    change: standing,
+    reissue: { ...keys, version: positive },
+    strike: {},
+  }).map(([act, fields]) => [act, object({ act: oneOf(act), number: positive, ...fields })]),
+);
+const batch = object({ acts: list(anything, 1), by: data(16), seq: positive, signature: data() });
+const replacement = object({
+  ...keys,
+  act: oneOf("replace-key"),
+  number: positive,
+  signatures: list(data(64), 3, 3),
+  version: positive,
+});
+
+class Roll {
+  /** @type {Map<number, Voter>} */
+  voters = new Map();
+  #keys = new Set();
+  #previous = new Uint8Array(0);
+  #seq = 0;
+  #reissued = 0;
+
+  /** @param {Definition} definition @param {import("./officers.js").Officers} officers */
+  constructor(definition, officers) {
+    this.definition = definition;
+    this.officers = officers;
+  }
+
+  /** @param {Uint8Array} line @param {number} index */
+  append(line, index) {
+    const isLate = index >= this.definition.roll.count;
+    return checking("roll-wrong", { file: FILE, row: index + 1 }, async (require) => {
+      const value = /** @type {any} */ (fromJson(line));
+      if (value.acts) return this.#batch(batch(value, "batch"), isLate, require);
+      require(!isLate);
+      return this.#replace(replacement(value, "keys"), require);
+    });
+  }
+
+  /** Return whether the voters' weights are the definition's classes, or fit its entitled set. */
+  matchesClasses() {
+    const { classes, groups, meeting } = this.definition;
+    if (meeting) return matchesRoll(this.definition, new Map([...this.voters].filter(([, voter]) => !voter.isRemoved)));
+    const held = new Map();
+    for (const { group, weight, isRemoved } of this.voters.values()) {
+      if (!isRemoved && groups.includes(group)) held.set(weight, (held.get(weight) ?? 0) + 1);
+    }
+    return held.size === classes.length && classes.every((of) => held.get(of.weight) === of.holders);
+  }
+
+  /** @param {ReturnType<typeof batch>} row @param {boolean} isLate @param {Require} require */
+  async #batch(row, isLate, require) {
+    const message = concat(
+      tag("roll"),
+      this.definition.cluster,
+      u64(row.seq),
+      await digest(this.#previous),
+      await merkleRoot(row.acts.map(toJson)),
+    );
+    require(row.seq === ++this.#seq && (await this.officers.signed(row, message, "registrar")));
+    this.#previous = message;
+    for (const value of row.acts) {
+      const schema = CHANGES.get(value.act);
+      require(schema);
+      this.#change(schema?.(value, "change"), isLate, require);
     }
   }
-  if (meeting) return readMeetingElectorate(reader, meeting, voters);
-  const entitled = [...voters.values()].filter(({ group, weight }) => groups.includes(group) && classes.some((each) => each.weight === weight));
-  return new Map(entitled.map(({ ballot_key, number, weight }) => [number, { key: ballot_key, weight }]));
-}
 
-/**
- * Return the members and cards that could vote; null, and a finding, if they are named falsely.
- *
- * @param {import("./reader.js").RecordReader} reader
- * @param {import("../formats/meeting.js").Meeting} meeting
- * @param {Map<number, {ballot_key: string, group: string, weight: number}>} voters
- * @returns {Promise<Electorate | null>}
- */
-async function readMeetingElectorate(reader, meeting, voters) {
-  const rows = reader.read("actions.jsonl", () => /** @type {any[]} */ (reader.rows("actions.jsonl").map(fromJson)));
-  if (!rows) return null;
-  if (!matchesRoll(reader.definition, voters) || !(await isOpenedByOfficer(reader.definition, rows))) {
-    reader.report("entitled-wrong");
-    return null;
+  /** @param {any} change @param {boolean} isLate @param {Require} require */
+  #change(change, isLate, require) {
+    const { act, number, group, weight } = change;
+    if (act === "add") {
+      require(!this.voters.has(number));
+      const voter = { group, weight, key: change.ballot_key, version: 0, isLate };
+      this.voters.set(number, voter);
+      this.#setKeys(voter, { ...change, version: 1 }, require);
+      return;
+    }
+    const voter = this.#voter(number, require);
+    if (isLate) require(act === "reissue" && ++this.#reissued <= this.definition.reissues);
+    if (act === "change") Object.assign(voter, { group, weight });
+    else if (act === "strike") voter.isRemoved = true;
+    else {
+      require(!voter.hasOwnKeys);
+      this.#setKeys(voter, change, require);
+    }
   }
-  return new Map([...ballotWeights(meeting)].map(([number, weight]) => [number, { key: voters.get(number)?.ballot_key ?? "", weight }]));
+
+  /** @param {ReturnType<typeof replacement>} row @param {Require} require */
+  async #replace(row, require) {
+    const voter = this.#voter(row.number, require);
+    const head = concat(tag("replace-key"), this.definition.cluster, u64(row.number), u64(row.version));
+    const message = concat(head, row.login_key, row.ballot_key);
+    for (const [at, key] of [voter.key, row.login_key, row.ballot_key].entries()) {
+      require(await isSigned(key, message, row.signatures[at]));
+    }
+    this.#setKeys(voter, row, require);
+    voter.hasOwnKeys = true;
+  }
+
+  /** @param {number} number @param {Require} require */
+  #voter(number, require) {
+    const voter = this.voters.get(number);
+    require(voter && !voter.isRemoved);
+    return /** @type {Voter} */ (voter);
+  }
+
+  /**
+   * @param {Voter} voter
+   * @param {{ballot_key: Uint8Array, login_key: Uint8Array, version: number}} row
+   * @param {Require} require
+   */
+  #setKeys(voter, row, require) {
+    require(row.version === ++voter.version);
+    for (const key of [row.login_key, row.ballot_key]) {
+      require(!hasSmallOrder(key) && !this.#keys.has(toBase64(key)));
+      this.#keys.add(toBase64(key));
+    }
+    voter.key = row.ballot_key;
+  }
 }
 
 /**
- * Check that a different voter of the electorate has signed each ballot. Reports the first that fails.
+ * Check the roll, and return its voters by number.
  *
- * @param {import("./reader.js").RecordReader} reader
+ * @param {Definition} definition
+ * @param {import("./officers.js").Officers} officers
+ * @param {Uint8Array[]} lines
+ */
+export async function auditRoll(definition, officers, lines) {
+  const roll = new Roll(definition, officers);
+  const frozen = lines.slice(0, definition.roll.count);
+  check(frozen.length === definition.roll.count && equal(await merkleRoot(frozen), definition.roll.root), "file-other", FILE);
+  for (const [index, line] of frozen.entries()) await roll.append(line, index);
+  check(roll.matchesClasses(), definition.meeting ? "entitled-wrong" : "file-other", FILE);
+  for (let index = frozen.length; index < lines.length; index++) {
+    await roll.append(lines[index], index);
+  }
+  return roll.voters;
+}
+
+/**
+ * @param {Definition} definition
+ * @param {Map<number, Voter>} voters
+ * @returns {Electorate}
+ */
+export function electorateOf({ classes, groups, late_roll, meeting }, voters) {
+  if (meeting) return new Map([...ballotWeights(meeting)].map(([number, weight]) => [number, { ...voters.get(number), weight }]));
+  const weights = new Set(classes.map(({ weight }) => weight));
+  const mayVote = (/** @type {Voter} */ { group, isLate, isRemoved, weight }) =>
+    !isRemoved && groups.includes(group) && weights.has(weight) && (late_roll || !isLate);
+  return new Map([...voters].filter(([, voter]) => mayVote(voter)));
+}
+
+/**
+ * Check that a different voter of the electorate has signed each ballot.
+ *
+ * @param {Definition} definition
  * @param {import("./board.js").Board} board
  * @param {Electorate} electorate
  * @param {(part: number) => void} progress
  */
-export async function checkBallots(reader, { rows, signers }, electorate, progress) {
-  const { definition } = reader;
-  const isValid = (/** @type {number} */ at) => {
-    const row = rows[at];
+export async function auditBallots(definition, { rows, signers }, electorate, progress) {
+  const isValid = async (/** @type {import("./board.js").Row} */ row, /** @type {number} */ at) => {
     const voter = electorate.get(row.number);
-    const isEntitled = voter?.key === row.key && voter.weight === row.weight && row.number > (rows[at - 1]?.number ?? 0);
+    const isEntitled = voter?.weight === row.weight && equal(voter.key, row.key) && row.number > (rows[at - 1]?.number ?? 0);
     return isEntitled && row.ballot.length === entryBytes(definition, 0) && isSignedByVoter(definition, row);
   };
-  for (let from = 0; from < rows.length; from += BATCH_SIZE) {
-    progress(from / rows.length);
-    const batch = await Promise.all(rows.slice(from, from + BATCH_SIZE).map((_, at) => isValid(from + at)));
-    if (batch.includes(false)) {
-      reader.report("ballot-invalid", { row: from + batch.indexOf(false) + 1 }, signers);
-      return;
-    }
-  }
+  const row = (await mapInBatches(rows, isValid, progress)).indexOf(false) + 1;
+  if (row) throw new Violation({ code: "ballot-invalid", details: { file: "board.jsonl", row }, who: signers });
 }

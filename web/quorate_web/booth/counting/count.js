@@ -1,14 +1,19 @@
 // @ts-check
 /**
  * Recounting one question of a sealed election, to the canonical result of `quorate_counting`. A
- * test compares the two on random profiles. Other methods are left to `quorate audit`.
+ * test compares the two on random profiles.
  */
 
+import { hasLists } from "../formats/questions.js";
 import { decide } from "./decision.js";
+import { countHighestAverages } from "./highest_averages.js";
 import { drawLot } from "./lot.js";
+import { countMajorityJudgment } from "./majority_judgment.js";
+import { MEEK_UNIT, countMeek } from "./meek.js";
 import { countSchulze } from "./schulze.js";
 import { sortByAmount, sum } from "./seats.js";
 import { Slate } from "./slate.js";
+import { countStar } from "./star.js";
 import { addUp, countTotals, countYesNoAbstain } from "./totals.js";
 import { STV_UNIT, countInstantRunoff, countScottishStv } from "./transfers.js";
 
@@ -31,22 +36,27 @@ import { STV_UNIT, countInstantRunoff, countScottishStv } from "./transfers.js";
 /** @type {Map<string, Counter>} */
 const COUNTERS = new Map([
   ["approval", countTotals],
+  ["dhondt", countHighestAverages],
   ["irv", countInstantRunoff],
+  ["majority-judgment", countMajorityJudgment],
+  ["meek", countMeek],
   ["motion", addUp],
   ["plurality", countTotals],
+  ["sainte-lague", countHighestAverages],
   ["schulze", countSchulze],
   ["score", countTotals],
   ["scottish-stv", countScottishStv],
+  ["star", countStar],
+  ["star/2", countStar],
   ["yes-no-abstain", countYesNoAbstain],
 ]);
-
-/** @param {Question} question */
-export const canCount = ({ method }) => COUNTERS.has(method);
+/** The units in one vote, for the methods whose rounds have decimals. @type {Record<string, bigint>} */
+const UNITS = { meek: MEEK_UNIT, "scottish-stv": STV_UNIT };
 
 /**
  * Return a question's result as JSON values.
  *
- * @param {Question} question one for which `canCount` holds
+ * @param {Question} question
  * @param {Profile} profile
  * @param {Uint8Array} seed of the lot
  * @param {Context} context
@@ -66,7 +76,7 @@ export async function count(question, profile, seed, context) {
     blank: total(profile) - total(given),
     valid: total(standing),
     void: total(given) - total(standing),
-    ...(standing.length && COUNTERS.get(question.method)?.(slate.question, standing, lotFor(slate.originals))),
+    ...(standing.length && COUNTERS.get(question.method)(slate.question, standing, lotFor(slate.originals))),
   });
   return canonicalResult(question, decide(question, counted, lotFor([...places.keys()]), context));
 }
@@ -85,23 +95,26 @@ function emptyResult(choices) {
  * @param {Result} result
  * @returns {Record<string, any>}
  */
-function canonicalResult({ id, method, seats = 1 }, { blank, valid, elected, ...rest }) {
+function canonicalResult(question, { blank, valid, elected, ...rest }) {
+  const { id, method, seats = 1 } = question;
   const { counts, decision, quota, rounds, ties } = rest;
   const leaders = sortByAmount(counts, [...counts.keys()].filter((choice) => counts[choice])).slice(0, seats);
   const isObvious = elected.join() === leaders.join() && !ties.length && !rounds.length && !decision;
-  const figure = (/** @type {bigint} */ amount) =>
-    method === "scottish-stv" ? `${amount / STV_UNIT}.${String(amount % STV_UNIT).padStart(5, "0")}` : amount;
+  const unit = UNITS[method];
+  const figure = (/** @type {bigint} */ amount) => (unit ? `${amount / unit}.${String(unit + (amount % unit)).slice(1)}` : amount);
   const roundsJson = rounds.map((round) => ({
     step: round.step,
     votes: round.votes.map(figure),
     ...(round.of >= 0 && { of: round.of }),
     ...withoutEmpty({ elected: round.elected, cut: round.cut && figure(round.cut), lost: round.lost && figure(round.lost) }),
+    ...(round.keep && { keep: round.keep.map(figure), quota: figure(round.quota) }),
   }));
   return toJsonValues({
     blank,
     id,
     ...(valid !== sum(counts) && { valid }),
     ...(!isObvious && { elected }),
+    ...(hasLists(question) && { seats: counts.map((_, list) => elected.filter((each) => each === list).length) }),
     ...withoutEmpty({ ...rest, quota: quota / STV_UNIT, rounds: roundsJson }),
   });
 }

@@ -1,7 +1,7 @@
 // @ts-check
 /** A question's decision rules: quorum, majority, run-off and none of the above. See `quorate_counting.decision`. */
 
-import { candidatesOf, isMotion, isYesOrNo } from "../formats/questions.js";
+import { candidatesOf, hasLists, isMotion, isYesOrNo, transfersSurplus } from "../formats/questions.js";
 import { fillSeats, groupByAmount, sum } from "./seats.js";
 
 /** @typedef {import("../formats/questions.js").Question} Question */
@@ -22,7 +22,8 @@ const MORE_THAN_HALF = { more_than: "1/2" };
  */
 export function decide(question, counted, lot, context) {
   const { choices, default_option, majority, none_of_the_above, quorum, seats = 1 } = question;
-  if (!(quorum || majority || isYesOrNo(question) || none_of_the_above || default_option || seats > choices.length)) return counted;
+  const hasSpareSeats = seats > choices.length && !hasLists(question);
+  if (!(quorum || majority || isYesOrNo(question) || none_of_the_above || default_option || hasSpareSeats)) return counted;
   const result = { ...counted, void: counted.void + context.invalid };
   if (isMotion(question)) {
     Object.assign(result, decideMotion(question, result, context));
@@ -57,7 +58,7 @@ const hasStandingTie = ({ ties }) => ties.some(({ chosen }) => !chosen.length);
  * @param {{at_least?: string | number, more_than?: string | number}} threshold
  * @param {bigint} base
  */
-function neededFor({ at_least, more_than }, base) {
+export function neededFor({ at_least, more_than }, base) {
   const [numerator, denominator] = String(more_than ?? at_least).split("/").map(BigInt);
   const [whole, rest] = denominator ? [(base * numerator) / denominator, (base * numerator) % denominator] : [numerator, 0n];
   return whole + (rest || more_than ? 1n : 0n) || 1n;
@@ -126,9 +127,9 @@ function electByYesVotes(question, result, lot, context) {
   const grades = result.grades.length ? result.grades : question.choices.map(() => [0n, 0n, 0n]);
   const majorities = grades.map(([no, , yes]) => majorityOf(question, yes + no, result, context));
   const passed = [...grades.keys()].filter((choice) => result.counts[choice] >= majorities[choice].needed);
-  const fewerNoVotes = { name: "no-votes", amounts: grades.map(([no]) => -no) };
+  const fewerNoVotes = { name: "no-votes", measure: () => grades.map(([no]) => -no) };
   return {
-    ...fillSeats(groupByAmount(result.counts, passed), question.seats ?? 1, lot, fewerNoVotes),
+    ...fillSeats(groupByAmount(result.counts, passed), question.seats ?? 1, lot, [fewerNoVotes]),
     ...(["ballots", "present", "entitled"].includes(question.majority?.of ?? "") && majorities[0]),
     grades,
     needed_by_choice: majorities.map(({ needed }) => needed),
@@ -159,8 +160,12 @@ function electByTotals(question, result, lot, context) {
 }
 
 /** @type {Rule} */
-function electAheadOfNone({ choices, none_of_the_above = "", seats = 1 }, { elected, order }, lot) {
+function electAheadOfNone(question, { elected, order, rounds, ties }, lot) {
+  const { choices, none_of_the_above = "", seats = 1 } = question;
   const none = choices.indexOf(none_of_the_above);
-  if (!order.length) return { elected: elected.filter((choice) => choice !== none) };
-  return fillSeats(order.slice(0, order.findIndex((level) => level.includes(none))), seats, lot);
+  if (order.length) return fillSeats(order.slice(0, order.findIndex((level) => level.includes(none))), seats, lot);
+  if (transfersSurplus(question) || seats === 1 || !elected.includes(none)) return { elected: elected.filter((choice) => choice !== none) };
+  // Seat by seat: once none of the above wins one, the later rounds decide nothing.
+  const last = rounds.findIndex((round) => round.elected.includes(none)) + 1;
+  return { elected: elected.slice(0, elected.indexOf(none)), rounds: rounds.slice(0, last), ties: ties.filter(({ round }) => round <= last) };
 }

@@ -24,10 +24,10 @@ export function groupByAmount(amounts, choices) {
  * @param {number[][]} order
  * @param {number} seats
  * @param {Lot} lot
- * @param {{name: string, amounts: bigint[]}} [tieBreak] tried before the lot; the higher amount wins
+ * @param {{name: string, measure: (among: number[]) => bigint[]}[]} [tieBreaks] tried in turn before the lot; the higher amount wins
  * @returns {{elected: number[], ties: Tie[]}}
  */
-export function fillSeats(order, seats, lot, tieBreak) {
+export function fillSeats(order, seats, lot, tieBreaks = []) {
   /** @type {number[]} */
   const elected = [];
   for (const among of order) {
@@ -37,11 +37,12 @@ export function fillSeats(order, seats, lot, tieBreak) {
       elected.push(...among);
       continue;
     }
-    const levels = tieBreak ? groupByAmount(tieBreak.amounts, among) : [];
-    if (tieBreak && levels.length > 1) {
+    for (const [at, { name, measure }] of tieBreaks.entries()) {
+      const levels = groupByAmount(measure(among), among);
+      if (levels.length === 1) continue;
       const chosen = levels.reduce((kept, level) => (kept.length < vacancies ? [...kept, ...level] : kept));
-      const rest = fillSeats(levels, vacancies, lot);
-      return { elected: [...elected, ...rest.elected], ties: [{ step: "elect", among, chosen, by: tieBreak.name }, ...rest.ties] };
+      const rest = fillSeats(levels, vacancies, lot, tieBreaks.slice(at + 1));
+      return { elected: [...elected, ...rest.elected], ties: [{ step: "elect", among, chosen, by: name }, ...rest.ties] };
     }
     const chosen = lot.name === "none" ? [] : lot.order(among).slice(0, vacancies).sort((a, b) => a - b);
     return { elected: [...elected, ...chosen], ties: [{ step: "elect", among, chosen, by: lot.name }] };

@@ -22,7 +22,8 @@ export class Slate {
       const copies = transfersSurplus(question) && name === question.none_of_the_above ? (question.seats ?? 1) : 1;
       return Array.from({ length: this.#withdrawn.includes(choice) ? 0 : copies }, () => this.originals.push(choice) - 1);
     });
-    this.question = { ...question, choices: this.originals.map((choice) => question.choices[choice]) };
+    const select = (/** @type {any[] | undefined} */ byChoice) => byChoice && this.originals.map((choice) => byChoice[choice]);
+    this.question = { ...question, choices: select(question.choices), list_sizes: select(question.list_sizes) };
   }
 
   /** Return an answer in the slate's indexes; [] if it names nobody on the slate. @param {any[]} answer */
@@ -59,6 +60,7 @@ export class Slate {
         of: this.originals[round.of] ?? -1,
         votes: spread(round.votes),
         elected: named(round.elected),
+        keep: round.keep && this.#indexes.map(([first]) => round.keep[first] ?? 0n),
       })),
       ties: result.ties.map((tie) => ({ ...tie, among: named(tie.among), chosen: named(tie.chosen) })),
       withdrawn: this.#withdrawn,

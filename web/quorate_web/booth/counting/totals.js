@@ -1,7 +1,7 @@
 // @ts-check
 /** The methods that add up votes: plurality, approval, score, motions and yes-no-abstain. */
 
-import { kindOf } from "../formats/questions.js";
+import { kindOf, maxScoreOf } from "../formats/questions.js";
 import { fillSeats, groupByAmount } from "./seats.js";
 
 const ABSTAIN = 1; // the middle one of the grades No, Abstain and Yes
@@ -28,9 +28,22 @@ export function addUp(question, profile) {
 
 /** @type {import("./count.js").Counter} */
 export function countYesNoAbstain(question, profile) {
-  const grades = question.choices.map(() => [0n, 0n, 0n]);
-  for (const { answer, weight } of profile) {
-    for (const [choice, grade] of answer.entries()) grades[choice][grade < 0 ? ABSTAIN : grade] += weight;
-  }
+  const grades = gradeTable(question, profile, ABSTAIN);
   return { counts: grades.map(([, , yes]) => yes), grades };
+}
+
+/**
+ * Return how many voters gave each choice each score.
+ *
+ * @param {import("../formats/questions.js").Question} question
+ * @param {import("./count.js").Profile} profile
+ * @param {number} [skipped] the score of a choice that an answer skips
+ * @returns {bigint[][]}
+ */
+export function gradeTable(question, profile, skipped = 0) {
+  const grades = question.choices.map(() => Array(maxScoreOf(question) + 1).fill(0n));
+  for (const { answer, weight } of profile) {
+    for (const [choice, grade] of answer.entries()) grades[choice][grade < 0 ? skipped : grade] += weight;
+  }
+  return grades;
 }

@@ -6,7 +6,8 @@ import { sortByAmount, sum } from "./seats.js";
 /** One vote under the Scottish rules, which keep five decimals. */
 export const STV_UNIT = 100_000n;
 
-/** @typedef {{step: string, of: number, votes: bigint[], lost: bigint, cut: bigint, elected: number[]}} Round */
+/** @typedef {{step: string, of: number, votes: bigint[], elected: number[], lost?: bigint, cut?: bigint, quota?: bigint, keep?: bigint[]}} Round */
+/** @typedef {import("../formats/questions.js").Question} Question */
 
 /** @type {import("./count.js").Counter} */
 export function countInstantRunoff(question, profile, lot) {
@@ -30,35 +31,47 @@ export function countInstantRunoff(question, profile, lot) {
 }
 
 /** @type {import("./count.js").Counter} */
-export function countScottishStv({ choices, none_of_the_above, seats = 1 }, profile, lot) {
+export function countScottishStv(question, profile, lot) {
+  const { choices, seats = 1 } = question;
   const state = new TransferCount(choices.length, profile, lot, STV_UNIT);
   const counts = state.votes.map((votes) => votes / STV_UNIT);
   const quota = (sum(counts) / BigInt(seats + 1) + 1n) * STV_UNIT;
-  // None of the above stands once for each seat. Only its first continuing copy can be excluded.
-  const copies = (/** @type {number[]} */ among) => among.filter((choice) => choices[choice] === none_of_the_above);
-  const contenders = (/** @type {number[]} */ among) => among.filter((choice) => copies(among).indexOf(choice) < 1);
 
   const endStage = (/** @type {string} */ step, /** @type {number} */ of) => {
     const reached = state.continuing.filter((choice) => state.votes[choice] >= quota);
     const others = state.continuing.filter((choice) => !reached.includes(choice));
     const vacancies = seats - state.elected.length - reached.length;
-    const isUnopposed = others.length <= vacancies || contenders(others).length === 1;
-    state.endRound(step, of, sortByAmount(state.votes, [...reached, ...(isUnopposed ? others.slice(0, vacancies) : [])]));
+    state.endRound(step, of, sortByAmount(state.votes, [...reached, ...unopposed(question, others, vacancies)]));
   };
 
   endStage("first", -1);
   while (state.continuing.length && state.elected.length < seats) {
     const above = state.elected.filter((choice) => state.votes[choice] > quota);
     const step = above.length ? "surplus" : "exclude";
-    const source = state.pick(step, above.length ? above : contenders(state.continuing));
+    const source = state.pick(step, above.length ? above : contenders(question, state.continuing));
     if (source === null) break;
-    const excluded = copies(state.continuing).includes(source) ? copies(state.continuing) : [source];
-    state.continuing = state.continuing.filter((choice) => !excluded.includes(choice));
+    state.continuing = survivors(question, state.continuing, source);
     state.transfer(source, state.votes[source] - (above.length ? quota : 0n));
     endStage(step, source);
   }
   return { counts, elected: state.elected, quota, rounds: state.rounds, ties: state.ties };
 }
+
+/** None of the above stands once for each seat. @param {Question} question @param {number[]} among */
+const copiesIn = ({ choices, none_of_the_above }, among) => among.filter((choice) => choices[choice] === none_of_the_above);
+
+/** Return who can be excluded: of the copies, only the first. @param {Question} question @param {number[]} continuing */
+export const contenders = (question, continuing) => continuing.filter((choice) => copiesIn(question, continuing).indexOf(choice) < 1);
+
+/** Return who continues without `loser`. Copies go together. @param {Question} question @param {number[]} continuing @param {number} loser */
+export function survivors(question, continuing, loser) {
+  const copies = copiesIn(question, continuing);
+  return continuing.filter((choice) => !(copies.includes(loser) ? copies : [loser]).includes(choice));
+}
+
+/** Return who takes the vacancies because nobody else is left. @param {Question} question @param {number[]} continuing @param {number} vacancies */
+export const unopposed = (question, continuing, vacancies) =>
+  continuing.length <= vacancies || contenders(question, continuing).length === 1 ? continuing.slice(0, vacancies) : [];
 
 /** The state of a count: the continuing choices, their ballots, and the rounds so far. */
 class TransferCount {

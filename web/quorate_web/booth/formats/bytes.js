@@ -113,3 +113,7 @@ export function compare(left, right) {
   for (let at = 0; at < shorter; at++) if (left[at] !== right[at]) return left[at] - right[at];
   return left.length - right.length;
 }
+
+/** Return whether byte strings ascend strictly. @param {Uint8Array[]} items */
+export const isAscending = (items) =>
+  items.every((item, at) => at === 0 || compare(items[at - 1], item) < 0);

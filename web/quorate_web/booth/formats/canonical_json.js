@@ -7,7 +7,7 @@
  */
 
 import { CodedError } from "../errors.js";
-import { equal, fromUtf8, utf8 } from "./bytes.js";
+import { equal, fromUtf8, toBase64, utf8 } from "./bytes.js";
 
 const DEPTH = 16; // of lists and objects in one another
 const LONE_SURROGATE = /\p{Surrogate}/u;
@@ -52,3 +52,19 @@ function written(value, depth) {
   const listed = fields.map(([name, each]) => `${written(name, 0)}:${written(each, depth + 1)}`);
   return `{${listed.join(",")}}`;
 }
+
+/**
+ * Return a value with its bytes in base64url.
+ *
+ * @param {any} value
+ * @returns {unknown}
+ */
+function encoded(value) {
+  if (value instanceof Uint8Array) return toBase64(value);
+  if (Array.isArray(value)) return value.map(encoded);
+  if (typeof value !== "object") return value;
+  return Object.fromEntries(Object.entries(value).map(([key, each]) => [key, encoded(each)]));
+}
+
+/** Return canonical JSON of a value that may contain bytes. @param {unknown} value */
+export const encode = (value) => toJson(encoded(value));

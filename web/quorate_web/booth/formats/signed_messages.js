@@ -7,6 +7,7 @@
 
 import { digest, tag, u64, u8 } from "../crypto/encoding.js";
 import { concat } from "./bytes.js";
+import { encode } from "./canonical_json.js";
 
 /**
  * A list at one moment: how many entries, and the root over them.
@@ -124,3 +125,21 @@ export const outcome = (e, hash) => concat(tag("outcome"), e, hash);
  * @param {Head} actions up to and including the final action
  */
 export const final = (e, actions) => concat(tag("final"), e, written(actions));
+
+/** What an officer signs. @param {Uint8Array} cluster @param {{id: Uint8Array, object: object, officer?: string, what: string}} row */
+export const action = async (cluster, { id, object, officer, what }) =>
+  concat(tag("act"), cluster, await digest(encode({ id, object, ...(officer && { officer }), what })));
+
+/** @param {Uint8Array} e @param {{layer: number, by: number, step: Uint8Array}} loss @param {Uint8Array} id */
+export const lost = (e, { layer, by, step }, id) =>
+  concat(tag("lost"), e, u8(layer), u8(by), step, id);
+
+/** @param {Uint8Array} e @param {number} layer @param {Uint8Array} id of the loss */
+export const here = (e, layer, id) => concat(tag("here"), e, u8(layer), id);
+
+/** @param {Uint8Array} e @param {{layer: number, by: number, message: Uint8Array}} loss */
+export const helps = async (e, { layer, by, message }) =>
+  concat(tag("helps"), e, u8(layer), u8(by), await digest(message));
+
+/** @param {Uint8Array} e @param {Uint8Array} step @param {number} time */
+export const seen = (e, step, time) => concat(tag("seen"), e, step, u64(time));

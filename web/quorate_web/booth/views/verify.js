@@ -51,10 +51,8 @@ export function showVerification(e) {
 function showReport(report) {
   const { ballots, closedEarly, definition, findings, meeting, reached, results } = report;
   const isSound = !findings.length;
-  const item = (/** @type {string} */ key, values = {}) => make("li", {}, localized(key, values));
   const passed = (/** @type {string} */ key, values = {}) =>
     make("li", {}, make("span", { class: "done", "aria-hidden": "true" }, "✓ "), localized(key, values));
-  const uncounted = definition.questions.filter((_, at) => results && !results[at]);
   const recordAddress = `/sealed/record?e=${toBase64(definition.e)}`;
   showFinalStep(
     headingOf(report),
@@ -73,18 +71,13 @@ function showReport(report) {
         Boolean(meeting) && passed("verify.entitled"),
         passed("verify.ballots", { count: ballots }),
         passed("verify.lists"),
-        results.some(Boolean) && passed(uncounted.length ? "verify.count-some" : "verify.count"),
+        passed("verify.rules"),
+        passed("verify.count"),
       ),
-      ...results.map((result, at) => result && resultSection(definition.questions[at], result)),
+      ...results.map((result, at) => resultSection(definition.questions[at], result)),
     ],
     make("h2", {}, localized("verify.left")),
-    make(
-      "ul",
-      {},
-      uncounted.map(({ method, text }) => item("verify.left-count", { method, question: text })),
-      item("verify.left-officers"),
-      item("verify.left-voters"),
-    ),
+    paragraph("verify.left-voters"),
     paragraph("verify.audit"),
     make("p", { class: "code", translate: "no" }, `quorate audit election.qrecord --fingerprint ${meeting || definition.printed}`),
     buttonRow(make("a", { class: "button plain", href: recordAddress, download: "election.qrecord" }, localized("verify.record"))),
@@ -97,7 +90,7 @@ function headingOf({ findings, reached, results }) {
   if (reached === "annulled") return title("cast.annulled");
   if (!results) return title("verify.no-result");
   return successBox(
-    title(results.every(Boolean) ? "verify.passed" : "verify.passed-partly"),
+    title("verify.passed"),
     paragraph(reached === "final" ? "stage.FINAL" : "verify.provisional"),
   );
 }
@@ -116,7 +109,7 @@ function findingsBox(findings) {
  * @param {import("../formats/questions.js").Question} question
  * @param {Record<string, any>} result
  */
-function resultSection(question, { counts = [], decision, elected }) {
+function resultSection(question, { counts = [], decision, elected, seats }) {
   // The canonical result omits the winners if they are simply those with the most votes.
   const byVotes = [...counts.keys()].filter((choice) => counts[choice]).sort((a, b) => counts[b] - counts[a]);
   const winners = elected ?? byVotes.slice(0, question.seats ?? 1);
@@ -129,7 +122,7 @@ function resultSection(question, { counts = [], decision, elected }) {
         { scope: "row" },
         verbatim("bdi", live(() => choiceName(question, choice))),
         " ",
-        winners.includes(choice) && make("span", { class: "mark" }, localized("verify.wins")),
+        winners.includes(choice) && make("span", { class: "mark" }, seats ? localized("verify.seats", { count: seats[choice] }) : localized("verify.wins")),
       ),
       counts.length > 0 && make("td", { class: "figure" }, String(counts[choice])),
     ),
@@ -139,7 +132,7 @@ function resultSection(question, { counts = [], decision, elected }) {
     { class: "answer" },
     verbatim("h2", question.text),
     decision && decision !== "elected" && paragraph(`verify.decision.${decision}`),
-    counts.length > 0 && ["irv", "scottish-stv"].includes(question.method) && hint("verify.first"),
+    counts.length > 0 && ["irv", "meek", "scottish-stv"].includes(question.method) && hint("verify.first"),
     make("table", {}, rows),
   );
 }

@@ -9,43 +9,14 @@ import { derive, digest, tag, u8 } from "../../booth/crypto/encoding.js";
 import { seal } from "../../booth/crypto/hpke.js";
 import { entriesOf } from "../../booth/formats/archive.js";
 import { concat, equal } from "../../booth/formats/bytes.js";
-import { BOX_OVERHEAD_BYTES, KEY_BYTES, unseal } from "./keys.js";
+import { excludedSets, indexesOf, others } from "../../booth/formats/trustees.js";
+import { KEY_BYTES, unseal } from "./keys.js";
 
 /** @typedef {import("../../booth/formats/definition.js").Definition} Definition */
 /**
  * @typedef {{boxes: {sealed: Uint8Array, to: number}[], commitments: Uint8Array[],
  *   trustee: number}} Deposit
  */
-
-/** Return how many trustees can rebuild a key; 0 if none can. @param {Definition} definition */
-export const threshold = ({ meeting, trustees }) =>
-  meeting || trustees.length < 3 ? 0 : Math.floor(trustees.length / 2) + 1;
-
-/** Return the trustees' numbers. @param {Definition} definition */
-export const trusteeNumbers = ({ trustees }) => trustees.map((_, at) => at + 1);
-
-/** @param {Definition} definition @param {number} owner */
-const others = (definition, owner) => trusteeNumbers(definition).filter((each) => each !== owner);
-
-/**
- * @param {number[]} items
- * @param {number} size
- * @returns {number[][]} in lexicographic order
- */
-const subsets = (items, size) =>
-  size
-    ? items.flatMap((first, at) =>
-        subsets(items.slice(at + 1), size - 1).map((rest) => [first, ...rest]),
-      )
-    : [[]];
-
-/** Return, for each share, who does not get it. @param {Definition} definition @param {number} owner */
-const excludedSets = (definition, owner) =>
-  subsets(others(definition, owner), threshold(definition) - 1);
-
-/** @param {Definition} definition @param {number} owner @param {number} holder */
-const indexesOf = (definition, owner, holder) =>
-  excludedSets(definition, owner).flatMap((without, at) => (without.includes(holder) ? [] : [at]));
 
 /** @param {Uint8Array} e @param {number} owner @param {number} index @param {Uint8Array} share */
 const commitment = (e, owner, index, share) =>
@@ -87,15 +58,6 @@ export async function makeDeposit(definition, owner, { seed, rawOpening }) {
     trustee: owner,
   };
 }
-
-/** Return whether a deposit has the right parts. @param {Definition} definition @param {Deposit} deposit */
-export const isWellFormed = (definition, { boxes, commitments, trustee }) =>
-  boxes.map(({ to }) => to).join() === others(definition, trustee).join() &&
-  commitments.length === excludedSets(definition, trustee).length &&
-  boxes.every(
-    ({ sealed, to }) =>
-      sealed.length === KEY_BYTES * indexesOf(definition, trustee, to).length + BOX_OVERHEAD_BYTES,
-  );
 
 /**
  * Return whether shares, by index, are those that the owner committed to.

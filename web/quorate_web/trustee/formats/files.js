@@ -1,32 +1,12 @@
 // @ts-check
 /** The small files that trustees exchange, as in quorate_record/trustees/files.py, and evidence. */
 
-import { toBase64 } from "../../booth/formats/bytes.js";
-import { fromJson, toJson } from "../../booth/formats/canonical_json.js";
+import { encode, fromJson } from "../../booth/formats/canonical_json.js";
 import { receiptSchema } from "../../booth/formats/receipt.js";
 import { anything, data, fieldError, integer, list, object, oneOf, text } from "../../booth/formats/schema.js";
+import { acceptance, hereFields, lostFields, trusteeNumber } from "../../booth/formats/trustees.js";
 
-export const trusteeNumber = integer(1, 7);
 const name = text(256, 1);
-const deposit = object({
-  boxes: list(object({ sealed: data(), to: trusteeNumber }), 0, 7),
-  commitments: list(data(32), 0, 20),
-  trustee: trusteeNumber,
-});
-export const acceptance = object({ signature: data(64), trustee: trusteeNumber }, { deposit });
-export const lostFields = {
-  by: trusteeNumber,
-  election: data(32),
-  layer: trusteeNumber,
-  signature: data(64),
-  step: data(32),
-};
-export const hereFields = {
-  election: data(32),
-  layer: trusteeNumber,
-  lost: data(16),
-  signature: data(64),
-};
 
 export const charterFields = object({
   ca: data(32),
@@ -104,22 +84,6 @@ export function readFile(written) {
   const common = table === FILES ? { kind: name, version: oneOf(1) } : { kind: name };
   return { ...object({ ...table[value.kind], ...common }, OPTIONAL[value.kind])(value, "file"), written };
 }
-
-/**
- * Return a value with its bytes in base64url.
- *
- * @param {any} value
- * @returns {unknown}
- */
-function encoded(value) {
-  if (value instanceof Uint8Array) return toBase64(value);
-  if (Array.isArray(value)) return value.map(encoded);
-  if (typeof value !== "object") return value;
-  return Object.fromEntries(Object.entries(value).map(([key, each]) => [key, encoded(each)]));
-}
-
-/** Return canonical JSON of a value that may contain bytes. @param {unknown} value */
-export const encode = (value) => toJson(encoded(value));
 
 /** @param {keyof typeof FILES} kind @param {object} fields */
 export const writeFile = (kind, fields) => encode({ ...fields, kind, version: 1 });

@@ -181,6 +181,7 @@ export const DE = {
   "refused.layers": "Was vor Ihnen geöffnet wurde, ist nicht unterschrieben oder geht nicht auf ({where}).",
   "refused.authorization": "Stimmzettel wurden ohne die dafür nötige Erlaubnis geöffnet ({where}).",
   "refused.actions": "Das Protokoll enthält einen Eintrag, der ungültig ist oder den diese Seite nicht kennt ({where}).",
+  "refused.outcome": "Das Ergebnis folgt nicht aus den Stimmzetteln und dem Protokoll ({where}).",
   "refused.announcement": "Der Ankündigung der Wahl fehlen gültige Unterschriften ({where}).",
   "refused.final": "Die Wahl ist bestätigt oder annulliert. Es dürfen keine Stimmzettel mehr geöffnet werden.",
   "refused.not-your-turn": "Diese Stimmzettel sind nicht als Nächstes zu öffnen.",

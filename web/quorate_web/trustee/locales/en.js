@@ -181,6 +181,7 @@ export const EN = {
   "refused.layers": "The work of an earlier trustee is not signed, or does not add up ({where}).",
   "refused.authorization": "Ballots were opened without the permission that this needs ({where}).",
   "refused.actions": "The audit log has an entry that is invalid, or that this page does not know ({where}).",
+  "refused.outcome": "The result does not follow from the ballots and the audit log ({where}).",
   "refused.announcement": "The announcement of the election lacks valid signatures ({where}).",
   "refused.final": "The election is confirmed or annulled, so no more ballots may be opened.",
   "refused.not-your-turn": "These ballots are not next to be opened.",

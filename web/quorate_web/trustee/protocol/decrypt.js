@@ -1,25 +1,26 @@
 // @ts-check
 /** A trustee's step of the mix net, by the seven rules of quorate_record/trustees/decrypt.py. */
 
+import { SECOND_US } from "../../booth/audit/actions.js";
+import { hasManyLosses } from "../../booth/audit/authorization.js";
+import { accountMessage, nextStep } from "../../booth/audit/layers.js";
+import { mapInBatches } from "../../booth/batches.js";
 import { digest, u64 } from "../../booth/crypto/encoding.js";
 import { merkleRoot } from "../../booth/crypto/merkle.js";
+import { layerName, writeArchive } from "../../booth/formats/archive.js";
 import { compare, equal, toBase64 } from "../../booth/formats/bytes.js";
+import { encode } from "../../booth/formats/canonical_json.js";
 import { entryBytes } from "../../booth/formats/definition.js";
-import { SECOND_US } from "../audit/actions.js";
-import { blockingParty, layerInput } from "../audit/evidence.js";
-import { accountMessage, hasManyLosses, nextStep } from "../audit/layers.js";
-import { mapInBatches } from "../batches.js";
 import { unseal } from "../crypto/keys.js";
-import { layerName, writeArchive } from "../formats/archive.js";
-import { encode } from "../formats/files.js";
 import { ballotInfo, neverOpened } from "../formats/signed_messages.js";
 import { ensure } from "../refusal.js";
+import { blockingParty, layerInput } from "./evidence.js";
 import { MADE } from "./setup.js";
 
 /**
  * A session and a record, with the trustee's clock in microseconds and the evidence received.
  *
- * @typedef {import("./setup.js").Session & {audited: import("../audit/record.js").Audited,
+ * @typedef {import("./setup.js").Session & {audited: import("./record.js").Audited,
  *   now: number, evidence: import("../formats/files.js").File[]}} Context
  * @typedef {{layer: number, key: import("../crypto/keys.js").KeyPair,
  *   helpers: {signature: Uint8Array, trustee: number}[]}} LayerKey
@@ -35,7 +36,7 @@ export const nameOf = ({ definition }, trustee) => definition.trustees[trustee -
  *
  * @param {Context} context
  * @param {number} layer
- * @param {import("../audit/actions.js").Loss} [loss] if the layer's trustee has lost the key
+ * @param {import("../../booth/audit/actions.js").Loss} [loss] if the layer's trustee has lost the key
  */
 export async function requireReady(context, layer, loss) {
   const { audited } = context;
@@ -63,7 +64,7 @@ export async function requireReady(context, layer, loss) {
  *
  * @param {Context} context
  * @param {number} layer
- * @param {import("../audit/actions.js").Loss} [loss]
+ * @param {import("../../booth/audit/actions.js").Loss} [loss]
  * @returns {Promise<[string, number][]>}
  */
 async function startWaits({ audited: { history, steps }, definition, log, now }, layer, loss) {
@@ -147,7 +148,7 @@ export async function openBallots(context, layerKey) {
   return writeArchive(definition.e, files);
 }
 
-/** @param {Context} context @param {LayerKey} layerKey @param {import("../audit/layers.js").List} input */
+/** @param {Context} context @param {LayerKey} layerKey @param {import("../../booth/audit/layers.js").List} input */
 async function openWeight({ audited, definition, keys, number }, { layer, key, helpers }, input) {
   const { weight } = input;
   const length = entryBytes(definition, layer);

@@ -1,19 +1,22 @@
 // @ts-check
 /** Rebuilding a lost key, by the rules of quorate_record/trustees/key_recovery.py. */
 
+import { hasLostKey } from "../../booth/audit/authorization.js";
 import { isSigned } from "../../booth/crypto/ed25519.js";
 import { seal } from "../../booth/crypto/hpke.js";
 import { concat, equal, toBase64 } from "../../booth/formats/bytes.js";
-import { hasLostKey } from "../audit/layers.js";
+import { encode } from "../../booth/formats/canonical_json.js";
+import * as messages from "../../booth/formats/signed_messages.js";
+import { threshold, trusteeNumbers } from "../../booth/formats/trustees.js";
 import { KEY_BYTES, keyPair, randomBytes, unseal } from "../crypto/keys.js";
-import { openBox, threshold, trusteeNumbers, verifyShares, xor } from "../crypto/shares.js";
-import { encode, writeFile } from "../formats/files.js";
-import * as messages from "../formats/signed_messages.js";
+import { openBox, verifyShares, xor } from "../crypto/shares.js";
+import { writeFile } from "../formats/files.js";
+import { helpInfo } from "../formats/signed_messages.js";
 import { ensure, Refusal } from "../refusal.js";
 import { nameOf, requireReady } from "./decrypt.js";
 
 /** @typedef {import("./decrypt.js").Context} Context */
-/** @typedef {import("../audit/actions.js").Loss} Loss */
+/** @typedef {import("../../booth/audit/actions.js").Loss} Loss */
 /** @typedef {import("../formats/files.js").File} File */
 
 const ID_BYTES = 16;
@@ -88,7 +91,7 @@ export async function releaseShares(context, loss) {
   const { e, trustees } = definition;
   await requireReadyToHelp(context, loss);
   const plain = concat(...(await ownShares(context, loss)).map(([, share]) => share));
-  const info = messages.helpInfo(e, loss, number);
+  const info = helpInfo(e, loss, number);
   const sealed = await seal(trustees[loss.by - 1].deposit_key, info, plain, randomBytes(KEY_BYTES));
   const signature = await keys.signing.sign(await messages.helps(e, loss));
   const file = writeFile("help", { election: e, helper: number, layer: loss.layer, sealed, signature });
@@ -158,7 +161,7 @@ async function usableHelps(context, loss, files) {
   /** @type {Map<number, {shares: [number, Uint8Array][], signature: Uint8Array}>} */
   const given = new Map();
   for (const { helper, sealed, signature } of await signedHelps(context, loss, files)) {
-    const plain = await unseal(keys.deposit, messages.helpInfo(definition.e, loss, helper), sealed);
+    const plain = await unseal(keys.deposit, helpInfo(definition.e, loss, helper), sealed);
     const shares = await verifyShares(definition, depositOf(context, loss), helper, plain);
     if (shares) given.set(helper, { shares, signature });
   }

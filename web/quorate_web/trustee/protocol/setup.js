@@ -1,19 +1,21 @@
 // @ts-check
 /** Accepting a definition and checking all acceptances, by the rules of quorate_record/trustees/session.py. */
 
-import { isSigned } from "../../booth/crypto/ed25519.js";
+import { isConsistent } from "../../booth/audit/definition.js";
 import { seal } from "../../booth/crypto/hpke.js";
 import { equal, utf8 } from "../../booth/formats/bytes.js";
+import { encode } from "../../booth/formats/canonical_json.js";
 import { readDefinition } from "../../booth/formats/definition.js";
 import * as messages from "../../booth/formats/signed_messages.js";
+import { acceptanceMessage, areAllAcceptances, threshold } from "../../booth/formats/trustees.js";
 import { KEY_BYTES, randomBytes, unseal } from "../crypto/keys.js";
-import { isWellFormed, makeDeposit, openBox, threshold } from "../crypto/shares.js";
-import { encode, writeFile } from "../formats/files.js";
+import { makeDeposit, openBox } from "../crypto/shares.js";
+import { writeFile } from "../formats/files.js";
 import { keyTestInfo } from "../formats/signed_messages.js";
 import { ensure } from "../refusal.js";
 
 /** @typedef {import("../../booth/formats/definition.js").Definition} Definition */
-/** @typedef {ReturnType<typeof import("../formats/files.js").acceptance>} Acceptance */
+/** @typedef {import("../../booth/formats/trustees.js").Acceptance} Acceptance */
 /** @typedef {{keys: import("../crypto/keys.js").TrusteeKeys, log: import("../storage.js").SigningLog}} Key */
 /** A key, and its place in the accepted election. @typedef {Key & {definition: Definition, number: number}} Session */
 
@@ -47,38 +49,6 @@ export async function sessionFor(key, written) {
   ensure(number && equal(definition.election, key.keys.electionId), "not-in-definition");
   return { ...key, definition, number };
 }
-
-/** @param {Definition} definition */
-function isConsistent({ auditors, classes, ends, min_class: least, nodes, opens, trustees }) {
-  const hasDistinctNames = (/** @type {{name: string}[]} */ people) =>
-    new Set(people.map(({ name }) => name)).size === people.length;
-  return (
-    opens < ends &&
-    classes.every((of, at) => of.holders >= least && (at === 0 || classes[at - 1].weight < of.weight)) &&
-    [auditors, nodes, trustees].every(hasDistinctNames)
-  );
-}
-
-/** @param {Definition} definition @param {Omit<Acceptance, "signature">} acceptance */
-const acceptanceMessage = ({ election, e }, { trustee, deposit }) =>
-  messages.accepts(election, e, trustee, deposit ? encode(deposit) : new Uint8Array(0));
-
-/** @param {Definition} definition @param {Acceptance} acceptance */
-export async function isValidAcceptance(definition, acceptance) {
-  const { trustee, deposit, signature } = acceptance;
-  const key = definition.trustees[trustee - 1]?.signing_key;
-  const hasDeposit = deposit?.trustee === trustee && threshold(definition) > 0;
-  if (!key || (deposit ? !hasDeposit || !isWellFormed(definition, deposit) : threshold(definition))) {
-    return false;
-  }
-  return isSigned(key, await acceptanceMessage(definition, acceptance), signature);
-}
-
-/** Return whether these are valid acceptances of all trustees, in order. @param {Definition} definition @param {Acceptance[]} accepts */
-export const areAllAcceptances = async (definition, accepts) =>
-  accepts.length === definition.trustees.length &&
-  accepts.every(({ trustee }, at) => trustee === at + 1) &&
-  !(await Promise.all(accepts.map((each) => isValidAcceptance(definition, each)))).includes(false);
 
 /** Return the `accept` file. A key accepts one definition, ever. @param {Session} session */
 export async function accept({ keys, log, definition, number }) {

@@ -2,15 +2,14 @@
 /** The steps after the announcement: opening, helping with a lost key, and destroying the key. */
 
 import { digest } from "../../booth/crypto/encoding.js";
-import { CodedError } from "../../booth/errors.js";
 import { equal, toBase64 } from "../../booth/formats/bytes.js";
 import { readFingerprint, toBase32 } from "../../booth/formats/definition.js";
-import { blockingParty } from "../audit/evidence.js";
-import { trusteeNumbers } from "../crypto/shares.js";
+import { trusteeNumbers } from "../../booth/formats/trustees.js";
 import { isEvidence, readFile, writeFile } from "../formats/files.js";
 import { allowedInput, begin, isUnknownCopy, nameOf, openBallots, requireReady } from "../protocol/decrypt.js";
+import { blockingParty } from "../protocol/evidence.js";
 import * as recovery from "../protocol/key_recovery.js";
-import { ensure, Refusal } from "../refusal.js";
+import { ensure, parsed } from "../refusal.js";
 import { isReportedLost } from "./key.js";
 
 /** @typedef {import("../protocol/decrypt.js").Context} Context */
@@ -58,7 +57,7 @@ export async function openingStep(session, situation) {
 /**
  * @param {Context} context
  * @param {Situation} situation
- * @param {import("../audit/actions.js").Loss | undefined} loss
+ * @param {import("../../booth/audit/actions.js").Loss | undefined} loss
  * @returns {Promise<Step>}
  */
 async function openStep(context, { files, relay }, loss) {
@@ -80,7 +79,7 @@ async function openStep(context, { files, relay }, loss) {
     const actions = {
       first: () => begin(context, layer, { isFirst: true }),
       paper: async (/** @type {string} */ typed) => {
-        await begin(context, layer, { paper: parsed("paper-form", () => readFingerprint(typed)) });
+        await begin(context, layer, { paper: await parsed("paper-form", () => readFingerprint(typed)) });
       },
     };
     return { view: "copy", facts: { isSubstitute }, actions };
@@ -102,7 +101,7 @@ async function openStep(context, { files, relay }, loss) {
 /**
  * @param {Context} context
  * @param {Situation} situation
- * @param {import("../audit/actions.js").Loss} loss
+ * @param {import("../../booth/audit/actions.js").Loss} loss
  * @returns {Promise<Step>}
  */
 async function helpStep(context, { relay }, loss) {
@@ -117,7 +116,7 @@ async function helpStep(context, { relay }, loss) {
  *
  * @param {Context} context
  * @param {Situation} situation
- * @param {import("../audit/actions.js").Loss | undefined} loss
+ * @param {import("../../booth/audit/actions.js").Loss | undefined} loss
  * @returns {Promise<Step>}
  */
 async function standInStep(context, { files, relay }, loss) {
@@ -152,17 +151,8 @@ async function standInStep(context, { files, relay }, loss) {
 
 /** Keep an evidence file that stops the opening. @param {Context} context @param {Uint8Array} written */
 async function keepEvidence({ audited, log }, written) {
-  const file = parsed("evidence-file", () => readFile(written));
+  const file = await parsed("evidence-file", () => readFile(written));
   ensure(isEvidence(file), "evidence-file");
   ensure(await blockingParty(audited, file), "evidence-void");
   await log.recordOnce(EVIDENCE + toBase64(await digest(written)), written);
-}
-
-/** Parse the trustee's input, or refuse it. @template T @param {string} code @param {() => T} parse */
-function parsed(code, parse) {
-  try {
-    return parse();
-  } catch (error) {
-    throw error instanceof CodedError ? new Refusal(code) : error;
-  }
 }

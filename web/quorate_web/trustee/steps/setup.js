@@ -2,8 +2,9 @@
 /** The steps before voting opens. A signed file that the relay lacks is sent again. */
 
 import { equal } from "../../booth/formats/bytes.js";
+import { isValidAcceptance } from "../../booth/formats/trustees.js";
 import { writeFile } from "../formats/files.js";
-import { accept, check, DEFINITION, hasKeys, isValidAcceptance, MADE, publicKeys, sessionFor } from "../protocol/setup.js";
+import { accept, check, DEFINITION, hasKeys, MADE, publicKeys, sessionFor } from "../protocol/setup.js";
 import { ensure } from "../refusal.js";
 import { relayedKeys } from "./key.js";
 

@@ -10,11 +10,10 @@ import { equal, toBase64 } from "../../booth/formats/bytes.js";
 import { fromJson } from "../../booth/formats/canonical_json.js";
 import { formatFingerprint, readDefinition } from "../../booth/formats/definition.js";
 import { charterHash, charterOf } from "../../booth/formats/meeting.js";
-import { checking } from "../audit/checks.js";
 import { charterFields } from "../formats/files.js";
 import { begin, nameOf, openBallots, requireReady } from "../protocol/decrypt.js";
 import { DEFINITION, hasKeys, MADE } from "../protocol/setup.js";
-import { ensure } from "../refusal.js";
+import { ensure, parsed } from "../refusal.js";
 import { awaitDefinition } from "./setup.js";
 
 /** @typedef {import("../protocol/setup.js").Key} Key */
@@ -25,7 +24,7 @@ import { awaitDefinition } from "./setup.js";
 /**
  * @param {Key} key
  * @param {Situation} situation its `definition` is that of the vote whose ballots are being opened
- * @param {(definition: Definition) => Promise<import("../audit/record.js").Audited>} audit
+ * @param {(definition: Definition) => Promise<import("../protocol/record.js").Audited>} audit
  * @returns {Promise<Step>}
  */
 export async function tellerStep(key, situation, audit) {
@@ -35,7 +34,7 @@ export async function tellerStep(key, situation, audit) {
   ensure(!accepted || !offered || equal(accepted, offered), "other-definition");
   const charter = accepted ?? offered;
   if (!charter) return awaitDefinition(key, situation);
-  const { meeting, nodes, trustees } = await checking("definition", "charter", () => charterFields(fromJson(charter), "charter"));
+  const { meeting, nodes, trustees } = await parsed("definition", () => charterFields(fromJson(charter), "charter"));
   const number = trustees.findIndex((each) => hasKeys(key.keys, each)) + 1;
   ensure(number && equal(meeting, electionId), "not-in-definition");
   const fingerprint = formatFingerprint(await charterHash(charter));
@@ -47,7 +46,7 @@ export async function tellerStep(key, situation, audit) {
   const waiting = { view: "await-vote", facts: { fingerprint } };
   if (!written) return waiting;
 
-  const definition = await checking("definition", "definition", () => readDefinition(written));
+  const definition = await parsed("definition", () => readDefinition(written));
   ensure(definition.meeting && equal(charterOf(definition), charter), "other-election");
   const audited = await audit(definition);
   const log = key.log.section(toBase64(definition.e));

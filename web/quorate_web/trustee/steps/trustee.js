@@ -5,8 +5,8 @@
  */
 
 import { equal } from "../../booth/formats/bytes.js";
-import { auditRecord } from "../audit/record.js";
 import { deriveKeys } from "../crypto/keys.js";
+import { auditRecord } from "../protocol/record.js";
 import { ensure, Refusal } from "../refusal.js";
 import { Relay } from "../relay.js";
 import { KeyStore, SigningLog } from "../storage.js";

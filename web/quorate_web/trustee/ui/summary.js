@@ -3,7 +3,7 @@
 
 import { fromUtf8 } from "../../booth/formats/bytes.js";
 import { make, verbatim } from "../../booth/ui/dom.js";
-import { threshold } from "../crypto/shares.js";
+import { threshold } from "../../booth/formats/trustees.js";
 import { hint, more } from "./components.js";
 import { duration, say } from "./i18n.js";
 

@@ -24,11 +24,11 @@ const LAYER_AND_WEIGHT_BYTES = 1 + 8;
  *
  * @param {Audited} audited
  * @param {number} layer
- * @param {import("./layers.js").List} input
+ * @param {import("../../booth/audit/layers.js").List} input
  */
-export const layerInput = ({ rows }, layer, { weight, entries }) =>
+export const layerInput = ({ board }, layer, { weight, entries }) =>
   layer === 1
-    ? rows.filter((row) => row.weight === weight)
+    ? board.rows.filter((row) => row.weight === weight)
     : entries.map((entry) => ({ ballot: entry, key: new Uint8Array(0) }));
 
 /** A ballot went into a layer and did not come out. @param {Audited} audited @param {File} evidence */
@@ -47,15 +47,15 @@ async function droppedBallot(audited, { election, layer, weight, before, after, 
 }
 
 /** A majority signed for a ballot that the board lacks. @param {Audited} audited @param {File} evidence */
-async function missingBallot({ definition, rows, boardSigners }, { receipt }) {
+async function missingBallot({ board, definition }, { receipt }) {
   const [key, hash, signature] = [receipt.key, receipt.ballot, receipt.signature].map(fromBase64);
   const signers = await signersOf(receipt, definition);
   if (signers.length < definition.majority) return "";
   if (!(await isSigned(key, ballot(definition.e, key, hash), signature))) return "";
-  const row = rows.find((each) => equal(each.key, key));
+  const row = board.rows.find((each) => equal(each.key, key));
   if (row && equal(await digest(row.ballot), hash)) return "";
-  const both = signers.filter((by) => boardSigners.includes(by));
-  return both.map((by) => definition.nodes[by - 1].name).join(", ");
+  const names = signers.map((by) => definition.nodes[by - 1].name);
+  return names.filter((name) => board.signers.includes(name)).join(", ");
 }
 
 /** A trustee's shares do not give their key. @param {Audited} audited @param {File} evidence */

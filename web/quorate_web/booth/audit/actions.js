@@ -1,23 +1,22 @@
 // @ts-check
 /** The audit log, row by row, and the election's history: "Audit log" in the format's specification. */
 
-import { isSigned } from "../../booth/crypto/ed25519.js";
-import { digest } from "../../booth/crypto/encoding.js";
-import { equal, toBase64 } from "../../booth/formats/bytes.js";
-import { fromJson, toJson } from "../../booth/formats/canonical_json.js";
-import { signersOf } from "../../booth/formats/receipt.js";
-import { anything, data, integer, list, object, oneOf, table, text } from "../../booth/formats/schema.js";
-import * as voting from "../../booth/formats/signed_messages.js";
-import { threshold } from "../crypto/shares.js";
-import { hereFields, lostFields } from "../formats/files.js";
+import { isSigned } from "../crypto/ed25519.js";
+import { digest } from "../crypto/encoding.js";
+import { equal, isAscending, toBase64 } from "../formats/bytes.js";
+import { fromJson, toJson } from "../formats/canonical_json.js";
+import { candidatesOf } from "../formats/questions.js";
+import { signersOf } from "../formats/receipt.js";
+import { anything, data, integer, list, object, oneOf, table, text } from "../formats/schema.js";
 import * as messages from "../formats/signed_messages.js";
-import { checking, isAscending } from "./checks.js";
+import { hereFields, lostFields, threshold } from "../formats/trustees.js";
+import { checking } from "./checks.js";
 
 export const SECOND_US = 1_000_000;
 const UNSIGNED_CALLS = ["annul", "creators", "register", "roll", "unregister"];
 const CLUSTER_ROWS = ["close", "restored", "differs", "seen", "here"];
 const BEFORE_ANNOUNCEMENT = ["freeze", "thaw"];
-const anyText = text(Number.MAX_SAFE_INTEGER);
+const anyText = text(1 << 20);
 const rowFields = object(
   {
     at: integer(),
@@ -30,9 +29,9 @@ const rowFields = object(
   { officer: text(256, 1) },
 );
 
-/** @typedef {import("../../booth/formats/definition.js").Definition} Definition */
+/** @typedef {import("../formats/definition.js").Definition} Definition */
 /** @typedef {ReturnType<typeof rowFields> & {written: Uint8Array, index: number}} Row */
-/** @typedef {{layer: number, by: number, id: Uint8Array, message: Uint8Array, isRefuted?: boolean}} Loss */
+/** @typedef {{layer: number, by: number, id: Uint8Array, message: Uint8Array, index: number, isRefuted?: boolean}} Loss */
 
 /** The state of an election by its audit log. Hashes of evidence are in base64url. */
 export class History {
@@ -44,11 +43,12 @@ export class History {
   /** @type {Row | null} */ outcome = null;
   /** The first confirmation or annulment. @type {Row | null} */ final = null;
   /** @type {Loss[]} */ losses = [];
-  /** @type {{layer: number, evidence: string[]}[]} */ overrides = [];
+  /** @type {{layer: number, evidence: string[], index: number}[]} */ overrides = [];
   /** @type {string[]} */ differs = [];
   /** @type {{auditor: number, step: Uint8Array, time: number}[]} */ seen = [];
-  /** Withdrawals and casting votes, each of which may happen once. */ decided = new Set();
-  /** The last step that an earlier row has named. */ complete = 0;
+  /** The choices that withdrew, by question id. @type {Map<string, number[]>} */ withdrawn = new Map();
+  /** By question id. @type {Map<string, Row>} */ castingVotes = new Map();
+  /** The last step that is known to be complete. */ complete = 0;
 
   /** @param {Definition} definition */
   constructor(definition) {
@@ -69,8 +69,9 @@ export class History {
 
 /**
  * `cast` returns the board's ballot for a key: empty if there is none, null for no voter's key.
+ * `openedAt`: the length of the log when the last layer was opened; Infinity if the record does not say.
  *
- * @typedef {{definition: Definition, steps: Uint8Array[],
+ * @typedef {{definition: Definition, steps: Uint8Array[], openedAt: number,
  *   cast: (key: Uint8Array) => Uint8Array | null}} Facts
  * @typedef {Facts & {row: Row, history: History, require: import("./checks.js").Require}} Context
  * @typedef {[Record<string, any>, (fields: any, context: Context) => unknown]} Rule
@@ -81,12 +82,6 @@ const stepNumber = (steps, step) => steps.findIndex((each) => equal(each, step))
 
 /** @param {Context} context */
 const isVoting = ({ history, row }) => !history.closed && row.at < history.ends;
-
-/** @param {Context} context @param {unknown[]} decision */
-function decideOnce({ history, require }, ...decision) {
-  require(!history.decided.has(JSON.stringify(decision)));
-  history.decided.add(JSON.stringify(decision));
-}
 
 /** Each kind of row: the fields of its object, and its rule. @type {Record<string, Rule>} */
 const RULES = {
@@ -136,9 +131,9 @@ const RULES = {
       const { definition, history, require } = context;
       const asked = definition.questions.find(({ id }) => id === question);
       require(history.announced && isVoting(context) && !history.isClosedEarly);
-      require(asked?.choices.includes(withdrawn) && !asked.method.startsWith("motion"));
-      require(![asked?.none_of_the_above, asked?.default_option].includes(withdrawn));
-      decideOnce(context, question, withdrawn);
+      const [choice, earlier] = [asked?.choices.indexOf(withdrawn) ?? -1, history.withdrawn.get(question) ?? []];
+      require(asked && candidatesOf(asked).includes(choice) && !earlier.includes(choice));
+      history.withdrawn.set(question, [...earlier, choice]);
     },
   ],
   close: [
@@ -158,7 +153,7 @@ const RULES = {
       const onBoard = cast(key);
       require(history.closed && onBoard && !equal(onBoard, ballot));
       const hash = await digest(ballot);
-      require(await isSigned(key, voting.ballot(definition.e, key, hash), signature));
+      require(await isSigned(key, messages.ballot(definition.e, key, hash), signature));
       const { election, key: writtenKey, signature: signed } = row.object;
       const receipt = { ballot: toBase64(hash), election, key: writtenKey, signature: signed };
       require((await signersOf({ ...receipt, proofs: [proof] }, definition)).includes(node));
@@ -184,7 +179,7 @@ const RULES = {
       require(step >= Math.min(history.complete, layer - 1) && !history.loss(layer));
       const message = messages.lost(e, fields, row.id);
       require(await isSigned(trustees[by - 1].signing_key, message, signature));
-      history.losses.push({ layer, by, id: row.id, message: await messages.action(cluster, row) });
+      history.losses.push({ layer, by, id: row.id, index: row.index, message: await messages.action(cluster, row) });
       const lost = trustees.filter((_, at) => history.activeLosses(at + 1).length);
       require(lost.length <= trustees.length - threshold(definition));
     },
@@ -201,9 +196,9 @@ const RULES = {
   ],
   "go-on": [
     { evidence: list(data(32)), layer: integer(1), step: data(32) },
-    ({ evidence, layer, step }, { history, steps, require }) => {
+    ({ evidence, layer, step }, { history, row, steps, require }) => {
       require(isAscending(evidence) && stepNumber(steps, step) === layer - 1);
-      history.overrides.push({ layer, evidence: evidence.map(toBase64) });
+      history.overrides.push({ layer, evidence: evidence.map(toBase64), index: row.index });
     },
   ],
   lengthen: [
@@ -223,11 +218,10 @@ const RULES = {
   ],
   "casting-vote": [
     { question: anyText, vote: oneOf("yes", "no") },
-    ({ question }, context) => {
-      const { definition, history, require } = context;
+    ({ question }, { definition, history, row, require }) => {
       require(definition.questions.find(({ id }) => id === question)?.casting_vote);
-      require(history.outcome && !history.final);
-      decideOnce(context, question);
+      require(history.outcome && !history.final && !history.castingVotes.has(question));
+      history.castingVotes.set(question, row);
     },
   ],
   confirm: [
@@ -245,7 +239,7 @@ const RULES = {
 
 /** Apply a row if it is about this election. An unknown kind is refused. @param {Context} context */
 async function apply(context) {
-  const { definition, history, row, steps, require } = context;
+  const { definition, row, require } = context;
   const isEarly = BEFORE_ANNOUNCEMENT.includes(row.what);
   const [field, own] = isEarly ? ["id", definition.election] : ["election", definition.e];
   if (row.object[field] !== toBase64(own)) return;
@@ -254,7 +248,6 @@ async function apply(context) {
   const [schema, rule] = RULES[row.what];
   const fields = /** @type {any} */ (object({ ...schema, [field]: data() })(row.object, row.what));
   await rule(fields, context);
-  if (fields.step) history.complete = Math.max(history.complete, stepNumber(steps, fields.step));
 }
 
 /**
@@ -267,8 +260,9 @@ async function apply(context) {
 export async function auditActions(facts, officers, lines) {
   const history = new History(facts.definition);
   const ids = new Set();
+  const [election, ...steps] = [facts.definition.e, ...facts.steps].map(toBase64);
   for (const [index, written] of lines.entries()) {
-    await checking("actions", `actions.jsonl:${index + 1}`, async (require) => {
+    await checking("action-wrong", { file: "actions.jsonl", row: index + 1 }, async (require) => {
       const row = { ...rowFields(fromJson(written), "row"), written, index };
       require([row.by, row.id].every(({ length }) => length === 0 || length === 16));
       require(!ids.has(toBase64(row.id)) && (row.id.length || !row.officer));
@@ -280,7 +274,9 @@ export async function auditActions(facts, officers, lines) {
         require(!row.by.length || (row.id.length && UNSIGNED_CALLS.includes(row.what)));
         officers.unused.delete(toBase64(row.by));
       }
+      if (index >= facts.openedAt) history.complete = facts.definition.trustees.length;
       await apply({ ...facts, history, row, require });
+      if (row.object.election === election) history.complete = Math.max(history.complete, steps.indexOf(row.object.step));
     });
   }
   return history;
