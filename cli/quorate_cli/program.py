@@ -17,10 +17,12 @@ instead. The exit statuses are:
 
 import os
 import re
+from typing import cast
 
 import typer
+from typer.core import TyperGroup
 
-from quorate_cli.app import build
+from quorate_cli.app import Command, build
 from quorate_cli.options.common import reword_usage_error
 from quorate_cli.output import console
 from quorate_cli.output.console import command_line
@@ -29,6 +31,7 @@ from quorate_cli.streams import INTERRUPTED
 from quorate_client import LocalError, NotDone, QuorateError, Unknown, UsageError
 
 DEBUG_VARIABLE = "QUORATE_DEBUG"
+_REQUEST_ID = "--request-id"
 _LINE_BREAK = re.compile(r"\s*\n\s*")  # spaces within a line may be part of a name
 
 
@@ -84,6 +87,8 @@ def _report(error: QuorateError, args: list[str]) -> int:
             )
             document |= {"outcome": "indefinite", "request_id": error.request_id.hex()}
             document |= {"command": retry}
+            if _REQUEST_ID not in retry:
+                message = message.removesuffix(" under the same request id")
             message = f"{message}: {retry}"
         case Rejected():
             document["outcome"] = error.outcome
@@ -100,11 +105,21 @@ def _report(error: QuorateError, args: list[str]) -> int:
 
 
 def _retry_command(args: list[str], error: Unknown) -> str:
-    """Return the command that repeats the request under the same id."""
+    """Return the command that repeats the request, under the same id if the command takes one."""
     own = _before_dashes(args)
-    named = any(o.partition("=")[0] == "--request-id" for o in own)
-    option = [] if named else ["--request-id", error.request_id.hex()]
+    named = any(o.partition("=")[0] == _REQUEST_ID for o in own)
+    option = [] if named or not _takes_request_id(own) else [_REQUEST_ID, error.request_id.hex()]
     return command_line("quorate", *own, *option, *args[len(own) :])
+
+
+def _takes_request_id(args: list[str]) -> bool:
+    command: Command = build()
+    while isinstance(command, TyperGroup):
+        _, args, _ = command.make_parser(typer.Context(command)).parse_args(list(args))
+        if not args:
+            break
+        command = cast("Command", command.commands[args.pop(0)])
+    return any(_REQUEST_ID in option.opts for option in command.params)
 
 
 def _before_dashes(args: list[str]) -> list[str]:
