@@ -20,6 +20,7 @@ from quorate_client.errors import LocalError
 from quorate_client.files.io import read_file, read_toml, write_file, writing
 from quorate_common.files.writing import PUBLIC
 from quorate_common.messages import Message
+from quorate_office.accounts.store import AccountStore
 from quorate_office.colour import COLOUR_PATTERN, MIN_CONTRAST, contrast_with_white
 from quorate_office.i18n import LANGUAGES, SOURCE_LANGUAGE
 from quorate_office.letters.mailing import LetterElection, Mailing, parse_root_url
@@ -92,6 +93,10 @@ class Organisation:
             return cls(**_typed(table, cls()), mail=account)
         except SettingError as error:
             raise LocalError(f"{path}: {error.field}: {error}") from None
+
+    def with_hosted_site(self, folder: Path) -> "Organisation":
+        """Fill in a missing `site` with that of the folder's hosted desk. Raises LocalError."""
+        return self if self.site else replace(self, site=AccountStore(folder).current().site_url)
 
     def save(self, folder: Path) -> None:
         """Write the settings. Raises LocalError.

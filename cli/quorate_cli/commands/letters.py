@@ -140,7 +140,8 @@ def letters(  # noqa: PLR0913 - what letters differ in
     """
     stored = Organisation.load(codes.parent)
     organisation, contact = organisation or stored.name, contact or stored.contact
-    site = site or ([stored.site] if stored.site else [])
+    if not site and (default := stored.with_hosted_site(codes.parent).site):
+        site = [default]
     if not site:
         raise typer.BadParameter("--site is missing")
     if not codes.exists():

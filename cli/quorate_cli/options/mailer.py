@@ -94,7 +94,7 @@ class MailOptions:
             password = ask_secret(f"mail password of {mail.user}: ")
         return Mailer(
             folder,
-            organisation,
+            organisation.with_hosted_site(folder),
             codes=self.codes_file,
             password=password,
             run_command=command_output,

@@ -37,8 +37,9 @@ def officer_folder(codes: Path | None) -> Path:
 
 def organisation_of(codes: Path | None, url: str | None) -> Organisation:
     """Return the stored settings, with the address of a voting site. `url` overrides it."""
+    folder = officer_folder(codes)
     with as_option_error():
-        organisation = with_given(Organisation.load(officer_folder(codes)), site=url)
+        organisation = with_given(Organisation.load(folder), site=url).with_hosted_site(folder)
     if not organisation.site:
         raise typer.BadParameter("--url is missing: the address of the voting site")
     return organisation

@@ -107,12 +107,13 @@ class Event:
 
 @dataclass(slots=True)
 class Accounts:
-    """All accounts of one desk, whose address was `public_url` when it last started."""
+    """All accounts of one desk, and its own and the voting site's address at its last start."""
 
     public_url: str = ""
     officers: list[Officer] = field(default_factory=list[Officer])
     invitations: list[Invitation] = field(default_factory=list[Invitation])
     events: list[Event] = field(default_factory=list[Event])
+    site_url: str = ""
 
     def named(self, name: str) -> Officer | None:
         """Return the officer of this name."""

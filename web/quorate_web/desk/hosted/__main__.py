@@ -105,7 +105,7 @@ async def _serve(
         )
         app = make_hosted_desk(desk, origin)
         with open_listener(settings) as listener:
-            _announce(folder, origin, settings.listen, as_json=as_json)
+            _announce(folder, origin, site, settings.listen, as_json=as_json)
             with sender_of(desk).running(), relaying(desk):
                 async with turnout.sampling(app), asyncio.TaskGroup() as group:
                     reloading = group.create_task(
@@ -115,14 +115,14 @@ async def _serve(
                     reloading.cancel()
 
 
-def _announce(folder: Path, origin: str, listen: str, *, as_json: bool) -> None:
-    """Prepare the folder, save the desk's address there for `quorate desk invite`, and print it."""
+def _announce(folder: Path, origin: str, site: str, listen: str, *, as_json: bool) -> None:
+    """Prepare the folder, save both addresses there for commands, and print the desk's."""
     with writing(folder):
         folder.mkdir(parents=True, exist_ok=True)
     with suppress(LocalError):  # the desk's pages report damaged settings
         Organisation.load(folder).publish(folder)
     with AccountStore(folder).changing() as accounts:
-        accounts.public_url = origin
+        accounts.public_url, accounts.site_url = origin, site
     lines = [f"The desk at {origin} listens on {listen}."]
     if not accounts.who_can_sign_in(host_of(origin)):
         lines.append("No officer has a passkey for it yet: `quorate desk invite` prints a link.")
