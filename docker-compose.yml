@@ -3,10 +3,11 @@
 # this machine reaches them. See docs/operations/going-public.md and docker-compose.md beside it.
 #
 # More nodes: `quorate compose --nodes 5 > docker-compose.override.yml`, which repeats the node
-# settings below. This file works with Compose v2 and 1.29.
+# settings below. This file works with Compose 2 and newer, and with 1.29.
 
 x-node: &node
   image: ${QUORATE_IMAGE:-quorate:local}
+  pull_policy: never  # `init` builds it
   depends_on:
     init:
       condition: service_completed_successfully
@@ -27,6 +28,7 @@ x-node: &node
 
 x-tool: &tool
   image: ${QUORATE_IMAGE:-quorate:local}
+  pull_policy: never  # `init` builds it
   healthcheck: {disable: true}  # the image's check is for nodes
   read_only: true
   tmpfs: ["/tmp:size=16m"]
@@ -38,6 +40,7 @@ x-tool: &tool
     driver: json-file
     options: {max-size: 1m, max-file: "1"}
 
+# Each server needs a health check: `up --wait` of Compose 2 fails on one that is disabled.
 x-server: &server
   <<: *tool
   depends_on:
@@ -50,7 +53,7 @@ x-server: &server
     driver: json-file
     options: {max-size: 10m, max-file: "3"}
 
-x-http-check: &http-check
+x-health-check: &health-check
   test: ["CMD", "http-ready"]
   interval: 10s
   timeout: 60s  # as for nodes: see Dockerfile
@@ -61,7 +64,7 @@ x-web: &web
   <<: *server
   entrypoint: ["quorate-web"]
   command: ["--config", "/web/cluster/web.toml", "--desk-folder", "/organisation"]
-  healthcheck: *http-check
+  healthcheck: *health-check
   networks: [cluster, proxy]
   volumes: ["web:/web:ro", "organisation:/organisation:ro"]
   tmpfs: ["/tmp:size=256m"]  # records of sealed elections: see docs/operations/web-server.md
@@ -158,7 +161,7 @@ services:
         --trusted-proxy 10.0.0.0/8 --trusted-proxy 172.16.0.0/12 --trusted-proxy 192.168.0.0/16
     command: []
     environment: *settings
-    healthcheck: *http-check
+    healthcheck: *health-check
     working_dir: /home/quorate
     networks: [access, cluster]
     extra_hosts: ["host.docker.internal:host-gateway"]
@@ -200,6 +203,10 @@ services:
       quorate backups run /backups --desk-folder /home/quorate
       --every "${QUORATE_BACKUP_EVERY:-1h}" --keep "${QUORATE_BACKUP_KEEP:-35d}"
     command: []
+    healthcheck:
+      <<: *health-check
+      test: ["CMD", "quorate", "backups", "check", "/backups", "--latest"]
+      interval: 30s  # each check starts a Python
     working_dir: /home/quorate
     mem_limit: 1g
     networks: [cluster]
@@ -215,6 +222,9 @@ services:
       service: caddy
     entrypoint: ["caddy", "run", "--envfile", "/web/addresses.env"]
     command: ["--config", "/opt/quorate/etc/Caddyfile"]
+    healthcheck:
+      <<: *health-check
+      test: ["CMD", "http-ready", "80", "308"]  # the redirect to HTTPS, which needs no certificate
     environment:
       <<: *settings
       XDG_DATA_HOME: /certificates

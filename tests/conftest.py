@@ -44,7 +44,7 @@ IGNORED = ignored()  # before anything is changed
 # Tests of real processes, which a busy machine can make late. Not chaos or the simulation: there, a
 # run that does not end is a finding.
 SECOND_TRY_FOLDERS = ("browser", "cluster", "compose", "conformance", "hostile", "release", "web")
-OWN_CONTAINERS = ("compose/test_tour",)
+OWN_CONTAINERS = ("compose/test_readme", "compose/test_tour")
 LONGEST_FIRST = (
     "cluster/test_operating",  # lasts half of the run
     "simulation",

@@ -1,6 +1,6 @@
 """The Docker engine and the Compose that are here, and running them.
 
-QUORATE_COMPOSE chooses a Compose: `docker-compose` for 1.29 where v2 is there as well.
+QUORATE_COMPOSE chooses a Compose: a command, or the path of a program.
 """
 
 import os
@@ -70,6 +70,12 @@ def compose_command() -> tuple[str, ...]:
         if shutil.which(command[0]) and run(*command, "version", check=False).returncode == 0:
             return command
     return ()
+
+
+@cache
+def can_wait() -> bool:
+    """Tell whether this Compose has `up --wait`, which 1.29 lacks."""
+    return "--wait" in run(*compose_command(), "up", "--help").stdout
 
 
 @cache

@@ -18,7 +18,7 @@ from typing import Any, Self
 import grpc
 import tomli_w
 
-from compose.engine import ROOT, V2, compose_command, docker, fair_share, run, thaw
+from compose.engine import ROOT, can_wait, compose_command, docker, fair_share, run, thaw
 from quorate_client import Profile
 from quorate_client.transport.tls import load_tls
 from quorate_operations.compose import override
@@ -111,7 +111,7 @@ class Project:
 
     def up(self) -> None:
         """Start its nodes, and wait until Compose says that they are healthy."""
-        if compose_command() == V2:
+        if can_wait():
             self.compose("up", "--detach", "--wait", *self.names)
             return
         self.compose("up", "--detach", *self.names)

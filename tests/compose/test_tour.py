@@ -17,7 +17,7 @@ from urllib.request import urlopen
 import pytest
 from playwright.sync_api import expect, sync_playwright
 
-from compose.engine import ROOT, V2, compose_command, docker, needs_engine, run
+from compose.engine import ROOT, can_wait, compose_command, docker, needs_engine, run
 from compose.pebble import pebble
 from compose.project import LABEL, TIMEOUT_S, WEB, Project
 from quorate_client import Client
@@ -63,9 +63,9 @@ def paste(project: Project, lines: str) -> str:
     """Run a document's commands with the Compose that is here; return what they print."""
     lines = lines.replace("git pull\n", "").replace("docker compose build\n", "")
     lines = re.sub(r"ssh \S+ 'cd quorate && (.*)'", r"\1", lines)
-    if compose_command() != V2:
+    if not can_wait():
         lines = lines.replace("up --detach --wait", "up --detach")
-        lines = lines.replace("docker compose", " ".join(compose_command()))
+    lines = lines.replace("docker compose", " ".join(compose_command()))
     return run(
         "bash", "-euc", f"cd {project.folder}\n{lines}", environment=project.environment
     ).stdout
@@ -136,7 +136,7 @@ def test_each_server_has_only_what_it_needs(project: Project) -> None:
 
 
 def test_a_voter_votes_on_the_page_after_a_new_ca_and_an_upgrade(project: Project) -> None:
-    paste(project, block("--ca --stopped").replace("--wait\n", "--wait n1 n2 n3\n"))
+    paste(project, block("--ca --stopped"))
     upgrade = block("git pull").replace("n2 n3 w1 w2 w3", "w1")
     paste(project, upgrade.removesuffix(UP))  # the domain's `up` follows
     project.forget_profile()

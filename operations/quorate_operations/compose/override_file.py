@@ -15,6 +15,7 @@ FIRST_HOST_PORT, FIRST_OFFICER_HOST_PORT = 7401, 7501  # those of n1
 NODE_TEMPLATE = """\
 x-node: &node
   image: ${QUORATE_IMAGE:-quorate:local}
+  pull_policy: never  # `init` builds it
   depends_on:
     init:
       condition: service_completed_successfully

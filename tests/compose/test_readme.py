@@ -1,0 +1,78 @@
+"""The README's commands on docker-compose.yml alone, beginning without the image."""
+
+import re
+import shlex
+
+import pytest
+
+from compose.engine import ROOT, can_wait, docker, needs_engine, run
+from release.user import REJECTED, User
+
+pytestmark = needs_engine
+
+ELECTION = """
+name = "chair"
+groups = ["members"]
+ends = 2100-01-01T00:00:00Z
+sealed = false
+close_by_hand = true
+questions = [{text = "Chair?", choices = ["Ann", "Ben"]}]
+"""
+SETUP = f"""
+printf '%s\\n' name Ada Bob Cleo Dan > members.csv
+echo '{ELECTION}' > chair.toml
+quorate roll import members.csv --codes codes.csv
+quorate election draft chair.toml
+quorate election announce chair --yes
+quorate letters codes.csv --election chair --from Club --contact Ida -o post
+cat post/merge.csv
+"""
+
+
+@pytest.fixture
+def project(new_project):
+    if not can_wait():
+        pytest.skip("the README's commands need Compose 2 or newer")
+    project = new_project()
+    image = f"{project.name}:local"
+    project.environment |= {"COMPOSE_FILE": str(ROOT / "docker-compose.yml")}
+    project.environment |= {"QUORATE_IMAGE": image}
+    with project:
+        yield project
+    run("docker", "rmi", image, check=False)
+
+
+def readme_commands():
+    block = (ROOT / "README.md").read_text().split("## Run it in containers")[1].split("```")[1]
+    return [shlex.split(line, comments=True)[2:] for line in block.strip().splitlines()]
+
+
+def test_up_succeeds_and_ballots_through_each_node_outlive_the_leader(project):
+    up, status, down = readme_commands()
+    started = project.compose(*up)
+    # The builder repeats the Dockerfile's steps, and one of them has an error's text.
+    lines = [line for line in (started.stdout + started.stderr).splitlines() if "RUN " not in line]
+    assert [line for line in lines if re.search("(?i)error|pulling|denied", line)] == []
+    [leader] = re.findall(r"(?m)^\W*(n\d)\b.*\bleader\b", project.compose(*status).stdout)
+
+    desk, voter = project.container("desk"), User(project.folder)
+    letters = docker("exec", desk, "sh", "-ec", SETUP)
+    assert f"http://127.0.0.1:{project.pages[0]}/" in letters
+    for file in ("codes.csv", "cluster/ca.pem"):
+        docker("cp", f"{desk}:/home/quorate/{file}", str(project.folder))
+
+    def vote(name, choice, nodes, status=0):
+        endpoints = ",".join(f"127.0.0.1:{project.ports[node]}" for node in nodes)
+        flags = (f"--endpoints={endpoints}", "--ca=ca.pem", "--code-from=-", "--timeout=90")
+        voter.run("vote", "chair", choice, *flags, typed=voter.letter(name)["code"], status=status)
+
+    for name, node in zip(("Ada", "Bob", "Cleo"), project.names, strict=True):
+        vote(name, "Ann", [node])
+    project.compose("kill", leader)
+    vote("Dan", "Ben", project.names)
+    vote("Ada", "Ben", project.names, status=REJECTED)
+    count = "quorate election close chair --yes; quorate election result chair --wait"
+    result = docker("exec", desk, "sh", "-ec", count)
+    assert re.search(r"Ann\s+3\b.*Ben\s+1\b", result, re.DOTALL), result
+    project.compose(*down)
+    assert not project.containers()
