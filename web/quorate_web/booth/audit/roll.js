@@ -10,7 +10,7 @@ import { digest, tag, u64 } from "../crypto/encoding.js";
 import { merkleRoot } from "../crypto/merkle.js";
 import { concat, equal, toBase64 } from "../formats/bytes.js";
 import { fromJson, toJson } from "../formats/canonical_json.js";
-import { entryBytes } from "../formats/definition.js";
+import { classOf, entryBytes } from "../formats/definition.js";
 import { ballotWeights } from "../formats/meeting.js";
 import { anything, data, integer, list, object, oneOf, text } from "../formats/schema.js";
 import { isSignedByVoter } from "./board.js";
@@ -20,6 +20,8 @@ import { matchesRoll } from "./meeting.js";
 /** @typedef {import("../formats/definition.js").Definition} Definition */
 /** @typedef {import("./checks.js").Require} Require */
 /**
+ * `weight` is 1 if the definition has `by_heads`.
+ *
  * @typedef {{group: string, weight: number, key: Uint8Array, version: number, isLate: boolean,
  *   hasOwnKeys?: boolean, isRemoved?: boolean}} Voter
  */
@@ -102,7 +104,8 @@ class Roll {
 
   /** @param {any} change @param {boolean} isLate @param {Require} require */
   #change(change, isLate, require) {
-    const { act, number, group, weight } = change;
+    const { act, number, group } = change;
+    const weight = classOf(this.definition, change.weight);
     if (act === "add") {
       require(!this.voters.has(number));
       const voter = { group, weight, key: change.ballot_key, version: 0, isLate };
