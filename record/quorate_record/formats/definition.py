@@ -351,9 +351,10 @@ def _read(members: FieldReader) -> Definition:
 
 
 def _is_set(members: FieldReader, flag: str) -> bool:
-    if members.has(flag) and not members.flag(flag):
+    is_present = members.has(flag)
+    if is_present and not members.flag(flag):
         raise members.error(flag, "must be true, or missing")
-    return members.has(flag)
+    return is_present
 
 
 def _signer(members: FieldReader, key: str) -> Signer:
