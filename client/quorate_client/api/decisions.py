@@ -17,8 +17,8 @@ class DecisionsApi(ElectionQueries, AdminApi):
     ) -> ActionResult:
         """Take a candidate out of the count, for good (registrar).
 
-        This works until the election closes. Ballots that name the candidate stay valid, and their
-        later preferences move up. `candidate` is the name on the ballot.
+        This works until the election closes. Ballots that name nobody else become void. On the
+        others, later preferences move up. `candidate` is the name on the ballot.
         """
         fields = {"withdrawn": validation.text(candidate, "candidate")}
         return await self._act_on("withdraw-candidate", election, question, fields, act_id)

@@ -125,11 +125,8 @@ def _csv_election_rows(publication: Publication) -> Iterator[tuple[str, str]]:
 def _csv_rows(question: Question, result: Result) -> Iterator[Sequence[str]]:
     """Yield the columns `round`, `what`, `choice`, `amount` and `elected`."""
     words, places = CountWording(question, result, question.choices), _places(result)
-    for name, votes in (("valid", result.valid), ("blank", result.blank), ("void", result.void)):
+    for name, votes in _totals(result):
         yield "", name, "", words.figure(votes), ""
-    if result.withheld:
-        what = "withheld at most" if result.withheld_at_most else "withheld"
-        yield "", what, "", words.figure(result.withheld), ""
     for number, choice in enumerate(question.choices):
         amount = words.figure(result.counts[number]) if result.counts else ""
         what = counts_label(question) if result.counts else "place"
@@ -151,6 +148,12 @@ def _csv_rows(question: Question, result: Result) -> Iterator[Sequence[str]]:
         yield "", "quota", "", words.figure(result.quota // result.unit), ""
     for tie in result.ties:
         yield str(tie.round or ""), f"tie: {words.tie(tie)}", "", "", ""
+
+
+def _totals(result: Result) -> Iterator[tuple[str, int]]:
+    yield from (("valid", result.valid), ("blank", result.blank), ("void", result.void))
+    if result.withheld:
+        yield "withheld at most" if result.withheld_at_most else "withheld", result.withheld
 
 
 def _csv_rule_rows(words: CountWording) -> Iterator[Sequence[str]]:

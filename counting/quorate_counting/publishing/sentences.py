@@ -184,7 +184,9 @@ class CountWording:
     def _last_tie_break(self) -> str:
         """Return the clause on ties that the lot or the ballot's order broke, and no voter."""
         gettext = self.gettext
-        ties = [tie for tie in self.result.ties if tie.by in _COMMON_TIE_BREAKS]
+        ties = [
+            tie for tie in self.result.ties if tie.by in _COMMON_TIE_BREAKS and self._matters(tie)
+        ]
         if not ties or self.result.decision in _NOTHING_DECIDED:
             return ""
         clause = gettext("; {by} decided a tie between {names}")
@@ -194,6 +196,14 @@ class CountWording:
             clause = gettext("; {by} decided a tie")
         by = gettext(_COMMON_TIE_BREAKS[ties[0].by])
         return clause.format(by=by, count=len(ties), names=self.join(ties[0].among))
+
+    def _matters(self, tie: Tie) -> bool:
+        """Return False for a tie that only ordered the exclusion of losers without any vote."""
+        result = self.result
+        return tie.step != "exclude" or any(
+            choice in result.elected or any(each.votes[choice] for each in result.rounds)
+            for choice in tie.among
+        )
 
     def withheld(self) -> str:
         """Return the number of withheld votes."""

@@ -170,11 +170,18 @@ def add_runoff(client: Client, meeting: str, name: str, title: str = "") -> str:
     return _add_after(client, found, first, runoff_name(first.name), replace(draft, title=title))
 
 
-def add_repeat(client: Client, meeting: str, name: str, title: str = "") -> str:
-    """Put a copy of a vote after it, and return its name. The first vote keeps its result."""
+def add_repeat(
+    client: Client, meeting: str, name: str, title: str = "", *, count_every_ballot: bool = False
+) -> str:
+    """Put a copy of a vote after it, and return its name. The first vote keeps its result.
+
+    With `count_every_ballot`, the copy of a weighted secret vote withholds no rare weights.
+    """
     found = client.get_meeting(meeting)
     first = find_vote(found, name)
     draft = replace(first.draft, title=title or f"Repeat: {title_for(first.draft.title)}")
+    if count_every_ballot:
+        draft = replace(draft, count_every_ballot=True)
     return _add_after(client, found, first, repeat_name(first.name), draft)
 
 

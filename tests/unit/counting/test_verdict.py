@@ -18,10 +18,11 @@ from quorate_counting import Threshold
 from quorate_counting.publishing.charts import round_charts, totals_chart
 from quorate_counting.publishing.export import write_csv, write_json, write_page
 from quorate_counting.publishing.percentages import percentage
+from quorate_counting.publishing.rules import describe_withdrawal
 from quorate_counting.publishing.sections import sections
 from quorate_counting.publishing.sentences import CountWording
 from quorate_counting.publishing.turnout import describe_turnout
-from quorate_counting.publishing.verdict import verdict
+from quorate_counting.publishing.verdict import announcement, verdict
 from quorate_office.i18n import translations
 from quorate_office.publishing import write_certificate
 from support.results import EXAMPLES, counted, published
@@ -54,7 +55,7 @@ VERDICTS = {
     "it had 70 to 30 against “No change”, and needed 3:1.",
     "lists": "Seats: Red 4, Green 2, Blue 1. A list needed 5% of the valid votes, that is 5. Below "
     "this threshold: Grey.",
-    "plurality": "Ann is elected. The most votes win.",
+    "plurality": "Ann is elected; the lot decided a tie between Ann and Ben. The most votes win.",
     "irv": "Ann is elected. More than half of the 90 votes still in the count were needed, that is "
     "46; Ann had 56 in round 3.",
     "meek": "Ann and Ben are elected. The quota for a seat was 31.333333334.",
@@ -202,3 +203,30 @@ def test_none_of_the_above_is_not_called_excluded_while_it_holds_seats():
     [last_copy] = [each for each in result.rounds if (each.step, each.of) == ("exclude", 4)]
     assert words.describe_step(last_copy).startswith("RON wins no further seat")
     assert words.round_mark(last_copy, 4) == ""
+
+
+@pytest.mark.parametrize("example", EXAMPLES)
+def test_every_row_of_the_csv_has_a_number_as_its_amount(example):
+    publication = replace(published(EXAMPLES[example]), about_sealed=("Trustees: Tess.",))
+    rows = list(csv.DictReader(io.StringIO(write_csv(publication).decode("utf-8-sig"))))
+    assert [row for row in rows if not re.fullmatch(r"[0-9.]+", row["amount"])] == []
+    assert {"outcome", "method", "note", "SHA-256"} <= {row["what"].split(":")[0] for row in rows}
+
+
+@pytest.mark.parametrize("method", ["plurality", "irv", "scottish-stv", "schulze"])
+@pytest.mark.parametrize(("ties", "by"), [("lot", "lot"), ("ballot-order", "order on the ballot")])
+def test_the_headline_names_what_broke_a_tie(method, ties, by):
+    [section] = sections(published(counted(method, {"0": 3, "1": 3}, ties=ties)), name=str)
+    assert section.verdict.headline.endswith(f"; the {by} decided a tie between Ann and Ben.")
+
+
+def test_a_withdrawal_says_before_and_after_that_ballots_become_void():
+    half = {"more_than": "1/2"}
+    question, result = counted("plurality", {"0": 2, "1": 3, "2": 1}, withdrawn=[1], majority=half)
+    void, minority = describe_withdrawal(question)
+    assert void == "Ballots already cast for this candidate become void."
+    assert "a minority of the voters may then elect" in minority
+    assert "move up" in describe_withdrawal(EXAMPLES["withdrawn"][0])[-1]
+    words = CountWording(question, result, question.choices)
+    for said in (str(verdict(words)), announcement(words)):
+        assert "Void votes in all: 3 of 6. The majority is calculated without them." in said

@@ -13,6 +13,7 @@ from quorate_office.election_toml import format_election_file, read_election_fil
 from quorate_office.runoff import default_name, plan_runoff
 from quorate_proto.v1.record_pb2 import GetSealedElectionResponse
 from support.actions import CHAIR, define
+from support.results import counted, published
 from support.sealed import SealedElection as Town
 
 ENDS = datetime(2090, 1, 1, tzinfo=UTC)
@@ -68,3 +69,23 @@ def test_a_run_off_does_not_warn_of_weights_that_only_another_question_used() ->
     first = replace(first, definition=replace(first.definition, questions=questions))
     [question] = plan_runoff(first, name="again", ends=ENDS).definition.questions
     assert question.weighted is False
+
+
+@pytest.mark.parametrize(
+    ("method", "votes", "fields", "choices", "then"),
+    [
+        ("plurality", {"0": 3, "1": 3, "2": 1}, {}, "Ann Ben", "plurality"),
+        ("approval", {"01": 3, "02": 3}, {"seats": 2}, "Ben Cyn", "plurality"),
+        ("yes-no-abstain", {"2200": 3}, {}, "Ann Ben", "plurality"),
+        ("score", {"9900": 3}, {"top": 9}, "Ann Ben", "plurality"),
+        ("dhondt", {"0": 3, "1": 3}, {"seats": 3}, "Ann Ben", "plurality"),
+        ("irv", {"0": 4, "1": 3, "2": 3, "3": 1}, {}, "Ann Ben Cyn", "irv"),
+        ("schulze", {"01": 3, "10": 3}, {"default_option": "Dan"}, "Ann Ben Dan", "schulze"),
+    ],
+)
+def test_a_tie_that_stands_goes_to_a_run_off(method, votes, fields, choices, then) -> None:
+    first = published(counted(method, votes, ties="none", **fields))
+    [question] = plan_runoff(first, name="again", ends=ENDS).definition.questions
+    assert (" ".join(question.choices), question.method, question.seats) == (choices, then, 1)
+    with pytest.raises(LocalError, match="no question needs a run-off"):
+        plan_runoff(published(counted(method, votes, **fields)), name="again", ends=ENDS)

@@ -5,6 +5,7 @@ has a figure of an open vote but the number of ballots: the nodes give out no ot
 """
 
 from collections.abc import Callable, Collection, Mapping, Sequence
+from functools import partial
 from typing import NamedTuple
 
 from starlette.responses import Response
@@ -58,6 +59,7 @@ class Item(NamedTuple):
         irregularities: sentences on secret ballots that did not count.
         tied: the motions that wait for the casting vote.
         needs_repeat: withheld ballots left it undecided, and it has not been repeated.
+        has_rare_weights: they were withheld for their weight, so a repeat could count them.
     """
 
     number: int
@@ -70,6 +72,7 @@ class Item(NamedTuple):
     tied: Sequence[Question] = ()
     needs_runoff: bool = False
     needs_repeat: bool = False
+    has_rare_weights: bool = False
 
 
 async def _item(ctx: DeskContext, meeting: Meeting, vote: MeetingVote) -> Item:
@@ -98,6 +101,7 @@ async def _item(ctx: DeskContext, meeting: Meeting, vote: MeetingVote) -> Item:
         irregularities=list(describe_irregularities(sealed, ctx.gettext)) if sealed else (),
         tied=[each[0] for each in publication.counted if awaits_casting_vote(*each)],
         needs_runoff=needs_runoff(publication) and votes.runoff_name(vote.name) not in names,
+        has_rare_weights=bool(publication.undecided and sealed and sealed.definition.classes[1:]),
         needs_repeat=bool(publication.undecided) and votes.repeat_name(vote.name) not in names,
     )
 
@@ -285,7 +289,8 @@ async def runoff(ctx: DeskContext) -> None:
 @meeting_action("/meeting")
 async def repeat(ctx: DeskContext) -> None:
     """Add a vote once more, and open it for those who are present now."""
-    await _follow(ctx, votes.add_repeat, ctx.gettext("Repeat: %(title)s"))
+    add = partial(votes.add_repeat, count_every_ballot=bool(form_value(ctx.filled, "count_all")))
+    await _follow(ctx, add, ctx.gettext("Repeat: %(title)s"))
 
 
 async def _follow(

@@ -3,6 +3,7 @@
 import json
 import time
 from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 from typing import Annotated
 
@@ -192,7 +193,18 @@ def runoff(
 
 @with_settings
 def repeat(
-    settings: Settings, name: MeetingArgument, which: VoteArgument, *, codes: CodesOption = None
+    settings: Settings,
+    name: MeetingArgument,
+    which: VoteArgument,
+    *,
+    codes: CodesOption = None,
+    count_every_ballot: Annotated[
+        bool,
+        typer.Option(
+            "--count-every-ballot",
+            help="In a weighted secret vote, also count rare weights, whose votes can then be read.",
+        ),
+    ] = False,
 ) -> None:
     """Open the same question again, for those who are there now.
 
@@ -200,7 +212,8 @@ def repeat(
 
     Example: quorate meeting repeat agm 3
     """
-    _follow_up(settings, name, which, codes, votes.add_repeat)
+    add = partial(votes.add_repeat, count_every_ballot=count_every_ballot)
+    _follow_up(settings, name, which, codes, add)
 
 
 def _follow_up(

@@ -26,7 +26,7 @@ QUESTIONS = (
 Lie = Callable[[tally.Circumstances], tally.Circumstances]
 
 
-def opened(**changes: Any) -> SealedElection:
+def opened(*, withheld: bool = True, **changes: Any) -> SealedElection:
     """Return an election with a late voter, a withdrawal, and a withheld and an invalid ballot."""
     election = SealedElection(VOTERS, **{"questions": QUESTIONS, "small": "withhold"} | changes)
     election.begin()
@@ -38,7 +38,8 @@ def opened(**changes: Any) -> SealedElection:
     election.give(election.about("withdraw-candidate", question="chair", withdrawn="Ann"))
     for name, chair, fee in (("bob", 1, 2), ("flo", 1, 0), ("gil", 2, 1), ("cyd", 1, 0)):
         election.cast(name, [chair], [fee])
-    election.cast("hal", [2], [1])
+    if withheld:
+        election.cast("hal", [2], [1])
     election.cast("dan", [1, 2], [0])  # one choice too many
     election.close()
     for layer in (1, 2, 3):
@@ -96,8 +97,21 @@ def test_nodes_that_count_with_false_facts_are_named(
     assert judged(election.files(), election).parties == NODES
 
 
-def test_the_audit_applies_a_casting_vote_and_the_outcome_stays_tied() -> None:
+def test_a_casting_vote_decides_no_tie_that_a_withheld_ballot_could_break() -> None:
     election = opened()
+    election.count()
+    election.give(election.about("casting-vote", question="fee", vote="yes"))
+    report = judged(election.files(), election)
+    assert (report.is_good, as_json(report)["undecided"]) == (True, ["fee"])
+    chair, fee = report.results
+    assert "Ben is elected" in chair
+    assert "Votes withheld: 1." in chair  # it counts heads
+    assert "No decision" in fee
+    assert "Votes withheld: 7." in fee
+
+
+def test_the_audit_applies_a_casting_vote_and_the_outcome_stays_tied() -> None:
+    election = opened(withheld=False)
     election.count()
     tied = judged(election.files(), election).results
     election.give(election.about("casting-vote", question="fee", vote="yes"))

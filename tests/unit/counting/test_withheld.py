@@ -1,0 +1,78 @@
+"""Withheld ballots never decide."""
+
+import json
+import random
+from collections import Counter
+from dataclasses import replace
+
+import pytest
+
+from quorate_cli.output.results import result_lines
+from quorate_counting import Headcount, Result
+from quorate_counting.decision import awaits_casting_vote, runoff_candidates
+from quorate_counting.publishing.export import write_csv, write_json, write_page
+from quorate_counting.withheld import could_change, with_withheld
+from quorate_office.publishing import write_certificate
+from support.results import EXAMPLES, counted, published
+from support.withheld import WithheldCase
+
+
+def outcome(question, result):
+    return result.decision, set(result.elected), runoff_candidates(question, result)
+
+
+@pytest.mark.long
+def test_the_rule_agrees_with_trying_every_ballot():
+    rng, seen = random.Random(1), Counter()  # noqa: S311 - repeatable cases
+    for _ in range(2000):
+        case = WithheldCase(rng)
+        question, result = case.question, case.result
+        shown = outcome(question, result)
+        changes = any(outcome(question, each) != shown for each in case.completions())
+        if changes or result.decision != "vacant":  # there the rule may be too careful
+            assert could_change(question, result, sum(case.weights)) == changes, vars(case)
+            seen[changes] += 1
+    assert min(seen[True], seen[False]) > 300
+
+
+@pytest.mark.parametrize("example", sorted(EXAMPLES.keys() - {"no quorum"}))
+def test_every_form_says_no_decision_and_the_signed_result_is_unchanged(example):
+    signed = published(EXAMPLES[example])
+    shown = signed.withholding(Headcount(9000, 9000))
+    files = (write(shown).decode() for write in (write_csv, write_page, write_certificate))
+    for text in (*files, "\n".join(result_lines(shown))):
+        assert "No decision: withheld ballots could change the outcome." in text
+        assert "Votes withheld: 9000." in text
+        assert ">elected<" not in text
+    assert not runoff_candidates(*shown.counted[0])
+    assert not awaits_casting_vote(*shown.counted[0])
+    before, after = (json.loads(write_json(each)) for each in (signed, shown))
+    assert (after["result"], after["digest"]) == (before["result"], before["digest"])
+    [said] = after["outcomes"]
+    assert (after["undecided"], said["decision"], said["elected"]) == (["q0"], "undecided", [])
+
+
+def test_other_methods_are_always_undecided_and_a_missed_quorum_stands():
+    assert could_change(*counted("irv", {"0": 90}), 1)
+    assert not could_change(*EXAMPLES["no quorum"], 90)
+
+
+def test_withheld_votes_are_not_void_and_count_in_the_questions_measure():
+    motions = (counted("motion", {"0": 5, "1": 1}, weighted=each) for each in (False, True))
+    pairs = ((each, replace(result, void=7 if each.weighted else 3)) for each, result in motions)
+    results = published(*pairs).withholding(Headcount(2, 6)).results
+    found = [(each.decision, each.void, each.withheld) for each in results]
+    assert found == [("adopted", 1, 2), ("undecided", 1, 6)]
+
+
+def test_an_earlier_casting_vote_stays_in_the_json_and_decides_nothing():
+    signed = published(EXAMPLES["tied"], casting_votes={"q0": True})
+    after = json.loads(write_json(signed.withholding(Headcount(1, 1))))
+    assert after["result"] == json.loads(write_json(signed))["result"]
+    assert after["undecided"] == ["q0"]
+
+
+def test_no_node_can_sign_a_result_as_undecided():
+    question, result = EXAMPLES["tied"]
+    with pytest.raises(ValueError, match="no result"):
+        Result.from_json(question, with_withheld(question, result, 1).as_json(question))
