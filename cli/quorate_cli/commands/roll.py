@@ -1,8 +1,8 @@
 """`quorate roll`: import, export and edit the signed roll."""
 
 import sys
-from collections.abc import Generator, Iterable
-from contextlib import contextmanager
+from collections.abc import Generator, Iterable, Sequence
+from contextlib import contextmanager, nullcontext
 from dataclasses import replace
 from pathlib import Path
 from typing import Annotated
@@ -19,11 +19,14 @@ from quorate_cli.output.outcomes import CommandInterrupted, Rejected, outcome_me
 from quorate_cli.output.progress import count_progress
 from quorate_cli.output.roll import (
     columns_line,
+    exposed_codes_warning,
     group_change_warning,
+    missing_codes_warning,
     plan_json,
     plan_lines,
     respelled_error,
     second_ballot_warning,
+    unreplaced_codes_warning,
 )
 from quorate_client import (
     Client,
@@ -38,7 +41,7 @@ from quorate_client import (
 )
 from quorate_client.files.io import read_file_or_pipe, write_file
 from quorate_counting.display import quoted
-from quorate_office.roll.apply import RollUpdater, open_elections, risks_second_ballot
+from quorate_office.roll.apply import RollUpdater, by_number, open_elections, risks_second_ballot
 from quorate_office.roll.credentials import CodeList, Letter
 from quorate_office.roll.csv_import import ListOptions, read_member_list
 from quorate_office.roll.csv_table import COLUMNS, MAX_BYTES, roll_as_csv, voter_row
@@ -184,6 +187,20 @@ def import_(  # noqa: PLR0913 - what officers' files differ in
             help="During an election: confirm that no new name is a missing voter's corrected one.",
         ),
     ] = False,
+    replace_missing: Annotated[
+        bool,
+        typer.Option(
+            "--replace-missing-codes",
+            help="Give new codes to all voters whose valid code is not in the codes file.",
+        ),
+    ] = False,
+    replace_exposed: Annotated[
+        bool,
+        typer.Option(
+            "--replace-readdressed-codes",
+            help="Give new codes to voters whose address changes. Earlier links stop working.",
+        ),
+    ] = False,
 ) -> None:
     """Add and update voters from a member list.
 
@@ -196,6 +213,8 @@ def import_(  # noqa: PLR0913 - what officers' files differ in
 
     Example: quorate roll import members.csv --codes letters.csv --dry-run
     """
+    if codes is None and (replace_missing or replace_exposed):
+        raise typer.BadParameter("give --codes FILE.csv to save the new codes")
     options = ListOptions(
         encoding=encoding,
         sheet=sheet,
@@ -204,9 +223,10 @@ def import_(  # noqa: PLR0913 - what officers' files differ in
         number_namesakes=number_namesakes,
     )
     entries = read_member_list(read_file_or_pipe(file, MAX_BYTES), file, options)
-    with settings.client() as client:
+    letters = None if codes is None else CodeList(codes)
+    lock = nullcontext() if letters is None or dry_run else letters.locked()
+    with settings.client() as client, lock:
         roll = client.list_voters(page_size=PAGE)
-        letters = None if codes is None else CodeList(codes)
         plan = compare(entries, roll, letters=letters or (), group=group, only_new=only_new)
         _print_notes(() if settings.json else [columns_line(plan)])
         _print_notes(map(str, summarize(plan.findings)))
@@ -219,20 +239,36 @@ def import_(  # noqa: PLR0913 - what officers' files differ in
             console.print_note(second_ballot_warning(plan))
             if not (dry_run or new_people):
                 _require_new_people(client, plan, letters or (), yes=yes)
-        if dry_run:
-            lines = plan_lines(plan, remove=remove_absent)
-            document = plan_json(plan, done=0, remove=remove_absent)
-            console.print_result(document, *lines, "nothing was done", as_json=settings.json)
-            return
-        done = _apply(client, plan, letters, remove=remove_absent, quiet=settings.json)
-    lines = [
-        *plan_lines(plan, remove=remove_absent, whole=False),
-        f"done: {_count(done + plan.corrections, 'change')}",
-    ]
-    if plan.new:
+        updater = RollUpdater(client, letters)
+        missing = updater.without_code(plan, roll, remove=remove_absent)
+        if missing and not replace_missing:
+            console.print_note(missing_codes_warning(missing))
+        if plan.exposed and not replace_exposed:
+            console.print_note(exposed_codes_warning(plan.exposed))
+        chosen = (*(missing if replace_missing else ()), *(plan.exposed if replace_exposed else ()))
+        recoded, done = sorted({voter.name for voter in chosen}), 0
+        if not dry_run:
+            done = _apply(client, plan, letters, remove=remove_absent, quiet=settings.json)
+            done += _replace_codes(updater, plan, chosen)
+    lines = plan_lines(plan, remove=remove_absent, whole=dry_run, recoded=recoded)
+    lines.append(
+        "nothing was done" if dry_run else f"done: {_count(done + plan.corrections, 'change')}"
+    )
+    if (plan.new or recoded) and not dry_run:
         lines.append(f"for the letters: {codes}; it has the codes, so keep it secret")
     document = plan_json(plan, done=done, remove=remove_absent)
+    document |= {"without_code": [voter.name for voter in missing], "new_codes": recoded}
     console.print_result(document, *lines, as_json=settings.json)
+
+
+def _replace_codes(updater: RollUpdater, plan: Plan, voters: Sequence[Voter]) -> int:
+    if not voters:
+        return 0
+    try:
+        return _require_applied(updater.replace_after(plan, voters))
+    except (QuorateError, KeyboardInterrupt):
+        console.print_note(unreplaced_codes_warning(voters))
+        raise
 
 
 def _require_new_people(
@@ -338,7 +374,7 @@ def remove(
             raise Rejected("NUMBER_UNKNOWN", f"{missing[0]!r} is not on the signed roll")
         changes = [RollChange(Remove(voter.number), voter.name) for voter in voters]
         with interrupt_hint(["roll", "export", *settings.flags()]):
-            done = _require_applied(client.change_roll(changes))
+            done = _require_applied(client.change_roll(by_number(changes)))
     console.print_result(
         {"struck": [voter.name for voter in voters]},
         f"removed: {_count(done, 'voter')}",

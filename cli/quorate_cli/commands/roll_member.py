@@ -11,11 +11,12 @@ from quorate_cli.options.actions import interrupt_hint
 from quorate_cli.options.common import Settings, file_option, name_option, with_settings
 from quorate_cli.output import console
 from quorate_cli.output.outcomes import Rejected, outcome_message
-from quorate_cli.output.roll import group_change_warning
+from quorate_cli.output.roll import exposed_codes_warning, group_change_warning
 from quorate_client import LocalError
 from quorate_office.roll import members
 from quorate_office.roll.apply import open_elections
 from quorate_office.roll.credentials import CodeList
+from quorate_office.roll.plan import leaves_address
 
 _CODES_HELP = "The codes file from `quorate roll import`, which also has the addresses."
 RequiredCodesOption = Annotated[Path, file_option("--codes", _CODES_HELP, "FILE.csv")]
@@ -94,10 +95,11 @@ def edit(  # noqa: PLR0913 - a member has that many properties
     if all(value is None for value in (name, email, member_number, group, weight)):
         raise typer.BadParameter("give --name, --email, --member-number, --group or --weight")
     with settings.client() as client, _changing(settings):
-        former = client.get_voter(login).group
+        letters = existing_codes(codes)
+        former = members.get_member(client, letters, login)
         member = members.edit_member(
             client,
-            existing_codes(codes),
+            letters,
             login,
             display_name=name,
             email=email,
@@ -105,7 +107,9 @@ def edit(  # noqa: PLR0913 - a member has that many properties
             group=group,
             weight=weight,
         )
-        for election in open_elections(client, {former} ^ {member.group}):
+        if former.has_code and leaves_address(former.email, member.email):
+            console.print_note(exposed_codes_warning([client.get_voter(login)]))
+        for election in open_elections(client, {former.group} ^ {member.group}):
             console.print_note(group_change_warning(election))
     console.print_result(member._asdict(), f"saved: {_describe(member)}", as_json=settings.json)
 

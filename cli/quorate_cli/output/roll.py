@@ -5,6 +5,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from quorate_cli.output import console
 from quorate_counting.display import quoted
 from quorate_office.roll.plan import Plan
+from quorate_proto.v1.roll_pb2 import Voter
 
 MAX_LISTED = 20
 """Lines of one kind; --json has them all."""
@@ -19,7 +20,9 @@ def columns_line(plan: Plan) -> str:
     return f"read: {', '.join(read)}"
 
 
-def plan_lines(plan: Plan, *, remove: bool, whole: bool = True) -> list[str]:
+def plan_lines(
+    plan: Plan, *, remove: bool, whole: bool = True, recoded: Sequence[str] = ()
+) -> list[str]:
     """Return the totals, preceded by each changed voter if `whole`."""
     kinds = _kinds(plan, remove=remove)
     lines = [line for mark, texts in kinds if whole for line in _truncated(mark, texts)]
@@ -34,6 +37,10 @@ def plan_lines(plan: Plan, *, remove: bool, whole: bool = True) -> list[str]:
         "removed" if remove else "not in the file, and left as they are": len(plan.absent),
     }
     summary = ", ".join(f"{count:,} {what}" for what, count in counts.items() if count)
+    if recoded:
+        lines.append(
+            f"new codes, to be sent by mail or letter: {_first_names(recoded, MAX_LISTED)}"
+        )
     return [*lines, summary or "no voters"]
 
 
@@ -116,9 +123,37 @@ def respelled_error(names: Sequence[str]) -> str:
     )
 
 
-def _first_names(names: Sequence[str]) -> str:
-    hidden = len(names) - _MAX_NAMES_LISTED
-    return ", ".join(names[:_MAX_NAMES_LISTED]) + (f" and {hidden:,} more" if hidden > 0 else "")
+def missing_codes_warning(voters: Sequence[Voter]) -> str:
+    """Name the voters who can get no mail or letter from this codes file."""
+    return (
+        f"warning: the codes file has no valid code for {_voter_names(voters)}; use the file that "
+        "has their codes, or give them all new ones with --replace-missing-codes"
+    )
+
+
+def exposed_codes_warning(voters: Sequence[Voter]) -> str:
+    """Warn that a new address does not end the links that went to the former one."""
+    return (
+        f"warning: links sent to the former address of {_voter_names(voters)} still work; replace "
+        "each code with `quorate code reissue`, and send it with `quorate mail resend`"
+    )
+
+
+def unreplaced_codes_warning(voters: Sequence[Voter]) -> str:
+    """Say what is left to do when an import has succeeded, but its new codes have not."""
+    return (
+        f"warning: the list is imported, but not all codes are replaced ({_voter_names(voters)}); "
+        "try each with `quorate code reissue`"
+    )
+
+
+def _voter_names(voters: Sequence[Voter]) -> str:
+    return _first_names([voter.display_name or voter.name for voter in voters], MAX_LISTED)
+
+
+def _first_names(names: Sequence[str], most: int = _MAX_NAMES_LISTED) -> str:
+    hidden = len(names) - most
+    return ", ".join(names[:most]) + (f" and {hidden:,} more" if hidden > 0 else "")
 
 
 def print_skipped(what: str, others: Mapping[str, Sequence[str]], only: Sequence[str] = ()) -> None:

@@ -32,7 +32,7 @@ from quorate_counting.display import quoted
 from quorate_office.erasure.other_files import Finding, read_heads, search_files
 from quorate_office.erasure.own_files import OwnFiles, Traces, read_people
 from quorate_office.mail.queue import sender_lock
-from quorate_office.roll.credentials import CodeList
+from quorate_office.roll.credentials import CodeList, lock_code_list
 from quorate_office.roll.members import remove_member
 from quorate_proto.signing.confusables import MAX_NAME_BYTES, name_key, tidy
 from quorate_proto.signing.erasure import MAX_LISTED, MAX_SPELLINGS
@@ -190,7 +190,15 @@ class Eraser:
 
         With None, call `wait_for_nodes` afterwards. Raises ErasureRefused and ErasureIncomplete.
         """
-        survey = self._survey(login)
+        with ExitStack() as locks:
+            for path in sorted(set(self._code_lists)):
+                locks.enter_context(lock_code_list(path))
+            survey = self._survey(login)
+            self._erase(survey)
+        erasure = _describe(survey, self._in_files(survey))
+        return erasure if wait_s is None else self.wait_for_nodes(erasure, wait_s)
+
+    def _erase(self, survey: _Survey) -> None:
         nodes, own, login = survey.nodes, survey.own, survey.traces.login
         _require_no_obstacles(nodes)
         with _no_sending(own.queues), _changing(login):
@@ -203,8 +211,6 @@ class Eraser:
                 step()
             if nodes.known:
                 self._erase_on_nodes(login)
-        erasure = _describe(survey, self._in_files(survey))
-        return erasure if wait_s is None else self.wait_for_nodes(erasure, wait_s)
 
     def wait_for_nodes(self, erasure: Erasure, wait_s: float = TIMEOUT_S) -> Erasure:
         """Wait for the nodes to clean their disks, and add those that have not to `remains`."""

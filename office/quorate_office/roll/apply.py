@@ -1,7 +1,12 @@
-"""Applies an import plan: it saves the codes first, then signs and submits the changes."""
+"""Applies an import plan: it saves the codes first, then signs and submits the changes.
+
+The roll's log is public in a sealed election's record. Changes are submitted in the order of the
+voters' random numbers, because the order of the member list or of the names would identify them.
+"""
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from collections.abc import Set as AbstractSet
+from contextlib import AbstractContextManager, nullcontext
 from dataclasses import dataclass
 from functools import partial
 
@@ -11,10 +16,14 @@ from quorate_client import (
     Client,
     ElectionState,
     PutRollBatchOutcome,
+    QuorateError,
     RollChange,
     RollChanged,
+    Unknown,
     VoterKey,
 )
+from quorate_client.api.roll import MAX_BATCH_CHANGES
+from quorate_common import sample_members
 from quorate_office.roll.cards import renew_cards
 from quorate_office.roll.credentials import CodeList, Letter
 from quorate_office.roll.csv_import import Entry
@@ -40,6 +49,16 @@ class RollUpdater:
     letters: CodeList | None
     progress: Callable[[int], None] = lambda _: None
 
+    def locked(self) -> AbstractContextManager[None]:
+        """Lock the code list. Hold this from making a plan until it is applied."""
+        return nullcontext() if self.letters is None else self.letters.locked()
+
+    @property
+    def _code_list(self) -> CodeList:
+        if self.letters is None:
+            raise ValueError("issuing a code needs a code list")
+        return self.letters
+
     def apply(self, plan: Plan, *, remove: bool = False, strike: bool = False) -> RollChanged:
         """Apply a plan. With `remove`, also remove the voters who are not in the file.
 
@@ -47,17 +66,24 @@ class RollUpdater:
         interrupted import can be repeated: the next plan omits what was already applied. `strike`
         is the former name of `remove`.
         """
-        cluster = self.client.get_roll_head().cluster
-        if self.letters is not None:
-            self._save(plan, self.letters)
-        removed = plan.absent if remove or strike else ()
-        others = [*_removals(removed), *_changes(plan), *_reissues(plan)]
-        result = self.client.change_roll(others, progress=self.progress)
-        if result.outcome == PutRollBatchOutcome.DONE:
-            result = self._add(plan.new, cluster, len(others))
-        if self.letters is not None or plan.renamed:
-            self.publish(names={entry.name: entry.display_name for _, entry in plan.renamed})
-        return result
+        with self.locked():
+            cluster = self.client.get_roll_head().cluster
+            if self.letters is not None:
+                if self._is_overtaken(plan):
+                    return RollChanged(PutRollBatchOutcome.NAME_TAKEN, 0)
+                self._save(plan, self.letters)
+            removed = plan.absent if remove or strike else ()
+            others = [
+                *by_number(_removals(removed)),
+                *by_number(_changes(plan)),
+                *by_number(_reissues(plan)),
+            ]
+            result = self.client.change_roll(others, progress=self.progress)
+            if result.outcome == PutRollBatchOutcome.DONE:
+                result = self._add(plan.new, cluster, len(others))
+            if self.letters is not None or plan.renamed:
+                self.publish(names={entry.name: entry.display_name for _, entry in plan.renamed})
+            return result
 
     def reissue(self, name: str, *, replaces: int = 0) -> RollChanged:
         """Give a voter a new code, which invalidates the old one. Raises NotFound.
@@ -71,30 +97,99 @@ class RollUpdater:
                 If it is already replaced, nothing changes, and the outcome is VERSION_WRONG
                 unless this list has the new code.
         """
-        if self.letters is None:
-            raise ValueError("reissuing a code needs a code list")
-        voter = self.client.get_voter(name)
-        if not voter.number:
-            return RollChanged(PutRollBatchOutcome.NUMBER_UNKNOWN, 0)
-        if voter.own_keys:
-            return RollChanged(PutRollBatchOutcome.HAS_OWN_KEYS, 0)
-        cluster = self.client.get_roll_head().cluster
-        if replaces not in {0, voter.key_pairs}:
-            known = self.letters.get(name)
-            if known is None or not _is_valid(known, voter, cluster):
+        with self._code_list.locked():
+            voter = self.client.get_voter(name)
+            if not voter.number:
+                return RollChanged(PutRollBatchOutcome.NUMBER_UNKNOWN, 0)
+            if voter.own_keys:
+                return RollChanged(PutRollBatchOutcome.HAS_OWN_KEYS, 0)
+            if replaces in {0, voter.key_pairs}:
+                return self.replace_codes([voter])
+            known = self._code_list.get(name)
+            if known is None or not _is_valid(known, voter, self.client.get_roll_head().cluster):
                 return RollChanged(PutRollBatchOutcome.VERSION_WRONG, 0)
-            self.publish([voter])
-            renew_cards(self.client, [known])
+            self._activate([voter])
             return RollChanged(PutRollBatchOutcome.DONE, 0)
-        letter = self.letters.reissue_code(voter)
-        self.letters.save()
-        keys = public_keys_of(letter, cluster)
-        act = Reissue(voter.number, voter.key_pairs + 1, *keys)
-        result = self.client.change_roll([RollChange(act, name)], progress=self.progress)
-        if result.outcome == PutRollBatchOutcome.DONE:
-            self.publish([self.client.get_voter(name)])
-            renew_cards(self.client, [letter])
-        return result
+
+    def replace_codes(self, voters: Iterable[Voter]) -> RollChanged:
+        """Give voters new codes. Where the cluster refuses, the list keeps the old ones.
+
+        After Unknown, the list has the new codes of the batch in doubt. A code that the roll lacks
+        is never sent, and `without_code` finds its voter.
+        """
+        letters, ordered = self._code_list, sorted(voters, key=lambda voter: voter.number)
+        if not ordered:
+            return RollChanged(PutRollBatchOutcome.DONE, 0)
+        cluster, done = self.client.get_roll_head().cluster, 0
+
+        def count(applied: int) -> None:
+            nonlocal done
+            done = applied
+            self.progress(applied)
+
+        def undo_from(first: int) -> None:
+            if rest := former[first:]:
+                unlisted = [name for name, letter in rest if letter is None]
+                letters.restore((letter for _, letter in rest if letter), drop=unlisted)
+
+        with letters.locked():
+            former = [(voter.name, letters.get(voter.name)) for voter in ordered]
+            renewed = [_with_code(each, letters.reissue_code(each), cluster) for each in ordered]
+            changes = [
+                RollChange(Reissue(v.number, v.key_pairs, v.public_key, v.ballot_key), v.name)
+                for v in renewed
+            ]
+            letters.save()
+            try:
+                result = self.client.change_roll(changes, progress=count)
+            except QuorateError as error:
+                undo_from(done + MAX_BATCH_CHANGES if isinstance(error, Unknown) else done)
+                raise
+            undo_from(result.done)
+            if result.done:
+                self._activate(renewed[: result.done])
+            return result
+
+    def _activate(self, voters: Sequence[Voter]) -> None:
+        """Let new codes log in without a name, and use their holders' voting cards."""
+        self.publish(voters)
+        renew_cards(self.client, [self._code_list[voter.name] for voter in voters])
+
+    def without_code(self, plan: Plan, roll: Iterable[Voter], *, remove: bool) -> list[Voter]:
+        """Return the voters who stay on the roll, and whose valid code is not in the code list."""
+        exempt = {entry.name for entry in plan.known if entry.keys}
+        exempt.update(voter.name for voter in plan.absent if remove)
+        voters = [v for v in roll if v.number and not v.own_keys and v.name not in exempt]
+        if self.letters is None or not voters:
+            return []
+        cluster = self.client.get_roll_head().cluster
+        return [
+            voter
+            for voter in voters
+            if voter.group != sample_members.GROUP
+            if (letter := self.letters.get(voter.name)) is None
+            or letter.number != voter.number
+            or (letter.code and not _is_valid(letter, voter, cluster))
+        ]
+
+    def replace_after(self, plan: Plan, voters: Iterable[Voter]) -> RollChanged:
+        """Replace codes after a plan was applied. Voters new to the code list get their details.
+
+        A code that somebody has replaced since `voters` were read is kept.
+        """
+        seen, letters = {voter.number: voter.key_pairs for voter in voters}, self._code_list
+        with letters.locked():
+            roll = self.client.list_voters(page_size=1000)
+            result = self.replace_codes(v for v in roll if seen.get(v.number) == v.key_pairs)
+            if _store_details(letters, plan.known):
+                letters.save()
+            return result
+
+    def _is_overtaken(self, plan: Plan) -> bool:
+        """Return whether another writer has added one of the plan's new voters since."""
+        listed = {entry.name for entry in plan.new if self._code_list.get(entry.name)}
+        roll = self.client.list_voters(page_size=1000) if listed else ()
+        return any(voter.number and voter.name in listed for voter in roll)
 
     def publish(
         self,
@@ -135,13 +230,7 @@ class RollUpdater:
             letters.issue(entry.name, entry.group, entry.weight or 1, with_code=entry.keys is None)
         corrected = (entry for _, entry in (*plan.renamed, *plan.readdressed, *plan.renumbered))
         changes = letters.set_emails(plan.emails)
-        for entry in (*plan.new, *corrected):
-            changes += letters.update(
-                entry.name,
-                display_name=entry.display_name,
-                email=entry.email or None,
-                member_number=entry.member_number or None,
-            )
+        changes += _store_details(letters, (*plan.new, *corrected))
         if changes or plan.new:
             letters.save()
 
@@ -150,9 +239,9 @@ class RollUpdater:
         done = 0
         while True:
             progress = partial(self._report_progress, before + done)
-            changes = self._additions(new[done:], cluster)
-            result = self.client.change_roll(changes, progress=progress)
-            done += result.done
+            new = sorted(new, key=lambda entry: self._code_list[entry.name].number)
+            result = self.client.change_roll(self._additions(new, cluster), progress=progress)
+            done, new = done + result.done, new[result.done :]
             refused = result.refused
             if result.outcome not in _ALREADY_ISSUED or refused is None or self.letters is None:
                 return result._replace(done=before + done)
@@ -171,13 +260,38 @@ class RollUpdater:
 
     def _additions(self, new: Sequence[Entry], cluster: bytes) -> Iterator[RollChange]:
         for entry in new:
-            letter = None if self.letters is None else self.letters.get(entry.name)
-            if letter is None:
-                raise ValueError("a voter without a letter")
+            letter = self._code_list[entry.name]
             keys = entry.keys or public_keys_of(letter, cluster)
             name = hash_name(entry.name, letter.number, bytes.fromhex(letter.salt))
             add = Add(letter.number, entry.group, entry.weight or 1, *keys, name)
             yield RollChange(add, entry.name)
+
+
+def by_number(changes: Iterable[RollChange]) -> list[RollChange]:
+    """Return changes in an order that says nothing about their voters."""
+    return sorted(changes, key=lambda change: change.act.number)
+
+
+def _store_details(letters: CodeList, entries: Iterable[Entry]) -> int:
+    """Store names, addresses and member numbers. Returns how many voters' have changed."""
+    return sum(
+        letters.update(
+            entry.name,
+            display_name=entry.display_name,
+            email=entry.email or None,
+            member_number=entry.member_number or None,
+        )
+        for entry in entries
+    )
+
+
+def _with_code(voter: Voter, letter: Letter, cluster: bytes) -> Voter:
+    """Return a voter as the roll has them once it has accepted a new code."""
+    renewed = Voter()
+    renewed.CopyFrom(voter)
+    renewed.public_key, renewed.ballot_key = public_keys_of(letter, cluster)
+    renewed.key_pairs, renewed.has_code_lookup = voter.key_pairs + 1, False
+    return renewed
 
 
 def public_keys_of(letter: Letter, cluster: bytes) -> tuple[bytes, bytes]:

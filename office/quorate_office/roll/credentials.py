@@ -9,20 +9,25 @@ Rule 2. The file has mode 0600 and is replaced atomically.
 Rule 3. A voter who is on the list keeps their number and code.
 Rule 4. A row with nothing but a number is an erased person's. It stays, because auditors compare
         the list with the roll in a sealed election's record.
+Rule 5. A writer holds the lock from reading the list until the cluster has answered.
 """
 
 import csv
 import io
 import re
 import secrets
-from collections.abc import Iterable, Iterator, Mapping
+import threading
+from collections.abc import Generator, Iterable, Iterator, Mapping
+from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from typing import NamedTuple
 
 from quorate_client import LocalError
-from quorate_client.files.io import write_file
+from quorate_client.errors import local_error
+from quorate_client.files.io import read_file_or_pipe, write_error, write_file
+from quorate_common.files.locking import lock_file
 from quorate_common.messages import Message
-from quorate_office.roll.csv_table import escape_formulas, format_roll_number, read_rows
+from quorate_office.roll.csv_table import MAX_BYTES, escape_formulas, format_roll_number, parse_rows
 from quorate_proto.signing.codes import RANDOM_BYTES, format_code, make_code, read_code
 from quorate_proto.signing.roll import SALT_BYTES
 from quorate_proto.v1.roll_pb2 import Voter
@@ -31,6 +36,7 @@ COLUMNS = ("number", "name", "group", "weight", "code", "salt")
 _ALL_COLUMNS = (*COLUMNS, "email", "display_name", "member_number")
 FIRST_NUMBER, END_OF_NUMBERS = 10**11, 10**12
 """Twelve digits: enough that a former voter's number is hardly ever drawn again."""
+LOCK_TIMEOUT_S = 60.0
 _NUMBER = re.compile(r"[0-9-]+")
 _ROUNDED = re.compile(r"\d([.,]\d+)?E\+\d+")
 
@@ -59,16 +65,55 @@ class Letter(NamedTuple):
         return self.shown_as or self.name
 
 
+@contextmanager
+def lock_code_list(path: Path) -> Generator[None]:
+    """Wait for other writers of a code list, and keep them out. Raises LocalError."""
+    target = path.resolve()
+    with ExitStack() as stack:
+        try:
+            stack.enter_context(lock_file(target.parent / f".{target.name}.lock", LOCK_TIMEOUT_S))
+        except TimeoutError as error:
+            problem = f"{path}: another command or desk is changing it; try again when that is done"
+            raise local_error(problem, code="code-list-busy", file=path) from error
+        except OSError as error:
+            raise write_error(path, error) from error
+        yield
+
+
 class CodeList:
     """The code list, by login id. Nothing is written until `save`."""
 
     def __init__(self, path: Path) -> None:
         """Read the list, or begin one. Raises LocalError."""
         self.path = path
+        self._writer: int | None = None
+        self._load(self._read())
+
+    @contextmanager
+    def locked(self) -> Generator[None]:
+        """Keep other writers out, and take up what they have saved. Calls may be nested."""
+        is_device = self.path.exists() and not self.path.is_file()
+        if is_device or self._writer == threading.get_ident():
+            yield
+            return
+        with lock_code_list(self.path):
+            if (content := self._read()) != self._saved:
+                self._load(content)
+            self._writer = threading.get_ident()
+            try:
+                yield
+            finally:
+                self._writer = None
+
+    def _read(self) -> bytes:
+        return read_file_or_pipe(self.path, MAX_BYTES) if self.path.exists() else b""
+
+    def _load(self, content: bytes) -> None:
+        path = self.path
         self._letters: dict[str, Letter] = {}
         self._numbers: set[int] = set()
         self._erased: list[str] = []
-        rows = read_rows(path, marked=False) if path.exists() else []
+        rows = parse_rows(content, path, marked=False) if content else []
         if rows and tuple(rows[0].cells) != _ALL_COLUMNS[: max(len(rows[0].cells), len(COLUMNS))]:
             raise LocalError(
                 Message(
@@ -92,6 +137,7 @@ class CodeList:
                         line=row.line,
                     )
                 ) from error
+        self._saved: bytes = content
 
     def __iter__(self) -> Iterator[Letter]:
         """Iterate in the order of the file."""
@@ -125,7 +171,15 @@ class CodeList:
         known = self._letters.get(voter.name)
         salt = "" if known is None or known.number != voter.number else known.salt
         code = make_code(_random(RANDOM_BYTES))
-        letter = Letter(voter.number, voter.name, voter.group, voter.weight, code, salt)
+        letter = Letter(
+            voter.number,
+            voter.name,
+            voter.group,
+            voter.weight,
+            code,
+            salt,
+            shown_as=voter.display_name,
+        )
         if known is not None:
             letter = letter._replace(
                 email=known.email, shown_as=known.shown_as, member_number=known.member_number
@@ -166,20 +220,22 @@ class CodeList:
             self._store(self._letters[name]._replace(email=email))
         return len(changed)
 
-    def restore(self, letters: Iterable[Letter]) -> None:
-        """Put back entries whose new codes the cluster has refused, and save the list."""
+    def restore(self, letters: Iterable[Letter], *, drop: Iterable[str] = ()) -> None:
+        """Put back entries, remove those named in `drop`, and save. An empty list is deleted."""
+        for name in drop:
+            del self._letters[name]
         for letter in letters:
             self._store(letter)
-        self.save()
+        if self._letters or self._erased:
+            self.save()
+        elif self.path.is_file():
+            self.path.unlink()
 
     def drop_group(self, group: str) -> None:
         """Remove a group's entries, and save the list. A list that is left empty is deleted."""
-        kept = {key: letter for key, letter in self._letters.items() if letter.group != group}
-        is_changed, self._letters = len(kept) < len(self._letters), kept
-        if is_changed and (kept or self._erased):
-            self.save()
-        elif is_changed:
-            self.path.unlink()
+        with self.locked():
+            if names := [letter.name for letter in self if letter.group == group]:
+                self.restore((), drop=names)
 
     def save(self) -> None:
         """Write the list atomically, and sync it."""
@@ -195,7 +251,9 @@ class CodeList:
             cells = [format_roll_number(letter.number), *others, *details]
             writer.writerow(escape_formulas(cells[: len(columns)]))
         writer.writerows([number, *[""] * (len(columns) - 1)] for number in self._erased)
-        write_file(self.path, text.getvalue().encode("utf-8-sig"))
+        content = text.getvalue().encode("utf-8-sig")
+        write_file(self.path, content)
+        self._saved = content
 
     def _store(self, letter: Letter) -> Letter:
         self._letters[letter.name] = letter

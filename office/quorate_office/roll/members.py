@@ -127,17 +127,18 @@ def add_member(  # noqa: PLR0913 - a member has that many properties
     name, group, email, number = tidy(name), tidy(group), email.strip(), tidy(member_number)
     _check(name, email, number, group or None, weight)
     _check_no_samples(group)
-    roll = client.list_voters(page_size=_PAGE_SIZE)
-    if not group and any(v.group not in {DEFAULT_GROUP, sample_members.GROUP} for v in roll):
-        text = f"{quoted(name)} is new, and has no group; see --group"
-        raise MemberError(Message(text, code="group-missing", name=name), "group")
-    entry = Entry(0, name, group or DEFAULT_GROUP, weight, member_number=number, email=email)
-    people = known_people(roll, letters)
-    _check_is_new(entry, [person for person in people if person.voter], namesake=namesake)
-    former = Matcher([entry], [person for person in people if not person.voter]).found.get(0)
-    login = former.login_id if former else LoginIds(each.login_id for each in people).make(name)
-    entry = entry.with_login_id(login)
-    _require_done(RollUpdater(client, letters).apply(Plan(new=[entry])))
+    with letters.locked():
+        roll = client.list_voters(page_size=_PAGE_SIZE)
+        if not group and any(v.group not in {DEFAULT_GROUP, sample_members.GROUP} for v in roll):
+            text = f"{quoted(name)} is new, and has no group; see --group"
+            raise MemberError(Message(text, code="group-missing", name=name), "group")
+        entry = Entry(0, name, group or DEFAULT_GROUP, weight, member_number=number, email=email)
+        people = known_people(roll, letters)
+        _check_is_new(entry, [person for person in people if person.voter], namesake=namesake)
+        former = Matcher([entry], [person for person in people if not person.voter]).found.get(0)
+        login = former.login_id if former else LoginIds(each.login_id for each in people).make(name)
+        entry = entry.with_login_id(login)
+        _require_done(RollUpdater(client, letters).apply(Plan(new=[entry])))
     return get_member(client, letters, login)
 
 
@@ -157,34 +158,35 @@ def edit_member(  # noqa: PLR0913 - a member has that many properties
     The login id and the code stay the same. While the roll is frozen, only the group and the weight
     cannot change.
     """
-    voter = client.get_voter(login)
-    before = _member(voter, letters)
-    name = before.display_name if display_name is None else tidy(display_name)
-    email = before.email if email is None else email.strip()
-    number = before.member_number if member_number is None else tidy(member_number)
-    group = before.group if group is None or group == before.group else tidy(group)
-    weight = before.weight if weight is None else weight
-    _check(name, email, number, None if group == before.group else group, weight)
-    if group != before.group:
-        _check_no_samples(group, before.group)
-    if not voter.number:
-        raise RollRefused(RollChanged(PutRollBatchOutcome.NUMBER_UNKNOWN, 0))
-    if letters.get(voter.name) is None and (email or number):
-        message = Message(
-            f"{quoted(name)} is not in this codes file, so it cannot keep their details; use the "
-            "file of their import, or give them a new code first",
-            code="member-unlisted",
-            name=name,
-        )
-        raise MemberError(message, "email" if email else "member_number")
-    if (group, weight) != (before.group, before.weight):
-        change = RollChange(Change(voter.number, group, weight), voter.name)
-        _require_done(client.change_roll([change]))
-    if letter := letters.get(voter.name):
-        letters.issue(voter.name, group, weight, with_code=bool(letter.code))
-        letters.update(voter.name, display_name=name, email=email, member_number=number)
-        letters.save()
-    RollUpdater(client, letters).publish([voter], names={voter.name: name})
+    with letters.locked():
+        voter = client.get_voter(login)
+        before = _member(voter, letters)
+        name = before.display_name if display_name is None else tidy(display_name)
+        email = before.email if email is None else email.strip()
+        number = before.member_number if member_number is None else tidy(member_number)
+        group = before.group if group is None or group == before.group else tidy(group)
+        weight = before.weight if weight is None else weight
+        _check(name, email, number, None if group == before.group else group, weight)
+        if group != before.group:
+            _check_no_samples(group, before.group)
+        if not voter.number:
+            raise RollRefused(RollChanged(PutRollBatchOutcome.NUMBER_UNKNOWN, 0))
+        if letters.get(voter.name) is None and (email or number):
+            message = Message(
+                f"{quoted(name)} is not in this codes file, so it cannot keep their details; "
+                "use the file of their import, or give them a new code first",
+                code="member-unlisted",
+                name=name,
+            )
+            raise MemberError(message, "email" if email else "member_number")
+        if (group, weight) != (before.group, before.weight):
+            change = RollChange(Change(voter.number, group, weight), voter.name)
+            _require_done(client.change_roll([change]))
+        if letter := letters.get(voter.name):
+            letters.issue(voter.name, group, weight, with_code=bool(letter.code))
+            letters.update(voter.name, display_name=name, email=email, member_number=number)
+            letters.save()
+        RollUpdater(client, letters).publish([voter], names={voter.name: name})
     return get_member(client, letters, voter.name)
 
 

@@ -78,6 +78,10 @@ class Plan:
     """Voters in the code list with a new member number, after the former one."""
     maybe_known: list[Entry] = field(default_factory=list[Entry])
     """New voters who may be absent ones under a corrected name, and would get a second ballot."""
+    known: list[Entry] = field(default_factory=list[Entry])
+    """All who are in the file and on the signed roll, changed or not."""
+    exposed: list[Voter] = field(default_factory=list[Voter])
+    """Voters whose code may have been sent to an address that the file replaces."""
 
     def count(self, *, remove: bool) -> int:
         """Return the number of changes. With `remove`, the absent voters are among them."""
@@ -168,6 +172,7 @@ def compare(
         elif voter is None or not voter.number:
             plan.new.append(entry)
         else:
+            plan.known.append(entry)
             is_corrected = _compare_details(plan, matcher.found[at], entry, listed.get(entry.name))
             if not _compare_signed(plan, voter, entry) and not is_corrected:
                 plan.same.append(entry)
@@ -367,9 +372,18 @@ def _compare_details(plan: Plan, person: Person, entry: Entry, letter: Letter | 
         plan.renamed.append((person.display_name, entry))
     if letter and entry.email not in ("", letter.email):
         plan.readdressed.append((letter.email, entry))
+        voter = person.voter
+        has_code = letter.code and not entry.keys
+        if voter and has_code and not voter.own_keys and leaves_address(letter.email, entry.email):
+            plan.exposed.append(voter)
     if letter and entry.member_number not in ("", letter.member_number):
         plan.renumbered.append((letter.member_number, entry))
     return plan.corrections > before
+
+
+def leaves_address(former: str, new: str) -> bool:
+    """Return whether a change of address leaves earlier mail, with its code, in another mailbox."""
+    return former.lower() not in ("", new.lower())
 
 
 def _compare_signed(plan: Plan, voter: Voter, entry: Entry) -> bool:

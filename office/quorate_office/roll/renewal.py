@@ -6,12 +6,11 @@ roll; they are never sent, and running it again replaces them.
 
 from collections.abc import Collection
 
-from quorate_client import Client, ElectionState, LocalError, PutRollBatchOutcome, RollChange
+from quorate_client import Client, ElectionState, LocalError, PutRollBatchOutcome
 from quorate_client.errors import local_error
-from quorate_office.roll.apply import public_keys_of
-from quorate_office.roll.cards import renew_cards, unended_meetings
+from quorate_office.roll.apply import RollUpdater
+from quorate_office.roll.cards import unended_meetings
 from quorate_office.roll.credentials import CodeList
-from quorate_proto.signing.roll import Reissue
 
 _PAGE_SIZE = 1000
 
@@ -46,23 +45,15 @@ def renew_codes(client: Client, letters: CodeList, election: str, groups: Collec
     Voters with their own keys keep them.
     """
     check_renewal(client, election, groups)
-    cluster = client.get_roll_head().cluster
-    former = {letter.number: letter for letter in letters}
-    voters = [
-        voter
-        for voter in client.list_voters(page_size=_PAGE_SIZE)
-        if voter.group in groups and voter.number in former and not voter.own_keys
-    ]
-    renewed = [letters.reissue_code(voter) for voter in voters]
-    changes = []
-    for voter, letter in zip(voters, renewed, strict=True):
-        keys = public_keys_of(letter, cluster)
-        changes.append(RollChange(Reissue(voter.number, voter.key_pairs + 1, *keys), voter.name))
-    letters.save()
-    result = client.change_roll(changes)
-    renew_cards(client, renewed[: result.done])
+    with letters.locked():
+        listed = {letter.number for letter in letters}
+        voters = [
+            voter
+            for voter in client.list_voters(page_size=_PAGE_SIZE)
+            if voter.group in groups and voter.number in listed and not voter.own_keys
+        ]
+        result = RollUpdater(client, letters).replace_codes(voters)
     if result.outcome != PutRollBatchOutcome.DONE:
-        letters.restore(former[voter.number] for voter in voters[result.done :])
         reason = result.refused_because or result.outcome.name
         problem = f"only {result.done} of {len(voters)} codes were replaced: {reason}"
         raise local_error(problem, code="renewal-refused", reason=reason)

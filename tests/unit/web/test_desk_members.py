@@ -88,7 +88,7 @@ def test_a_workbook_is_mapped_and_filtered_by_choosing(desk, cluster, tmp_path):
     assert not cluster.voters
     apply(desk, plan)
     imported = [(each.group, each.weight) for each in cluster.voters.values()]
-    assert imported == [("full", 1), ("junior", 1)]
+    assert sorted(imported) == [("full", 1), ("junior", 1)]
     assert CodeList(tmp_path / "letters.csv").get("Ada Ash").email == "ada@example.org"
     by_post = desk.get("/roll?email=none")
     assert "Bob Bcc: x &lt;b&gt;Birch" in by_post.text

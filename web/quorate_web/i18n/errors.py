@@ -262,6 +262,7 @@ ERROR_TEXTS: Mapping[str, Text] = {
     "code-list-invalid": lazy(
         "%(file)s is not a list of codes from this program. Move it to another folder."
     ),
+    "code-list-busy": lazy("Somebody else is changing %(file)s. Try again in a moment."),
     "code-list-changed": lazy(
         "Line %(line)s of %(file)s was changed. Only this program may write to that file."
     ),
