@@ -202,7 +202,7 @@ def repeat(
         bool,
         typer.Option(
             "--count-every-ballot",
-            help="In a weighted secret vote, also count rare weights, whose votes can then be read.",
+            help="In a secret vote, also count rare weights, whose votes can then be read.",
         ),
     ] = False,
 ) -> None:
