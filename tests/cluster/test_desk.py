@@ -182,9 +182,16 @@ def test_a_secret_ballot_can_get_a_new_key_until_it_is_announced(folder, desk) -
     form |= {"q0.method": "plurality"}
 
     def with_key(page):
-        sent = {field: hidden(page, field) for field in ("file", "seen", "suggested")}
+        sent = {field: hidden(page, field) for field in ("file", "suggested")}
+        address = f"/secret?file={sent['file']}"
+        assert hidden(desk.get(address).text, "suggested") == sent["suggested"]
+        assert 'name="passphrase"' not in page
         assert desk.post("/secret/backup", data=sent).json()["kind"] == "trustee-secret"
-        return sent | {"passphrase": sent["suggested"], "sure": "yes"}
+        asking = desk.get(address).text
+        assert sent["suggested"] not in asking
+        assert not any(sent["suggested"] in each.read_text() for each in folder.glob("keys/*"))
+        typed = {"passphrase": sent["suggested"], "sure": "yes"}
+        return typed | {field: hidden(asking, field) for field in ("file", "seen")}
 
     spare = with_key(desk.post("/draft/write", data=form | {"title": "Spare"}).text)
     desk.post("/secret/again", data=spare | {"discard": "yes"})
@@ -197,6 +204,8 @@ def test_a_secret_ballot_can_get_a_new_key_until_it_is_announced(folder, desk) -
     for _ in range(2):
         assert desk.post("/secret/announce", data=second).url.path == "/election"
     assert desk.post("/secret/again", data=second).status_code == 409
+    assert "passphrase is right" in desk.post("/secret/key", data=second | {"name": "Chair"}).text
+    assert "not the passphrase" in desk.post("/secret/key", data=first | {"name": "Chair"}).text
     [key] = folder.glob("keys/*.secret")
     assert desk.get("/secret/backup", params={"name": "Chair"}).content == key.read_bytes()
     assert desk.get("/mail", params={"election": "Chair"}).status_code == 200

@@ -34,7 +34,16 @@ def test_a_second_desk_counts_the_vote_that_the_first_one_opened(tmp_path):
             assert re.search(r"(\w{4}-){7}\w{4}", desk.press("Set up secret votes", times=2))
             [(_, form, _)] = [each for each in desk.page.buttons if each[0] == "Save the backup"]
             fields = form.filled({})
+            [words] = fields["words"]
+            assert words in desk.open(PAGE)
+            assert "Save the backup first" in desk.follow("Continue")
             backup = desk.browser.post(form.action, data=fields).content
+            assert words not in desk.follow("Continue")
+            assert "not the passphrase" in desk.press("Test my", {"passphrase": "other words"})
+            assert "passphrase is right" in desk.press("Test my", {"passphrase": words})
+            assert desk.browser.post(form.action, data={"name": "agm"}).content == backup
+            assert words not in desk.press("Make a new passphrase")
+            assert "Write this passphrase on paper" in desk.text
             desk.open(CHAIR)
             desk.press("Open the vote")
         for name in ("ada", "bob", "cyd"):

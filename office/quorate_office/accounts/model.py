@@ -5,7 +5,7 @@ Rule 2. A new invitation replaces the earlier one for the same name. So does one
 Rule 3. A new link for an officer, or their removal, revokes their passkeys at once, and with them
         the invitations that they have made: a thief may have made one.
 Rule 4. Officers cannot lock themselves out. The last passkey and the last officer stay.
-Rule 5. Every change is recorded as an event. So are sign-ins and downloads of voters' codes.
+Rule 5. Every change is recorded as an event. So are sign-ins and downloads of codes and keys.
 
 Changes raise LocalError. `by` is the acting officer, or None for the server's command line.
 """
@@ -88,11 +88,16 @@ class EventKind(StrEnum):
     PASSKEY_REMOVED = "passkey-removed"
     SIGNED_IN = "signed-in"
     CODES_DOWNLOADED = "codes-downloaded"
+    KEY_DOWNLOADED = "key-downloaded"
 
     @property
     def is_change(self) -> bool:
         """Whether it has changed an account, and not only used one."""
-        return self not in {EventKind.SIGNED_IN, EventKind.CODES_DOWNLOADED}
+        return self not in {
+            EventKind.SIGNED_IN,
+            EventKind.CODES_DOWNLOADED,
+            EventKind.KEY_DOWNLOADED,
+        }
 
 
 @dataclass(slots=True)
@@ -233,6 +238,10 @@ class Accounts:
     def record_download(self, name: str) -> None:
         """Record that the officer of this name has downloaded voters' codes."""
         self._append(Event(_now(), EventKind.CODES_DOWNLOADED, name, name))
+
+    def record_key_download(self, officer: Officer, title: str) -> None:
+        """Record that an officer has downloaded the key of this election or meeting."""
+        self._record(EventKind.KEY_DOWNLOADED, officer, title)
 
     def _taken_names(self, invitations: list[Invitation]) -> set[str]:
         return {each.name for each in self.officers} | {each.name for each in invitations} - {""}

@@ -4,6 +4,7 @@ The key signs each secret vote for the chair. Without tellers it also opens the 
 
 Rule 1: on this machine only its file mode protects the key, so that a vote needs no passphrase.
 Rule 2: its backup is encrypted under six words. Restoring it lets another machine take over.
+        The desk keeps the backup that it made or restored, so one passphrase fits every copy.
 Rule 3: the charter is set once. Tellers make their keys on the trustee's page, through the relay.
 """
 
@@ -15,9 +16,15 @@ from typing import NamedTuple
 
 from quorate_client import ActionOutcome, Client, NotDone, NotFound
 from quorate_client.errors import local_error
-from quorate_client.files.io import write_file, writing
+from quorate_client.files.io import read_file, write_file, writing
 from quorate_office.relay.links import Contact, Contacts
-from quorate_office.sealed.election_key import ElectionKey, check_passphrase, read_backup
+from quorate_office.sealed.election_key import (
+    ElectionKey,
+    check_passphrase,
+    read_backup,
+    unlock_file,
+)
+from quorate_office.sealed.passphrase import forget_passphrases
 from quorate_record.formats.charter import Charter
 from quorate_record.formats.definition import MAX_NAME_BYTES, Trustee
 from quorate_record.formats.meeting_vote import MAX_TELLERS
@@ -107,18 +114,45 @@ def key_backup(folder: Path, terms: MeetingTerms, words: str = "") -> tuple[byte
         return _locked(session.keys.seed, file, words), words
 
 
+def kept_backup(folder: Path, terms: MeetingTerms) -> KeyFile | None:
+    """Return the backup that was kept or restored here. Raises LocalError."""
+    file = _backup_file(folder, terms)
+    return read_backup(read_file(file)) if file.exists() else None
+
+
+def keep_backup(folder: Path, terms: MeetingTerms, words: str) -> KeyFile:
+    """Return the kept backup, which is made if there is none. Raises LocalError for other words."""
+    check_passphrase(words)
+    if kept := kept_backup(folder, terms):
+        unlock_file(kept, words)
+        return kept
+    backup, _ = key_backup(folder, terms, words)
+    write_file(_backup_file(folder, terms), backup)
+    forget_passphrases(folder, terms.meeting_id.hex())
+    return read_backup(backup)
+
+
+def forget_backup(folder: Path, terms: MeetingTerms) -> None:
+    """Let the next backup have a new passphrase. Raises LocalError."""
+    with writing(file := _backup_file(folder, terms)):
+        file.unlink(missing_ok=True)
+    forget_passphrases(folder, terms.meeting_id.hex())
+
+
+def _backup_file(folder: Path, terms: MeetingTerms) -> Path:
+    return ElectionKey.at(folder, terms.meeting_id).path.with_suffix(".backup")
+
+
 def restore_key(folder: Path, terms: MeetingTerms, backup: bytes, words: str) -> None:
     """Put the meeting's key on this machine. Raises LocalError."""
     file = read_backup(backup)
     if (file.election_id, file.trustee.signing_key) != (terms.meeting_id, charter_of(terms).chair):
         raise local_error("this is the backup of another key", code="backup-foreign")
-    try:
-        seed = file.unlock(words).seed
-    except ValueError as error:
-        raise local_error(str(error), code="passphrase-wrong") from None
+    seed = unlock_file(file, words).seed
     key = ElectionKey.at(folder, terms.meeting_id)
     key.make_folder()
-    write_file(key.path, _locked(seed, file, ""))
+    key.write(_locked(seed, file, ""))
+    write_file(_backup_file(folder, terms), file.written)
 
 
 def _locked(seed: bytes, file: KeyFile, words: str) -> bytes:
@@ -174,6 +208,7 @@ def retire(client: Client, folder: Path, meeting: str, terms: MeetingTerms) -> N
         _put_relay(client, meeting, terms, contacts, closed=True)
     with writing(file):
         file.unlink(missing_ok=True)
+    forget_backup(folder, terms)
     ElectionKey.at(folder, terms.meeting_id).delete()
 
 

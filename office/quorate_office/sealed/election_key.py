@@ -3,6 +3,7 @@
 It is an ordinary trustee's key file with its signing log: `keys/ID.secret` and `keys/ID.signed`
 beside the election's file, where ID is the election id. Neither is ever sent to a node. A copy of
 the key file is the backup. A key that was made without a passphrase has the empty one.
+At a hosted desk, `keys/ID.maker` names the officer who made or restored the key.
 """
 
 import os
@@ -11,15 +12,18 @@ import secrets
 from collections.abc import Generator
 from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass
+from datetime import UTC, datetime
 from pathlib import Path
-from typing import Self
+from typing import NamedTuple, Self
 
 from quorate_client import LocalError
+from quorate_client.acting import acting_officer
 from quorate_client.errors import local_error
 from quorate_client.files.io import read_file, write_file, writing
 from quorate_common.files.staging import PRIVATE_FOLDER
 from quorate_common.files.writing import sync_folder
 from quorate_record.crypto.onion import SEED_BYTES
+from quorate_record.crypto.trustee_keys import TrusteeKeys
 from quorate_record.formats.definition import Definition
 from quorate_record.trustees.files import MAX_BYTES, Draft
 from quorate_record.trustees.keystore import KeyFile
@@ -35,6 +39,13 @@ from quorate_record.trustees.session import (
 FOLDER = "keys"
 MIN_PASSPHRASE_LETTERS = 18
 """As in six of the shortest words. The key file's encryption ignores all but a to z."""
+
+
+class KeyMaker(NamedTuple):
+    """The officer of a hosted desk who made or restored a key, and when."""
+
+    name: str
+    at: datetime
 
 
 @dataclass(frozen=True, slots=True)
@@ -77,6 +88,24 @@ class ElectionKey:
         except (LocalError, ValueError):
             return True
 
+    @property
+    def _maker_file(self) -> Path:
+        return self.path.with_suffix(".maker")
+
+    def read_maker(self) -> KeyMaker | None:
+        """Return the key's maker, if one was recorded."""
+        try:
+            at, name = read_file(self._maker_file).decode().split(" ", 1)
+            return KeyMaker(name, datetime.fromisoformat(at))
+        except (LocalError, ValueError):
+            return None
+
+    def write(self, content: bytes) -> None:
+        """Store the key, with the acting officer as its maker. Raises LocalError."""
+        write_file(self.path, content)
+        if officer := acting_officer():
+            write_file(self._maker_file, f"{datetime.now(UTC).isoformat()} {officer}".encode())
+
     def read(self) -> KeyFile:
         """Return the encrypted key. Raises LocalError."""
         try:
@@ -97,22 +126,22 @@ class ElectionKey:
                 signing_log.record_once(MADE, b"")
                 seed, [name] = secrets.token_bytes(SEED_BYTES), draft.trustees
                 file = KeyFile.lock(seed, draft.election_id, draft.title, name, passphrase)
-                write_file(self.path, file.written)
+                self.write(file.written)
 
     def restore(self, backup: KeyFile, definition: Definition, passphrase: str) -> None:
         """Put a backup in place, if it is this election's key and unlocks. Raises LocalError."""
         if backup.trustee not in definition.trustees:
             raise local_error("this is the backup of another key", code="backup-foreign")
-        with self._signing_log() as signing_log:
-            _unlock(backup, passphrase, signing_log)
-            write_file(self.path, backup.written)
+        with self._signing_log():
+            unlock_file(backup, passphrase)
+            self.write(backup.written)
 
     @contextmanager
     def unlock(self, passphrase: str) -> Generator[TrusteeSession]:
         """Yield the private keys, with the signing log locked. Raises LocalError."""
         file = self.read()
         with self._signing_log() as signing_log:
-            yield _unlock(file, passphrase, signing_log)
+            yield TrusteeSession(unlock_file(file, passphrase), file.election_id, signing_log)
 
     def delete(self) -> bool:
         """Delete the key and its log. Return whether there was a key. Raises LocalError."""
@@ -120,6 +149,7 @@ class ElectionKey:
         with writing(self.path):
             self.path.unlink(missing_ok=True)
             self._log.unlink(missing_ok=True)
+            self._maker_file.unlink(missing_ok=True)
         return existed
 
     def make_folder(self) -> None:
@@ -177,11 +207,15 @@ def read_backup(content: bytes) -> KeyFile:
         raise local_error("this is not the backup of a key", code="backup-invalid") from None
 
 
-def _unlock(file: KeyFile, passphrase: str, signing_log: SigningLog) -> TrusteeSession:
+def unlock_file(file: KeyFile, passphrase: str) -> TrusteeKeys:
+    """Return the private keys, if they are those that the file names. Raises LocalError."""
     try:
-        return TrusteeSession(file.unlock(passphrase), file.election_id, signing_log)
+        keys = file.unlock(passphrase)
     except ValueError as error:
         raise local_error(str(error), code="passphrase-wrong") from None
+    if keys.public(file.trustee.name) != file.trustee:
+        raise local_error("this is the backup of another key", code="backup-foreign")
+    return keys
 
 
 def remember_folder(folder: Path, election_id: bytes) -> None:

@@ -16,7 +16,6 @@ def start_secret_ballot(window, title, backup):
     page.check("[name=sealed][value=officer]")
     expect(early).to_be_checked()
     window.press("#election .save button")
-    expect(page.locator("main")).to_contain_text("The member list is frozen")
     words = page.inner_text("#suggested")
 
     def announce(passphrase):
@@ -24,11 +23,13 @@ def start_secret_ballot(window, title, backup):
         page.check(f"{opening} [name=sure]")
         window.press(f"{opening} button")
 
-    announce(words)
+    window.press("#written-down")
     expect(page.get_by_role("alert")).to_contain_text("Save the backup first")
     with page.expect_download() as saved:
         page.click("form[action='/secret/backup'] button")
     saved.value.save_as(backup)
+    window.press("#written-down")
+    expect(page.locator("main")).to_contain_text("The member list is frozen")
     announce("six other words than the right")
     expect(page.get_by_role("alert")).to_contain_text("not the passphrase")
     announce(words)

@@ -1,14 +1,13 @@
 """Desk views for a secret ballot whose key the officer holds: the key, announcing and opening.
 
 The desk makes a key only as it sends the backup to the browser, and announces only with the
-passphrase. So no election opens before its officer has both. The passphrase is not stored.
+passphrase, which no page shows once the key exists. So no election opens before its officer has
+both the backup and the words on paper.
 """
 
 import asyncio
 from collections.abc import Sequence
 from hashlib import sha256
-from pathlib import Path
-from urllib.parse import quote
 
 from starlette.responses import Response
 
@@ -16,15 +15,17 @@ from quorate_client import ActionOutcome, ActionResult, Client, LocalError, Seal
 from quorate_client.files.io import read_file
 from quorate_office.sealed import key_holder
 from quorate_office.sealed.actions import await_signatures, draft_warnings
-from quorate_office.sealed.election_key import ElectionKey, read_backup
+from quorate_office.sealed.election_key import ElectionKey, read_backup, unlock_file
+from quorate_office.sealed.passphrase import forget_passphrases, suggest_passphrase
 from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_record.formats.definition import Definition
-from quorate_record.trustees.keystore import KeyFile, new_passphrase
+from quorate_record.trustees.keystore import KeyFile
 from quorate_web.desk import sealed
 from quorate_web.desk.ballot_preview import preview_ballot
 from quorate_web.desk.election_form import fields_of
 from quorate_web.desk.elections import show_error
 from quorate_web.desk.fields import FieldError
+from quorate_web.desk.key_backup import RIGHT_PASSPHRASE, backup_refusal, send_backup
 from quorate_web.desk.request import (
     DeskContext,
     DeskError,
@@ -39,11 +40,12 @@ from quorate_web.i18n.errors import error_text
 from quorate_web.request import redirect
 
 _ENDED = lazy("The end has passed: nobody could vote.")
+_UNSAVED = FieldError("backup", lazy("Save the backup first."))
 
 
 @desk_page
 async def draft(ctx: DeskContext) -> Response:
-    """Show the draft, with the key's passphrase and backup, and the button that opens voting."""
+    """Show the draft, with the key's passphrase, or after the backup with the opening form."""
     return await _show_draft(ctx, ctx.query("file"))
 
 
@@ -72,6 +74,8 @@ async def _show_draft(
         problem = _ENDED
     key = _key_of_draft(setup)
     has_key = key is not None and key.exists
+    if ctx.query("saved") and not has_key:
+        errors = [_UNSAVED]
     return ctx.render_desk(
         "key_holder.html",
         status,
@@ -82,9 +86,10 @@ async def _show_draft(
         is_frozen=setup.definition() is not None,
         preview=preview_ballot(fields_of(written.name, written.definition, ctx.zone)),
         problem=problem,
+        refusal=await backup_refusal(ctx, key),
         rules=stated_rules(ctx, written.definition),
         seen=_hash_of(setup),
-        suggested=form_value(ctx.filled, "suggested") or ("" if has_key else new_passphrase()),
+        suggested="" if has_key or problem else suggest_passphrase(ctx.desk.folder, file),
         terms=written.sealed,
         unsure=status != 200 and not confirmed(ctx),  # noqa: PLR2004 - HTTP
         voters=voters,
@@ -104,28 +109,27 @@ def _key_of_draft(setup: SetupFolder) -> ElectionKey | None:
 
 @desk_page
 async def save_backup(ctx: DeskContext) -> Response:
-    """Make the key under the passphrase that the page shows, and download its backup."""
-    setup, written = sealed.load_setup(ctx.desk.folder, form_value(ctx.filled, "file"))
-    passphrase = form_value(ctx.filled, "suggested")
+    """Download a key's backup. A draft's key is made under the passphrase that its page shows."""
+    if name := form_value(ctx.filled, "name"):
+        _, held = await _held(ctx, name)
+        return await send_backup(ctx, name, held.read, held)
+    file, passphrase = form_value(ctx.filled, "file"), form_value(ctx.filled, "suggested")
+    setup, written = sealed.load_setup(ctx.desk.folder, file)
+    await ctx.desk.run(lambda client: key_holder.review(client, setup, written))
+    key = _key_of_draft(setup)
+    if not passphrase:
+        if key is None or not key.exists:
+            raise DeskError(lazy("That file is not there yet."))
+        return await send_backup(ctx, written.name, key.read, key)
 
-    def make(client: Client) -> KeyFile:
-        key_holder.review(client, setup, written)
-        key = _key_of_draft(setup)
-        if not passphrase:
-            if key is None:
-                raise DeskError(lazy("That file is not there yet."))
-            return key.read()
-        key = key_holder.make_key(client, setup, written, passphrase)
-        with key.unlock(passphrase):  # another tab may have made it, with other words
-            return key.read()
+    def make() -> KeyFile:
+        with ctx.desk.connect() as client:
+            made = key_holder.make_key(client, setup, written, passphrase).read()
+        forget_passphrases(ctx.desk.folder, file)
+        unlock_file(made, passphrase)  # another tab may have made it, with other words
+        return made
 
-    return _backup(await ctx.desk.run(make), written.name)
-
-
-def _backup(file: KeyFile, title: str) -> Response:
-    name = quote(sealed.file_for(Path(), title).with_suffix(".secret").name)
-    headers = {"Content-Disposition": f"attachment; filename*=UTF-8''{name}"}
-    return Response(file.written, media_type="application/octet-stream", headers=headers)
+    return await send_backup(ctx, written.name, make, key)
 
 
 @desk_page
@@ -135,8 +139,7 @@ async def announce(ctx: DeskContext) -> Response:
     setup, written = sealed.load_setup(ctx.desk.folder, file)
     key = _key_of_draft(setup)
     if key is None or not key.exists:
-        unsaved = FieldError("backup", lazy("Save the backup first."))
-        return await _show_draft(ctx, file, 422, [unsaved])
+        return await _show_draft(ctx, file, 422, [_UNSAVED])
     if not confirmed(ctx):
         return await _show_draft(ctx, file, 422)
     if form_value(ctx.filled, "seen") != _hash_of(setup):
@@ -168,6 +171,7 @@ async def start_again(ctx: DeskContext) -> Response:
     act = await ctx.desk.run(lambda client: key_holder.abandon(client, setup))
     if act.outcome == ActionOutcome.DONE and form_value(ctx.filled, "discard"):
         setup.file.unlink(missing_ok=True)
+        forget_passphrases(ctx.desk.folder, file)
         return redirect("/")
     return ctx.after_action(act, lambda: redirect("/secret", file=file))
 
@@ -181,9 +185,35 @@ async def _held(ctx: DeskContext, name: str) -> tuple[SealedElection, ElectionKe
 
 @desk_page
 async def download_backup(ctx: DeskContext) -> Response:
-    """Download the backup of an announced election's key again."""
-    election, key = await _held(ctx, ctx.query("name"))
-    return _backup(key.read(), election.definition.title)
+    """Download an announced election's key again. A hosted desk needs the form on its page."""
+    name = ctx.query("name")
+    if ctx.desk.hosted:
+        return redirect("/secret/key", name=name)
+    _, key = await _held(ctx, name)
+    return await send_backup(ctx, name, key.read, key)
+
+
+@desk_page
+async def key_page(ctx: DeskContext) -> Response:
+    """Offer an announced election's backup, and test the passphrase if one is sent."""
+    name = form_value(ctx.filled, "name") or ctx.query("name")
+    _, key = await _held(ctx, name)
+    file, verdict, errors = key.read(), None, list[FieldError]()
+    if ctx.request.method == "POST":
+        try:
+            await asyncio.to_thread(unlock_file, file, form_value(ctx.filled, "passphrase"))
+            verdict = RIGHT_PASSPHRASE
+        except LocalError as error:
+            errors = [FieldError("passphrase", describe_error(error))]
+    return ctx.render_desk(
+        "election_key.html",
+        422 if errors else 200,
+        errors=errors,
+        has_passphrase=await asyncio.to_thread(file.has_passphrase),
+        name=name,
+        refusal=await backup_refusal(ctx, key),
+        verdict=verdict,
+    )
 
 
 @desk_page

@@ -1,4 +1,4 @@
-// The pages of officers: adds a passkey's answer to the forms that need one, and copies a link.
+// The pages of officers and keys: adds a passkey's answer to the forms that need one, and copies a link.
 
 import { createPasskey, onSubmit, post, usePasskey } from "./desk-passkeys.js";
 

@@ -64,4 +64,5 @@ def make_hosted_desk(
     )
     app.state.site = desk
     app.state.access = access
+    app.state.confirm_key_download = officers.confirm_key_download
     return app

@@ -37,6 +37,7 @@ _EVENTS: Mapping[EventKind, Text] = {
     EventKind.PASSKEY_REMOVED: lazy("Removed a passkey"),
     EventKind.SIGNED_IN: lazy("Signed in"),
     EventKind.CODES_DOWNLOADED: lazy("Opened or saved letters with voters' codes"),
+    EventKind.KEY_DOWNLOADED: lazy("Saved a backup of the key of %(name)s"),
 }
 
 
@@ -57,6 +58,7 @@ def _render(ctx: DeskContext, status: int = 200, **variables: object) -> Respons
         invitations=accounts.open_invitations(),
         changes=[each for each in events if each[0].kind.is_change],
         downloads=[each for each in events if each[0].kind is EventKind.CODES_DOWNLOADED],
+        key_downloads=[each for each in events if each[0].kind is EventKind.KEY_DOWNLOADED],
         sign_ins=[each for each in events if each[0].kind is EventKind.SIGNED_IN],
         max_name=MAX_NAME_CHARS,
         **variables,
@@ -91,6 +93,11 @@ async def _confirmed(ctx: DeskContext, change: Callable[[Accounts, Officer], T])
         return change(accounts, officer)
 
     return await access.change(apply)
+
+
+async def confirm_key_download(ctx: DeskContext, title: str) -> None:
+    """Log that a key leaves the desk, if the passkey has confirmed this form. Raises LocalError."""
+    await _confirmed(ctx, lambda accounts, me: accounts.record_key_download(me, title))
 
 
 def _show_link(ctx: DeskContext, invitation: Invitation, token: str) -> Response:
