@@ -34,6 +34,7 @@ MOVED_MODULES = {
     "quorate_client.sealed.outcomes": "quorate_client.models",
     "quorate_client.sealed.trusting": "quorate_client.sealed.verify_election",
     "quorate_client.transport.listing": "quorate_client.api.base",
+    "quorate_office.markdown": "quorate_counting.publishing.markdown",
     "quorate_proto.signing.members": "quorate_proto.signing.encoding",
     "quorate_record.papers.announcement": "quorate_record.formats.setup",
     "quorate_record.papers.definition": "quorate_record.formats.definition",

@@ -9,11 +9,11 @@ import pytest
 
 from quorate_counting import Question
 from quorate_counting.paper import complete, display_order, offered
+from quorate_counting.publishing.markdown import to_html
 from quorate_counting.publishing.rules import describe_rules
 from quorate_counting.publishing.sentences import display_names
 from quorate_counting.registry import METHODS
 from quorate_office.i18n import LANGUAGES, translations
-from quorate_office.markdown import to_html
 from support.booth import Booth, BoothError
 from support.informed import HOSTILE, ORDINARY, QUESTIONS
 
@@ -93,8 +93,7 @@ def test_a_question_that_python_would_not_write_is_refused(
 def test_markdown_gives_the_same_elements(booth: Booth) -> None:
     texts = [*HOSTILE, *ORDINARY]
     rendered = booth.run(
-        """const { loadMarkdown, prose } = await import("/ui/markdown.js");
-        await loadMarkdown({ description: "?", questions: [] });
+        """const { prose } = await import("/ui/markdown.js");
         return given.texts.map((text) => prose(text).innerHTML);""",
         texts=texts,
     )

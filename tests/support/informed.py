@@ -50,10 +50,24 @@ HOSTILE = (
     "```html\n<b>\n```\n\n    <i>",
     "> " * 200 + "deep",
     "[" * 500 + "*a" * 500,
+    "*" * 1999 + "a" + "*" * 1999,
+    "*a _b " * 300 + "c" + " b_ a*" * 300,
 )
+VERBATIM = (
+    "Replace:\n\n3. Fees\n7. Dogs\n   a) on a lead\n12) Boats\n007. Keys",
+    "1. Mai: Ansegeln\n1. Oktober: Absegeln\n2027.",
+    "2*40 Euro statt 3*20, 2**3 und 2**4, 2 *40 statt 3* 20, (a)*(b)*(c)",
+    "Trainer*innen und Helfer*innen, Gäst_innen und Nutzer_innen",
+    "+ 5 Euro\n- 3 Euro\n* from May\n> 50 Euro\n>= 18\n> as before\n# 4\n# of boats\n-\n---",
+    "Fee (*) and levy (*), signed ____ on __.__.____, geht`s und gibt`s",
+    "\\\\server\\_files\\*.pdf\\\nR&D &copy; &#49; [1](2) <5>",
+)
+"""Wordings that CommonMark would change."""
 ORDINARY = (
     "# Title\n\nOne *two* **three**\nfour  \nfive\\\nsix",
     "- a\n- b\n  - c\n\n3. x\n4. y\n\n> quoted\n\n0) zero",
     "[Ann's **page**](https://example.org/ä?x=1#y) and [mail](mailto:ann@example.org)",
     "snake_case_name, 2 * 3 * 4, a\tb, &euro;5",
+    "***Both***, (**2*40**), „_so_“, **a *b* c**, `*x*`\r\n[w](https://example.org/a_(b))",
+    *VERBATIM,
 )

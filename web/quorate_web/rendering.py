@@ -22,7 +22,6 @@ from quorate_counting.publishing.rules import describe_rules
 from quorate_counting.publishing.sentences import Translate, display_names
 from quorate_counting.questions import YES_NO_GRADES, Question
 from quorate_office.i18n import LANGUAGES
-from quorate_office.markdown import to_html
 from quorate_record.formats.definition import format_fingerprint
 from quorate_web.i18n import Text
 from quorate_web.i18n.errors import warning_texts
@@ -127,7 +126,6 @@ def _environment(
         "ballot_label": partial(_choice_label, gettext=gettext),
         "ballot_grade": partial(_grade_label, gettext=gettext),
         "ballot_rules": partial(_ballot_rules, gettext=gettext),
-        "markdown": lru_cache(MAX_CACHED_TEXTS)(to_html),
         "mark_names": _mark_names,
         "moment": lru_cache(MAX_CACHED_TEXTS)(localizer.format_timestamp),
         "number": localizer.format_number,

@@ -5,9 +5,9 @@ from collections.abc import Callable, Iterator
 from quorate_client import QuorateError
 from quorate_common.attachments import statement_text
 from quorate_counting.details import ChoiceDetails
+from quorate_counting.publishing.markdown import to_text
 from quorate_counting.publishing.rules import describe_rules
 from quorate_counting.questions import Question
-from quorate_office.markdown import to_text
 
 
 def prose_lines(text: str) -> list[str]:

@@ -5,6 +5,7 @@ import re
 from markupsafe import Markup, escape
 
 from quorate_counting.display import isolated, visible
+from quorate_counting.publishing.markdown import to_html
 
 _ISOLATED = re.compile("\u2068([^\u2068\u2069]*)\u2069")
 _DECIMALS = re.compile(r"(?<=[0-9])[.,][0-9]{5,}$")
@@ -32,4 +33,10 @@ def amount(figure: str) -> Markup:
     return Markup(html)  # noqa: S704 - escaped by `names`
 
 
-FILTERS = {"amount": amount, "harmless": harmless, "name": name, "names": names}
+FILTERS = {
+    "amount": amount,
+    "harmless": harmless,
+    "markdown": to_html,
+    "name": name,
+    "names": names,
+}

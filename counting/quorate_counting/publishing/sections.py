@@ -39,6 +39,7 @@ class Section:
         other_ties: the ties on the way.
         rules: the rules as the ballot stated them.
         labels: the headings, by key.
+        description: the ballot's text below the question, which may be a motion's wording.
     """
 
     text: str
@@ -54,6 +55,7 @@ class Section:
     other_ties: Sequence[str]
     rules: Sequence[str]
     labels: dict[str, str]
+    description: str = ""
 
 
 def sections(
@@ -79,6 +81,7 @@ def _section(
     ballots = words.ballots()
     return Section(
         text=question.text,
+        description=question.description,
         verdict=verdict(words),
         tone=_tone(question, result),
         turnout=describe_turnout(publication, gettext),

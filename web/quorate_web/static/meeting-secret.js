@@ -12,7 +12,7 @@ import { kindOf } from "/booth/formats/questions.js";
 import { openSecretVote } from "/booth/meeting/secret_vote.js";
 import { grouped, make, saveFile } from "/booth/ui/dom.js";
 import { errorMessage, loadCatalogues, localized, setLanguage, translate } from "/booth/ui/i18n.js";
-import { loadMarkdown, prose } from "/booth/ui/markdown.js";
+import { prose } from "/booth/ui/markdown.js";
 import { secrecyNotice, weightNotice } from "/booth/ui/notices.js";
 import { deriveLookup, readCode } from "/booth/voter/codes.js";
 
@@ -40,7 +40,6 @@ export async function secretVotes({ member, fingerprint, servers, liveServer, te
       const vote = await open(form.dataset.e);
       const { definition } = vote;
       const card = Number(form.elements.card.value);
-      await loadMarkdown(definition);
       const orders = await ordersOf(definition, member.code);
       const weight = ballotWeights(definition.meeting).get(card || member.number);
       if (!weight) return texts.notEntitled;

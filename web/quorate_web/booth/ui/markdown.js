@@ -1,74 +1,73 @@
 // @ts-check
 /**
- * Descriptions and statements, in the subset of Markdown of `quorate_office.markdown`.
+ * Descriptions and statements: text as it was typed, with a few marks of Markdown.
  *
- * The library only parses, and is loaded only for an election that has such a text. Elements come
- * from a fixed table and text is inserted as text, so no input can carry a script or load anything.
+ * `quorate_counting.publishing.markdown` has the rules and their reasons; a test compares the two.
  */
 
 import { make } from "./dom.js";
 
-const RULES = "autolink backticks blockquote emphasis entity escape heading link list newline";
-const LINK = /^(https?:\/\/[^\0- \x7f-\xa0/\\?#@]+([/?#]|$)|mailto:)[^\0- \x7f-\xa0]*$/i;
-const CONTROLS = /[\0-\x08\x0b-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069]/g;
+const CONTROLS = /[\0-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069]/g;
+const LINE_BREAK = /\r\n|[\n-\r\x85\u2028\u2029]/;
+const HEADING = /^#{1,6} +(\p{Lu}.*)/u;
+const ITEM = /^ *([-+*\u2022]|[0-9]+[.)]) /;
+const QUOTATION = /^(> [^0-9]|>$)/;
+const QUOTES = "\"'\xab\xbb\u2018-\u201e";
+const NOT_URL = " \xa0<>()";
+const ADDRESS = String.raw`(?:https?://[^${NOT_URL}/\\?#@]+(?=[/?#)>])|mailto:)(?:[^${NOT_URL}]|\([^${NOT_URL}]*\))*`;
+const SPAN = new RegExp(
+  String.raw`\[(?<label>[^\[\]<]+)\]\((?<target>${ADDRESS})\)` +
+    `|<(?<url>${ADDRESS})>` +
+    String.raw`|<(?<mail>[\w.+-]+@[\w.-]+)>` +
+    String.raw`|(?<before>^|[ \xa0(\[${QUOTES}])(?<mark>\*{2,3}|\*(?![0-9(-])|_{1,3}|\x60)` +
+    String.raw`(?![ \xa0*_.,:)\]])(?<words>(?:(?!\k<mark>).)*?[^ \xa0*_\x60(\[])\k<mark>` +
+    String.raw`(?=$|[ \xa0.,;:!?)\]${QUOTES}-])`,
+  "gi",
+);
 
-/** @typedef {{type: string, nesting: number, content: string, children: Token[] | null, attrGet: (name: string) => string | null}} Token */
+/** @typedef {import("./dom.js").Child} Child */
 
-/** @type {{parse: (text: string, environment: {}) => Token[]} | undefined} */
-let parser;
-
-/** Return a link that opens in another tab and tells its site nothing. @param {string} href */
-export const externalLink = (href) =>
-  make("a", { href, rel: "noopener noreferrer nofollow", target: "_blank" });
-
-/** @type {Record<string, (token: Token) => HTMLElement>} */
-const ELEMENTS = {
-  blockquote_open: () => make("blockquote"),
-  bullet_list_open: () => make("ul", { dir: "auto" }),
-  em_open: () => make("em"),
-  heading_open: () => make("p", { dir: "auto" }, make("strong")),
-  link_open(token) {
-    const href = token.attrGet("href") ?? ""; // the library does not validate an empty one
-    return LINK.test(href) ? externalLink(href) : make("span");
-  },
-  list_item_open: () => make("li"),
-  ordered_list_open: (token) => make("ol", { dir: "auto", start: token.attrGet("start") ?? 1 }),
-  paragraph_open: () => make("p", { dir: "auto" }),
-  strong_open: () => make("strong"),
-};
-
-/**
- * Load the parser if an election needs it. If that fails, texts are shown as they were typed.
- *
- * @param {Pick<import("../api/election.js").Definition, "description" | "questions">} definition
- */
-export async function loadMarkdown({ description, questions }) {
-  if (parser || !(description || questions.some((each) => each.description || each.details))) return;
-  if (!(await import("../vendor/markdown-it.js").catch(() => null))) return;
-  const unchanged = (/** @type {string} */ text) => text;
-  parser = Object.assign(/** @type {any} */ (globalThis).markdownit("zero").enable(RULES.split(" ")), {
-    normalizeLink: unchanged,
-    normalizeLinkText: unchanged,
-    validateLink: (/** @type {string} */ url) => LINK.test(url),
-  });
-}
+/** Return a link that opens in another tab and tells its site nothing. @param {string} href @param {Child[]} content */
+export const externalLink = (href, ...content) =>
+  make("a", { href, rel: "noopener noreferrer nofollow", target: "_blank" }, content);
 
 /** Return a text as elements. @param {string} text */
 export function prose(text) {
-  const whole = make("div", { class: "prose" });
-  const clean = (/** @type {string} */ content) => content.replaceAll("\t", " ").replace(CONTROLS, "");
-  if (!parser) whole.append(...text.split("\n").map((line) => make("p", { dir: "auto" }, clean(line))));
-  /** @type {Element[]} */
-  const path = [whole];
-  for (const token of parser?.parse(text, {}).flatMap((each) => each.children ?? [each]) ?? []) {
-    const parent = path[path.length - 1];
-    if (token.nesting > 0) {
-      const element = parent.appendChild(ELEMENTS[token.type](token));
-      path.push(element.firstElementChild ?? element);
-    } else if (token.nesting < 0) path.pop();
-    else if (token.type === "hardbreak") parent.append(make("br"));
-    else if (token.type === "code_inline") parent.append(make("code", {}, clean(token.content)));
-    else parent.append(token.type === "softbreak" ? " " : clean(token.content));
+  /** @type {{tag: string, lines: Child[]}[]} */
+  const blocks = [];
+  for (const typed of text.replaceAll("\t", "    ").split(LINE_BREAK)) {
+    const line = typed.replace(CONTROLS, "").replace(/(^|[^ ]) +$/, "$1");
+    const tag = ITEM.test(line) ? "ul" : QUOTATION.test(line) ? "blockquote" : line && "p";
+    if (tag !== blocks.at(-1)?.tag) blocks.push({ tag, lines: [] });
+    const heading = HEADING.exec(line);
+    blocks.at(-1)?.lines.push(heading ? make("strong", {}, spans(heading[1])) : spans(line));
   }
-  return whole;
+  return make("div", { class: "prose" }, blocks.filter(({ tag }) => tag).map(block));
+}
+
+/** @param {{tag: string, lines: Child[]}} parsed */
+function block({ tag, lines }) {
+  if (tag === "ul") return make("ul", { dir: "auto" }, lines.map((line) => make("li", {}, line)));
+  const paragraph = make("p", { dir: "auto" }, lines.flatMap((line) => [make("br"), line]).slice(1));
+  return tag === "p" ? paragraph : make("blockquote", {}, paragraph);
+}
+
+/** @param {string} text @returns {Child[]} */
+function spans(text) {
+  const nodes = [];
+  let at = 0;
+  for (const { 0: whole, index, groups = {} } of text.matchAll(SPAN)) {
+    nodes.push(text.slice(at, index) + (groups.before ?? ""), span(groups));
+    at = index + whole.length;
+  }
+  return [...nodes, text.slice(at)];
+}
+
+/** @param {Record<string, string>} groups */
+function span({ label, target, url, mail, mark, words }) {
+  if (label) return externalLink(target, spans(label));
+  if (!mark) return externalLink(url ?? `mailto:${mail}`, url ?? mail);
+  if (mark === "`") return make("code", {}, words);
+  const inner = make(mark.length > 1 ? "strong" : "em", {}, spans(words));
+  return mark.length > 2 ? make("em", {}, inner) : inner;
 }

@@ -8,7 +8,6 @@ import { button, field, fold, hint, paragraph, runBusy, title } from "../ui/comp
 import { Deadline } from "../ui/deadline.js";
 import { make, verbatim } from "../ui/dom.js";
 import { _, live, localized } from "../ui/i18n.js";
-import { loadMarkdown } from "../ui/markdown.js";
 import { showStep } from "../ui/navigation.js";
 import { fingerprintOf } from "../ui/notices.js";
 import { identify } from "../ui/session.js";
@@ -152,7 +151,6 @@ async function prepare({ e, voted }, voter) {
   }
 
   const orders = await ordersOf(definition, voter.orderSeed);
-  await loadMarkdown(definition);
   if (!voted && !deadline.isOver) return () => showBallot(visit, orders);
   // "Voted" is the server's unsigned claim, so it must not keep the voter from sending a ballot.
   const dispute = fold(
