@@ -10,6 +10,7 @@ from playwright.sync_api import Browser, expect
 from quorate_client import Client, VoterKey
 from quorate_office.roll.credentials import Letter
 from quorate_office.roll.links import personal_link
+from quorate_proto.signing.encoding import from_base64
 from quorate_proto.v1.roll_pb2 import VoterDetails
 from quorate_record.formats.definition import format_fingerprint
 from quorate_record.voters.ballot_file import BallotFile
@@ -158,6 +159,53 @@ def test_two_voters_in_two_tabs_each_cast_their_own_ballot(club, browser, tmp_pa
     for at, (tab, letter) in enumerate(zip(tabs, letters, strict=True)):
         tab.sees(f"You are {letter['name']}")
         assert BallotFile.read((tmp_path / str(at)).read_bytes()).number == int(letter["number"])
+
+
+def test_each_tab_keeps_its_login_and_its_links_fingerprint_through_reloads(
+    club, browser, tmp_path
+):
+    letters = club.letter(), club.letter()
+    tabs = [Visitor(browser, club.site, **letter) for letter in letters]
+    for tab in tabs:
+        vote_until("review", tab, tmp_path / "ballot")
+    for tab, letter in zip(tabs, letters, strict=True):
+        tab.page.reload()
+        tab.sees("Ann Archer")
+        tab.sees(f"You are {letter['name']}")
+        assert "Your number:" not in tab.page.inner_text("main")  # nothing is left to compare
+        tab.choose("Ann Archer")
+        tab.press("Cast my ballot")
+        tab.sees("Your ballot is cast")
+        tab.page.reload()
+        tab.sees("You have voted")
+        [kept] = tab.page.evaluate("Object.values(sessionStorage)")
+        assert letter["code"].encode() not in from_base64(kept)
+
+
+@pytest.mark.parametrize("end", ["log out", "shared device", "leave", "expiry", "another login"])
+def test_a_reload_does_not_bring_back_a_login_that_has_ended(club, browser, tmp_path, end):
+    mia = club.letter()
+    tab = Visitor(browser, club.site, **mia)
+    vote_until("review", tab, tmp_path / "mia")
+    kept = tab.page.evaluate("({ ...sessionStorage })")
+    if end == "log out":
+        tab.press("Log out")
+        tab.sees("who are you?")
+        tab.page.evaluate("(entries) => void Object.assign(sessionStorage, entries)", kept)
+    elif end == "shared device":
+        tab.cast_on_shared_device()
+        tab.sees("Your ballot is cast")
+    elif end == "leave":
+        tab.page.goto(f"{club.site}/about")
+        tab.page.go_back()
+        tab.sees("who are you?")
+    elif end == "expiry":
+        browser.clear_cookies()
+    else:
+        plain_login(club, browser, club.letter())
+    tab.page.reload()
+    tab.sees("Ann Archer" if end == "another login" else "who are you?")
+    assert mia["name"] not in tab.page.content()
 
 
 def plain_login(club, browser, letter):

@@ -8,6 +8,7 @@ import pytest
 from playwright.sync_api import Browser, Page, expect
 
 from quorate_office.meetings import secret
+from support.booth import WITHOUT_CURVES
 from support.cluster import eventually
 from support.pages import Council, Visitor
 from support.pages.accessibility import barriers
@@ -101,6 +102,7 @@ def test_a_holder_casts_secret_ballots_only_under_the_links_fingerprint(
         meeting.give_proxy(member, holder)
     window, other = (Window(chromium, holder.site_url) for _ in range(2))
     page = window.page
+    page.add_init_script(WITHOUT_CURVES)
     follow_link(page, meeting, holder, charter.fingerprint.replace("-", ""))
     follow_link(other.page, meeting, misled, "A" * 32)
     page.evaluate("localStorage.removeItem('quorate-login')")  # the page must ask for the code
@@ -112,6 +114,7 @@ def test_a_holder_casts_secret_ballots_only_under_the_links_fingerprint(
     expect(other.page.get_by_text("Cast my ballot")).to_be_hidden()
     other.context.close()
     expect(page.get_by_label("Yes")).to_have_count(3)
+    expect(page.locator(".browser-warning")).to_be_hidden()
     assert not barriers(page, "meeting-secret", "phone")
     own = page.locator(".ballot").first
     own.get_by_label("Yes").check()
@@ -137,4 +140,21 @@ def test_a_holder_casts_secret_ballots_only_under_the_links_fingerprint(
     ballot.get_by_text("Check that it was counted").click()
     expect(ballot).to_contain_text("The ballot is in the count, unchanged.")
     assert not window.complaints
+    window.context.close()
+
+
+@pytest.mark.parametrize("lacks", ["Array.prototype.findLast", "SubtleCrypto.prototype.encrypt"])
+def test_a_browser_that_cannot_seal_is_told_so_at_check_in(
+    chromium: Browser, site: Council, tmp_path: Path, lacks: str
+) -> None:
+    meeting, member = Assembly(site), site.someone()
+    site.office(lambda client: secret.prepare(client, tmp_path, meeting.name))
+    window = Window(chromium, member.site_url)
+    window.page.add_init_script(f"delete {lacks}")
+    follow_link(window.page, meeting, member)
+    expect(window.page.get_by_role("alert")).to_contain_text("cannot cast secret votes")
+    assert not barriers(window.page, "meeting-old-browser", "phone")
+    window.page.click("button:text-is('Check in')")
+    expect(window.page.locator("h2")).to_have_text("You are checked in")
+    expect(window.page.get_by_role("alert")).to_be_visible()
     window.context.close()

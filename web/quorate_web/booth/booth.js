@@ -16,7 +16,7 @@ import { retranslateSteps, showStep } from "./ui/navigation.js";
 import { startSession } from "./ui/session.js";
 import { openMyElections, showLogin } from "./views/login.js";
 import { showVerification } from "./views/verify.js";
-import { recallCode } from "./voter/remembered_code.js";
+import { recallCode, recallInTab } from "./voter/remembered_code.js";
 
 const element = (/** @type {string} */ id) => /** @type {HTMLElement} */ (document.getElementById(id));
 const query = new URLSearchParams(location.search);
@@ -48,12 +48,15 @@ try {
   );
 }
 
-/** Begin with the code of a link, or of the voter who is logged in to the plain pages. */
+/** Begin with the code from before a reload, of a link, or of a login to the plain pages. */
 async function begin() {
+  const chosen = query.get("name") ?? "";
+  const kept = await recallInTab();
+  if (kept && (!site.voter || site.voter === kept.name)) return showLogin(kept, chosen, true);
   // A link takes precedence, even if it has lost its code: it may be another voter's.
   const isLink = letter.code || letter.name !== (site.voter ?? "") || query.has("link");
   const code = isLink ? "" : await recallCode(site.storage_key ?? "", site.voter);
-  showLogin(code ? { ...letter, code } : letter, query.get("name") ?? "", Boolean(code));
+  showLogin(code ? { ...letter, code } : letter, chosen, Boolean(code));
 }
 
 /** Render the header and footer in the current language. */

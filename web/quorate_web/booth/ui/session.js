@@ -6,10 +6,11 @@
  * stores is encrypted: see `voter/ballot_store.js` and `voter/remembered_code.js`.
  * Rule 2. Logging out, opening another link and leaving the page each blank it at once. The next
  * voter gets a newly loaded page, which no earlier request or timer can reach.
+ * Rule 3. A login to the booth survives a reload, and no other way back to the page.
  */
 
 import { endPlainLogin } from "../api/http.js";
-import { forgetCode } from "../voter/remembered_code.js";
+import { forgetCode, forgetInTab, treatDeviceAsShared } from "../voter/remembered_code.js";
 import { make } from "./dom.js";
 import { localized } from "./i18n.js";
 import { closeSteps, startSteps } from "./navigation.js";
@@ -32,6 +33,7 @@ let plainVoter = "";
 export function startSession(loggedIn) {
   const letter = letterInAddress();
   if (location.hash) history.replaceState(null, "", location.pathname + location.search);
+  if (Object.keys(letter).length || !isReload()) forgetInTab();
   plainVoter = loggedIn;
   owner = { name: letter.name ?? (letter.code ? "" : loggedIn) };
   if (letter.name) logOutOthers(letter.name);
@@ -72,7 +74,7 @@ function logOut() {
 }
 
 async function leave() {
-  forgetCode();
+  treatDeviceAsShared(); // a login that is still under way keeps nothing either
   closeSteps();
   document.getElementById("main")?.append(make("h1", {}, localized("who.logged-out")));
   const server = await endPlainLogin().catch(() => null);
@@ -91,7 +93,14 @@ function logOutOthers(name) {
   );
 }
 
+/** Return whether the voter has reloaded the page, or a browser that was short of memory has. */
+function isReload() {
+  const [arrival] = /** @type {PerformanceNavigationTiming[]} */ (performance.getEntriesByType("navigation"));
+  return arrival?.type === "reload" || ("wasDiscarded" in document && document.wasDiscarded);
+}
+
 function restart() {
+  forgetInTab();
   closeSteps();
   location.reload();
 }

@@ -12,6 +12,7 @@ import { showStep } from "../ui/navigation.js";
 import { fingerprintOf } from "../ui/notices.js";
 import { identify } from "../ui/session.js";
 import { openBallotStore } from "../voter/ballot_store.js";
+import { rememberInTab } from "../voter/remembered_code.js";
 import { showBallot } from "./ballot.js";
 import { castBallot } from "./cast.js";
 import { showDeleted } from "./deleted.js";
@@ -37,7 +38,7 @@ let loggedIn = null;
  *
  * @param {{name?: string, code?: string, number?: string, e?: string}} letter the known values
  * @param {string} chosen the name of the election that the voter chose on another page, or ""
- * @param {boolean} isRemembered the code comes from a login to the plain pages, and is never shown
+ * @param {boolean} isRemembered the code comes from an earlier login, and is never shown
  */
 export function showLogin({ name = "", code = "", number = "", e = "" }, chosen, isRemembered) {
   const query = new URLSearchParams(location.search);
@@ -107,6 +108,7 @@ async function begin(typed, chosen) {
   const show = elections.length === 1 ? await prepare(elections[0], voter) : () => showElections(elections, voter);
   loggedIn = voter;
   identify({ name: voter.letter.name, displayName: voter.displayName, number: voter.number });
+  await rememberInTab({ ...typed, name: voter.letter.name });
   await show();
 }
 

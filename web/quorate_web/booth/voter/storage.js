@@ -1,6 +1,6 @@
 // @ts-check
 /**
- * Encrypted entries in the browser's local storage (AES-256-GCM).
+ * Encrypted entries in the browser's storage (AES-256-GCM).
  *
  * Storage may be blocked or full. That is never an error: the caller learns that nothing was kept.
  */
@@ -9,18 +9,21 @@ import { concat, fromBase64, toBase64 } from "../formats/bytes.js";
 
 const NONCE_BYTES = 12;
 
+/** @typedef {"localStorage" | "sessionStorage"} Area */
+
 /**
  * Store an entry, and return whether that worked.
  *
  * @param {string} name
  * @param {Uint8Array} key 32 secret bytes
  * @param {Uint8Array} plaintext
+ * @param {Area} area
  */
-export async function writeEntry(name, key, plaintext) {
+export async function writeEntry(name, key, plaintext, area = "localStorage") {
   const iv = crypto.getRandomValues(new Uint8Array(NONCE_BYTES));
   const ciphertext = await crypto.subtle.encrypt({ name: "AES-GCM", iv }, await importKey(key), plaintext);
   try {
-    localStorage.setItem(name, toBase64(concat(iv, new Uint8Array(ciphertext))));
+    globalThis[area].setItem(name, toBase64(concat(iv, new Uint8Array(ciphertext))));
     return true;
   } catch {
     return false;
@@ -32,10 +35,11 @@ export async function writeEntry(name, key, plaintext) {
  *
  * @param {string} name
  * @param {Uint8Array} key
+ * @param {Area} area
  */
-export async function readEntry(name, key) {
+export async function readEntry(name, key, area = "localStorage") {
   try {
-    const stored = fromBase64(localStorage.getItem(name) ?? "");
+    const stored = fromBase64(globalThis[area].getItem(name) ?? "");
     const algorithm = { name: "AES-GCM", iv: stored.subarray(0, NONCE_BYTES) };
     return new Uint8Array(await crypto.subtle.decrypt(algorithm, await importKey(key), stored.subarray(NONCE_BYTES)));
   } catch {
@@ -43,10 +47,10 @@ export async function readEntry(name, key) {
   }
 }
 
-/** @param {string} name */
-export function removeEntry(name) {
+/** @param {string} name @param {Area} area */
+export function removeEntry(name, area = "localStorage") {
   try {
-    localStorage.removeItem(name);
+    globalThis[area].removeItem(name);
   } catch {
     // Blocked storage has no entries.
   }
