@@ -75,7 +75,11 @@ def signature_coverage(record: Record, step: bytes, report: Report) -> Coverage:
 def _cover_outcome(
     record: Record, step: bytes, written: list[bytes], found: Coverage, report: Report
 ) -> None:
-    if record.outcome is None or record.outcome_signed is None:
+    if record.outcome is None:
+        return
+    if record.outcome.step != step:
+        report.add_finding(archive.OUTCOME, "is about different lists: compare records")
+    if record.outcome_signed is None:
         return
     outcome_hash = digest(record.files[archive.OUTCOME])
     signers = _majority(
@@ -91,10 +95,8 @@ def _cover_outcome(
         _heads_match(archive.OUTCOME, heads, report)
         and record.has_intact_board
         and record.has_intact_roll
+        and record.outcome.step == step
     )
-    if record.outcome.step != step:
-        report.add_finding(archive.OUTCOME, "is about different lists: compare records")
-        whole = False
     if whole and signers:
         found.outcome, found.counted = signers, head.count
         found.actions += ((head.count, signers),)
