@@ -1,0 +1,99 @@
+"""The browser's audit and `quorate audit` accept and refuse the same records."""
+
+import json
+from itertools import product
+
+import pytest
+
+from quorate_counting import Question
+from quorate_counting.registry import METHODS
+from quorate_proto.signing.encoding import to_json
+from quorate_record.audit.audit import audit
+from quorate_record.formats import archive
+from quorate_record.formats.definition import Definition
+from support.booth import Booth
+from support.sealed.insiders import ALLOWED, FORGERIES, Insiders, forge
+
+AUDIT = """
+const { findings, results } = await t.verifyElection(given.record);
+return [findings.map(({ code }) => code), Boolean(results)];
+"""
+HALF = {"more_than": "1/2"}
+FIELDS = {
+    "blank": [True, False],
+    "casting_vote": [True, False],
+    "choices": [["A"], ["A", "A"], ["Nein!", "Ja"], list("ABCD"), [*map(str, range(41))]],
+    "default_option": ["A", "Z"],
+    "details": [{}, {"A": {}}, {"A": {"statement": "?", "statement_file": "0" * 64}}],
+    "grades": [["x", "y", "z"], ["x", "x", "y"], ["Yes", "Abstain", "No"]],
+    "list_sizes": [[1], [1, 2, 3]],
+    "majority": [HALF, HALF | {"of": "ballots"}, {"more_than": "1/1"}, {"at_least": "2/3"}],
+    "max": [2],
+    "method": ["irv/1", "majority-judgment"],
+    "no_opinion": [True, False],
+    "none_of_the_above": ["A"],
+    "option_quorum": [0, 2],
+    "quorum": [{"at_least": 2}, {"at_least": 2, "by": "both"}, {"at_least": "3/2"}],
+    "ratios": [{}, {"A": "2:1"}, {"A": "1:2"}, {"B": "2:1"}],
+    "runoff": [0, 1, 2, 3],
+    "seats": [1, 2, 201],
+    "shuffle": [True, False],
+    "threshold": [HALF, {"at_least": "3/2"}],
+    "ties": ["lot", "none"],
+    "top": [5, 10],
+}
+
+
+@pytest.mark.parametrize("name", ALLOWED)
+def test_both_accept_what_the_rules_allow(booth: Booth, name: str) -> None:
+    record = forge(ALLOWED[name])
+    assert audit(archive.read(record))[0].findings == []
+    assert booth.run(AUDIT, record=record) == [[], True]
+
+
+@pytest.mark.parametrize("name", FORGERIES)
+def test_both_refuse_a_wrong_record_that_everybody_signed(booth: Booth, name: str) -> None:
+    forgery = FORGERIES[name]
+    record = forgery.record()
+    assert forgery.finding in str(audit(archive.read(record))[0].findings)
+    assert booth.run(AUDIT, record=record) == [[forgery.code], False]
+
+
+def is_valid(definition: str) -> bool:
+    try:
+        return bool(Definition.read(definition.encode()))
+    except ValueError:
+        return False
+
+
+@pytest.mark.long
+def test_both_accept_the_same_definitions(booth: Booth) -> None:
+    usual = json.loads(Insiders(description="Version 3", trustees=1).definition.written)
+    variants = [{"method": each.short_name} for each in METHODS.values() if each.scale != "grades"]
+    variants += [
+        {"method": "yes-no-abstain"},
+        {"method": "majority-judgment", "grades": ["bad", "good"]},
+        {"method": "motion", "casting_vote": True},
+        {"method": "plurality", "majority": HALF},
+        {"method": "schulze", "default_option": "B"},
+    ]
+    asked = {"id": "q", "text": "?", "choices": ["A", "B", "C"], "max": 1}
+    questions = [Question.from_json(asked | each).as_json() for each in variants]
+    changes = [
+        {"questions": [question | {field: value}]}
+        for question, field in product(questions, FIELDS)
+        for value in FIELDS[field]
+    ]
+    changes += [{"questions": [each], "padded": 64} for each in questions]
+    changes += [{"padded": 64}, {"padded": 130}, {"groups": ["b", "a"]}, {"opens": usual["ends"]}]
+    changes += [{"questions": questions[:2]}, {"classes": usual["classes"][::-1]}]
+    definitions = [to_json(usual | each).decode() for each in changes]
+    found = booth.run(
+        """const { isConsistent } = await import("/audit/definition.js");
+        const judge = (each) => t.readDefinition(t.utf8(each)).then(isConsistent, () => false);
+        return Promise.all(given.definitions.map(judge));""",
+        definitions=definitions,
+    )
+    assert set(found) == {True, False}
+    for change, definition, is_accepted in zip(changes, definitions, found, strict=True):
+        assert is_accepted == is_valid(definition), change
