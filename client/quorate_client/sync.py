@@ -158,6 +158,7 @@ class Client:
     list_my_elections = _blocking(AsyncClient.list_my_elections)
     list_voters = _blocking(AsyncClient.list_voters)
     who_has_voted = _blocking(AsyncClient.who_has_voted)
+    who_is_excluded = _blocking(AsyncClient.who_is_excluded)
     my_meeting = _blocking(AsyncClient.my_meeting)
     make_charter = _blocking(AsyncClient.make_charter)
     officer_name = _blocking(AsyncClient.officer_name)

@@ -28,7 +28,6 @@ from quorate_cli.output.console import command_line
 from quorate_cli.output.outcomes import (
     Deleted,
     InterruptedBallot,
-    Rejected,
     RetryableError,
     rejected,
 )
@@ -38,6 +37,7 @@ from quorate_client import (
     NotDone,
     NotFound,
     QuorateError,
+    Rejected,
     SealedCast,
     SealedElection,
     SealedStage,
@@ -117,6 +117,10 @@ class Booth:
                 is_entitled = bool(definition.meeting.weight_of(entry.number))
             if not is_entitled:
                 raise rejected("GROUP_NOT_ALLOWED")
+            mine = client.list_my_elections(by=by, page_size=1000)
+            if any(each.excluded and each.election.sealed == definition.e for each in mine):
+                reason = "you were added after this election's roll was frozen, and cannot vote"
+                raise Rejected("GROUP_NOT_ALLOWED", reason)
             console.print_note(*heading(self.election))
             if not self.election.is_identified:
                 _confirm_fingerprint()

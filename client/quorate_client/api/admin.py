@@ -325,12 +325,27 @@ class AdminApi(ClientBase):
         request = roll_pb2.ListVotersRequest(
             page_size=1000, voted_in=validation.text(election, "election")
         )
+        return await self._filtered_voters(request)
+
+    async def who_is_excluded(self, election: str) -> frozenset[str]:
+        """Return the login ids that an election refuses despite their group (registrar, operator).
+
+        They were not on the signed roll when a sealed election froze it. The set is empty for
+        other elections, after the end, and if a node is too old to tell.
+        """
+        request = roll_pb2.ListVotersRequest(
+            page_size=1000, excluded_from=validation.text(election, "election")
+        )
+        return await self._filtered_voters(request) or frozenset()
+
+    async def _filtered_voters(self, request: roll_pb2.ListVotersRequest) -> frozenset[str] | None:
+        """Return the login ids on all pages, or None if a node did not apply the filter."""
         names: set[str] = set()
         while True:
             page = await self._query(
                 lambda channel: RollServiceStub(channel).ListVoters, request, as_officer=True
             )
-            if not page.only_voted:
+            if not (page.only_voted or page.only_excluded):
                 return None
             names.update(voter.name for voter in page.voters)
             if not page.next_page_token:

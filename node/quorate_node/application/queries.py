@@ -43,11 +43,14 @@ from quorate_replication import Outcome as ActOutcome
 from quorate_replication.state import limits
 from quorate_replication.state.ballot_box import BoxSummary
 from quorate_replication.state.ballot_box.contest import ContestBox, CountFacts
+from quorate_replication.state.ballot_box.sealed import SealedBox
 from quorate_replication.state.collections import SortedView
 from quorate_replication.state.commands.decisions import withdrawn_from
 from quorate_replication.state.commands.deletion import check_deletion, expire_us, finish_us
 from quorate_replication.state.commands.erasure import has_erased_ballot
+from quorate_replication.state.commands.sealed import may_vote
 from quorate_replication.state.election import Election, holds
+from quorate_replication.state.roll.voters import Voter
 
 
 class SealedResult(NamedTuple):
@@ -157,6 +160,14 @@ class ElectionView:
             return b""
 
 
+class VotersElection(NamedTuple):
+    """An election, and where one voter stands in it."""
+
+    view: ElectionView
+    voted: bool
+    excluded: bool
+
+
 @dataclass(frozen=True, slots=True)
 class BallotView:
     """The status of a ballot and its election at one point in the log."""
@@ -204,6 +215,18 @@ def find(state: Elections, name: str) -> ElectionView | None:
         eligible=state.electorates.size(election),
         withdrawn=withdrawn_from(state, election),
         announced_us=state.audit_log.time_of(election.request_id) if is_announced else 0,
+    )
+
+
+def is_excluded(state: Elections, election: Election, voter: Voter) -> bool:
+    """Return whether a sealed election that is not over refuses a voter of one of its groups.
+
+    A meeting's votes are left out, because the meeting says who may vote in them.
+    """
+    if not holds(election, SealedBox) or election.entitled or state.is_closed(election):
+        return False
+    return voter.group in election.box.groups and not (
+        voter.number and may_vote(state, election, voter.number, voter.group, voter.weight)
     )
 
 

@@ -320,20 +320,28 @@ class Application(AdminApplication):
 
     async def elections_of(
         self, token: bytes, after: str, size: int, timeout_s: float
-    ) -> Page[tuple[ElectionView, bool]]:
+    ) -> Page[queries.VotersElection]:
         """Return a page of a voter's elections, each with whether they voted. Raises Refusal."""
         self._check_clock()
         bearer = self._bearer(token) or pb.Bearer()
 
-        def query(state: Elections) -> tuple[Voter | None, Page[tuple[ElectionView, bool]]]:
+        def query(state: Elections) -> tuple[Voter | None, Page[queries.VotersElection]]:
             page, name = state.page(after, size), bearer.voter_name
-            seen = [(queries.view_of(state, each), name in each.participation) for each in page[0]]
-            return state.roll.bearer(name, bearer.key_version), Page(seen, page.next_after)
+            voter = state.roll.bearer(name, bearer.key_version)
+            seen = [
+                queries.VotersElection(
+                    queries.view_of(state, each),
+                    name in each.participation,
+                    voter is not None and queries.is_excluded(state, each, voter),
+                )
+                for each in page.records
+            ]
+            return voter, Page(seen, page.next_after)
 
         voter, page = await self._replica.read_latest(query, timeout_s)
         if voter is None:
             raise invalid_token()
-        mine = [(view, voted) for view, voted in page.records if voter.group in view.groups]
+        mine = [each for each in page.records if voter.group in each.view.groups]
         return Page(mine, page.next_after)
 
     async def creators(self, timeout_s: float) -> Creators:
@@ -374,6 +382,19 @@ class Application(AdminApplication):
             page = state.roll.page(after, size)
             voted = [voter for voter in page.records if voter.name in election.participation]
             return Page(voted, page.next_after)
+
+        return await self._replica.read_latest(query, timeout_s)
+
+    async def excluded(self, name: str, after: str, size: int, timeout_s: float) -> Page[Voter]:
+        """Like `voters`, but only those whom an election refuses despite their group."""
+
+        def query(state: Elections) -> Page[Voter]:
+            election = state.elections.get(name)
+            if election is None or not election.box.is_sealed:
+                return Page([], "")
+            page = state.roll.page(after, size)
+            found = [each for each in page.records if queries.is_excluded(state, election, each)]
+            return Page(found, page.next_after)
 
         return await self._replica.read_latest(query, timeout_s)
 

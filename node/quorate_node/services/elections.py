@@ -236,8 +236,8 @@ class ElectionService(election_pb2_grpc.ElectionServiceServicer):
         )
         return pb.ListMyElectionsResponse(
             elections=[
-                pb.MyElection(election=election_message(view), voted=voted)
-                for view, voted in page.records
+                pb.MyElection(election=election_message(view), voted=voted, excluded=excluded)
+                for view, voted, excluded in page.records
                 if view.deleted_us is None or request.include_deleted
             ],
             next_page_token=page.next_after,

@@ -89,12 +89,15 @@ class RollService(roll_pb2_grpc.RollServiceServicer):
     ) -> pb.ListVotersResponse:
         self._officers.check(context, REGISTRAR, OPERATOR)
         size, after = check_page(request.page_size, request.page_token)
-        voted, timeout_s = None, call_timeout(context)
+        voted, excluded, timeout_s = None, None, call_timeout(context)
         if request.voted_in:
             self._officers.check(context, REGISTRAR)
             voted = await self._application.participants(request.voted_in, after, size, timeout_s)
-        page = voted or await self._application.voters(after, size, timeout_s)
+        elif name := request.excluded_from:
+            excluded = await self._application.excluded(name, after, size, timeout_s)
+        page = voted or excluded or await self._application.voters(after, size, timeout_s)
         return pb.ListVotersResponse(
+            only_excluded=excluded is not None,
             only_voted=voted is not None,
             voters=map(voter_message, page.records),
             next_page_token=page.next_after,

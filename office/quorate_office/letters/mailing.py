@@ -5,7 +5,7 @@ removed, or have new weights, their own keys or a code on another list. A letter
 code would cost somebody their vote.
 """
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime, tzinfo
 from functools import lru_cache
@@ -273,14 +273,31 @@ def in_groups(letters: Iterable[Letter], groups: Sequence[str]) -> list[Letter]:
     return [letter for letter in letters if not groups or letter.group in groups]
 
 
+def find_recipients(
+    client: Client, letters: Iterable[Letter], election: LetterElection | None
+) -> Recipients:
+    """Return the letters of those whom the nodes let vote in an election, or else of everybody."""
+    roll, cluster = client.list_voters(page_size=1000), client.get_roll_head().cluster
+    if election is None:
+        return check_against_roll(letters, roll, cluster, ())
+    excluded = client.who_is_excluded(election.name)
+    return check_against_roll(letters, roll, cluster, election.groups, excluded)
+
+
 def check_against_roll(
-    letters: Iterable[Letter], roll: Iterable[Voter], cluster: bytes, groups: Sequence[str]
+    letters: Iterable[Letter],
+    roll: Iterable[Voter],
+    cluster: bytes,
+    groups: Sequence[str],
+    excluded: Collection[str] = (),
 ) -> Recipients:
     """Return the letters, updated from the roll.
 
     `cluster` is the roll's 16-byte cluster id. With no `groups`, everybody gets a letter.
+    `excluded` has the login ids that the election refuses despite their group.
     """
     signed = {voter.number: voter for voter in roll if voter.number}
+    late = [voter.name for voter in signed.values() if voter.name in excluded]
     kept: list[Letter] = []
     removed: list[str] = []
     recoded: list[str] = []
@@ -289,19 +306,24 @@ def check_against_roll(
         if voter is None:
             removed.append(letter.name)
             continue
-        if groups and voter.group not in groups:
+        if (groups and voter.group not in groups) or voter.name in excluded:
             continue
         code = "" if voter.own_keys else letter.code
         if code and public_keys_of(letter, cluster) != (voter.public_key, voter.ballot_key):
             recoded.append(letter.name)
             continue
         kept.append(letter._replace(group=voter.group, weight=voter.weight, code=code))
-    unlisted = [v.name for v in signed.values() if not groups or v.group in groups]
+    others = (voter for voter in signed.values() if voter.name not in excluded)
+    unlisted = [v.name for v in others if not groups or v.group in groups]
     reasons: dict[str, list[str]] = {
         Message("not on the roll any more", code="letter-voter-removed"): removed,
         Message(
             "has another code since, which is on another list", code="letter-code-replaced"
         ): recoded,
         Message("on the roll, and not on this list", code="letter-voter-unlisted"): unlisted,
+        Message(
+            "added after this election's roll was frozen, and cannot vote in it",
+            code="letter-voter-late",
+        ): late,
     }
     return Recipients(kept, {reason: names for reason, names in reasons.items() if names})

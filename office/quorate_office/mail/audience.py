@@ -12,17 +12,15 @@ from quorate_counting.publishing.publication import Publication
 from quorate_office.election_toml import read_election_file
 from quorate_office.letters.mailing import (
     LetterElection,
-    check_against_roll,
     election_from_cluster,
     election_or_meeting,
+    find_recipients,
 )
 from quorate_office.mail.queue import Kind
 from quorate_office.publishing import fetch_publication
 from quorate_office.roll.credentials import CodeList, Letter
 from quorate_proto.signing.encoding import from_json
 from quorate_proto.v1.election_pb2 import Election
-
-_PAGE_SIZE = 1000
 
 
 @dataclass(frozen=True, slots=True)
@@ -74,8 +72,7 @@ def find_audience(
         else:
             _check_open(subject, kind)
             election, is_verified = election_from_cluster(client, name)
-    roll = client.list_voters(page_size=_PAGE_SIZE)
-    found = check_against_roll(codes, roll, client.get_roll_head().cluster, election.groups)
+    found = find_recipients(client, codes, election)
     letters, voted = found.letters, None
     if kind == Kind.REMINDER and election.sealed is None:
         letters, voted = _without_those_who_voted(client, name, letters)

@@ -910,7 +910,12 @@ class MyElection(_message.Message):
 
     ELECTION_FIELD_NUMBER: _builtins.int
     VOTED_FIELD_NUMBER: _builtins.int
+    EXCLUDED_FIELD_NUMBER: _builtins.int
     voted: _builtins.bool
+    excluded: _builtins.bool
+    """This sealed election refuses the voter's ballot despite their group, because they were not on the signed roll
+    when it was frozen. Never set after the end, or for a meeting's vote.
+    """
     @_builtins.property
     def election(self) -> Global___Election: ...
     def __init__(
@@ -918,10 +923,11 @@ class MyElection(_message.Message):
         *,
         election: Global___Election | None = ...,
         voted: _builtins.bool = ...,
+        excluded: _builtins.bool = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _typing.Literal["election", b"election"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["election", b"election", "voted", b"voted"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["election", b"election", "excluded", b"excluded", "voted", b"voted"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

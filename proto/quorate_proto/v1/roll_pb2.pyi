@@ -345,6 +345,7 @@ class ListVotersRequest(_message.Message):
     PAGE_SIZE_FIELD_NUMBER: _builtins.int
     PAGE_TOKEN_FIELD_NUMBER: _builtins.int
     VOTED_IN_FIELD_NUMBER: _builtins.int
+    EXCLUDED_FROM_FIELD_NUMBER: _builtins.int
     page_size: _builtins.int
     """1 to 1000; 0 means 100. A page may have fewer, even none: go on until there is no next one."""
     page_token: _builtins.str
@@ -353,16 +354,21 @@ class ListVotersRequest(_message.Message):
     """The name of a plain election: list only the voters who have voted in it. PERMISSION_DENIED without the
     registrar's certificate. It has no effect for a sealed or unknown election, or on a node before 0.3.0.
     """
+    excluded_from: _builtins.str
+    """The name of an election: list only the voters for whom `MyElection.excluded` is set. It has no effect
+    together with `voted_in`, or on a node before 0.4.0.
+    """
     def __init__(
         self,
         *,
         page_size: _builtins.int = ...,
         page_token: _builtins.str = ...,
         voted_in: _builtins.str = ...,
+        excluded_from: _builtins.str = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["page_size", b"page_size", "page_token", b"page_token", "voted_in", b"voted_in"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["excluded_from", b"excluded_from", "page_size", b"page_size", "page_token", b"page_token", "voted_in", b"voted_in"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -375,10 +381,13 @@ class ListVotersResponse(_message.Message):
     VOTERS_FIELD_NUMBER: _builtins.int
     NEXT_PAGE_TOKEN_FIELD_NUMBER: _builtins.int
     ONLY_VOTED_FIELD_NUMBER: _builtins.int
+    ONLY_EXCLUDED_FIELD_NUMBER: _builtins.int
     next_page_token: _builtins.str
     """empty on the last page"""
     only_voted: _builtins.bool
     """`voted_in` took effect"""
+    only_excluded: _builtins.bool
+    """`excluded_from` took effect"""
     @_builtins.property
     def voters(self) -> _containers.RepeatedCompositeFieldContainer[Global___Voter]:
         """by name"""
@@ -389,10 +398,11 @@ class ListVotersResponse(_message.Message):
         voters: _abc.Iterable[Global___Voter] | None = ...,
         next_page_token: _builtins.str = ...,
         only_voted: _builtins.bool = ...,
+        only_excluded: _builtins.bool = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["next_page_token", b"next_page_token", "only_voted", b"only_voted", "voters", b"voters"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["next_page_token", b"next_page_token", "only_excluded", b"only_excluded", "only_voted", b"only_voted", "voters", b"voters"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

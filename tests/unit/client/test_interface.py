@@ -66,6 +66,7 @@ ARGUMENTS: dict[str, tuple[tuple[object, ...], dict[str, object]]] = {
     "extend_election": (("lunch",), {"end_time": datetime.now(UTC), "by": TOKEN}),
     "register_voter": (("ada",), {"group": "g", "key": KEY.public_key()}),
     "get_election": (("lunch",), {}),
+    "who_is_excluded": (("lunch",), {}),
     "who_has_voted": (("lunch",), {}),
     "get_results": (("lunch",), {}),
     "wait_results": (("lunch",), {}),

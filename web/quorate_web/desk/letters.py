@@ -27,8 +27,8 @@ from quorate_office.letters.mailing import (
     PAPERS,
     Mailing,
     Recipients,
-    check_against_roll,
     election_from_cluster,
+    find_recipients,
     parse_root_url,
 )
 from quorate_office.letters.render import fits_letter, write_folder, write_pages, write_table
@@ -47,7 +47,7 @@ from quorate_web.desk.request import (
     desk_page,
     keep_recent,
 )
-from quorate_web.desk.roll import PAGE_SIZE, current_elections
+from quorate_web.desk.roll import current_elections
 from quorate_web.forms import FormFields, form_value
 from quorate_web.i18n import lazy
 from quorate_web.i18n.errors import error_text
@@ -153,8 +153,7 @@ def _prepare(client: Client, desk: DeskSite, filled: FormFields) -> Letters:
     ballot = election_from_cluster(client, name)[0] if name else None
     mailer = Mailer(desk.folder, desk.organisation)
     listed = [each for each in CodeList(desk.letters) if not only or each.name in spellings(only)]
-    cluster, groups = client.get_roll_head().cluster, () if ballot is None else ballot.groups
-    found = check_against_roll(listed, client.list_voters(page_size=PAGE_SIZE), cluster, groups)
+    found = find_recipients(client, listed, ballot)
     if only:
         found = Recipients(found.letters)
     elif form_value(filled, "who") == "not-mailed" and found.letters:

@@ -59,14 +59,17 @@ async def my_elections(ctx: RequestContext) -> Response:
             if (await ctx.client.my_meeting(each.name, token)).is_member:
                 meetings.append(each)
     running = {each.name for each in meetings}  # their votes are on their own pages
-    rows = [election_row(mine) for mine in listed if mine.election.meeting not in running]
+    excluded = [election_row(mine) for mine in listed if mine.excluded]
+    rows = [election_row(m) for m in listed if m.election.meeting not in running and not m.excluded]
     now = sorted((each for each in rows if each.state == "OPEN"), key=lambda each: each.ends)
     coming = sorted(
         (each for each in rows if each.state == "ANNOUNCED"), key=lambda each: each.opens
     )
     over = [each for each in rows if each.state not in {"OPEN", "ANNOUNCED"}]
     over.sort(key=lambda each: each.ends, reverse=True)
-    return ctx.render("elections.html", now=now, coming=coming, over=over, meetings=meetings)
+    return ctx.render(
+        "elections.html", now=now, coming=coming, over=over, excluded=excluded, meetings=meetings
+    )
 
 
 def list_mine(ctx: RequestContext, token: bytes) -> AsyncIterable[MyElection]:

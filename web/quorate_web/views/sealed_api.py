@@ -260,6 +260,7 @@ async def roll_entry(ctx: RequestContext, token: bytes) -> dict[str, object]:
     elections = [
         {
             "e": to_base64(each.election.sealed),
+            "excluded": each.excluded,
             "name": each.election.name,
             "title": each.election.title or each.election.name,
             "voted": each.voted,

@@ -231,7 +231,8 @@ def mine(
     """
     by, _ = load_voter(settings, voter, key, code_from, use_code=code)
     with settings.client() as client:
-        listed = client.list_my_elections(by=by, include_deleted=True)
+        of_group = client.list_my_elections(by=by, include_deleted=True)
+    listed = [each for each in of_group if not each.excluded]
     if settings.json:
         console.print_json(
             [elections.summary_json(each.election) | {"voted": _voted(each)} for each in listed]

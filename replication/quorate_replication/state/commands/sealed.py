@@ -503,6 +503,19 @@ def _cast_by(command: pb.CastSealed) -> AcceptedBallot:
     )
 
 
+def may_vote(
+    state: StateStore, election: Election[SealedBox], number: int, group: str, on_roll: int
+) -> bool:
+    """Return whether a voter of the signed roll, with the weight `on_roll`, has a ballot."""
+    terms = election.box.terms
+    freeze = state.freezes.get(terms.election_id)
+    if freeze is not None and number in freeze.added and not terms.late_roll:
+        return False
+    weights = {each.weight for each in terms.classes}
+    weight = terms.ballot_weight(number, on_roll)
+    return meetings.may_cast(election, number, group) and weight in weights
+
+
 def _find_voter(
     state: StateStore, command: pb.CastSealed
 ) -> tuple[Election[SealedBox], SealedVoter] | Outcome:
@@ -519,13 +532,7 @@ def _find_voter(
         return Outcome.NUMBER_UNKNOWN
     if voter.ballot_key != command.key:
         return Outcome.KEY_REPLACED
-    weights = {each.weight for each in terms.classes}
-    freeze = state.freezes.get(terms.election_id)
-    late = freeze is not None and command.number in freeze.added
-    weight = terms.ballot_weight(command.number, voter.weight)
-    if not meetings.may_cast(election, command.number, voter.group) or weight not in weights:
-        return Outcome.GROUP_NOT_ALLOWED
-    if late and not terms.late_roll:
+    if not may_vote(state, election, command.number, voter.group, voter.weight):
         return Outcome.GROUP_NOT_ALLOWED
     well_formed = len(command.signature) == SIGNATURE_BYTES
     if not well_formed or len(command.ballot) != terms.entry_bytes(0):

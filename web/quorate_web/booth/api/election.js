@@ -51,11 +51,13 @@ export function electionsOf({ elections, letter: { printed } }, name) {
  */
 export async function fetchElection(e, voter) {
   const definition = await fetchDefinition(e);
+  const listed = voter.elections.find((each) => each.e === e);
+  if (listed?.excluded) throw new VoterError("election-excluded");
   const isOwn = definition.meeting
     ? ballotWeights(definition.meeting).has(voter.number)
     : definition.groups.includes(voter.group) && definition.classes.some((of) => of.weight === classOf(definition, voter.weight));
   if (!isOwn) throw new VoterError("election-not-yours");
-  names.set(e, voter.elections.find((each) => each.e === e)?.name ?? "");
+  names.set(e, listed?.name ?? "");
   return definition;
 }
 

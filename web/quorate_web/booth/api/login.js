@@ -22,12 +22,12 @@ import { postForm, startPlainLogin, withFailover } from "./http.js";
  */
 
 /**
- * `elections`: the sealed ones in which the voter has a vote. `orderSeed` shuffles their ballots. It
+ * `elections`: the sealed ones of the voter's group. `orderSeed` shuffles their ballots. It
  * comes from the code, so it is the same on every device and no server knows it.
  *
  * @typedef {{keys: Awaited<ReturnType<typeof deriveVoterKeys>>, letter: Omit<Letter, "code">, number: number,
  *   code: string, weight: number, group: string, orderSeed: string, displayName: string,
- *   elections: {e: string, name: string, title: string, voted: boolean}[]}} Voter
+ *   elections: {e: string, excluded?: boolean, name: string, title: string, voted: boolean}[]}} Voter
  */
 
 /**
