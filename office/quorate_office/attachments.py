@@ -3,21 +3,32 @@
 A photo is decoded and re-encoded, so no metadata, such as a location, reaches the cluster.
 """
 
+from contextlib import suppress
 from hashlib import sha256
 from io import BytesIO
-from typing import NamedTuple
+from threading import Lock
+from typing import TYPE_CHECKING, NamedTuple
 
 from quorate_client.errors import LocalError
 from quorate_common.attachments import MAX_PHOTO_BYTES, MAX_STATEMENT_FILE_BYTES
 from quorate_common.messages import Message
 from quorate_counting.details import MAX_STATEMENT_BYTES
 
+if TYPE_CHECKING:
+    from PIL.Image import Image as Picture
+
 MAX_SOURCE_BYTES = 30 << 20
 MAX_SOURCE_PIXELS = 64_000_000
-"""After JPEG's own downscaling, so it does not bind a camera's photos."""
+"""Of four bytes each. A format that needs more memory for a pixel may have fewer."""
 PHOTO_SIDE_PX = 480
 _QUALITIES = (82, 60, 30)
 """The first that fits is used. Even noise fits at the last."""
+_MAX_SOURCE_SIDE_PX = 65_535
+_MAX_COPIED_PIXELS = 13_000_000
+"""Converting and resizing copy an image three times, so a larger one is first reduced in strips."""
+_REDUCTION, _STRIP_PX = 4, 32
+_WEBP_COPIES = 4
+_decoding = Lock()  # the memory is enough for one photo at a time
 
 
 class Attachment(NamedTuple):
@@ -42,25 +53,18 @@ def prepare_statement(text: str) -> str | Attachment:
 
 def prepare_photo(source: bytes) -> Attachment:
     """Return a JPEG, PNG or WebP image as a small, upright JPEG. Raises LocalError."""
-    from PIL import Image, ImageOps  # noqa: PLC0415 - slow to import, and rarely needed
+    from PIL import Image  # noqa: PLC0415 - slow to import, and rarely needed
 
     if len(source) > MAX_SOURCE_BYTES:
         raise _too_large()
     try:
-        with Image.open(BytesIO(source), formats=("JPEG", "PNG", "WEBP")) as opened:
-            opened.draft("RGB", (2 * PHOTO_SIDE_PX, 2 * PHOTO_SIDE_PX))
-            if opened.width * opened.height > MAX_SOURCE_PIXELS:
-                raise _too_large()
-            upright = ImageOps.exif_transpose(opened)
-        if upright.mode == "I;16":  # `convert` would clip 16-bit grey to white
-            upright = upright.point(lambda value: value / 256)
-        image = upright.convert("RGBA")
+        with _decoding:
+            image = _thumbnail(source)
     except Image.DecompressionBombError:
         raise _too_large() from None
     except (OSError, ValueError, SyntaxError):  # Pillow raises each for some damaged files
         problem = "is not a JPEG, PNG or WebP image, or is damaged; save it as JPEG"
         raise LocalError(Message(problem, code="photo-invalid")) from None
-    image.thumbnail((PHOTO_SIDE_PX, PHOTO_SIDE_PX), Image.Resampling.LANCZOS)
     pixels = Image.new("RGB", image.size, "white")  # a new image has no metadata
     pixels.paste(image, mask=image)
     content = b""
@@ -72,11 +76,60 @@ def prepare_photo(source: bytes) -> Attachment:
     return _attachment(content)
 
 
+def _thumbnail(source: bytes) -> "Picture":
+    from PIL import ExifTags, Image, ImageOps  # noqa: PLC0415
+
+    with Image.open(BytesIO(source), formats=("JPEG", "PNG", "WEBP")) as opened:
+        buffered = _buffered_pixels(opened)
+        opened.draft("RGB", (2 * PHOTO_SIDE_PX, 2 * PHOTO_SIDE_PX))
+        pixels = opened.width * opened.height
+        if pixels + buffered > MAX_SOURCE_PIXELS or max(opened.size) > _MAX_SOURCE_SIDE_PX:
+            raise _too_large()
+        image = _reduced(opened) if pixels > _MAX_COPIED_PIXELS else _as_rgba(opened)
+        image.info.clear()  # Pillow would write all fields again, and fails on odd ones
+        with suppress(
+            Exception
+        ):  # damaged EXIF data raises many kinds, and only leaves it unturned
+            tag = ExifTags.Base.Orientation
+            image.getexif()[tag] = int(opened.getexif()[tag])
+    ImageOps.exif_transpose(image, in_place=True)
+    image.thumbnail((PHOTO_SIDE_PX, PHOTO_SIDE_PX), Image.Resampling.LANCZOS)
+    return image
+
+
+def _buffered_pixels(opened: "Picture") -> int:
+    """Return the memory that the decoder needs beside the image, in pixels of four bytes."""
+    from PIL.JpegImagePlugin import JpegImageFile  # noqa: PLC0415
+
+    pixels = opened.width * opened.height
+    if isinstance(opened, JpegImageFile) and opened.info.get("progressive"):
+        samples = [across * down for _, across, down, _ in opened.layer]
+        return pixels * sum(samples) // max([1, *samples]) // 2  # two bytes each, at full size
+    return pixels * (_WEBP_COPIES - 1) if opened.format == "WEBP" else 0
+
+
+def _reduced(large: "Picture") -> "Picture":
+    from PIL import Image  # noqa: PLC0415
+
+    width, height = large.size
+    small = Image.new("RGBA", (width // _REDUCTION, height // _REDUCTION))
+    for top in range(0, height, _STRIP_PX):
+        strip = _as_rgba(large.crop((0, top, width, top + _STRIP_PX)))
+        small.paste(strip.reduce(_REDUCTION), (0, top // _REDUCTION))
+    return small
+
+
+def _as_rgba(image: "Picture") -> "Picture":
+    if image.mode == "I;16":  # `convert` would clip 16-bit grey to white
+        image = image.point(lambda value: value / 256)
+    return image.convert("RGBA")
+
+
 def _attachment(content: bytes) -> Attachment:
     return Attachment(sha256(content).hexdigest(), content)
 
 
 def _too_large() -> LocalError:
     most = MAX_SOURCE_BYTES >> 20
-    problem = f"has more than {most} MB or 64 megapixels; save a smaller copy"
+    problem = f"has more than {most} MB or too many pixels; save a smaller copy"
     return LocalError(Message(problem, code="photo-too-large", most=most))

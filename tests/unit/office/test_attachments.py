@@ -1,5 +1,8 @@
 """Photos and statements are made to fit on the officer's machine."""
 
+import struct
+import subprocess
+import sys
 from hashlib import sha256, shake_128
 from io import BytesIO
 
@@ -27,6 +30,28 @@ def test_a_phones_photo_is_turned_upright_shrunk_and_loses_its_metadata() -> Non
     assert shown(source).size == (360, 480)
     assert b"secret" in source
     assert b"secret" not in prepare_photo(source).content
+
+
+@pytest.mark.parametrize("kind", ["JPEG", "PNG", "WEBP"])
+def test_an_exif_field_of_the_wrong_type_does_not_matter(kind: str) -> None:
+    turned = struct.pack("<HHII", ExifTags.Base.Orientation, 3, 1, 6)
+    odd = struct.pack("<HHI4s", ExifTags.Base.ResolutionUnit, 2, 3, b"cm")
+    exif = b"Exif\0\0II*\0\x08\0\0\0\2\0" + turned + odd + bytes(4)
+    assert shown(encoded(Image.new("RGB", (40, 30)), kind, exif=exif)).size == (30, 40)
+    assert shown(encoded(Image.new("RGB", (40, 30)), kind, exif=exif[:12])).size == (40, 30)
+
+
+@pytest.mark.long
+@pytest.mark.skipif(sys.platform != "linux", reason="it reads /proc")
+def test_the_largest_photo_fits_the_desks_container() -> None:
+    program = (
+        "import sys; from quorate_office.attachments import prepare_photo;"
+        "prepare_photo(sys.stdin.buffer.read());"
+        "print(open('/proc/self/status').read().split('VmHWM:')[1].split()[0])"
+    )
+    source = encoded(Image.new("RGB", (8000, 8000), "red"), "PNG", compress_level=1)
+    assert int(subprocess.check_output([sys.executable, "-c", program], input=source)) < 380 << 10
+    assert shown(source).convert("L").getextrema() == pytest.approx((76, 76), abs=2)
 
 
 def test_even_noise_fits() -> None:
@@ -66,6 +91,9 @@ def test_too_many_pixels_are_refused(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(attachments, "MAX_SOURCE_PIXELS", 100)
     with pytest.raises(LocalError, match="save a smaller copy"):
         prepare_photo(portrait("red"))
+    for kind in ("WEBP", "JPEG"):  # their decoders need more than the image
+        with pytest.raises(LocalError, match="save a smaller copy"):
+            prepare_photo(encoded(Image.new("RGB", (9, 9)), kind, progressive=True))
 
 
 def test_a_statement_becomes_a_file_by_its_bytes() -> None:

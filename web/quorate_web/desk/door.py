@@ -35,6 +35,7 @@ from quorate_web.request import redirect
 DOOR, PROXIES = "/meeting/door", "/meeting/proxies"
 MAX_SEARCH_CHARS = 1000
 MAX_FRAME_PIXELS = 1 << 21
+_MAX_FRAME_SIDE_PX = 65_535  # the decoder's limit
 _QR_CODES = zxingcpp.BarcodeFormats(zxingcpp.BarcodeFormat.QRCode)
 
 
@@ -64,6 +65,8 @@ async def read_frame(ctx: DeskContext) -> Response:
     frame, width = ctx.files.get("frame"), _number(ctx, "width")
     size = len(frame.content) if frame else 0
     if frame is None or not 0 < width <= size <= MAX_FRAME_PIXELS or size % width:
+        raise HTTPException(400)
+    if max(width, size // width) > _MAX_FRAME_SIDE_PX:
         raise HTTPException(400)
     picture = memoryview(frame.content).cast("B", shape=[size // width, width])
     codes = await asyncio.to_thread(zxingcpp.read_barcodes, picture, _QR_CODES)
