@@ -45,7 +45,8 @@ def read(
     how = how or ReadOptions()
     try:
         if is_workbook(data):
-            content = read_sheets(read_tables(data, sheet=how.sheet), options, how)
+            tables = read_tables(data, sheet=how.sheet, leading_zeros=False)
+            content = read_sheets(tables, options, how)
         else:
             utf8, guess = as_utf8(data, encoding)
             content = _read_text(utf8, options, how)

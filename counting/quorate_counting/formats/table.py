@@ -16,10 +16,11 @@ from dataclasses import dataclass, field
 from itertools import islice
 from typing import NamedTuple
 
+from quorate_counting.formats.table_limits import TableLimits
 from quorate_counting.formats.text import InputError, as_utf8, refuse_other_formats
-from quorate_counting.formats.workbook import MAX_CELLS, is_workbook, read_workbook
+from quorate_counting.formats.workbook import LIMITS, is_workbook, read_workbook
 
-MAX_LINES = 5_000_000
+MAX_LINES = LIMITS.lines
 MAX_HEADER_ROW = 30
 """The header is among the first rows: titles may stand above it."""
 SPREADSHEET_ERROR = re.compile(r"#N/?[ADV]|#[^\sa-z]+[!?]|Err:\d+|=\S+")
@@ -92,16 +93,24 @@ class Table:
     hides_rows: bool = False
 
 
-def read_tables(data: bytes, encoding: str | None = None, sheet: str = "") -> list[Table]:
+def read_tables(
+    data: bytes,
+    encoding: str | None = None,
+    sheet: str = "",
+    *,
+    limits: TableLimits = LIMITS,
+    leading_zeros: bool = True,
+) -> list[Table]:
     """Return the one table of a CSV file, or a workbook's sheets that are not empty.
 
-    With `sheet`, return only the sheet of that name. Raises InputError.
+    With `sheet`, return only the sheet of that name. With `leading_zeros`, an integer keeps the
+    zeros that its format shows. Raises InputError.
     """
     if not is_workbook(data):
         if sheet:
             raise InputError("sheet", "it is not a workbook, so it has no sheets; omit --sheet")
-        return [_read_csv(*as_utf8(data, encoding))]
-    book = read_workbook(data)
+        return [_read_csv(*as_utf8(data, encoding), limits)]
+    book = read_workbook(data, limits, leading_zeros=leading_zeros)
     tables = list[Table]()
     for name, rows in book.sheets:
         if not sheet or fold(sheet) == fold(name):
@@ -156,7 +165,7 @@ def stated_count(row: Row) -> int | None:
     return int(found[1] or found[2] or found[3]) if found else None
 
 
-def _read_csv(utf8: bytes, guessed_encoding: str) -> Table:
+def _read_csv(utf8: bytes, guessed_encoding: str, limits: TableLimits) -> Table:
     refuse_other_formats(utf8)
     if b"\0" in utf8:
         line = utf8.count(b"\n", 0, utf8.index(b"\0")) + 1
@@ -164,10 +173,10 @@ def _read_csv(utf8: bytes, guessed_encoding: str) -> Table:
     text = unicodedata.normalize("NFC", utf8.decode())
     declared = _SEPARATOR_LINE.match(text)
     separator = declared[1] if declared else _guess_separator(text)
-    if max(text.count("\n"), text.count("\r")) > MAX_LINES:
-        raise InputError("size", f"more than {MAX_LINES:,} lines; is it the right file?")
-    if text.count(separator) > MAX_CELLS:
-        raise InputError("cells", f"more than {MAX_CELLS:,} cells; delete unused columns")
+    if max(text.count("\n"), text.count("\r")) > limits.lines:
+        raise InputError("size", f"more than {limits.lines:,} lines; is it the right file?")
+    if text.count(separator) > limits.cells:
+        raise InputError("cells", f"more than {limits.cells:,} cells; delete unused columns")
     if declared:
         text = "\n" + text[declared.end() :]
     if '" ' in text:  # the parser refuses spaces after a closing quote

@@ -1,6 +1,6 @@
-"""Reading the cells of .xlsx, .xls and .ods workbooks as text, with python-calamine.
+"""Reading the cells of .xlsx, .xls and .ods workbooks as text.
 
-The library needs help in two ways:
+python-calamine reads .xlsx and .ods. It needs help in two ways:
 
 1. It has no limits, and builds a sheet's whole rectangle in memory. So an archive is unpacked and
    measured here, and the library gets an uncompressed copy of exactly what was measured.
@@ -10,42 +10,44 @@ The library needs help in two ways:
 
 import io
 import re
-import struct
 import unicodedata
 import zipfile
 import zlib
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Generator, Iterable, Iterator, Sequence
+from contextlib import contextmanager
+from itertools import chain, pairwise
 from typing import NamedTuple
 
+from quorate_counting.formats.leading_zeros import pad_ods, pad_xlsx, xlsx_widths
+from quorate_counting.formats.table_limits import TableLimits, WorkbookBudget, too_large
 from quorate_counting.formats.text import InputError, unsupported
 
 MAX_UNPACKED_BYTES = 256 << 20
 MAX_CELLS = 50_000_000
-"""In the rectangle from A1 to the last cell of a sheet."""
+"""In the rectangles from A1 to the last cell of each sheet."""
+LIMITS = TableLimits(5_000_000, MAX_CELLS, MAX_UNPACKED_BYTES, 4 * MAX_UNPACKED_BYTES)
 _MAX_KEPT_TEXTS = 4096
 _MAX_PARTS = 10_000
-_MAX_TEXT_BYTES = 4 * MAX_UNPACKED_BYTES  # cells share texts in the file, but not in memory
+_SHORT_TEXT_BYTES = 100  # the limit on cells bounds these
+_CHUNK_BYTES = 1 << 20
+_ENCRYPTED = "EncryptedPackage".encode("utf-16-le")
 _ZIP, _COMPOUND_FILE = b"PK\3\4", b"\xd0\xcf\x11\xe0"
 
-_FAR_CELL = re.compile(rb"""r=["'](?:[A-Za-z]{2}|[A-Za-z][0-9]{7})""")
-_FILLED_CELL = re.compile(rb"""[<:]c\s[^<>]*?\br=["']([A-Za-z]{1,9})([0-9]{1,12})["'][^<>/]*>""")
-_SHARED_TEXT = re.compile(rb'\bt="s"[^<>]*><v>([0-9]{1,9})<')
+_ROW_END = re.compile(rb"</(?:\w+:)?(?:table-)?row>")
+_XLSX_ROW = re.compile(rb"""<(?:\w+:)?row\b(?:[^<>]*?\sr=["']([0-9]{1,12}))?""")
+_UNPLACED_CELL = re.compile(rb"c(?! r=)(?<=[<:]c)(?=[\s>/])(?![^<>]*?\br=)")
+_FILLED_CELL = re.compile(rb"""r=["']([A-Za-z]{1,9})([0-9]{1,12})["'][^<>/]*>""")
+_SHARED_TEXT = re.compile(rb"""t=["']s["'][^<>]*>\s*<(?:\w+:)?v>([0-9]{1,9})<""")
+_SHARED_END = re.compile(rb"</(?:\w+:)?si>")
 _UNCALCULATED = re.compile(
     rb'<c (r="\w+")(?![^<>]*t="str")[^<>]*><f\b[^<>]*(?:/>|>[^<>]*</f>)(?:<v ?/>|<v></v>)?</c>'
 )
 _ODS_ERROR = re.compile(rb'<table:table-cell [^<>]*calcext:value-type="error"[^<>]*>')
 _ODS_VALUE = re.compile(rb' (?:office|calcext):(?:value-type|value|string-value)="[^"]*"')
-_ODS_REPEAT = re.compile(
-    rb's-repeated="(?:(?<=rows-repeated=")([0-9]{1,12})"'
-    rb'|([0-9]{2,12})"(?![^<>]*/>\s*</?table:table-(?:row|column)))'
-)
-"""Repeated rows, and repeated cells except the empty ones that fill a row to the sheet's edge."""
+_ODS_ROWS = re.compile(rb'rows-repeated="([0-9]{1,12})"')
+_ODS_COLUMNS = re.compile(rb'columns-repeated="([0-9]{1,12})"[^<>]*>')
+_ODS_SPACES = re.compile(rb'text:c="([0-9]{1,12})"')
 _HIDDEN_ROW = re.compile(rb'row [^<>]*(?:hidden="(?:1|true)"|visibility="(?:filter|collapse)")')
-_XLS_ERROR = re.compile(
-    rb"\x05\x02\x08\x00(...\x00)..[\x00\x07\x0f\x17\x1d\x24\x2a]\x01"  # the record BoolErr
-    rb"|\x06\x00..(...\x00)..\x02.[\x00\x07\x0f\x17\x1d\x24\x2a]...\xff\xff",  # and Formula
-    re.DOTALL,
-)
 
 
 class Worksheet(NamedTuple):
@@ -67,50 +69,60 @@ def is_workbook(data: bytes) -> bool:
     return data.startswith((_ZIP, _COMPOUND_FILE))
 
 
-def read_workbook(data: bytes) -> Workbook:
-    """Return the cells of a workbook, trimmed and in NFC. Raises InputError."""
+def read_workbook(
+    data: bytes, limits: TableLimits = LIMITS, *, leading_zeros: bool = True
+) -> Workbook:
+    """Return the cells of a workbook, trimmed and in NFC. Raises InputError.
+
+    With `leading_zeros`, an integer keeps the zeros that its format shows.
+    """
     if data.startswith(_ZIP):
-        copy, hides_rows = _checked_copy(data)
+        copy, hides_rows = _checked_copy(data, limits, leading_zeros=leading_zeros)
         return Workbook(_read_sheets(copy), hides_rows)
-    sheets = _read_sheets(io.BytesIO(data))
-    for found in _XLS_ERROR.finditer(data):
-        row, column = struct.unpack("<HH", found[1] or found[2])
-        for sheet in sheets:  # the record does not name its sheet
-            if row < len(sheet.rows) and sheet.rows[row][column : column + 1] == [""]:
-                sheet.rows[row][column] = "#VALUE!"
-    return Workbook(sheets, hides_rows=False)
+    from quorate_counting.formats.xls import read_xls  # noqa: PLC0415 - slow to import, and rare
+
+    with _library_errors(is_encrypted=_ENCRYPTED in data):
+        sheets = read_xls(data, WorkbookBudget(limits, len(data)), leading_zeros=leading_zeros)
+        return Workbook([Worksheet(name, _as_rows(rows, 0)) for name, rows in sheets], False)
 
 
 def _read_sheets(file: io.BytesIO) -> list[Worksheet]:
     import python_calamine as calamine  # noqa: PLC0415 - auditors and nodes do without it
 
+    with _library_errors(), calamine.CalamineWorkbook.from_filelike(file) as book:
+        file.close()  # the library has copied it
+        sheets = (
+            book.get_sheet_by_name(sheet.name)
+            for sheet in book.sheets_metadata
+            if sheet.visible == calamine.SheetVisibleEnum.Visible
+            and sheet.typ == calamine.SheetTypeEnum.WorkSheet
+        )
+        return [
+            Worksheet(each.name, _as_rows(each.iter_rows(), each.start[1]) if each.start else [])
+            for each in sheets
+        ]
+
+
+@contextmanager
+def _library_errors(*, is_encrypted: bool = False) -> Generator[None]:
     try:
-        with calamine.CalamineWorkbook.from_filelike(file) as book:
-            sheets = (
-                book.get_sheet_by_name(sheet.name)
-                for sheet in book.sheets_metadata
-                if sheet.visible == calamine.SheetVisibleEnum.Visible
-                and sheet.typ == calamine.SheetTypeEnum.WorkSheet
-            )
-            return [
-                Worksheet(
-                    each.name, _as_rows(each.iter_rows(), each.start[1]) if each.start else []
-                )
-                for each in sheets
-            ]
-    except calamine.PasswordError:
-        raise InputError("workbook", "the workbook has a password; save it without one") from None
-    except (KeyboardInterrupt, SystemExit):
+        yield
+    except (InputError, KeyboardInterrupt, SystemExit):
         raise
     except BaseException as error:  # a panic in Rust is no Exception
+        if is_encrypted or re.search("(?i)password|encrypted", repr(error)):
+            reason = "the workbook has a password; save it without one"
+            raise InputError("workbook", reason) from None
         raise _damaged() from error
 
 
 def _as_rows(rows: Iterable[Sequence[object]], empty_columns: int) -> list[list[str]]:
-    """Return rows as text. The library leaves out the empty columns on the left."""
-    as_text = _Texts().__getitem__
-    found = [list(map(as_text, row)) for row in rows]
-    return [[""] * empty_columns + row for row in found] if empty_columns else found
+    """Return rows as text, after the empty columns on the left. Equal neighbours share a list."""
+    as_text, margin, found = _Texts().__getitem__, [""] * empty_columns, list[list[str]]()
+    for row in rows:
+        cells = margin + list(map(as_text, row))
+        found.append(found[-1] if found and found[-1] == cells else cells)
+    return found
 
 
 class _Texts(dict[object, str]):
@@ -128,35 +140,56 @@ class _Texts(dict[object, str]):
         return text
 
 
-def _checked_copy(data: bytes) -> tuple[io.BytesIO, bool]:
+def _checked_copy(
+    data: bytes, limits: TableLimits, *, leading_zeros: bool
+) -> tuple[io.BytesIO, bool]:
     """Return an uncompressed copy for the library, and whether it has hidden rows."""
     copy, hides_rows = io.BytesIO(), False
-    parts = dict(_unpack(data))
-    shared = [len(text) for text in parts.get("xl/sharedStrings.xml", b"").split(b"</si>")]
+    parts = dict(_unpack(data, limits.unpacked_bytes))
+    budget = WorkbookBudget(limits, sum(map(len, parts.values())))
+    texts = parts.get("xl/sharedStrings.xml", b"")
+    ends = (found.start() for found in _SHARED_END.finditer(texts))
+    spans = enumerate(pairwise(chain([texts.find(b"si>")], ends)))
+    shared = {at: end - start for at, (start, end) in spans if end - start > _SHORT_TEXT_BYTES}
+    widths = xlsx_widths(parts.get("xl/styles.xml", b"")) if leading_zeros else {}
     with zipfile.ZipFile(copy, "w") as archive:
         while parts:
             name, part = parts.popitem()
-            sign = b""
+            chunks, sign = _split(part, _ROW_END, _CHUNK_BYTES), b""
             if name == "content.xml":
-                part, sign = _checked_ods(part), b"visibility="
+                _measure_ods(part, budget)
+                chunks, sign = map(_ods_errors_as_text, chunks), b"visibility="
+                chunks = map(pad_ods, chunks) if leading_zeros else chunks
             elif b"sheetData" in part:
-                part, sign = _checked_xlsx(part, shared), b"hidden="
+                _measure_xlsx(part, shared, budget)
+                chunks = (pad_xlsx(_xlsx_errors_as_text(chunk), widths) for chunk in chunks)
+                sign = b"hidden="
             if sign and sign in part:  # faster than the pattern
                 hides_rows = hides_rows or _HIDDEN_ROW.search(part) is not None
-            archive.writestr(name, part)
+            with archive.open(name, "w") as stream:
+                stream.writelines(chunks)
     copy.seek(0)
     return copy, hides_rows
 
 
-def _unpack(data: bytes) -> Iterator[tuple[str, bytes]]:
+def _split(xml: bytes, end: re.Pattern[bytes], least: int = 0) -> Iterator[bytes]:
+    """Yield pieces of at least `least` bytes that close with `end`, and then the rest."""
+    start = 0
+    while found := end.search(xml, start + least):
+        yield xml[start : found.end()]
+        start = found.end()
+    yield xml[start:]
+
+
+def _unpack(data: bytes, most: int) -> Iterator[tuple[str, bytes]]:
     """Yield the parts that can hold cells, each no longer than the archive declares."""
     try:
         with zipfile.ZipFile(io.BytesIO(data)) as archive:
             parts, names = archive.infolist(), archive.namelist()
-            if sum(part.file_size for part in parts) > MAX_UNPACKED_BYTES:
-                raise _too_large(f"unpacks to more than {MAX_UNPACKED_BYTES >> 20} MiB")
+            if sum(part.file_size for part in parts) > most:
+                raise too_large(f"unpacks to more than {most >> 20} MiB")
             if len(parts) > _MAX_PARTS:
-                raise _too_large(f"has more than {_MAX_PARTS:,} parts")
+                raise too_large(f"has more than {_MAX_PARTS:,} parts")
             if not {"xl/workbook.xml", "content.xml"} & set(names):
                 raise unsupported(_archive_format(names))
             for part in parts:
@@ -180,16 +213,25 @@ def _archive_format(names: list[str]) -> str:
     return next((known[name] for name in names if name in known), "an archive (zip)")
 
 
-def _checked_xlsx(sheet: bytes, shared: list[int]) -> bytes:
-    """Check a sheet's size, and turn its errors into text. `shared` has the texts' lengths."""
-    if _FAR_CELL.search(sheet):
-        cells = _FILLED_CELL.findall(sheet)
-        width = max(map(_column_number, {letters for letters, _ in cells}), default=0)
-        _check_cells(width * max((int(row) for _, row in cells), default=0))
-    if max(shared) * sheet.count(b't="s"') > _MAX_TEXT_BYTES:
-        used = map(int, _SHARED_TEXT.findall(sheet))
-        if sum(shared[at] for at in used if at < len(shared)) > _MAX_TEXT_BYTES:
-            raise _too_large(f"has more than {_MAX_TEXT_BYTES >> 20} MiB of text")
+def _measure_xlsx(sheet: bytes, shared: dict[int, int], budget: WorkbookBudget) -> None:
+    """Add a sheet to the budget. `shared` has the sizes of the long shared texts, by index."""
+    height = width = 0
+    for chunk in _split(sheet, _ROW_END, _CHUNK_BYTES):
+        if cells := _FILLED_CELL.findall(chunk):
+            columns, rows = {cell[0] for cell in cells}, {cell[1] for cell in cells}
+            height, width = max(height, *map(int, rows)), max(width, *map(_column_number, columns))
+        if shared:
+            budget.add_text(sum(shared.get(int(at), 0) for at in _SHARED_TEXT.findall(chunk)))
+    if _UNPLACED_CELL.search(sheet):  # each follows the cell before it
+        line = 0
+        for row in _XLSX_ROW.finditer(sheet):
+            line = int(row[1] or line + 1)
+            height = max(height, line)
+        width += max(len(_UNPLACED_CELL.findall(each)) for each in _split(sheet, _ROW_END))
+    budget.add_sheet(height, width)
+
+
+def _xlsx_errors_as_text(sheet: bytes) -> bytes:
     if b"<f" in sheet:
         sheet = _UNCALCULATED.sub(rb'<c \1 t="str"><v>#FORMULA?</v></c>', sheet)
     return sheet.replace(b' t="e"', b' t="str"')
@@ -202,32 +244,36 @@ def _column_number(letters: bytes) -> int:
     return number
 
 
-def _checked_ods(content: bytes) -> bytes:
-    """Check the size that repeated rows and cells give, and turn errors into text."""
-    start = 0
-    while start < len(content):
-        following = content.find(b"<table:table ", start + 1)
-        following = len(content) if following < 0 else following
-        end = max(content.rfind(b"office:value-type", start, following), start)
-        if repeats := _ODS_REPEAT.findall(content, start, end):
-            rows = content.count(b"<table:table-row", start, end) + 1
-            width = content.count(b"<table:table-cell", start, end) // rows + 1
-            width += max(int(columns or 0) for _, columns in repeats)
-            _check_cells(width * (rows + sum(int(more or 0) for more, _ in repeats)))
-        start = following
+def _measure_ods(content: bytes, budget: WorkbookBudget) -> None:
+    """Add the sheets to the budget, with their repeated rows and cells."""
+    line = height = width = repeated = 0
+    for piece in _split(content, _ROW_END):
+        if b"<table:table " in piece:
+            budget.add_sheet(height, width)
+            line = height = width = 0
+        times = sum(map(int, _ODS_ROWS.findall(piece))) or 1
+        line += times
+        if (last := piece.rfind(b"office:value")) < 0:
+            continue
+        row = piece[piece.find(b"<table:table-row") : piece.find(b"table:table-cell", last)]
+        cells = row.count(b"<table:table-cell") + row.count(b"<table:covered-table-cell")
+        text = len(row) + sum(map(int, _ODS_SPACES.findall(row)))
+        for found in _ODS_COLUMNS.finditer(row):
+            cells += int(found[1]) - 1
+            if not found[0].endswith(b"/>"):
+                end = row.find(b"</table:table-cell>", found.end())
+                text += (int(found[1]) - 1) * len(row[found.end() : end])
+        height, width = line, max(width, cells)
+        repeated += times * text - len(row)
+    budget.add_sheet(height, width)
+    budget.add_text(repeated)
+
+
+def _ods_errors_as_text(content: bytes) -> bytes:
     if b'value-type="error"' not in content:
         return content
     as_text = b' office:value-type="string">'
     return _ODS_ERROR.sub(lambda cell: _ODS_VALUE.sub(b"", cell[0][:-1]) + as_text, content)
-
-
-def _check_cells(count: int) -> None:
-    if count > MAX_CELLS:
-        raise _too_large(f"has a sheet that spans more than {MAX_CELLS:,} cells")
-
-
-def _too_large(reason: str) -> InputError:
-    return InputError("size", f"the workbook {reason}; save the sheet that you need as CSV")
 
 
 def _damaged() -> InputError:

@@ -1,10 +1,13 @@
 """A table is the same rows however it was saved, and a workbook stays within limits."""
 
+import io
 import subprocess
 import sys
+import zipfile
 from collections.abc import Callable
 
 import pytest
+import xlwt
 
 from quorate_counting.formats import workbook
 from quorate_counting.formats.table import SPREADSHEET_ERROR, Row, is_remark, read_tables
@@ -79,18 +82,46 @@ def test_hidden_rows_are_reported() -> None:
     assert read_tables(edited(xlsx(SMALL), '<row r="2"', '<row r="2" hidden="1"'))[0].hides_rows
 
 
-def test_a_workbook_that_unpacks_past_the_limit_is_refused(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(workbook, "MAX_UNPACKED_BYTES", 1 << 20)
+def test_a_workbook_that_unpacks_past_the_limit_is_refused() -> None:
+    book = edited(xlsx(SMALL), "</sheetData>", " " * (1 << 20) + "</sheetData>")
     with pytest.raises(InputError, match="unpacks to more than 1 MiB"):
-        read_tables(edited(xlsx(SMALL), "</sheetData>", " " * (1 << 20) + "</sheetData>"))
+        read_tables(book, limits=workbook.LIMITS._replace(unpacked_bytes=1 << 20))
+
+
+@WRITERS
+def test_the_limit_on_cells_is_for_all_sheets_together(write: Writer) -> None:
+    book = write({"One": SMALL["S"], "Two": SMALL["S"]})
+    assert len(read_tables(book, limits=workbook.LIMITS._replace(cells=8))) == 2
+    with pytest.raises(InputError, match="more than 7 cells"):
+        read_tables(book, limits=workbook.LIMITS._replace(cells=7))
+
+
+def test_a_number_keeps_the_zeros_that_its_format_shows() -> None:
+    sheets: Sheets = {"S": [[42, 7]]}
+    excel = io.BytesIO(edited(xlsx(sheets), 'r="A1"', 'r="A1" s="1" t="n"'))
+    with zipfile.ZipFile(excel, "a") as parts:
+        formats = '<numFmts><numFmt numFmtId="164" formatCode="00000"/></numFmts>'
+        styles = '<cellXfs><xf numFmtId="0"/><xf numFmtId="164"/></cellXfs>'
+        parts.writestr("xl/styles.xml", f"<styleSheet>{formats}{styles}</styleSheet>")
+    old_book, old = xlwt.Workbook(), io.BytesIO()
+    sheet = old_book.add_sheet("S")
+    sheet.write(0, 0, 42, xlwt.easyxf(num_format_str="00000"))
+    sheet.write(0, 1, 7)
+    old_book.save(old)
+    for book in (excel.getvalue(), old.getvalue(), edited(ods(sheets), ">42<", ">00042<")):
+        assert cells(book) == [["00042", "7"]]
+        assert read_tables(book, leading_zeros=False)[0].rows == [Row(1, ["42", "7"])]
 
 
 def test_a_small_workbook_that_would_fill_the_memory_is_refused() -> None:
     repeated = edited(
         ods(SMALL), "<table:table-row>", '<table:table-row table:number-rows-repeated="99999999">'
     )
-    for book in (edited(xlsx(SMALL), 'r="B2"', 'r="XFD1048576"'), repeated):
-        with pytest.raises(InputError, match="spans more than 50,000,000 cells"):
+    far = [edited(xlsx(SMALL), 'r="B2"', f'r="{at}"') for at in ("XFD1048576", "E999999")]
+    last = f'<row r="999999">{"<c><v>1</v></c>" * 5}</row></sheetData>'
+    far += edited(xlsx(SMALL), "</sheetData>", last), xls({"S": [*[[]] * 15_000, [1] * 256]})
+    for book in (*far, repeated):
+        with pytest.raises(InputError, match="spans more than 3,000,000 cells"):
             read_tables(book)
     with pytest.raises(InputError, match="MiB of text"):
         read_tables(xlsx({"S": [["x" * 2_000_000]] * 600}))

@@ -1,0 +1,54 @@
+"""The limits on a table's size, which bound the memory that reading it takes."""
+
+from typing import NamedTuple
+
+from quorate_counting.formats.text import InputError
+
+_SPARE_CELLS, _SPARE_TEXT_BYTES = 3_000_000, 32 << 20
+_MAX_TEXT_RATIO = 4
+
+
+class TableLimits(NamedTuple):
+    """The most that a CSV file, or all sheets of a workbook together, may have."""
+
+    lines: int
+    cells: int
+    unpacked_bytes: int
+    text_bytes: int
+
+
+class WorkbookBudget:
+    """Adds up a workbook's sheets before they are loaded. Its methods raise InputError.
+
+    Empty cells and repeated texts take memory but no space in the file. So a small file, by its
+    unpacked `size`, gets less than the limits.
+    """
+
+    def __init__(self, limits: TableLimits, size: int) -> None:
+        self._max_lines = limits.lines
+        self._max_cells = min(limits.cells, max(_SPARE_CELLS, size // 2))
+        self._max_text = min(limits.text_bytes, max(_SPARE_TEXT_BYTES, _MAX_TEXT_RATIO * size))
+        self._lines = self._cells = self._text = 0
+
+    def add_sheet(self, height: int, width: int) -> None:
+        """Count the rectangle from A1 to a sheet's last cell."""
+        self._lines += height
+        self._cells += height * width
+        if self._cells > self._max_cells or self._lines > self._max_lines:
+            raise InputError(
+                "cells",
+                f"the workbook spans more than {self._max_cells:,} cells or {self._max_lines:,} "
+                f"rows: a sheet reaches row {height:,} and column {width:,}; copy the table that "
+                "you need to a new workbook",
+            )
+
+    def add_text(self, size: int) -> None:
+        """Count text that the file stores once for several cells."""
+        self._text += size
+        if self._text > self._max_text:
+            raise too_large(f"has more than {self._max_text >> 20} MiB of text")
+
+
+def too_large(reason: str) -> InputError:
+    """Return the error for a workbook beyond a limit."""
+    return InputError("size", f"the workbook {reason}; save the sheet that you need as CSV")
