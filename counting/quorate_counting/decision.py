@@ -164,25 +164,14 @@ def runoff_question(question: Question, result: Result) -> Question:
     candidates, tie = runoff_candidates(question, result), _standing_tie(result)
     if not candidates:
         raise ValueError(f"question {question.id} needs no run-off")
-    others = [at for at in range(len(question.choices)) if at not in question.candidates]
-    choices, seats = [*candidates, *others], question.seats - len(result.elected)
-    names = tuple(question.choices[at] for at in choices)
-    details = tuple(question.details[at] for at in choices) if question.details else ()
-    narrowed = replace(
-        question,
-        choices=names,
-        details=details if any(each.as_json() for each in details) else (),
-        seats=seats,
-        min=1,
-        max=min(question.max, len(names)),
-        ratios=tuple(each for each in question.ratios if each[0] in names),
-    )
+    seats = question.seats - len(result.elected)
+    narrowed = replace(with_candidates(question, candidates), seats=seats, min=1)
     if question.default_option or (tie and tie.step != "elect"):
         return narrowed
     return replace(
         narrowed,
         method="plurality",
-        max=min(seats, len(names)),
+        max=min(seats, len(narrowed.choices)),
         majority=None,
         runoff=2,
         top=5,
@@ -190,6 +179,23 @@ def runoff_question(question: Question, result: Result) -> Question:
         no_opinion=False,
         threshold=None,
         list_sizes=(),
+    )
+
+
+def with_candidates(question: Question, candidates: Sequence[int]) -> Question:
+    """Return a question with only these candidates, followed by its other choices."""
+    others = [at for at in range(len(question.choices)) if at not in question.candidates]
+    choices = [*candidates, *others]
+    names = tuple(question.choices[at] for at in choices)
+    details = tuple(question.details[at] for at in choices) if question.details else ()
+    return replace(
+        question,
+        choices=names,
+        details=details if any(each.as_json() for each in details) else (),
+        min=min(question.min, len(names)),
+        max=min(question.max, len(names)),
+        ratios=tuple(each for each in question.ratios if each[0] in names),
+        list_sizes=tuple(question.list_sizes[at] for at in choices) if question.list_sizes else (),
     )
 
 

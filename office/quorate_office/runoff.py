@@ -3,6 +3,8 @@
 The run-off is an election of its own, with the same groups, rules and description. It has one
 question for each that needs a run-off: see `runoff_question`. A sealed election's run-off
 is sealed too, with the same trustees, who make new keys for it.
+
+The repeat of questions that withheld ballots left undecided is an election of its own too.
 """
 
 from dataclasses import replace
@@ -10,9 +12,10 @@ from datetime import datetime
 
 from quorate_client import LocalError, SealedElection, SealedTerms, WrittenElection, validation
 from quorate_client.errors import local_error
-from quorate_counting.decision import runoff_candidates, runoff_question
+from quorate_counting.decision import runoff_candidates, runoff_question, with_candidates
 from quorate_counting.definition import Definition, DefinitionError
 from quorate_counting.publishing.publication import Publication
+from quorate_counting.questions import Question
 from quorate_office.weighting import with_one_vote_each
 from quorate_record.formats.definition import Definition as SealedDefinition
 
@@ -79,6 +82,16 @@ def plan_runoff(
     return WrittenElection(
         name, definition, None if sealed is None else sealed_terms(sealed.definition)
     )
+
+
+def questions_to_repeat(publication: Publication) -> tuple[Question, ...]:
+    """Return the undecided questions, without candidates who withdrew, unless all did."""
+    questions = list[Question]()
+    for question, result in publication.counted:
+        if result.decision == "undecided":
+            standing = [each for each in question.candidates if each not in result.withdrawn]
+            questions.append(with_candidates(question, standing or question.candidates))
+    return tuple(questions)
 
 
 def sealed_terms(definition: SealedDefinition) -> SealedTerms:

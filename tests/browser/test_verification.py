@@ -14,6 +14,7 @@ from quorate_counting import Context, Headcount, Question, count, pack
 from quorate_counting.decision import needs_meeting
 from quorate_counting.registry import METHODS, find_method
 from quorate_counting.rules import Presence
+from quorate_counting.withheld import could_change
 from quorate_record.audit.audit import audit
 from quorate_record.formats import archive, tally
 from support import tampering, trust
@@ -22,6 +23,7 @@ from support.forging import closed_election, lines, record, sign_board
 from support.sealed import SealedElection
 from support.sealed.secret_vote import CHEATS, SecretVote, cheated_record, honest_record
 from support.trust.stages import E
+from support.withheld import WithheldCase
 
 RELEASED = Path(__file__).parents[1] / "release/kept/bf226af.tar.gz"
 MAJORITIES = [
@@ -133,6 +135,24 @@ def test_the_count_is_that_of_python_on_random_profiles(booth: Booth) -> None:
     found = booth.run(COUNT, cases=json.dumps([case for case, _ in pairs]), seed=E)
     for (case, expected), result in zip(pairs, json.loads(found), strict=True):
         assert result == expected, case
+
+
+def test_withheld_ballots_leave_undecided_what_they_do_in_python(booth: Booth) -> None:
+    rng = random.Random(2)  # noqa: S311 - repeatable cases
+    cases = [WithheldCase(rng) for _ in range(600)]
+    found = booth.run(
+        """
+        return Promise.all(JSON.parse(given.cases).map(([question, result, votes]) =>
+          t.couldChange(t.question(question, "q"), result, BigInt(votes))));
+        """,
+        cases=json.dumps(
+            [
+                (it.question.as_json(), it.result.as_json(it.question), sum(it.weights))
+                for it in cases
+            ]
+        ),
+    )
+    assert found == [could_change(it.question, it.result, sum(it.weights)) for it in cases]
 
 
 def test_an_honest_record_is_verified_with_progress(booth: Booth) -> None:

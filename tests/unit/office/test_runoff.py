@@ -10,7 +10,7 @@ from quorate_client import LocalError, SealedElection
 from quorate_counting import Context, Headcount, Majority, Quorum, Threshold, count
 from quorate_counting.publishing.publication import Publication
 from quorate_office.election_toml import format_election_file, read_election_file
-from quorate_office.runoff import default_name, plan_runoff
+from quorate_office.runoff import default_name, plan_runoff, questions_to_repeat
 from quorate_proto.v1.record_pb2 import GetSealedElectionResponse
 from support.actions import CHAIR, define
 from support.results import counted, published
@@ -89,3 +89,9 @@ def test_a_tie_that_stands_goes_to_a_run_off(method, votes, fields, choices, the
     assert (" ".join(question.choices), question.method, question.seats) == (choices, then, 1)
     with pytest.raises(LocalError, match="no question needs a run-off"):
         plan_runoff(published(counted(method, votes, **fields)), name="again", ends=ENDS)
+
+
+def test_a_repeat_has_the_undecided_questions_without_those_who_withdrew() -> None:
+    clear, close = counted("motion", {"0": 9}), counted("plurality", {"0": 1}, withdrawn=[1])
+    [question] = questions_to_repeat(published(clear, close).withholding(Headcount(2, 2)))
+    assert (question.id, question.choices) == ("q1", ("Ann", "Cyn", "Dan"))

@@ -4,12 +4,13 @@
 import { fetchDefinition } from "../api/election.js";
 import { Unavailable, download } from "../api/http.js";
 import { runInWorker } from "../audit/worker_client.js";
+import { couldChange, winnersOf } from "../counting/withheld.js";
 import { CodedError } from "../errors.js";
 import { choiceName } from "../form/rules.js";
 import { toBase64 } from "../formats/bytes.js";
 import { button, buttonRow, hint, paragraph, successBox, title } from "../ui/components.js";
 import { grouped, make, verbatim } from "../ui/dom.js";
-import { live, localized, translate } from "../ui/i18n.js";
+import { _, live, localized, translate } from "../ui/i18n.js";
 import { showFinalStep, showStep } from "../ui/navigation.js";
 import { fingerprintOf } from "../ui/notices.js";
 import { showDeleted } from "./deleted.js";
@@ -35,7 +36,7 @@ export function showVerification(e) {
       /** @type {Report} */
       const report = await runInWorker({ task: "election", record: await download("/sealed/record", { e }) }, progress);
       if (toBase64(report.definition.e) !== e) throw new CodedError("record-other");
-      showReport(report);
+      await showReport(report);
     } catch (error) {
       if (!(error instanceof Unavailable && error.isGone)) throw error;
       showDeleted((await fetchDefinition(e).catch(() => null))?.title);
@@ -48,8 +49,9 @@ export function showVerification(e) {
 }
 
 /** @param {Report} report */
-function showReport(report) {
-  const { ballots, closedEarly, definition, findings, meeting, reached, results } = report;
+async function showReport(report) {
+  const { ballots, closedEarly, definition, findings, meeting, reached, results, withheld } = report;
+  const sections = await Promise.all((results ?? []).map((result, at) => resultSection(definition.questions[at], result, withheld)));
   const isSound = !findings.length;
   const passed = (/** @type {string} */ key, values = {}) =>
     make("li", {}, make("span", { class: "done", "aria-hidden": "true" }, "✓ "), localized(key, values));
@@ -74,7 +76,7 @@ function showReport(report) {
         passed("verify.rules"),
         passed("verify.count"),
       ),
-      ...results.map((result, at) => resultSection(definition.questions[at], result)),
+      ...sections,
     ],
     make("h2", {}, localized("verify.left")),
     paragraph("verify.left-voters"),
@@ -108,11 +110,13 @@ function findingsBox(findings) {
  *
  * @param {import("../formats/questions.js").Question} question
  * @param {Record<string, any>} result
+ * @param {Report["withheld"]} withheld
  */
-function resultSection(question, { counts = [], decision, elected, seats }) {
-  // The canonical result omits the winners if they are simply those with the most votes.
-  const byVotes = [...counts.keys()].filter((choice) => counts[choice]).sort((a, b) => counts[b] - counts[a]);
-  const winners = elected ?? byVotes.slice(0, question.seats ?? 1);
+async function resultSection(question, result, withheld) {
+  const { counts = [], seats } = result;
+  const votes = question.weighted === false ? withheld.voters : withheld.weight;
+  const isUndecided = await couldChange(question, result, votes);
+  const winners = isUndecided ? [] : winnersOf(question, result);
   const rows = question.choices.map((_, choice) =>
     make(
       "tr",
@@ -131,8 +135,22 @@ function resultSection(question, { counts = [], decision, elected, seats }) {
     "section",
     { class: "answer" },
     verbatim("h2", question.text),
-    decision && decision !== "elected" && paragraph(`verify.decision.${decision}`),
+    isUndecided ? headline(() => _("No decision: withheld ballots could change the outcome.")) : decisionLines(result),
+    votes > 0n && make("p", {}, live(() => _("Votes withheld: {}. Too few ballots have their weight to keep them secret, so they stay sealed.", String(votes)))),
     counts.length > 0 && ["irv", "meek", "scottish-stv"].includes(question.method) && hint("verify.first"),
     make("table", {}, rows),
   );
+}
+
+/** @param {() => string} words */
+const headline = (words) => make("p", {}, make("strong", {}, live(words)));
+
+/** @param {Record<string, any>} result */
+function decisionLines({ decision, ties = [] }) {
+  const tieBreaks = ties.map((/** @type {{by: string}} */ { by }) => by);
+  return [
+    decision && decision !== "elected" && paragraph(`verify.decision.${decision}`),
+    tieBreaks.includes("lot") && headline(() => _("The lot decided a tie.")),
+    ["ballot-order", "reverse-ballot-order"].some((by) => tieBreaks.includes(by)) && headline(() => _("The order on the ballot decided a tie.")),
+  ];
 }
