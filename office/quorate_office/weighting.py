@@ -1,7 +1,7 @@
-"""Carries a file's `weighted = false` into a definition.
+"""What the roll's weights mean for an election: its definition, and the ballots that it withholds.
 
-For the whole election that is the default, so the canonical form omits it. Only a question can
-state it, in version 2. The questions get it only if the roll has weights: every other
+`weighted = false` is the default for a whole election, so the canonical form omits it. Only a
+question can state it, in version 2. The questions get it only if the roll has weights: every other
 election keeps its bytes.
 """
 
@@ -9,8 +9,9 @@ from collections import Counter
 from collections.abc import Collection, Mapping
 from dataclasses import replace
 
-from quorate_client import Client, WrittenElection
+from quorate_client import Client, NotFound, SealedStage, WrittenElection
 from quorate_client.sealed.definition import replay_roll
+from quorate_common.messages import Message
 from quorate_counting.definition import Definition
 
 
@@ -32,3 +33,26 @@ def with_one_vote_each(definition: Definition) -> Definition:
     """Return the definition with `weighted = false` in every question."""
     questions = tuple(replace(each, weighted=False) for each in definition.questions)
     return replace(definition, questions=questions)
+
+
+def withholding_warning(client: Client, name: str) -> Message | None:
+    """Return a warning if ending an election now would leave some of its ballots sealed."""
+    try:
+        election = client.get_election(name, as_officer=True)
+    except NotFound:  # closing it reports that
+        return None
+    if not election.sealed:
+        return None
+    for text, detail in zip(election.warnings, election.warning_codes, strict=False):
+        if detail.code == "would-withhold":
+            return Message(text, detail.code, **detail.params)
+    sealed = client.get_sealed_election(name, e=election.sealed)
+    terms = sealed.definition
+    if sealed.stage is not SealedStage.OPEN or not terms.withheld({1: election.turnout.voted}):
+        return None
+    return Message(
+        f"fewer than {terms.min_cast} ballots are cast. If voting ends now, they are withheld and "
+        "not counted",
+        code="would-withhold-all",
+        least=terms.min_cast,
+    )

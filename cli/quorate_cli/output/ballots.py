@@ -102,16 +102,21 @@ def introduction(definition: Definition, weight: int, file: Path) -> Iterator[st
         yield f"  Your ballot counts {times}{holders}."
     elif any(weighted):
         yield f"  On weighted questions your ballot counts {times}{holders}."
+    elif len(definition.classes) == 1:
+        yield "  Every ballot counts once."
     else:
         yield f"  Every ballot counts once. Yours is still published with its weight, {weight:,}."
+    is_weight_shown = len(definition.classes) > 1 or (
+        definition.small == "accept" and any(weighted)
+    )
+    if is_weight_shown and not definition.withheld({weight: 1}):
+        yield "  If nobody else of your weight votes, your vote can be read from the record."
     yield from _trustee_lines(definition)
     if definition.close_by_hand:
         yield "  The officers may end voting early."
     if definition.small == "withhold" and definition.min_cast > 1:
-        yield (
-            f"  Where fewer than {definition.min_cast} ballots have the same weight, they stay "
-            "sealed."
-        )
+        which = "have the same weight" if len(definition.classes) > 1 else "are cast"
+        yield f"  Where fewer than {definition.min_cast} ballots {which}, they stay sealed."
         yield "  Those ballots are not counted."
     yield "  Keep your ballot file private. With the published record it shows how you"
     yield f"  voted: {file}"

@@ -177,6 +177,8 @@ def _waits(board_s: int, last_s: int, complaints_s: int) -> Iterator[str]:
 def _small(small: str, least: int) -> Iterator[str]:
     if small == "withhold" and least > 1:
         yield f"  note     fewer than {least} ballots of equal weight stay sealed, and don't count"
+    elif small == "accept":
+        yield "  note     every ballot counts; the only one of a weight can be read from the record"
 
 
 def _classes(definition: SealedDefinition) -> str:

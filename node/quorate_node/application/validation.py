@@ -191,13 +191,18 @@ def find_warnings(
                 )
     rare = [weight for weight, voters in sorted(weights.items()) if voters < MIN_HOLDERS]
     if definition.uses_weights and rare and len(weights) > 1:
-        shown = ", ".join(map(str, rare[:MAX_SHOWN])) + (", ..." if len(rare) > MAX_SHOWN else "")
+        shown = list_weights(rare)
         yield Message(
             f"fewer than {MIN_HOLDERS} voters share a weight ({shown}): the result may unmask them",
             code="weight-identifies",
             least=MIN_HOLDERS,
             weights=shown,
         )
+
+
+def list_weights(weights: Sequence[int]) -> str:
+    """Return the first few weights, for a warning."""
+    return ", ".join(map(str, weights[:MAX_SHOWN])) + (", ..." if len(weights) > MAX_SHOWN else "")
 
 
 def _empty_group_warnings(missing: Collection[str], groups: Collection[str]) -> Iterator[Message]:

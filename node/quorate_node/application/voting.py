@@ -7,6 +7,7 @@ from collections.abc import AsyncIterator, Callable, Sequence
 from functools import partial
 from typing import NamedTuple
 
+from quorate_common.messages import Message
 from quorate_counting.questions import Question
 from quorate_node.application import feed, queries, validation
 from quorate_node.application.admin import AdminApplication, reports_outcome
@@ -21,6 +22,7 @@ from quorate_node.application.queries import (
 )
 from quorate_node.application.relay import RelayApplication
 from quorate_node.application.signed_roll import SignedRollApplication
+from quorate_node.application.withholding import withholding_warnings
 from quorate_node.auth.login import Authenticator
 from quorate_node.auth.tokens import Bearer, TokenIssuer
 from quorate_node.errors import invalid_token
@@ -278,6 +280,10 @@ class Application(AdminApplication):
     async def election(self, name: str, timeout_s: float) -> ElectionView | None:
         """Return an election by a linearizable read. Raises NotCommitted."""
         return await self._replica.read_latest(lambda state: queries.find(state, name), timeout_s)
+
+    async def closing_warnings(self, e: bytes) -> list[Message]:
+        """Return what officers should know before a sealed election ends."""
+        return await withholding_warnings(self._replica, e)
 
     async def local_election(self, name: str) -> ElectionView | None:
         """Return an election from the local state, which may be stale."""

@@ -220,6 +220,8 @@ class ElectionService(election_pb2_grpc.ElectionServiceServicer):
             add_warnings(
                 election, await self._application.definition_warnings(view.terms, weights=officer)
             )
+            if officer and view.box.e:
+                add_warnings(election, await self._application.closing_warnings(view.box.e))
         return pb.GetElectionResponse(
             election=election,
             definition=view.as_definition(),

@@ -159,6 +159,8 @@ class Town(Machine):
 
     def define(self) -> None:
         held = self.state.roll.groups.weights(["members"])
+        if self.changes.get("by_heads"):
+            held = {1: sum(held.values())}
         usual: dict[str, Any] = {
             "auditors": (Signer("aude", public(signing_key("auditor", 1))),),
             "ca": certificates.read(certificates.write(authority()[1], [])).authority,

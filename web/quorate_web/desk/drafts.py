@@ -81,7 +81,7 @@ async def new(ctx: DeskContext) -> Response:
     filled = new_election(ctx.query("template"), clock, ctx.zone)
     if original := ctx.query("copy"):
         copied = await _fields_of_election(ctx, original)
-        filled = {**copied, "name": [""], "opens": [""], "ends": filled["ends"]}
+        filled = {**copied, "name": [""], "opens": [""], "ends": filled["ends"], "small": [""]}
     else:
         filled = {**filled, "groups": list(await count_groups(ctx))}
         if practice.is_practice(filled["groups"]):  # a frozen roll would keep the samples on it

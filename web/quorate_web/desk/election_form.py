@@ -24,8 +24,9 @@ from quorate_office.election_toml import (
     Table,
     common_quorum,
     parse_election_table,
+    read_sealed_terms,
 )
-from quorate_record.formats.definition import OFFICER
+from quorate_record.formats.definition import OFFICER, SMALL_CLASS_POLICIES
 from quorate_web.desk.fields import FieldError, FormError, read_lines, read_number, read_paragraphs
 from quorate_web.desk.question_form import (
     details_in,
@@ -143,6 +144,10 @@ def fields_of(
         filled |= {term: [str(getattr(sealed, term))] for term in SEALED_NUMBERS}
         waits = {term: timedelta(seconds=getattr(sealed, term)) for term in WAITS}
         filled |= {term: [format_duration(wait)] for term, wait in waits.items()}
+    if sealed is not None and definition.uses_weights:
+        filled["small"] = [sealed.small]
+        if sealed.small == "accept":  # its `min_class` must not outlast the choice
+            filled |= {"min_class": [""], HELD_MIN_CLASS: [""]}
     filled |= {flag: ["yes"] for flag in FLAGS if getattr(definition, flag)}
     if definition.close_by_hand and filled["sealed"] == ["yes"]:
         filled[TRUSTEES_CLOSE_BY_HAND] = ["yes"]
@@ -208,12 +213,26 @@ def read_form(filled: FormFields) -> tuple[WrittenElection, Table]:
     if errors := list(_inapplicable(filled)):
         raise FormError(*errors)
     try:
-        return parse_election_table(table), table
+        election = parse_election_table(table)
     except ElectionFileError as error:
         field = _field(filled, error.place)
         field = "title" if field == "name" and "sealed" not in table else field
         field = HELD_MIN_CLASS if field == "min_class" and "key_holder" in table else field
         raise FormError(FieldError(field, _error_text(table, error))) from None
+    if election.sealed is None or not election.definition.uses_weights:
+        return election, table
+    table["small"] = read_rare_weights(filled)
+    if table["small"] == "accept":
+        table["min_class"] = 1
+    return replace(election, sealed=read_sealed_terms(table)), table
+
+
+def read_rare_weights(filled: FormFields) -> str:
+    """Return `small` as the officer chose it for a weighted secret vote. Raises FormError."""
+    if (small := form_value(filled, "small")) not in SMALL_CLASS_POLICIES:
+        reason = lazy("Choose “Count every ballot” or “Keep rare weights secret”.")
+        raise FormError(FieldError("small", reason))
+    return small
 
 
 def read_questions(questions: Sequence[Mapping[str, str]]) -> tuple[Question, ...]:

@@ -143,9 +143,9 @@ def save_election(folder: Path, name: str, table: Table, *, file: str = "") -> P
     """
     written = tomli_w.dumps(table).encode()
     if file:
-        setup, _ = load_setup(folder, file)
+        setup, former = load_setup(folder, file)
         before = read_toml(setup.file)
-        unasked = _ONLY_IN_FILES
+        unasked = _ONLY_IN_FILES - {"small"} if former.definition.uses_weights else _ONLY_IN_FILES
         if "key_holder" in before and "key_holder" in table:
             unasked = unasked | {"opening_days", *WAITS}
         kept = {term: before[term] for term in unasked if term in before}

@@ -20,6 +20,14 @@ function showRulesForSecrecy() {
   for (const rules of form.querySelectorAll("[data-sealed]")) {
     rules.hidden = rules.disabled = !rules.dataset.sealed.split(" ").includes(sealed) && !rules.querySelector(".flaw");
   }
+  document.getElementById("rare-weights").hidden = sealed === "no" || !mayUseWeights();
+}
+
+/** Return whether the election, a question or a quorum is set to go by weight. */
+function mayUseWeights() {
+  return [...new FormData(form)].some(([name, value]) =>
+    name.endsWith("weighted") ? value === "yes" : name.includes("quorum") && ["weight", "both"].includes(value),
+  );
 }
 
 /** An instant run-off fills one seat. For more, the same ranking is counted as a transferable vote. */
@@ -29,7 +37,7 @@ function fitMethodToSeats(seats) {
 }
 
 form.addEventListener("input", ({ target }) => {
-  if (target.name === "sealed") showRulesForSecrecy();
+  showRulesForSecrecy();
   if (target.name.endsWith(".seats")) fitMethodToSeats(target);
   clearTimeout(timer);
   timer = setTimeout(updatePreview, PAUSE_MS);

@@ -13,7 +13,7 @@ import { openSecretVote } from "/booth/meeting/secret_vote.js";
 import { grouped, make, saveFile } from "/booth/ui/dom.js";
 import { errorMessage, loadCatalogues, localized, setLanguage, translate } from "/booth/ui/i18n.js";
 import { prose } from "/booth/ui/markdown.js";
-import { secrecyNotice, weightNotice } from "/booth/ui/notices.js";
+import { rareWeightNotice, secrecyNotice, weightNotice } from "/booth/ui/notices.js";
 import { deriveLookup, readCode } from "/booth/voter/codes.js";
 
 /** Return the steps of a secret vote. Each throws Unavailable if it should be tried again. */
@@ -46,6 +46,7 @@ export async function secretVotes({ member, fingerprint, servers, liveServer, te
       const notices = [
         !fingerprint && make("p", { class: "note" }, texts.compare, " ", grouped(vote.fingerprint)),
         weightNotice(definition, weight),
+        rareWeightNotice(definition),
       ];
       const codeField = !member.code && document.getElementById("code-field").content.cloneNode(true);
       const description = definition.description && prose(definition.description);

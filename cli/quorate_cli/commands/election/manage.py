@@ -28,6 +28,7 @@ from quorate_cli.options.prompts import (
     VoterOption,
     YesOption,
     confirm,
+    in_terminal,
     load_optional_voter,
 )
 from quorate_cli.output import console
@@ -35,6 +36,7 @@ from quorate_cli.output.console import command_line, with_names
 from quorate_cli.output.outcomes import Rejected, require_outcome
 from quorate_cli.output.times import format_iso, format_time
 from quorate_client import ActionOutcome, Client, ExtendElectionOutcome, new_request_id
+from quorate_office.weighting import withholding_warning
 from quorate_proto.signing.actions import ID_BYTES
 
 MAX_REASON_BYTES = 500  # what the cluster takes; a test compares both
@@ -118,6 +120,10 @@ def close(
     Example: quorate election close board
     """
     repeated = action_id(request_id_hex)
+    if repeated is None and (yes or in_terminal()):
+        with settings.client() as client:
+            if warning := withholding_warning(client, name):
+                console.warn(warning)
     confirm(f"End {name} now? Nobody can vote afterwards.", yes=yes or repeated is not None)
     with settings.client() as client, interrupt_hint(settings.election_command("show", name)):
         outcome = require_done(client.close_election(name, act_id=repeated))

@@ -1,6 +1,7 @@
 // @ts-check
 /** The notices above a ballot: its fingerprint, its weight, and who could read the vote. */
 
+import { needsWeights } from "../formats/questions.js";
 import { paragraph } from "./components.js";
 import { grouped, make } from "./dom.js";
 import { localized } from "./i18n.js";
@@ -35,7 +36,7 @@ export function comparisonNotice(definition, { letter, number }) {
  * @param {Definition} definition
  */
 export function secrecyNotice(definition) {
-  const { key_holder, min_cast, small, trustees, wait_board, wait_last } = definition;
+  const { classes, key_holder, min_cast, small, trustees, wait_board, wait_last } = definition;
   const names = trustees.map(({ name }) => name).join(", ");
   const readers = definition.meeting ? trustees.length : Math.floor(trustees.length / 2) + 1; // tellers have no key shares
   const isAlone = trustees.length === 1;
@@ -50,15 +51,21 @@ export function secrecyNotice(definition) {
       {},
       isAlone ? item(key_holder ? "about.officer" : "about.trustee", { names }) : item("about.trustees", { names, readers }),
       item("about.server"),
-      small === "withhold" && min_cast > 1 && item("about.withheld", { least: min_cast }),
+      small === "withhold" && min_cast > 1 && item(classes.length > 1 ? "about.withheld" : "about.withheld-all", { least: min_cast }),
       !wait_board && !wait_last && item("about.at-once"),
     ),
   );
 }
 
+/** Warn that the only ballot of a weight is opened too; null if it is not. @param {Definition} definition */
+export function rareWeightNotice({ classes, min_cast, questions, small }) {
+  const isExposed = classes.length > 1 ? small === "accept" || min_cast === 1 : small === "accept" && needsWeights(questions);
+  return isExposed ? make("p", { class: "note" }, localized("about.readable")) : null;
+}
+
 /**
- * Say how often a ballot counts; null if all ballots count once. A weight is published even if no
- * question uses it.
+ * Say how often a ballot counts; null if all ballots count once. Unless the election is by heads, a
+ * weight is published even if no question uses it.
  *
  * @param {Definition} definition
  * @param {number} weight

@@ -11,7 +11,7 @@ import { make, verbatim } from "../ui/dom.js";
 import { localized } from "../ui/i18n.js";
 import { prose } from "../ui/markdown.js";
 import { showStep, warnOnLeave } from "../ui/navigation.js";
-import { comparisonNotice, fingerprintOf, secrecyNotice, weightNotice } from "../ui/notices.js";
+import { comparisonNotice, fingerprintOf, rareWeightNotice, secrecyNotice, weightNotice } from "../ui/notices.js";
 import { backupOptions } from "./restore.js";
 import { showReview } from "./review.js";
 
@@ -64,6 +64,7 @@ export function showBallot(visit, orders) {
     definition.close_by_hand && hint("about.early"),
     comparisonNotice(definition, voter),
     weightNotice(definition, ballotWeight(definition, voter)),
+    rareWeightNotice(definition),
     secrecyNotice(definition),
     definition.description && prose(definition.description),
     form,
