@@ -33,7 +33,9 @@ from simulation.history import History
 from simulation.rpc import Lost
 from support.registrar import CLUSTER, certificate, officer_key, private, public
 
-QUESTION = Question("1", "Shall we?", commands.CHOICES, "plurality", quorum=Quorum(Threshold(1, 2)))
+QUESTION = Question(
+    "1", "Shall we?", commands.CHOICES, "plurality", quorum=Quorum(Threshold(1, 2)), weighted=False
+)
 NODES = ("n1", "n2", "n3")
 Seen = TypeVar("Seen")
 
@@ -80,6 +82,7 @@ class SealedElections:
         election_id = digest(name.encode())[:16]
         return Definition(
             auditors=(),
+            by_heads=election_id[0] % 2 == 0,
             ca=bytes(32),
             classes=(WeightClass(1, voters),),
             close_by_hand=self._rng.choice((False, True)),

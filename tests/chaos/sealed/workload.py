@@ -13,7 +13,7 @@ import secrets
 import time
 from collections.abc import Callable, Mapping
 from contextlib import suppress
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import partial
 from pathlib import Path
 
@@ -166,6 +166,9 @@ class SealedHolding:
                 )
             except QuorateError:
                 return None
+            if self._made % 2 == 0:
+                questions = tuple(replace(each, weighted=False) for each in definition.questions)
+                definition = replace(definition, by_heads=True, questions=questions)
             frozen = await answer_to(partial(client.freeze_roll, definition))
             if frozen is None or frozen.outcome != ActionOutcome.DONE:
                 return None

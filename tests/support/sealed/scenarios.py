@@ -1,9 +1,12 @@
 """Honest elections in which more happens than has to."""
 
+from dataclasses import replace
+
 from quorate_proto.internal import command_pb2 as pb
 from quorate_proto.signing.encoding import digest, to_base64, to_json
 from quorate_proto.signing.roll import signer_of
 from quorate_record.formats import signed_messages
+from support.actions import FEE
 from support.forging import receipt_for
 from support.sealed.election import SealedElection
 from support.sealed.people import officer, seed, signing_key
@@ -49,6 +52,28 @@ def annulled() -> SealedElection:
     election.open(1)
     election.give(election.about("annul", reason="a fire"))
     election.attest(pb.Attest.KIND_FINAL)
+    return election
+
+
+def by_heads(*, late_roll: bool = False) -> SealedElection:
+    """One vote each on a roll with rare weights: 5 yes, 4 no, and a latecomer's yes if allowed."""
+    voters = {f"voter {at}": weight for at, weight in enumerate((40, 2, 2, 1, 1, 1, 1, 1, 1))}
+    rules = {"small": "withhold", "min_cast": 3, "late_roll": late_roll}
+    election = SealedElection(
+        voters, by_heads=True, questions=(replace(FEE, weighted=False),), **rules
+    )
+    election.begin()
+    for at, name in enumerate(voters):
+        election.cast(name, [int(at >= 5)])
+    election.voters["kim"], election.numbers["kim"], election.versions["kim"] = 7, 20, 1
+    election.give(election.roll_batch(election.add("kim"), names=["kim"]))
+    election.taken()
+    election.cast("kim", [0])
+    election.close()
+    for layer in (1, 2, 3):
+        election.open(layer)
+    election.count()
+    election.confirm()
     return election
 
 

@@ -34,11 +34,11 @@ VOTES = {"ada": 0, "bob": 1, "flo": 0, "gil": 1, card_name(CARD): 0}
 class SecretVote(SealedElection):
     """Of eight members, five are present. Ada represents Hal (weight 3), and Cyd is excluded."""
 
-    def __init__(self, *, weighted=False) -> None:
+    def __init__(self, *, excluded=(3,), **options) -> None:
         super().__init__()
         self.accepts, self.checked = [], []
         self.chair = signing_key("chair")
-        self.draft = VoteDraft("Boat", (MOTION,), secret=True, excluded=(3,), weighted=weighted)
+        self.draft = VoteDraft("Boat", (MOTION,), secret=True, excluded=excluded, **options)
         self.charter = Charter(
             ca=certificates.read(certificates.write(authority()[1], [])).authority,
             chair=public(self.chair),
@@ -85,7 +85,14 @@ class SecretVote(SealedElection):
         self.on_meeting("meeting-open", vote="boat", **hashes, **more)
         asked = self.draft.definition(self.terms, 0)
         facts = VoteFacts(Head(len(log.rows), log.root), self.now_us)
-        unsigned = build_secret_vote(self.charter, "boat", asked, entitled, facts)
+        unsigned = build_secret_vote(
+            self.charter,
+            "boat",
+            asked,
+            entitled,
+            facts,
+            count_every_ballot=self.draft.count_every_ballot,
+        )
         self.definition = sign_as_chair(unsigned, self.chair)
 
     def try_to_announce(self):

@@ -599,6 +599,27 @@ def test_a_rule_that_the_election_cannot_have_is_refused_and_not_dropped(
     assert not list(tmp_path.glob("*.toml"))
 
 
+@pytest.mark.parametrize("weighting", ["weighted", "q0.weighted"])
+def test_a_weighted_secret_ballot_needs_the_choice_about_rare_weights(desk, tmp_path, weighting):
+    def save(fields):
+        answer = desk.post("/draft/write", data=fields, follow_redirects=False)
+        assert answer.status_code == 303
+        terms = read_election_file(tmp_path / "Lunch.toml").sealed
+        return terms.small, terms.min_class
+
+    filled = {**election_form.fields_of("lunch", LUNCH, "UTC"), "do": "save", "sealed": "officer"}
+    filled |= {"turnout": "", weighting: "yes"}
+    refused = desk.post("/draft/write", data=filled)
+    assert 'id="flaw-small"' in refused.text
+    assert not re.search('name="small"[^>]* checked', refused.text)
+    assert save(filled | {"small": "accept"}) == ("accept", 1)
+    form = desk.get("/sealed/edit?file=Lunch.toml").text
+    assert re.search('name="small" value="accept"[^>]* checked', form)
+    again = {**shown(form), "do": "save", "sealed": "officer", "small": "accept", weighting: "yes"}
+    assert save(again | {weighting: ""}) == ("withhold", 3)
+    assert save(again | {"small": "withhold"}) == ("withhold", 3)
+
+
 def test_a_sealed_election_is_saved_as_a_file_and_overwrites_no_other(
     desk: TestClient, tmp_path: Path
 ) -> None:

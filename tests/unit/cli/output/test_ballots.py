@@ -23,3 +23,10 @@ def test_a_weight_is_said_to_count_only_where_it_does(weighted, sentence):
     questions = tuple(replace(FEE, weighted=each) for each in weighted)
     definition = replace(Definition.read(trust.member("definition.json")), questions=questions)
     assert sentence in next(introduction(definition, 4, Path("board.ballot")))
+
+
+@pytest.mark.parametrize("small", ["accept", "withhold"])
+def test_a_voter_is_told_if_a_lone_ballot_would_be_opened(small):
+    definition = replace(Definition.read(trust.member("definition.json")), small=small, min_cast=3)
+    text = " ".join(introduction(definition, 3, Path("board.ballot")))
+    assert ("your vote can be read from the record" in text) == (small == "accept")

@@ -9,6 +9,7 @@ import pytest
 from quorate_client import LocalError
 from quorate_client.models import SealedTerms, WrittenElection
 from quorate_client.sealed.definition import ClusterFacts, build_definition, replay_roll
+from quorate_counting import Quorum, Threshold
 from quorate_counting.definition import Definition as Asked
 from quorate_counting.questions import Question
 from quorate_proto.signing.encoding import from_json, to_json
@@ -101,6 +102,25 @@ def test_a_file_that_says_weighted_false_gives_every_voter_one_vote() -> None:
     facts = ClusterFacts(b"c" * 16, b"a" * 32, NODES, [row(add(1), add(2, weight=3))], HOUR_US)
     [question] = build_definition(written, ID, TRUSTEES, facts).questions
     assert question.weighted is False
+
+
+@pytest.mark.parametrize(
+    ("weights", "quorum", "classes", "version"),
+    [
+        ((1, 1, 1, 2, 40), None, {1: 5}, 4),
+        ((1, 1, 1), None, {1: 3}, 1),
+        ((2, 2, 2), None, {2: 3}, 3),
+        ((1, 2) * 3, Quorum(Threshold(1, 2), "weight"), {1: 3, 2: 3}, 3),
+    ],
+)
+def test_unused_weights_are_mixed_together_in_the_oldest_version(weights, quorum, classes, version):
+    asked = Asked("Board", (replace(CHAIR, quorum=quorum),), ("members",), ends_us=2 * HOUR_US)
+    written = WrittenElection("Board", asked, SealedTerms(NAMES, min_class=3), ignores_weights=True)
+    roll = row(*(add(number, weight=weight) for number, weight in enumerate(weights, 1)))
+    facts = ClusterFacts(b"c" * 16, b"a" * 32, NODES, [roll], HOUR_US)
+    definition = build_definition(written, ID, TRUSTEES, facts)
+    assert {each.weight: each.holders for each in definition.classes} == classes
+    assert definition.version == version
 
 
 def test_a_file_that_weights_one_question_leaves_the_others_unweighted() -> None:

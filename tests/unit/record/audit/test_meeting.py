@@ -88,7 +88,13 @@ def test_a_definition_has_a_member_or_their_card_never_both(change):
 
 
 @pytest.mark.parametrize(
-    "change", [{"min_cast": 1}, {"small": "accept"}, {"late_roll": True}, {"key_holder": "officer"}]
+    "change",
+    [
+        {"min_cast": 1},
+        {"small": "accept", "version": 4},
+        {"late_roll": True},
+        {"key_holder": "officer"},
+    ],
 )
 def test_a_chair_cannot_weaken_the_rules(change):
     vote = SecretVote()

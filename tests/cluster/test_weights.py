@@ -1,0 +1,117 @@
+"""Secret ballots on a roll with weights, also while the cluster is upgraded from 0.3."""
+
+from contextlib import ExitStack
+
+import pytest
+
+from quorate_client import Client
+from quorate_common.data_format import LATEST_FORMAT
+from release.user import User
+from support.cluster import LocalCluster, eventually
+from support.former_program import FormerProgram, why_not
+
+RELEASE = "dc8bcef"
+pytestmark = [
+    pytest.mark.cluster,
+    pytest.mark.long,
+    pytest.mark.skipif(bool(why_not(RELEASE)), reason=why_not(RELEASE)),
+]
+
+WEIGHTS = {"ann": 1, "ben": 1, "cyn": 1, "dov": 3, "eli": 3, "fay": 3}
+VOTES = {"ann": "yes", "ben": "yes", "cyn": "no", "dov": "no", "eli": "no"}
+RULES = {
+    "heads": "weighted = false",
+    "every": 'weighted = true\nsmall = "accept"',
+    "secret": "weighted = true",
+}
+FILE = """\
+name = "{name}"
+groups = ["members"]
+key_holder = "officer"
+close_by_hand = true
+ends = 2090-01-01T00:00:00Z
+{rules}
+
+[[questions]]
+id = "fee"
+text = "Raise the fee?"
+method = "motion"
+"""
+NOT_DONE = 4
+
+
+@pytest.fixture(scope="module")
+def former(tmp_path_factory):
+    return FormerProgram(tmp_path_factory.mktemp("former") / RELEASE, RELEASE)
+
+
+@pytest.fixture(scope="module")
+def club(tmp_path_factory, former):
+    """Two elections began beside a released node. The third had to wait for its upgrade."""
+    user = User(tmp_path_factory.mktemp("club"))
+    rows = "".join(f"{name},{weight}\n" for name, weight in WEIGHTS.items())
+    (user.folder / "list.csv").write_text("name,weight\n" + rows)
+    for name, rules in RULES.items():
+        (user.folder / f"{name}.toml").write_text(FILE.format(name=name, rules=rules))
+    cluster = LocalCluster(user.folder / "cluster", make=former.make_cluster)
+    with ExitStack() as stack:
+        stack.push(cluster)
+        for name in cluster.names:
+            cluster.start(name, prefix=former.prefix if name == "n1" else ())
+        cluster.wait_ready()
+        user.run("roll", "import", "list.csv", "--codes", "codes.csv")
+        refused = user.run("election", "announce", "heads.toml", "--yes", status=NOT_DONE)
+        assert "data format 6" in refused.stderr
+        for name in ("every", "secret"):
+            user.run("election", "announce", f"{name}.toml", "--yes")
+            cast(user, name, ["ann", "dov"])
+        assert cluster.same_digest()
+        cluster.stop("n1")
+        cluster.start("n1")
+        cluster.wait_ready()
+        eventually(lambda: cluster.status("n1").format == LATEST_FORMAT, "the format is enabled")
+        user.run("election", "announce", "heads.toml", "--yes")
+        yield user
+
+
+def cast(user, name, voters):
+    with Client(user.folder / "cluster") as client:
+        election = client.get_sealed_election(name)
+        for voter in voters:
+            by = client.voter_by_code(code=user.letter(voter)["code"])
+            file = user.folder / f"{name}-{voter}.ballot"
+            client.seal_vote(election, [[("yes", "no").index(VOTES[voter])]], file, by=by)
+            assert client.cast_sealed(file).is_cast
+
+
+def vote_by_command(user, name, voter):
+    with Client(user.folder / "cluster") as client:
+        fingerprint = client.get_sealed_election(name).fingerprint
+    user.vote(name, voter, {"fee": VOTES[voter]}, "--fingerprint", fingerprint)
+
+
+def count(user, name):
+    assert "withheld" not in user.run("election", "close", name, "--yes").stderr
+    user.run("election", "open", name, "--yes")
+    return [each["count"] for each in user.ask("election", "result", name)["counts"]]
+
+
+def test_with_one_vote_each_no_weight_is_withheld(club):
+    cast(club, "heads", ["ann", "ben", "cyn", "dov"])
+    vote_by_command(club, "heads", "eli")
+    assert count(club, "heads") == [2, 3, 0]
+
+
+def test_a_released_client_lists_all_elections_and_votes_where_every_ballot_counts(club, former):
+    released = User(club.folder, former.quorate)
+    assert {each["name"] for each in released.ask("election", "list")} == RULES.keys()
+    vote_by_command(released, "every", "ben")
+    assert count(club, "every") == [2, 3, 0]
+
+
+def test_only_officers_are_warned_of_the_ballots_that_would_be_withheld(club):
+    cast(club, "secret", ["ben", "cyn", "eli"])
+    with Client(club.folder / "cluster") as client:
+        assert not client.get_election("secret").warnings
+    warning = club.run("election", "close", "secret", "--yes").stderr
+    assert "the weight 3. If voting ends now, these ballots (2) are withheld" in warning
