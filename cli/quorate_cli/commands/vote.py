@@ -271,8 +271,8 @@ def vote(  # noqa: PLR0913 - one argument per option
     were deleted after it ended.
 
     To check a ballot, use `quorate vote --check --ballot lunch.ballot`, or the id on your receipt:
-    `quorate vote lunch --check --as alice --request-id HEX`. In a sealed election, nobody can read
-    your ballot before the end; check it with `quorate verify`.
+    `quorate vote lunch --check --as alice --request-id HEX`. In a sealed election, your ballot is
+    encrypted; check it with `quorate verify`.
 
     Example: quorate vote lunch --as alice --key alice.pem --ballot lunch.ballot
     """

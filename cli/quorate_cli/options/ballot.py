@@ -411,3 +411,7 @@ def _introduce(now: ElectionDetails, *, repeated: bool) -> None:
     )
     if definition.revote:
         console.print_note("You may vote again until then: your last ballot counts.")
+    if any(map(definition.is_weighted, definition.questions)):
+        console.print_note(
+            "If few others of your weight vote, the result can reveal how you voted."
+        )

@@ -222,7 +222,10 @@ TEXTS: Mapping[str, str] = {
         "published with each vote: the fewer share it, the easier yours is guessed."
     ),
     "weight.class": "Voters with weight {weight}: {holders}.",
-    "weight.plain": "Your ballot counts as many times as the weight on your invitation.",
+    "weight.plain": (
+        "Your ballot counts as many times as the weight on your invitation. If few others of your "
+        "weight vote, the result can reveal how you voted."
+    ),
     "weight.times": "{count} times",
     "weight.times.one": "once",
     "small.title": "Low turnout.",
