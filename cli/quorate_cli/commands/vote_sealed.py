@@ -28,6 +28,7 @@ from quorate_cli.output.console import command_line
 from quorate_cli.output.outcomes import (
     Deleted,
     InterruptedBallot,
+    Rejected,
     RetryableError,
     rejected,
 )
@@ -37,7 +38,6 @@ from quorate_client import (
     NotDone,
     NotFound,
     QuorateError,
-    Rejected,
     SealedCast,
     SealedElection,
     SealedStage,
