@@ -5,6 +5,7 @@ The preview uses the voters' own templates. It can be filled in and reviewed, an
 
 from collections import Counter
 from collections.abc import Sequence
+from dataclasses import replace
 from pathlib import Path
 from types import SimpleNamespace
 from urllib.parse import urlencode
@@ -16,7 +17,7 @@ from quorate_counting.definition import Definition
 from quorate_counting.questions import attachments_of
 from quorate_office import practice
 from quorate_office.election_toml import Table, read_attachment, write_attachments
-from quorate_office.runoff import sealed_terms
+from quorate_office.runoff import questions_to_repeat, sealed_terms
 from quorate_proto.signing.encoding import digest, from_base64, from_json, to_base64, to_json
 from quorate_proto.v1.election_pb2 import Election
 from quorate_proto.v1.office_pb2 import Draft
@@ -47,7 +48,7 @@ from quorate_web.desk.request import (
     stated_rules,
 )
 from quorate_web.desk.sealed import FILE_SUFFIX, load_setup, save_election
-from quorate_web.desk.status import find_election
+from quorate_web.desk.status import find_election, read_status
 from quorate_web.forms import (
     FormFields,
     carried,
@@ -80,7 +81,8 @@ async def new(ctx: DeskContext) -> Response:
     clock = await ctx.client.cluster_clock()
     filled = new_election(ctx.query("template"), clock, ctx.zone)
     if original := ctx.query("copy"):
-        copied = await _fields_of_election(ctx, original)
+        read = _fields_of_repeat if ctx.query("repeat") else _fields_of_election
+        copied = await read(ctx, original)
         filled = {**copied, "name": [""], "opens": [""], "ends": filled["ends"], "small": [""]}
     else:
         filled = {**filled, "groups": list(await count_groups(ctx))}
@@ -95,6 +97,21 @@ async def _fields_of_election(ctx: DeskContext, name: str) -> FormFields:
         terms = sealed_terms((await ctx.client.get_sealed_election(name, e=e)).definition)
     statements = await long_statements(ctx, now.definition)
     return fields_of(name, now.definition, ctx.zone, terms, statements)
+
+
+async def _fields_of_repeat(ctx: DeskContext, name: str) -> FormFields:
+    """Return the undecided questions. The officer chooses again what happens to rare weights."""
+    first = await read_status(ctx, name)
+    if first.sealed is None or first.publication is None or not first.publication.undecided:
+        return await _fields_of_election(ctx, name)
+    definition = replace(
+        first.details.definition,
+        title=ctx.gettext("Repeat: %(title)s") % {"title": name},
+        questions=questions_to_repeat(first.publication),
+    )
+    statements = await long_statements(ctx, definition)
+    terms = sealed_terms(first.sealed.definition)
+    return {**fields_of(name, definition, ctx.zone, terms, statements), "small": [""]}
 
 
 async def count_groups(ctx: DeskContext) -> dict[str, int]:
