@@ -43,7 +43,7 @@ class Club:
 
 @pytest.fixture(scope="module")
 def club(tmp_path_factory) -> Iterator[Club]:
-    with Council(tmp_path_factory.mktemp("club"), 30, hosts=THREE_SITES) as council:
+    with Council(tmp_path_factory.mktemp("club"), 45, hosts=THREE_SITES) as council:
 
         def announce(client: Client) -> Announced:
             cluster = client.get_roll_head().cluster

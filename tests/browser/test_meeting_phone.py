@@ -97,7 +97,7 @@ def test_a_holder_casts_secret_ballots_only_under_the_links_fingerprint(
 ) -> None:
     meeting, (holder, misled, *away) = Assembly(site), (site.someone() for _ in range(4))
     charter = site.office(lambda client: secret.prepare(client, tmp_path, meeting.name))
-    meeting.admit(holder, misled)
+    meeting.admit(holder, misled, site.someone())
     for member in away:
         meeting.give_proxy(member, holder)
     window, other = (Window(chromium, holder.site_url) for _ in range(2))

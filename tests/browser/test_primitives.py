@@ -116,6 +116,8 @@ def test_a_signature_is_good_exactly_where_python_says_so(booth: Booth) -> None:
     small = edwards.small_order_encodings()
     cases += [(key, b"", other + bytes(32)) for key in small for other in small]
     cases.append((b"\2" + bytes(31), b"", r[0].to_bytes(32) + bytes(32)))  # no point of the curve
+    odd = [start + y for start in (0, edwards.P, 2**255) for y in (3, 4)]  # short, or not reduced
+    cases += [(y.to_bytes(32, "little"), b"", edwards.encode(r) + b"\1" * 32) for y in odd]
 
     found = booth.run(
         "return Promise.all(given.cases.map(([key, m, s]) => t.isSigned(key, m, s)));", cases=cases
@@ -124,6 +126,26 @@ def test_a_signature_is_good_exactly_where_python_says_so(booth: Booth) -> None:
     expected = [is_signed(*case) for case in cases]
     assert found == expected
     assert set(expected) == {True, False}
+
+
+@pytest.mark.parametrize("verdict", [True, False, None])
+def test_webcrypto_verifies_only_if_it_passes_the_probe(booth: Booth, verdict: bool | None) -> None:
+    key = Ed25519PrivateKey.generate()
+    found = booth.run(
+        """const { verify } = await import(`/crypto/curves.js#${given.verdict}`); // not yet probed
+        let asked = 0;
+        crypto.subtle.verify = async (...all) => {
+          asked += given.messages.includes(all[3]);
+          return given.verdict ?? SubtleCrypto.prototype.verify.apply(crypto.subtle, all);
+        };
+        const verdicts = given.messages.map((each) => verify(given.key, each, given.signature));
+        return [await Promise.all(verdicts).finally(() => delete crypto.subtle.verify), asked];""",
+        verdict=verdict,
+        key=key.public_key().public_bytes_raw(),
+        messages=[b"yes", b"no"],
+        signature=key.sign(b"yes"),
+    )
+    assert found == [[True, False], 2 if verdict is None else 0]
 
 
 def test_something_is_sealed_to_the_keys_that_python_takes(booth: Booth) -> None:

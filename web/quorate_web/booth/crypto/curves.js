@@ -5,7 +5,9 @@
  * Rule 1. WebCrypto goes first, since it is far faster and runs in constant time.
  * Rule 2. TweetNaCl does each operation that WebCrypto refuses. One test at the start would not do:
  * WebKitGTK has both curves, and refuses a private key that begins with a zero byte.
- * Rule 3. Inputs on which libraries differ are settled outside them, here and in `ed25519.js`.
+ * Rule 3. WebCrypto verifies only if it judges `PROBE` as the nodes do. WebKitGTK does not, and
+ * also crashes on some invalid keys.
+ * Rule 4. Other inputs on which libraries differ are settled outside them, here and in `ed25519.js`.
  */
 
 import { concat, fromBase64, fromHex } from "../formats/bytes.js";
@@ -18,6 +20,17 @@ const PKCS8_PREFIX = {
   Ed25519: fromHex("302e020100300506032b657004220420"),
   X25519: fromHex("302e020100300506032b656e04220420"),
 };
+/**
+ * A key of mixed order, and two signatures on its own bytes. A library that does not reduce the
+ * challenge refuses `valid`. One that multiplies by the cofactor accepts `invalid`.
+ */
+const PROBE = {
+  key: fromHex("d0424b701d60255de5df705071059ccd22b8349bb4138202ebbd65e9e0ad211b"),
+  valid: fromHex("1e3d24fcba9f449313c81be4dabded6a7384d968976348137cb5ac466800d91b503afd3135bb9edb2554438323e466a04671da31ac4e6af3ab1f32700bd9dd0d"),
+  invalid: fromHex("37e0c4661dd7330a3db6fb5a124c37ffe6a027999959b0ef76d19b40bb3f53b432ba0d30aa0aabdbe1ea72d5420999ea77bc6167b0b2be69e0a2b9c2e31ede0a"),
+};
+/** @type {Promise<boolean> | undefined} */
+let agreesOnProbe;
 
 /** Return the Ed25519 public key of a seed. @param {Uint8Array} seed @returns {Promise<Uint8Array>} */
 export async function signingPublicKey(seed) {
@@ -47,12 +60,20 @@ export async function sign(seed, message) {
  * @returns {Promise<boolean>}
  */
 export async function verify(key, message, signature) {
-  try {
-    const imported = await crypto.subtle.importKey("raw", key, "Ed25519", false, ["verify"]);
-    return await crypto.subtle.verify("Ed25519", imported, signature, message);
-  } catch {
-    return nacl.sign.detached.verify(message, signature, key);
-  }
+  agreesOnProbe ??= runProbe().catch(() => false);
+  const verdict = (await agreesOnProbe) ? await verifyNatively(key, message, signature).catch(() => null) : null;
+  return verdict ?? nacl.sign.detached.verify(message, signature, key);
+}
+
+async function runProbe() {
+  const { key, valid, invalid } = PROBE;
+  return (await verifyNatively(key, key, valid)) && !(await verifyNatively(key, key, invalid));
+}
+
+/** @param {Uint8Array} key @param {Uint8Array} message @param {Uint8Array} signature */
+async function verifyNatively(key, message, signature) {
+  const imported = await crypto.subtle.importKey("raw", key, "Ed25519", false, ["verify"]);
+  return crypto.subtle.verify("Ed25519", imported, signature, message);
 }
 
 /**
