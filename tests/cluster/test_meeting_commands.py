@@ -24,7 +24,7 @@ YES, NO = [[0]], [[1]]
 FILE = """\
 name = "{name}"
 title = "General <meeting>"
-description = "In the old mill."
+description = "In the **old** mill."
 groups = ["members"]
 starts = 2040-03-14T19:00:00Z
 quorum = {{ at_least = 20, counts = "represented" }}
@@ -140,6 +140,7 @@ def test_a_meeting_with_proxies_and_a_late_arrival_ends_in_its_minutes(run):
     assert "<meeting>" not in page
     assert "<few>" not in page
     for text in (
+        "In the old mill.",
         "Members 40 Attended in person 18 Gave a proxy 4",
         "1. Approve the accounts? Adopted: 2 yes, 1 no",
         "Present in person 17 Represented by proxy 3 Excluded Member 02 Entitled to vote 19",

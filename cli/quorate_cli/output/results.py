@@ -191,12 +191,14 @@ def result_lines(publication: Publication) -> Iterator[str]:
     for number, (question, result) in enumerate(counted, 1):
         if len(counted) > 1:
             yield ""
-            yield f"{number}. {_one_line(question.text)}"
+            yield from f"{number}. {question.text}".splitlines()
         yield brief_verdict(CountWording(question, result, question.choices))
         yield from CountTable(question, result, question.choices).lines()
     yield ""
     if len(counted) == 1:  # the outcome came first; what was asked comes here
-        yield from dict.fromkeys((publication.title, _one_line(counted[0][0].text)))
+        if publication.title != _one_line(counted[0][0].text):
+            yield publication.title
+        yield from counted[0][0].text.splitlines()
     yield f"{publication.voted} {'ballot' if publication.voted == 1 else 'ballots'}"
     if publication.electorate and publication.electorate.voters:
         yield from describe_turnout(publication)

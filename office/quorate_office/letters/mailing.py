@@ -18,6 +18,7 @@ from quorate_client.files.io import read_file
 from quorate_client.validation import from_microseconds
 from quorate_common.messages import Message
 from quorate_counting.definition import Definition as PlainDefinition
+from quorate_counting.publishing.markdown import to_text
 from quorate_office.election_toml import read_election_file
 from quorate_office.roll.apply import public_keys_of
 from quorate_office.roll.credentials import Letter
@@ -75,7 +76,7 @@ class LetterElection:
     @property
     def notes(self) -> str:
         """A meeting's place and other notes, which every invitation to it has."""
-        return "" if self.meeting is None else self.meeting.description
+        return "" if self.meeting is None else to_text(self.meeting.description)
 
     @property
     def e(self) -> str:

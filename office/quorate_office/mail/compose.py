@@ -163,7 +163,8 @@ def _outcomes(publication: Publication, language: str) -> Sequence[str]:
         for question, result in publication.counted:
             names = [one_line(name) for name in display_names(question, gettext)]
             said = announcement(CountWording(question, result, names, gettext=gettext))
-            yield f"{one_line(question.text)}\n{said}".strip()
+            asked = "\n".join(map(one_line, question.text.splitlines()))
+            yield f"{asked}\n{said}".strip()
 
     about_sealed = "\n".join(map(one_line, publication.about_sealed))
     return [*questions(), *([about_sealed] if about_sealed else [])]

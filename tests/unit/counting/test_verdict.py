@@ -195,6 +195,14 @@ def test_the_certificate_has_everything_for_the_minutes():
         write_certificate(publication, organisation="x" * 201)
 
 
+def test_a_result_has_the_wording_of_the_ballot():
+    question, result = EXAMPLES["adopted"]
+    worded = replace(question, text="Fee:\n- 5 Euro", description="3. **Pay** 2*40\n7. Not 3*20")
+    publication = published((worded, result))
+    assert "3. Pay 2*40 7. Not 3*20" in text_of(write_certificate(publication))
+    assert "Fee:\n- 5 Euro" in "\n".join(result_lines(publication))
+
+
 def test_none_of_the_above_is_not_called_excluded_while_it_holds_seats():
     votes = {"4": 8, "0": 3, "1": 1}
     terms = {"seats": 3, "none_of_the_above": "RON", "ties": "ballot-order"}
