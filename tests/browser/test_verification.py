@@ -21,6 +21,7 @@ from support import tampering, trust
 from support.booth import Booth
 from support.forging import closed_election, lines, record, sign_board
 from support.sealed import SealedElection
+from support.sealed.scenarios import by_heads
 from support.sealed.secret_vote import CHEATS, SecretVote, cheated_record, honest_record
 from support.trust.stages import E
 from support.withheld import WithheldCase
@@ -208,6 +209,17 @@ def test_invalid_and_withheld_ballots_are_counted_as_in_python(booth: Booth) -> 
         election.run({"ada": ([7],), "bob": ([],)})
     records = [record(each.files(), each) for each in elections]
     assert booth.run(VERIFY, records=records) == [["final", []]] * 2
+
+
+def test_records_of_version_4_are_verified(booth: Booth) -> None:
+    meeting = SecretVote(weighted=True, count_every_ballot=True)
+    meeting.begin()
+    meeting.vote({"ada": 0, "flo": 1})
+    meeting.finish()
+    meeting.confirm()
+    elections = [by_heads(), by_heads(late_roll=True), meeting]
+    records = [record(each.files(), each) for each in elections]
+    assert booth.run(VERIFY, records=records) == [["final", []]] * 3
 
 
 def test_an_early_close_is_verified_and_shown(booth: Booth) -> None:
