@@ -139,7 +139,7 @@ KeepOption = Annotated[
     typer.Option(
         "--keep",
         metavar="COLUMN",
-        help="Count this column as a candidate, although it looks like something else. Repeatable.",
+        help="Count this column or row as a candidate, whatever it looks like. Repeatable.",
     ),
 ]
 WeightOption = Annotated[
@@ -200,6 +200,14 @@ SkippedRankOption = Annotated[
         help="If a rank is left out: skip, stop, stop-at-two (in a row) or void. Default: skip.",
     ),
 ]
+DecimalMarkOption = Annotated[
+    Literal["point", "comma"] | None,
+    typer.Option(
+        "--decimal-mark",
+        metavar="SIGN",
+        help="In a table's weights: with point, 1.200 is 1.2; with comma, it is 1200.",
+    ),
+]
 UnreadableOption = Annotated[
     Literal["void", "refuse"] | None,
     typer.Option(
@@ -227,6 +235,7 @@ def count(  # noqa: PLR0913 - one argument per option
     question: QuestionOption = "",
     ignore: IgnoreOption = None,
     keep: KeepOption = None,
+    decimal_mark: DecimalMarkOption = None,
     weight: WeightOption = "",
     columns: ColumnsOption = None,
     best: BestOption = None,
@@ -275,6 +284,7 @@ def count(  # noqa: PLR0913 - one argument per option
         repeated_rank=repeated_rank,
         skipped_rank=skipped_rank,
         unreadable=unreadable,
+        decimal_mark=decimal_mark,
     )
     alone, counted, refused = len(files) == 1, 0, 0
     for file in _watched(files):

@@ -29,7 +29,7 @@ from quorate_counting.formats.workbook import is_workbook
 from quorate_counting.questions import MOTION_CHOICES, Question, meaning_of
 
 MAX_BYTES = 64 * 1024 * 1024
-_SHEET_OPTIONS = ("sheet", "question", "ignore", "keep", "weight", "columns")
+_SHEET_OPTIONS = ("sheet", "question", "ignore", "keep", "weight", "columns", "decimal_mark")
 
 
 def read(
@@ -55,7 +55,14 @@ def read(
                 content.warnings.insert(0, f"{warning} --encoding")
     except InputError as error:
         raise refusal(error.line, str(error)) from None
-    return _fit_to_method(content, options, how)
+    if not content.ambiguous_weight:
+        return _fit_to_method(content, options, how)
+    content.warnings.append(
+        f"the point in a weight such as {content.ambiguous_weight} is read as a decimal point; "
+        "if it marks thousands, add --decimal-mark comma"
+    )
+    other = read(data, options, encoding, replace(how, decimal_mark="comma"))
+    return replace(_fit_to_method(content, options, how), as_thousands=other)
 
 
 def _read_text(utf8: bytes, options: CountOptions, how: ReadOptions) -> FileContent:
@@ -75,7 +82,7 @@ def _read_text(utf8: bytes, options: CountOptions, how: ReadOptions) -> FileCont
     else:
         return read_sheets(read_tables(utf8, "utf-8", how.sheet), options, how)
     if given := [name for name in misplaced if getattr(how, name)]:
-        raise refusal(0, f"--{given[0]} is for tables, and this file is not one")
+        raise refusal(0, f"--{given[0].replace('_', '-')} is for tables, and this file is not one")
     return content
 
 

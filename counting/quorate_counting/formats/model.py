@@ -69,7 +69,7 @@ class ReadOptions:
         sheet: the sheet of a workbook.
         question: the question of a form that has several.
         ignore: the headings of columns to leave out.
-        keep: the headings of columns that are candidates, although they look like something else.
+        keep: the columns or rows that are candidates, although they look like something else.
         weight: the heading of the column with each ballot's weight.
         columns: what the columns of a sheet stand for.
         best: which number is the best rank.
@@ -78,6 +78,7 @@ class ReadOptions:
         repeated_rank: the same, for a candidate's second rank.
         skipped_rank: the same, for an unused rank. "stop-at-two" skips one, but not two in a row.
         unreadable: for a ballot with a cell that has no meaning.
+        decimal_mark: in a table's weights. The other sign then marks thousands.
     """
 
     sheet: str = ""
@@ -92,6 +93,7 @@ class ReadOptions:
     repeated_rank: Literal["skip", "stop", "void"] | None = None
     skipped_rank: Literal["skip", "stop", "stop-at-two", "void"] | None = None
     unreadable: Literal["void", "refuse"] | None = None
+    decimal_mark: Literal["point", "comma"] | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -109,7 +111,8 @@ class BallotSet:
 
     The question's choices are the candidates who did not withdraw, in order. The weights in
     `profile`, and the spoilt ballots in `void`, are in units of 10 ** -`decimals` votes. `notes`
-    tell the user how the file was read, and `warnings` what to check.
+    tell the user how the file was read, and `warnings` what to check. If weights such as 1.200 are
+    ambiguous, `as_thousands` is the other reading.
     """
 
     title: str
@@ -120,6 +123,7 @@ class BallotSet:
     warnings: tuple[str, ...] = ()
     notes: tuple[str, ...] = ()
     void: int = 0
+    as_thousands: "BallotSet | None" = None
 
     def count(self, lot: bytes, context: Context | None = None) -> Result:
         """Count the ballots. The result's void ballots include the spoilt ones."""
@@ -215,7 +219,7 @@ class FileContent:
     """What a reader found in a file. `kind` says how the answers in `weighted` are packed.
 
     The answers are about the candidates who did not withdraw. `top` is the highest score, if the
-    file states it.
+    file states it. `ambiguous_weight` is one whose decimal point could also mark thousands.
     """
 
     candidates: tuple[Candidate, ...]
@@ -227,6 +231,7 @@ class FileContent:
     no_opinion: bool = False
     notes: list[str] = field(default_factory=list[str])
     warnings: list[str] = field(default_factory=list[str])
+    ambiguous_weight: str = ""
 
 
 def sample_question(kind: Kind, candidates: int) -> Question:

@@ -81,8 +81,21 @@ class CountRules:
     def count(self, ballots: BallotSet, lot: bytes) -> tuple[BallotSet, Result]:
         """Return the ballots with these rules in their question, and their result.
 
-        Raises BallotFileError if the rules do not fit the file.
+        Raises BallotFileError if the rules do not fit the file, or if the outcome depends on
+        how an ambiguous weight is read.
         """
+        counted, result = self._count(ballots, lot)
+        other = ballots.as_thousands
+        is_possible = other and not 0 < self.entitled < sum(other.profile.values())
+        if other and is_possible and _outcome(self._count(other, lot)[1]) != _outcome(result):
+            raise refusal(
+                0,
+                "the outcome depends on whether a weight such as 1.200 means 1.2 or 1200; add "
+                "--decimal-mark point for 1.2, or --decimal-mark comma for 1200",
+            )
+        return counted, result
+
+    def _count(self, ballots: BallotSet, lot: bytes) -> tuple[BallotSet, Result]:
         scale: int = 10**ballots.decimals
         try:
             question = self._question(ballots, scale)
@@ -126,6 +139,10 @@ class CountRules:
             option_quorum=self.option_quorum * scale,
             list_sizes=tuple(sizes.get(name, question.seats) for name in question.choices if sizes),
         )
+
+
+def _outcome(result: Result) -> object:
+    return result.decision, sorted(result.elected), sorted(result.runoff)
 
 
 def _find(ballots: BallotSet, name: str) -> int:

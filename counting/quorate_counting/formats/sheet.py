@@ -10,8 +10,10 @@ that the sheet is misread, so the file is refused.
 import re
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
-from itertools import islice
+from fractions import Fraction
+from itertools import accumulate, islice
 from operator import attrgetter, itemgetter
+from shlex import quote
 
 from quorate_counting.formats.model import (
     MAX_CANDIDATES,
@@ -54,6 +56,7 @@ from quorate_counting.formats.table import (
     plain_digits,
     stated_count,
 )
+from quorate_counting.questions import meaning_of
 
 _MAX_COLUMNS = 2 * MAX_CANDIDATES
 _UNREADABLE_ONE_IN = 20
@@ -66,6 +69,20 @@ _SUMMARY = re.compile(
     re.IGNORECASE,
 )
 """The labels of rows that have figures about the ballots."""
+_STATISTIC = re.compile(
+    r"(?:(?:total|all|number of|no\. of|sum of|anzahl|summe)(?: der)? )?(?:"
+    r"valid(?: votes| ballots| papers| ballot papers| poll)?(?: cast)?"
+    r"|(?:votes|ballots|papers)(?: cast| counted| issued)?"
+    r"|(?:registered |eligible )?(?:voters|electors)"
+    r"|lists|parties|candidates|points|seats|eligible|electorate|(?:voter )?turnout|quota|majority"
+    r"|abstentions|enthaltungen|gültige?|(?:gültigen? |abgegebenen? )*(?:stimmen|stimmzettel)"
+    r"|(?:wahl|stimm)berechtigte|wähler(?:/?-?innen)?|wählende|wahlbeteiligung"
+    r")(?: total| in total| insgesamt| gesamt)?(?: ?\(.*\)| ?%|:)?"
+)
+"""The labels of rows that stand among the votes in a table of results."""
+_FIGURE = re.compile("[-0-9.,% ]+")
+_MIN_TELLING_SUM = 50
+"""A smaller weight often equals the sum of others by chance."""
 _SURVEY_TOOLS = {
     "SurveyMonkey": {"respondentid", "collectorid"},
     "Qualtrics": {"responseid", "recordeddate", "distributionchannel"},
@@ -142,6 +159,7 @@ class _SheetReader:
         content = answers.content
         self._add_ballots(layout, answers, ballots, width)
         answers.finish()
+        content.warnings += self._check_sum_rows(layout)
         content.warnings[:0] = layout.warnings
         if layout.weight:
             content.notes.append(f"the column {excerpt(layout.weight.title)} has the weights")
@@ -155,7 +173,8 @@ class _SheetReader:
             content.notes.append(f"{len(self._remarks) - MAX_ERRORS:,} more lines are not ballots")
         content.warnings += self._add_empty_rows(layout, content.weighted)
         content.warnings += self._check_titles(layout)
-        content.warnings += _thousands_warning(layout.weight)
+        if layout.weight and not self._how.decimal_mark:
+            content.ambiguous_weight = _ambiguous_weight(layout.weight)
         content.warnings += self._check_stated_totals(layout, ballots, content.weighted)
         content.warnings += self._repeated_identifiers(layout.identifiers, ballots)
         if self._table.hides_rows:
@@ -180,16 +199,64 @@ class _SheetReader:
             for row in rows[:1] + rows[max(end - MAX_HEADER_ROW, 0) : end]
             if labels[row.cells[0]] == 1 and self._is_summary(row)
         }
+        ends = rows[:MAX_HEADER_ROW] + rows[max(end - MAX_HEADER_ROW, 0) : end]
+        statistics = {row.line for row in ends if self._is_statistic(row, rows)}
         for row in rows[:end]:
             is_other = row.cells[0] in totals or (row.cells == header and any(header[1:]))
+            is_other = is_other or row.line in statistics
             (self._remarks if is_other else ballots).append(row)
         return ballots
 
     def _is_summary(self, row: Row) -> bool:
         """Return whether a row has a label such as `Average`, and a figure for each candidate."""
         figures = row.filled[1:]
-        are_figures = all(re.fullmatch("[-0-9.,% ]+", c) or self._cells[c] for c in figures)
+        are_figures = all(_FIGURE.fullmatch(c) or self._cells[c] for c in figures)
         return len(figures) > 1 and are_figures and _SUMMARY.fullmatch(row.cells[0]) is not None
+
+    def _is_statistic(self, row: Row, rows: Sequence[Row]) -> bool:
+        """Return whether a row has only figures and a label such as `Valid votes`, as no other."""
+        texts = [cell for cell in row.filled if not _FIGURE.fullmatch(cell)]
+        if len(texts) != 1 or len(row.filled) == 1 or self._is_kept(label := texts[0]):
+            return False
+        is_abstention = re.search("abstention|enthaltung", fold(label))
+        if is_abstention and self._cells.question.counting_method.is_motion:
+            return False
+        if label != row.filled[0] and not self._how.weight:  # a remark or an answer on a ballot
+            return False
+        is_label = _STATISTIC.fullmatch(fold(label)) is not None or is_total(Row(0, [label]))
+        return is_label and sum(label in other.cells for other in rows) == 1
+
+    def _is_kept(self, name: str) -> bool:
+        return fold(name) in map(fold, self._how.keep)
+
+    def _check_sum_rows(self, layout: Layout) -> Iterator[str]:
+        """Look for a sum with an unknown label, where each row has one candidate's votes.
+
+        Raises BallotFileError for the sum of the rows above. A first row that equals the rest only
+        gets a warning, since a winner can have exactly half.
+        """
+        column = layout.columns[0]
+        if not layout.weight or layout.shape != "list" or len(column.cells) < column.cells.total():
+            return
+        if self._cells.question.kind == "ranking":
+            return
+        mark = self._how.decimal_mark
+        parsed = [_parse_weight(row.text([layout.weight.at]), mark) for row in self._rows]
+        weights = [Fraction(digits, 10**decimals) for digits, decimals in parsed]
+        sums = list(accumulate(weights))
+        for at, (row, weight) in enumerate(zip(self._rows, weights, strict=True)):
+            name = row.text([column.at])
+            is_sum = at > 1 and 2 * weight == sums[at]
+            is_half = not at and 2 * weight in sums[2:]
+            if not (is_sum or is_half) or self._is_kept(name) or meaning_of(name):
+                continue
+            doubt = (
+                f"{excerpt(name)} has as many votes as the rows {'above' if at else 'below'} "
+                f"together; delete the row if it is their sum, or else add --keep {quote(name)}"
+            )
+            if is_sum and weight >= _MIN_TELLING_SUM:
+                raise refusal(row.line, doubt)
+            yield f"line {row.line}: {doubt}"
 
     def _is_sentence(self, rows: Sequence[Row], at: int) -> bool:
         """Return whether a row is one new text of several words, unlike the ballots above it."""
@@ -204,6 +271,10 @@ class _SheetReader:
 
     def _is_unlabelled_total(self, last: Row, rows: Sequence[Row]) -> bool:
         """Return whether the last row has the sums of the columns, and cannot be a ballot."""
+        label = last.cells[0]
+        is_text = not _FIGURE.fullmatch(label) and self._cells[label] is None
+        if is_text and not any(re.match(r"\D\D", row.cells[0]) for row in rows):
+            last = last._replace(cells=["", *last.cells[1:]])  # in a word that we do not know
         if len(rows) <= 1 or not all(re.fullmatch("[0-9]{0,9}", cell) for cell in last.cells):
             return False
         is_ranked = self._cells.question.kind == "ranking"
@@ -250,10 +321,11 @@ class _SheetReader:
             if layout.spoiling and any(cells[at] in each for at, each in layout.spoiling.items()):
                 texts = ("spoilt",) * len(places) + texts[-1:]
             equal.setdefault(texts, []).append(row.line)
+        mark = self._how.decimal_mark
         problems = self._check_widths(layout, width, answers.report)
         for texts, lines in equal.items():
             try:
-                digits, decimals = _parse_weight(texts[-1]) if layout.weight else (1, 0)
+                digits, decimals = _parse_weight(texts[-1], mark) if layout.weight else (1, 0)
                 try:
                     packed = answers.parse(texts[:-1], lines)
                 except UnreadableError as error:
@@ -389,13 +461,18 @@ def _meaning_of_zero(header: Row, how: ReadOptions) -> Marks | None:
     return () if {"ballotid", "precinct"} <= keys else None  # BetterVoting fills gaps with 0
 
 
-def _parse_weight(cell: str) -> tuple[int, int]:
+def _parse_weight(cell: str, decimal_mark: str | None) -> tuple[int, int]:
     """Parse a weight as a spreadsheet writes it. Raises ValueError."""
     text = plain_digits(cell)
-    if _THOUSANDS.fullmatch(text.replace(",", ".")) and "," in text:
+    if decimal_mark:
+        grouping = "," if decimal_mark == "point" else "."
+        text = re.sub(rf"(?<=[0-9])(?<!^0)[{grouping}](?=[0-9]{{3}}\b)", "", text)
+        if grouping in text:
+            raise ValueError(f"the weight {excerpt(cell)} should have a decimal {decimal_mark}")
+    elif _THOUSANDS.fullmatch(text.replace(",", ".")) and "," in text:
         raise ValueError(
             f"the comma in the weight {excerpt(cell)} could mark thousands or decimals; write "
-            f"{text.replace(',', '')} or {text.replace(',', '.')}"
+            f"{text.replace(',', '')} or {text.replace(',', '.')}, or add --decimal-mark"
         )
     weight = parse_weight(text.replace(",", "."))
     if weight is None:
@@ -403,14 +480,12 @@ def _parse_weight(cell: str) -> tuple[int, int]:
     return weight
 
 
-def _thousands_warning(weights: Column | None) -> Iterator[str]:
-    """Warn if every decimal point could be a German thousands separator, as in 1.200."""
-    pointed = [cell for cell in weights.cells if "." in cell] if weights else []
-    if weights and pointed and all(map(_THOUSANDS.fullmatch, pointed)):
-        if any("," in cell for cell in weights.cells):
-            reason = f"the weights have decimal commas, so write {pointed[0]} without its point"
-            raise refusal(0, reason)
-        yield (
-            f"the point in a weight such as {pointed[0]} is read as a decimal point; write"
-            " thousands without it"
-        )
+def _ambiguous_weight(weights: Column) -> str:
+    """Return a weight such as 1.200 if every point could mark thousands, or else ""."""
+    pointed = [cell for cell in weights.cells if "." in cell]
+    if not pointed or not all(map(_THOUSANDS.fullmatch, pointed)):
+        return ""
+    if any("," in cell for cell in weights.cells):
+        reason = f"the weights have decimal commas, so write {pointed[0]} without its point"
+        raise refusal(0, f"{reason}, or add --decimal-mark comma")
+    return pointed[0]

@@ -41,10 +41,10 @@ from quorate_counting.formats.sheet_cells import (
     stated_best,
 )
 from quorate_counting.formats.sheet_layout import Layout
+from quorate_counting.formats.sheet_lists import COMMA, split_cells
 from quorate_counting.formats.table import SPREADSHEET_ERROR, fold
 from quorate_counting.questions import meaning_of
 
-_COMMA = r",(?! ?(?:[JS]n?r|II|III|Ph\.?D|Inc|Ltd)\b)"  # but not in "Ben Birch, Jr."
 _MAX_COMPARED_NAMES = 100
 _SAMPLE = 1000
 """The ballots that are examined for signs of a misreading."""
@@ -296,7 +296,7 @@ class NamedAnswers(Answers):
         several = self._is_list and (
             question.kind == "ranking" or question.seats > 1 or is_approval(question)
         )
-        self._parts = _split_cells(list(texts), expects_several=several)
+        self._parts, self._separators = split_cells(texts, expects_several=several)
         spellings = Counter[str]()
         for text, times in texts.items():
             for name in filter(self._is_name, chain.from_iterable(self._parts[text])):
@@ -323,7 +323,8 @@ class NamedAnswers(Answers):
         ):
             content.notes.append(f"read as an empty cell: {listing(unmarked)}")
         content.warnings += _spelling_warnings(names, spellings)
-        content.warnings += _comma_warnings(self._parts) if several else ()
+        if several and self._separators in {"", ","}:
+            content.warnings += _comma_warnings(self._parts)
         if self._is_list and question.kind == "ranking" and self._are_ticked_boxes():
             content.warnings.append(
                 "every list is in the same order, as a form writes ticked boxes; if voters did "
@@ -359,7 +360,7 @@ class NamedAnswers(Answers):
     def _are_rankings(self) -> bool:
         """Return whether every list has all candidates, as a form's ranking question gives."""
         lists = [parts for text, parts in self._parts.items() if fold(text) not in NO_MARK]
-        is_marked = any(">" in text for text in self._parts)
+        is_marked = ">" in self._separators
         return is_marked or all(len(parts) == len(self._numbers) > 1 for parts in lists)
 
     def _are_ticked_boxes(self) -> bool:
@@ -369,40 +370,18 @@ class NamedAnswers(Answers):
         return len(lists) > 1 and is_consistent and not self._are_rankings()
 
 
-def _split_cells(
-    texts: Sequence[str], *, expects_several: bool
-) -> dict[str, list[tuple[str, ...]]]:
-    """Return the entries of each text, each with the names that share it.
-
-    A comma may also be part of a name, as in `Alder, Ann`. It separates only if some part stands
-    alone in a cell, or if voters could choose several and a part is in different lists.
-    """
-    separator = "[;|>]"
-    if not any(re.search(separator, text) for text in texts):
-        lists = [split for text in texts if len(split := re.split(_COMMA, text)) > 1]
-        parts = Counter(part.strip() for each in lists for part in each)
-        if parts.keys() & set(texts) or (expects_several and len(parts) < parts.total()):
-            separator = _COMMA
-    return {
-        text: [
-            tuple(name.strip() for name in (part.split("=") if ">" in text else [part]))
-            for part in re.split(separator, text)
-            if part.strip()
-        ]
-        for text in texts
-    }
-
-
 def _comma_warnings(parts: Mapping[str, Sequence[tuple[str, ...]]]) -> Iterator[str]:
     """Warn if the commas in lists may have been taken for the wrong thing."""
-    if any(re.search("[;|>]", text) for text in parts):
-        return
     advice = "put semicolons between the candidates, and none inside a name"
     names = Counter(entry[0] for entries in parts.values() for entry in entries)
     pairs = Counter((a[0], b[0]) for entries in parts.values() for a, b in pairwise(entries))
-    if whole := [name for name in names if re.search(_COMMA, name)]:
+    if whole := [name for name in names if re.search(COMMA, name)]:
         yield f"{excerpt(whole[0])} is counted as one candidate; if it is a list, {advice}"
-    elif joined := [(a, b) for (a, b), times in pairs.items() if names[a] == times == names[b]]:
+    elif joined := [
+        (a, b)
+        for (a, b), times in pairs.items()
+        if times == names[b] and (times == names[a] or (b.islower() and not a.islower()))
+    ]:
         first, second = map(excerpt, joined[0])
         yield f"{first} and {second} always stand together; if they are one name, {advice}"
 

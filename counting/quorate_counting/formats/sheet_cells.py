@@ -14,8 +14,16 @@ NO_MARK = NO_OPINION | {
     *("", "-", "--", "\u2013", "\u2014", "n/a", "blank", "(blank)", "leer", "undervote", "under"),
     *("skipped", "unranked", "not ranked", "no rank", "no preference", "no vote", "no answer"),
     *("abstain", "abstention", "enthaltung"),
+    *("blank votes", "blank ballots", "blank papers", "leere stimmzettel"),
 }
-SPOILT = frozenset({"spoilt", "spoiled", "void", "invalid", "informal", "ungültig"})
+SPOILT = frozenset({"spoilt", "spoiled", "void", "invalid", "informal", "ungültig"}) | {
+    *("ungültige", "ungültige stimmen", "ungültige stimmzettel"),
+    *(
+        f"{kind} {unit}"
+        for kind in ("spoilt", "spoiled", "void", "invalid", "informal", "rejected")
+        for unit in ("votes", "ballots", "papers", "ballot papers")
+    ),
+}
 OVERVOTES = frozenset({"overvote", "over"})
 ANSWER_WORDS = {"yes": 1, "ja": 1, "no": 0, "nein": 0}
 CHOSEN = {

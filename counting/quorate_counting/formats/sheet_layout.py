@@ -24,6 +24,7 @@ from quorate_counting.formats.model import (
     BallotFileError,
     ReadOptions,
     excerpt,
+    is_approval,
     listing,
     refusal,
 )
@@ -78,6 +79,11 @@ _UNLIKELY_NAME = re.compile(
     r"|geprüft|anwesend|.+(?:number|nummer)|yearsof.+|membersince"
 )
 """Headings that are doubted only where they would be counted as a candidate."""
+_ALSO_A_NAME = re.compile(
+    r"ward|booth|teller|clerk|counter|branch|box|batch|pile|round|station|table|paper|region|class"
+    r"|district|group|time"
+)
+"""Those of the headings above that people and options are also called."""
 _VALID = re.compile(r"(?:is)?valid|gültig")
 _INVALID = re.compile(r"(?:is)?(?:invalid|spoil(?:t|ed)|void)|ungültig")
 _STATUS = re.compile(r"status|validity")
@@ -189,7 +195,7 @@ class LayoutFinder:
             Column(at, heading, Counter(filter(None, map(itemgetter(at), ballots))))
             for at, heading in enumerate(header.cells)
         ]
-        self._kept = self._named("--keep", options.keep)
+        self._kept = self._named("--keep", filter(self._is_no_row, options.keep))
         self._is_form = any(_TIME.fullmatch(column.key) for column in self._all)
         self._warnings = list[str]()
 
@@ -238,6 +244,12 @@ class LayoutFinder:
             found += matching
         return found
 
+    def _is_no_row(self, name: str) -> bool:
+        """Return whether an option's value is not the label of a row."""
+        is_heading = any(fold(name) == fold(_split(column)[1]) for column in self._all)
+        cells = (cell for row in self._ballots[:_SAMPLE_ROWS] for cell in row)
+        return is_heading or fold(name) not in map(fold, cells)
+
     def _weight_column(self, columns: Sequence[Column]) -> Column | None:
         if self._options.weight:
             return self._named("--weight", [self._options.weight])[0]
@@ -266,14 +278,18 @@ class LayoutFinder:
         if self._is_form and _QUIZ.match(column.heading):
             return True
         if _MAYBE_BOOKKEEPING.fullmatch(key):
-            return not column.cells or 2 * self._readable(column) <= column.cells.total()
+            has_no_votes = not column.cells and _ALSO_A_NAME.fullmatch(key)
+            return not has_no_votes and 2 * self._readable(column) <= column.cells.total()
         beyond = len(self._ballots) > max(len(self._all), self._cells.question.best + 1)
         return (beyond or not column.heading) and self._numbers_the_rows(column)
 
     def _has_repeated_marks(self, column: Column) -> bool:
         """Return whether a column's cells suit a candidate called Paper better than an ID."""
         most = len(self._all) if self._cells.question.kind == "ranking" else MAX_CANDIDATES
-        return len(column.cells) < column.cells.total() and all(
+        if not column.cells:
+            return _ALSO_A_NAME.fullmatch(column.key) is not None
+        is_sparse = 2 * column.cells.total() <= len(self._ballots)
+        return (is_sparse or len(column.cells) < column.cells.total()) and all(
             (marks := self._cells[cell]) is not None and max(marks, default=0) <= most
             for cell in column.cells
         )
@@ -409,8 +425,11 @@ class LayoutFinder:
                     titles = listing(column.title for column in ranks)
                     raise self._error(f"a rank is missing or repeated among the columns {titles}")
                 continue
-            if len(group) == 1 and not _has_names(ranks[0]) and self._has_marks(columns, ranks[0]):
-                continue  # one of the candidates, such as First Choice Ltd
+            is_alone = len(group) == 1 and not _has_names(ranks[0])
+            if (is_alone and self._has_marks(columns, ranks[0])) or self._are_ticks_or_scores(
+                ranks
+            ):
+                continue  # candidates, such as First Choice Ltd
             if not group[0][1] and not self._options.columns and not any(map(_has_names, ranks)):
                 if self._cells.question.kind != "ranking" or title:
                     continue
@@ -420,6 +439,14 @@ class LayoutFinder:
                 )
             questions.append(_Question(title or ranks[0].title, "ranks", ranks))
         return questions
+
+    def _are_ticks_or_scores(self, columns: Sequence[Column]) -> bool:
+        is_open = not self._options.columns and self._cells.question.kind != "ranking"
+        return (
+            is_open
+            and len(columns) > 1
+            and all(self._readable(c) == c.cells.total() for c in columns)
+        )
 
     def _has_marks(self, columns: Iterable[Column], besides: Column) -> bool:
         others = (c for c in columns if c is not besides and c.cells)
@@ -476,8 +503,10 @@ class LayoutFinder:
                 raise self._error(f"{column.title} has no name; add one, or add --ignore {title}")
             if column in self._kept:
                 continue
-            if (doubt := self._doubt(column, len(names) + ignored)) or column in unlikely:
-                raise self._doubtful(column, doubt or "may not be a candidate")
+            if doubt := self._doubt(column, len(names) + ignored):
+                raise self._doubtful(column, doubt)
+            if column in unlikely:
+                self._check_unlikely(column, question.columns)
         if self._cells.question.kind == "ranking" and not self._options.columns:
             self._warnings += _numbered_headings_warning(names)
         if self._may_number_rows(question.columns):
@@ -485,6 +514,36 @@ class LayoutFinder:
                 f"the column {excerpt(names[0])} may number the rows; if it is not a candidate, "
                 "leave it out with --ignore"
             )
+
+    def _check_unlikely(self, column: Column, columns: Sequence[Column]) -> None:
+        """Accept a column with an unlikely heading, with a warning, if its marks suit a candidate.
+
+        Bookkeeping spoils ballots that are in order without it. Where any marks are in order, as
+        with scores, only the heading can tell.
+        """
+        question, at = self._cells.question, columns.index(column)
+        is_limited = question.kind == "choosing" and not is_approval(question)
+
+        def is_in_order(marks: list[int]) -> bool:
+            if question.kind == "ranking":
+                return is_regular(marks)
+            return not is_limited or sum(marks) <= question.seats
+
+        rows = self._ballots[:_SAMPLE_ROWS]
+        sample = [[(self._cells[row[c.at]] or (0,))[0] for c in columns] for row in rows]
+        marked = [marks for marks in sample if marks[at]]
+        odd = [marks for marks in marked if not is_in_order(marks)]
+        if _ALSO_A_NAME.fullmatch(column.key):
+            is_cause = all(is_in_order(marks[:at] + marks[at + 1 :]) for marks in odd)
+            fits = not (is_cause and len(odd) > 1 and 2 * len(odd) >= len(marked))
+        else:
+            fits = not odd and (question.kind == "ranking" or (is_limited and question.seats == 1))
+        if not fits:
+            raise self._doubtful(column, "may not be a candidate")
+        self._warnings.append(
+            f"the column {excerpt(column.title)} is counted as a candidate; if it is none, leave "
+            f"it out with --ignore {quote(column.title)}"
+        )
 
     def _may_number_rows(self, columns: Sequence[Column]) -> bool:
         """Return whether the first column runs 1, 2, 3 in a sheet that is too short to be sure."""

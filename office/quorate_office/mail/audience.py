@@ -113,7 +113,7 @@ def _planned_election(client: Client, name: str) -> LetterElection:
 def _publication(client: Client, name: str, language: str) -> Publication:
     results = client.get_results(name)
     if results.outcome != GetResultsOutcome.AVAILABLE:
-        problem = f"{name}: no result is published; see `quorate election results`"
+        problem = f"{name}: no result is published; see `quorate election result`"
         raise local_error(problem, code="mail-no-result", name=name)
     return fetch_publication(client, name, results, language=language)
 

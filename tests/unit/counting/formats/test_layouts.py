@@ -6,6 +6,7 @@ import pytest
 
 from quorate_counting import unpack
 from quorate_counting.formats import BallotFileError, BallotSet, CountOptions, ReadOptions, read
+from quorate_counting.formats.rules import CountRules
 from support.workbooks import ERROR, ods, xls, xlsx
 
 CLEAN = "Alder,Birch,Cedar\n1,2,3\n2,1,3\n3,1,2\n"
@@ -334,3 +335,97 @@ def test_ticked_boxes_are_split_even_if_nobody_ticked_only_one() -> None:
     assert ticked("Ann, Ben, Jr.", "Ben, Jr.").question.choices == ("Ann", "Ben, Jr.")
     assert "is counted as one candidate" in ticked("Ann, Ben", "Cy, Dee").warnings[0]
     assert "always stand together" in ticked("Lee, Ann, Fox, Ben", "Lee, Ann").warnings[0]
+
+
+def votes(found: BallotSet) -> dict[str, int]:
+    return dict(zip(found.question.choices, found.count(b"").counts, strict=True))
+
+
+def form(*answers: str) -> str:
+    return "Timestamp,Which?\n" + "".join(
+        f'2030/1/{at + 1},"{each}"\n' for at, each in enumerate(answers)
+    )
+
+
+@pytest.mark.parametrize("method", ["plurality", "approval", "score", "irv"])
+@pytest.mark.parametrize("name", ["Ward", "Booth", "Paper"])
+@pytest.mark.parametrize("times", [0, 1, 3])
+def test_a_candidate_may_be_named_like_bookkeeping(method: str, name: str, times: int) -> None:
+    found = held(f"A,{name},C\n1,,\n,,1\n" + ",1,\n" * times, method)
+    assert votes(found) == {"A": 1, name: times, "C": 1}
+    assert f"--ignore {name}" in found.warnings[0]
+
+
+def test_ticks_under_ordinals_are_for_candidates() -> None:
+    assert votes(held("First,Second\nx,\n,x\n,x", "plurality")) == {"First": 1, "Second": 2}
+
+
+SIGNED_NAMES = [
+    ("<= 9 days", "9 days", ">= 9 days"),
+    ("< 9", "9", "> 9"),
+    ("Age > 18", "Age > 65", "Age = 18"),
+    ("Hall -> park", "Park -> hall", "Hall"),
+    ("Hall (Mon; Tue)", "Hall (Mon, Wed)", "Hall"),
+    ("1,000 euros", "2,000 euros", "2,50 euros"),
+]
+
+
+@pytest.mark.parametrize(
+    "names",
+    [
+        *SIGNED_NAMES,
+        ("Yes", "Yes, with changes", "No; too dear"),
+        ("Mon | 18:00", "Mon | 20:00", "Tue | 18:00"),
+        ("Quality > price", "Cheapest", "Nearest"),
+    ],
+)
+def test_a_chosen_option_is_not_cut_up(names: tuple[str, ...]) -> None:
+    assert votes(held(form(*names * 2), "plurality")) == dict.fromkeys(names, 2)
+
+
+@pytest.mark.parametrize("names", SIGNED_NAMES)
+@pytest.mark.parametrize("between", [";", ", "])
+def test_an_option_in_a_list_is_not_cut_up(names: tuple[str, ...], between: str) -> None:
+    text = form(between.join(names), between.join(names[1:]), names[0])
+    assert votes(held(text, "approval")) == dict.fromkeys(names, 2)
+
+
+@pytest.mark.parametrize("answers", [("Plan 1 > Plan 2", "Plan 2"), ("1>2", "2"), ("A>2B", "2B>A")])
+def test_numbered_options_can_be_ranked(answers: tuple[str, ...]) -> None:
+    assert list(votes(held(form(*answers))).values()) == [1, 1]
+
+
+LISTS = "Party,Votes\nRed,61\nBlue,30\nGreen,19\n"
+
+
+@pytest.mark.parametrize(
+    ("label", "void", "blank"),
+    [
+        *((each, 0, 0) for each in ("Total valid votes", "Electorate", "Gültige Stimmen")),
+        ("Rejected ballots", 120, 0),
+        ("Blank votes", 0, 120),
+    ],
+)
+def test_a_figure_about_the_election_wins_no_seat(label: str, void: int, blank: int) -> None:
+    for text in (f"{LISTS}{label},120", LISTS.replace("Red", f"{label},120\nRed")):
+        found = held(text, "dhondt", 5, weight="Votes")
+        assert votes(found) == {"Red": 61, "Blue": 30, "Green": 19}
+        assert (found.void, found.count(b"").blank) == (void, blank)
+
+
+def test_a_sum_with_an_unknown_label_is_not_counted_unasked() -> None:
+    text = f"{LISTS}Yhteensä,110"
+    assert "line 5: 'Yhteensä' has as many votes" in refusal(text, "dhondt", weight="Votes")
+    assert votes(held(text, "dhondt", weight="Votes", keep=("Yhteensä",)))["Yhteensä"] == 110
+    assert ballots(held("No.,A,B\n1,1,2\n2,1,2\n3,2,1\nYhteensä,4,5")) == {"A>B": 2, "B>A": 1}
+
+
+def test_an_ambiguous_weight_never_decides() -> None:
+    def winner(rival: int, **how: Any) -> tuple[int, ...]:
+        found = held(f"weight;A;B\n1.500;x;\n{rival};;x", "plurality", **how)
+        return CountRules().count(found, b"")[1].elected
+
+    with pytest.raises(BallotFileError, match="--decimal-mark"):
+        winner(700)
+    assert winner(700, decimal_mark="comma") == winner(1) == (0,)
+    assert winner(700, decimal_mark="point") == winner(2000) == (1,)
