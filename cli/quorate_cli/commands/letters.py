@@ -29,9 +29,9 @@ from quorate_office.letters.mailing import (
     LetterElection,
     Mailing,
     Recipients,
-    check_against_roll,
     election_from_cluster,
     election_from_file,
+    find_recipients,
     in_groups,
     parse_root_url,
 )
@@ -215,17 +215,22 @@ def _ballot_and_recipients(
         return None, Recipients(listed)
     if election.endswith(FILES):
         ballot = election_from_file(file_name(election))
-        return ballot, Recipients(in_groups(listed, ballot.groups))
+        letters = in_groups(listed, ballot.groups)
+        if ballot.sealed and len(letters) > sum(of.holders for of in ballot.sealed.classes):
+            console.warn(
+                "this list has more members than the election's frozen roll; to leave out those "
+                "who cannot vote, give --election the election's name instead of its file"
+            )
+        return ballot, Recipients(letters)
     with settings.client() as client:
         ballot, is_known = election_from_cluster(client, election)
-        roll = client.list_voters(page_size=PAGE)
-        cluster = client.get_roll_head().cluster
+        found = find_recipients(client, listed, ballot)
     if not is_known:
         console.print_note(
             f"fingerprint  {ballot.e}: compare it with the one that `quorate election announce` "
             "showed"
         )
-    return ballot, check_against_roll(listed, roll, cluster, ballot.groups)
+    return ballot, found
 
 
 def _parts(

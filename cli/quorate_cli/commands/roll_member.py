@@ -11,11 +11,12 @@ from quorate_cli.options.actions import interrupt_hint
 from quorate_cli.options.common import Settings, file_option, name_option, with_settings
 from quorate_cli.output import console
 from quorate_cli.output.outcomes import Rejected, outcome_message
-from quorate_cli.output.roll import exposed_codes_warning, group_change_warning
+from quorate_cli.output.roll import exposed_codes_warning, group_change_warning, latecomers_warning
 from quorate_client import LocalError
 from quorate_office.roll import members
 from quorate_office.roll.apply import open_elections
 from quorate_office.roll.credentials import CodeList
+from quorate_office.roll.latecomers import find_latecomers
 from quorate_office.roll.plan import leaves_address
 
 _CODES_HELP = "The codes file from `quorate roll import`, which also has the addresses."
@@ -65,6 +66,8 @@ def add(  # noqa: PLR0913 - a member has that many properties
             member_number=member_number or "",
             namesake=namesake,
         )
+        for late in find_latecomers(client, [member.login_id]):
+            console.print_note(latecomers_warning(late))
     lines = f"added: {_describe(member)}", f"the code is in {codes}"
     console.print_result(member._asdict(), *lines, as_json=settings.json)
 

@@ -4,6 +4,8 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from quorate_cli.output import console
 from quorate_counting.display import quoted
+from quorate_counting.formats.model import listing
+from quorate_office.roll.latecomers import Latecomers
 from quorate_office.roll.plan import Plan
 from quorate_proto.v1.roll_pb2 import Voter
 
@@ -100,6 +102,14 @@ def group_change_warning(election: str) -> str:
     return (
         f"note: the election {quoted(election)} is open: voters who change groups now may gain or "
         "lose the right to vote in it"
+    )
+
+
+def latecomers_warning(late: Latecomers) -> str:
+    """Warn that new members cannot vote in a secret ballot that is under way."""
+    return (
+        f"warning: {listing(late.logins)} cannot vote in {quoted(late.election.name)}: its roll was "
+        "frozen before they were added"
     )
 
 

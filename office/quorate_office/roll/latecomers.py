@@ -1,10 +1,13 @@
 """Members who were added too late for a secret ballot that is under way."""
 
 from collections.abc import Iterable
+from contextlib import suppress
 from typing import NamedTuple
 
-from quorate_client import Client, ElectionState
+from quorate_client import Client, ElectionState, NotDone
 from quorate_proto.v1.election_pb2 import Election
+
+_CURRENT = {ElectionState.ANNOUNCED, ElectionState.OPEN}
 
 
 class Latecomers(NamedTuple):
@@ -15,14 +18,15 @@ class Latecomers(NamedTuple):
 
 
 def find_latecomers(client: Client, logins: Iterable[str]) -> list[Latecomers]:
-    """Return the current elections that refuse some of these members, as the nodes report it."""
+    """Return the current elections that refuse some of these members, as the nodes report it.
+
+    It is a warning after a change of the roll, so a cluster that stops answering is no error.
+    """
     asked, found = set(logins), list[Latecomers]()
-    for election in client.list_elections(page_size=1000) if asked else ():
-        is_current = election.state in {ElectionState.ANNOUNCED, ElectionState.OPEN}
-        if (
-            election.sealed
-            and is_current
-            and (late := asked & client.who_is_excluded(election.name))
-        ):
-            found.append(Latecomers(election, sorted(late)))
+    with suppress(NotDone):
+        for election in client.list_elections(page_size=1000) if asked else ():
+            if not election.sealed or election.state not in _CURRENT:
+                continue
+            if late := asked & client.who_is_excluded(election.name):
+                found.append(Latecomers(election, sorted(late)))
     return found
