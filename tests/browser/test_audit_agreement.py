@@ -12,7 +12,14 @@ from quorate_record.audit.audit import audit
 from quorate_record.formats import archive
 from quorate_record.formats.definition import Definition
 from support.booth import Booth
-from support.sealed.insiders import ALLOWED, FORGERIES, Insiders, forge
+from support.sealed.insiders import (
+    ALLOWED,
+    FORGERIES,
+    REVOCATIONS,
+    Insiders,
+    forge,
+    with_revoked_proxy,
+)
 
 AUDIT = """
 const { findings, results } = await t.verifyElection(given.record);
@@ -57,6 +64,12 @@ def test_both_refuse_a_wrong_record_that_everybody_signed(booth: Booth, name: st
     record = forgery.record()
     assert forgery.finding in str(audit(archive.read(record))[0].findings)
     assert booth.run(AUDIT, record=record) == [[forgery.code], False]
+
+
+@pytest.mark.parametrize("how", REVOCATIONS)
+def test_the_browser_refuses_a_revoked_proxy_too(booth: Booth, how: str) -> None:
+    expected = [[], True] if REVOCATIONS[how] else [["entitled-wrong"], False]
+    assert booth.run(AUDIT, record=with_revoked_proxy(how)) == expected
 
 
 def is_valid(definition: str) -> bool:

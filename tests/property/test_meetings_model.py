@@ -29,6 +29,7 @@ class Model(Hall):
         super().__init__(len(MEMBERS), max_proxies=1)
         self.other = load(dump(self.state))
         self.there, self.holder, self.cards, self.sent = set(), {}, {}, []
+        self.revocations = 0
 
     def batch(self, *commands, **how):
         outcomes = super().batch(*commands, **how)
@@ -56,6 +57,7 @@ class Model(Hall):
                 self.holder.pop(member, None)
             (self.there.add if kind == "arrive" else self.there.discard)(member)
         elif self.holder.pop(member, None):
+            self.revocations += 1
             self.given(self.act("meeting-revoke", member=member, card=self.card_of(member)))
 
     def casters(self, excluded):
@@ -74,8 +76,12 @@ def test_each_member_has_at_most_one_ballot_and_the_right_person_casts_it(agenda
             hall.step(*step)
         hall.given(hall.put_vote(name := f"vote-{number}", motion(excluded)))
         opening, expected = hall.opening(name), hall.casters(excluded)
+        revocations = hall.revocations
         for step in racing:
             hall.step(*step)
+        if hall.revocations > revocations:
+            assert hall.do(opening) is Outcome.ATTENDANCE_DIFFERS
+            opening, expected = hall.opening(name), hall.casters(excluded)
         assert hall.do(opening) is (Outcome.ACCEPTED if expected else Outcome.NOBODY_ENTITLED)
         for step in during:
             hall.step(*step)

@@ -21,7 +21,7 @@ _LOGGED = tuple(
         *b"draft close close-early freeze thaw outcome".split(),
         *(b"withdraw-candidate", b"casting-vote"),
         *b"delete erase retention".split(),
-        *b"meeting meeting-begin meeting-vote meeting-proxy".split(),
+        *b"meeting meeting-begin meeting-vote meeting-proxy meeting-revoke".split(),
     )
 )
 

@@ -100,7 +100,7 @@ class SimMeeting:
             await asyncio.sleep(self._rng.uniform(2, 10 if request.present else 4))
 
     async def _door(self) -> None:
-        """Give proxies at random, also against the rules, while cards are left."""
+        """Give and revoke proxies at random, also against the rules, while cards are left."""
         cards = list(CARDS)
         while cards and not self._requests.over:
             proxy = Proxy(*self._rng.sample(MEMBERS, 2), cards[-1])
@@ -108,6 +108,10 @@ class SimMeeting:
                 self._proxies.append(proxy)
                 cards.pop()
             await asyncio.sleep(self._rng.uniform(0.2, 1.5))
+            if self._proxies and self._rng.random() < 0.1:
+                member, _, card = self._rng.choice(self._proxies)
+                revocation = self._act("meeting-revoke", member=member, card=card)
+                await self._done(revocation, {Outcome.PROXY_NOT_FOUND})
 
     async def _chair(self) -> None:
         for number in count(1):

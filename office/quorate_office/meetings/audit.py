@@ -2,7 +2,7 @@
 
 from quorate_client import Client
 from quorate_client.sealed.definition import added_voters
-from quorate_record.audit.meeting import card_problems, log_problems
+from quorate_record.audit.meeting import card_problems, log_problems, revoked_proxies
 from quorate_record.meetings import is_card_group
 
 
@@ -21,6 +21,7 @@ def audit_meeting(client: Client, name: str) -> list[str]:
     rows = [(row.what, row.object) for row in log.actions if row.signed and not row.error]
     for vote, entitled in sets.items():
         problems = [*log_problems(entitled, vote, rows), *card_problems(entitled, roll.get)]
+        problems += revoked_proxies(entitled, vote, rows)
         problems += (
             f"number {number} is present or represented, and is not a person on the roll"
             for number in (*entitled.present, *(each.member for each in entitled.proxies))

@@ -28,7 +28,7 @@ from quorate_record.audit.layers import (
     step_hashes,
     unauthorized_substitutions,
 )
-from quorate_record.audit.meeting import count_members, log_problems, roll_problems
+from quorate_record.audit.meeting import count_members, log_problems, revoked_proxies, roll_problems
 from quorate_record.audit.outcome import audit_outcome, report_progress
 from quorate_record.audit.reader import Record, read_record
 from quorate_record.audit.report import Report
@@ -326,6 +326,9 @@ def _audit_meeting(
     signed = [(row.what, row.payload) for row in before if row.signature]
     for problem in log_problems(meeting.entitled, record.definition.title, signed):
         report.add_finding(archive.DEFINITION, problem, coverage.board)
+    # No blame: before format 6, honest nodes took an opening that a revocation had overtaken.
+    for problem in revoked_proxies(meeting.entitled, record.definition.title, signed):
+        report.add_finding(archive.DEFINITION, problem)
     report.add_check(
         "entitled", len(meeting.entitled.voters), "each is a member or their card, never both"
     )

@@ -8,6 +8,7 @@ Rule 2: each card is on the roll as a card of this meeting, and an officer has s
 for this member, in the hands of this holder, and for nobody else.
 Rule 3: the totals, on which quorums and majorities rest, follow from the set and the roll.
 Rule 4: an officer has signed the set's hash when opening the vote.
+Rule 5: no officer has revoked a card of the set before that.
 
 Check-ins are not signed, so nothing here shows that a member was really there.
 """
@@ -62,25 +63,37 @@ def card_problems(entitled: EntitledSet, find: Callable[[int], Standing | None])
 
 
 def log_problems(entitled: EntitledSet, vote: str, rows: Sequence[SignedRow]) -> Iterator[str]:
-    """Yield each violation of rules 2 and 4. The last row that opens the vote counts."""
-    meeting = to_base64(entitled.meeting_id)
-    own = [(what, fields) for what, fields in rows if fields.get("meeting") == meeting]
-    opened = [
-        at
-        for at, (what, fields) in enumerate(own)
-        if what == "meeting-open" and fields.get("vote") == vote
-    ]
-    if not opened or own[opened[-1]][1].get("entitled") != to_base64(entitled.digest):
+    """Yield each violation of rules 2 and 4."""
+    own = _up_to_opening(entitled, vote, rows)
+    if not own or own[-1][1].get("entitled") != to_base64(entitled.digest):
         yield "no officer has opened the vote with this entitled set"
         return
     links: dict[str, list[object]] = {}
-    for what, fields in own[: opened[-1]]:
+    for what, fields in own:
         if what == "meeting-proxy":
             link = fields.get("member"), fields.get("holder")
             links.setdefault(repr(fields.get("card")), []).append(link)
     for member, holder, card in entitled.proxies:
         if links.get(repr(card)) != [(member, holder)]:
             yield f"no officer has signed that card {card} stands for member {member} alone"
+
+
+def revoked_proxies(entitled: EntitledSet, vote: str, rows: Sequence[SignedRow]) -> Iterator[str]:
+    """Yield each violation of rule 5."""
+    own = _up_to_opening(entitled, vote, rows)
+    revoked = {repr(fields.get("card")) for what, fields in own if what == "meeting-revoke"}
+    for member, _, card in entitled.proxies:
+        if repr(card) in revoked:
+            yield f"the proxy of member {member} (card {card}) was revoked before the vote opened"
+
+
+def _up_to_opening(entitled: EntitledSet, vote: str, rows: Sequence[SignedRow]) -> list[SignedRow]:
+    """Return the meeting's rows up to the last one that opens the vote; none without that."""
+    meeting = to_base64(entitled.meeting_id)
+    own = [(what, fields) for what, fields in rows if fields.get("meeting") == meeting]
+    while own and (own[-1][0], own[-1][1].get("vote")) != ("meeting-open", vote):
+        own.pop()
+    return own
 
 
 def _total(weights: Iterable[int]) -> Headcount:

@@ -3,8 +3,10 @@
 from collections.abc import Callable
 from dataclasses import replace
 from typing import Any, NamedTuple
+from unittest.mock import patch
 
 from quorate_counting import Headcount, Question
+from quorate_proto.internal import command_pb2 as pb
 from quorate_proto.signing.encoding import digest, from_json, to_base64, to_json
 from quorate_proto.signing.roll import Change, Reissue, Remove, batch_row
 from quorate_record.audit import officers as certificates
@@ -20,12 +22,14 @@ from quorate_record.formats.definition import WeightClass
 from quorate_record.formats.setup import Announcement, encode_accepts
 from quorate_record.formats.signed_messages import Head, Signed
 from quorate_record.formats.tally import Attestation
+from quorate_replication.state.commands import meetings
 from support.actions import CHAIR, FEE
 from support.forging import about, lines, own, record, row_for, sign_board, signed
 from support.sealed.election import SealedElection
 from support.sealed.memory_cluster import ELECTION_ID, ENDS, OPENS, VOTERS
 from support.sealed.people import authority, officer, public, seed
 from support.sealed.scenarios import differs
+from support.sealed.secret_vote import CARD, VOTES, SecretVote
 from support.state_commands import HOUR
 
 LISTS = Question("lists", "Which list?", ("Red", "Green"), "dhondt", seats=3)
@@ -367,3 +371,29 @@ FORGERIES = {
     },
 }
 # fmt: on
+
+REVOCATIONS = {"ignored": False, "heeded": True, "given again": True, "after the opening": True}
+"""By what becomes of a revocation, whether the record is valid."""
+
+
+def with_revoked_proxy(how: str) -> bytes:
+    """Return the record of a meeting's vote in which an officer has revoked Hal's proxy."""
+    vote = SecretVote()
+    before = meetings.entitled_set(vote.state, vote.state.meetings.get("agm"), vote.draft.excluded)
+    if how == "after the opening":
+        vote.define()
+    vote.on_meeting("meeting-revoke", member=vote.numbers["hal"], card=CARD)
+    if how == "given again":
+        vote.give_proxy("hal", "bob", CARD + 1)
+    if how == "after the opening":
+        vote.announce()
+        vote.attest(pb.Attest.KIND_ANNOUNCED)
+    elif how == "ignored":
+        stale = replace(before, revision=before.revision + 1)
+        with patch.object(meetings, "entitled_set", return_value=stale):
+            vote.begin()
+    else:
+        vote.begin()
+    entitled = vote.definition.meeting.entitled.voters
+    vote.vote({name: each for name, each in VOTES.items() if vote.numbers[name] in entitled})
+    return vote.finish()

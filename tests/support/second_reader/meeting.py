@@ -82,6 +82,8 @@ def check_log(d: Any, before: list[Any]) -> None:
             continue
         if row["what"] == "meeting-proxy":
             links.append([said.get("member"), said.get("holder"), said.get("card")])
+        if row["what"] == "meeting-revoke":
+            links.append([None, None, said.get("card")])
         if row["what"] == "meeting-open" and said.get("vote") == d["title"]:
             opening = said.get("entitled"), links.copy()
     must(opening and opening[0] == b64(sha(jcs(entitled))), "the opening")

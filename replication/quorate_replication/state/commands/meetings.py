@@ -5,6 +5,7 @@ so a member and their proxy's holder never both vote, whoever arrives or leaves 
 Rule 2: the chair signs the set of a revision that they have read. It is replayed and compared here,
 so check-ins since then do not fail the opening. They count from the next vote on.
 Rule 3: that revision was current less than a minute ago, and is not older than the last vote's.
+From format 6, no officer has revoked a proxy since, which would fail the audit.
 Rule 4: at most one vote of a meeting is open.
 Rule 5: check-ins leave no row in the audit log.
 """
@@ -14,6 +15,7 @@ from dataclasses import replace
 from hashlib import sha256
 from typing import TypeVar
 
+from quorate_common.data_format import DataFormat
 from quorate_counting.decision import needs_meeting
 from quorate_counting.questions import Question
 from quorate_proto.internal import command_pb2 as pb
@@ -60,6 +62,12 @@ def on_meeting(
             return Outcome.MEETING_NOT_FOUND
         if meeting.stage is Stage.ENDED:
             return Outcome.MEETING_ENDED
+        if (
+            isinstance(action, OpenVote)
+            and batch.version >= DataFormat.SEALED_V4
+            and meeting.attendance.has_revocation_since(action.revision)
+        ):
+            return Outcome.ATTENDANCE_DIFFERS  # rule 3
         return change(state, meeting, action, act, _now_us(state, batch))
 
     return handle

@@ -10,7 +10,7 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field
 from enum import IntEnum
-from itertools import islice
+from itertools import islice, pairwise
 from typing import NamedTuple
 
 from quorate_counting.rules import Headcount, Presence
@@ -77,6 +77,14 @@ class Attendance:
         for event in islice(self.journal, revision):
             earlier.append(event)
         return earlier
+
+    def has_revocation_since(self, revision: int) -> bool:
+        """Return whether a proxy has ended since then, other than by its member's arrival."""
+        return any(
+            event.kind == Kind.PROXY_ENDED
+            and (before.kind, before.member) != (Kind.ARRIVED, event.member)
+            for before, event in pairwise(self.journal[max(revision - 1, 0) :])
+        )
 
     def append(self, event: Event) -> None:
         """Record an event that the rules allow. Raises KeyError for the end of no proxy."""
