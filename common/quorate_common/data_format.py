@@ -30,7 +30,7 @@ class DataFormat(enum.IntEnum):
     general meetings, erasure, deletion and retention, and officers' names in the audit log.
     """
     SEALED_V4 = 6
-    """Sealed definitions of version 4."""
+    """Sealed definitions of version 4, and the withheld totals of a deleted election."""
 
 
 LATEST_FORMAT = int(max(DataFormat))

@@ -51,6 +51,7 @@ from support.fake_admin_cluster import OfficeStandIn
 from support.pages.election_form import shown
 from support.photos import portrait
 from support.sealed import SealedElection
+from support.trust import member
 from support.trust.stages import DEFINITION_READ, E, desk_of, stage
 
 LOCAL = "127.0.0.1"
@@ -654,9 +655,8 @@ def test_a_sealed_election_is_saved_as_a_file_and_overwrites_no_other(
         assert desk.get("/sealed", params={"file": name}).status_code == 422
 
 
-def test_a_sealed_runoff_starts_a_setup_with_the_same_trustees(
-    desk: TestClient, cluster: OfficeStandIn, tmp_path: Path
-) -> None:
+def miss_the_majority(cluster: OfficeStandIn) -> str:
+    """Publish a sealed election with 4, 3 and 2 votes, and return its name."""
     name = DEFINITION_READ.title
     cluster.open_ballots(DEFINITION_READ, stage(1))
     question = Question("q1", "Who?", ("Ann", "Ben", "Cyn"), "plurality", majority=Majority())
@@ -665,6 +665,28 @@ def test_a_sealed_runoff_starts_a_setup_with_the_same_trustees(
     result = count(question, {pack(question, (n,)): 4 - n for n in range(3)}, b"")
     counted = to_json({"questions": [result.as_json(question)], "voted": 9})
     cluster.results = Results(GetResultsOutcome.AVAILABLE, (), "", counted)
+    cluster.sealed.response.outcome = member("outcome.json")
+    return name
+
+
+def test_withheld_ballots_lead_to_a_repeat_and_to_no_runoff(
+    desk: TestClient, cluster: OfficeStandIn
+) -> None:
+    name = miss_the_majority(cluster)
+    cluster.sealed.response.withheld_ballots = cluster.sealed.response.withheld_weight = 2
+    page = desk.get("/election", params={"name": name}).text
+    assert "No decision" in page
+    assert "Prepare the run-off" not in page
+    [link] = re.findall(r'href="([^"]+)">Repeat this vote', page)
+    form = desk.get(link.replace("&amp;", "&")).text
+    assert f'value="Repeat: {name}"' in form
+    assert "Ann\nBen\nCyn" in form
+
+
+def test_a_sealed_runoff_starts_a_setup_with_the_same_trustees(
+    desk: TestClient, cluster: OfficeStandIn, tmp_path: Path
+) -> None:
+    name = miss_the_majority(cluster)
     assert "Prepare the run-off" in desk.get("/election", params={"name": name}).text
     form = {"name": name, "runoff_name": "Again", "runoff_ends": "2030-02-01T20:00", "zone": "UTC"}
     for wrong in ({"runoff_name": "a\u200b"}, {"runoff_ends": "2029-02-01T20:00"}):
