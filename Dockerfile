@@ -72,7 +72,7 @@ CMD ["--config", "/var/lib/quorate/node/node.toml"]
 # On a busy machine Python takes seconds to start, so a short timeout would mark a working node as
 # unhealthy. The check has its own timeout of 5 s for a node that does not answer.
 # Each check starts a Python, so a shorter interval would cost more CPU than an idle node does.
-HEALTHCHECK --interval=10s --timeout=60s --start-period=30s --retries=3 \
+HEALTHCHECK --interval=10s --timeout=60s --start-period=5m --retries=3 \
     CMD ["python3", "-P", "-m", "quorate_node.commands.health", "--config", "/var/lib/quorate/node/node.toml"]
 COPY --from=base / /
 COPY --from=build /opt/quorate /opt/quorate
