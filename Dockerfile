@@ -20,7 +20,7 @@ ARG CADDY_IMAGE
 # Only a domain needs Caddy. Without it, the service `caddy` says what is missing.
 FROM ${CADDY_IMAGE:-${BASE_IMAGE:-${DEFAULT_CADDY_IMAGE}}} AS caddy
 RUN [ -e /usr/bin/caddy ] || printf '#!/bin/sh\necho "%s" >&2\nexit 6\n' \
-        'error: the image has no Caddy; set CADDY_IMAGE in .env, and run: docker compose build' >/usr/bin/caddy
+        'the image has no Caddy; set CADDY_IMAGE in .env, and run: docker compose build' >/usr/bin/caddy
 
 
 FROM ${BUILD_IMAGE:-${BASE_IMAGE:-${DEFAULT_BASE_IMAGE}}} AS build

@@ -12,6 +12,7 @@ pytestmark = needs_engine
 
 ELECTION = """
 name = "chair"
+title = "Chair"
 groups = ["members"]
 ends = 2100-01-01T00:00:00Z
 sealed = false
@@ -50,8 +51,7 @@ def readme_commands():
 def test_up_succeeds_and_ballots_through_each_node_outlive_the_leader(project):
     up, status, down = readme_commands()
     started = project.compose(*up)
-    # The builder repeats the Dockerfile's steps, and one of them has an error's text.
-    lines = [line for line in (started.stdout + started.stderr).splitlines() if "RUN " not in line]
+    lines = (started.stdout + started.stderr).splitlines()
     assert [line for line in lines if re.search("(?i)error|pulling|denied", line)] == []
     [leader] = re.findall(r"(?m)^\W*(n\d)\b.*\bleader\b", project.compose(*status).stdout)
 
