@@ -2,8 +2,10 @@
 
     PYTHONPATH=tests .venv/bin/python -m release.make_data COMMIT
 
-It runs that commit's program for about five minutes and writes `kept/COMMIT.tar.gz`. An archive
-keeps the modes of key files, which git would lose. Its keys and codes protect nothing.
+It runs that commit's program for about five minutes and writes `kept/COMMIT.tar.gz`.
+`make_desk_data.py` does the same for the officers' folder.
+
+An archive keeps the modes of key files, which git would lose. Its secrets protect nothing.
 """
 
 import json
@@ -12,6 +14,7 @@ import sys
 import tarfile
 import tempfile
 import time
+from collections.abc import Callable
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
@@ -26,9 +29,9 @@ VOTING_TIME = timedelta(seconds=100)  # a sealed election cannot be closed by ha
 # The only change to the released program: its certificates outlast FAR_END.
 LONG_CERTIFICATES = """\
 from datetime import timedelta
-from quorate_operations.provision import certificates
-certificates.AUTHORITY_LIFE = certificates.LEAF_LIFE = timedelta(days=36500)
-certificates.CLOCK_SKEW = timedelta(days=3650)
+from quorate_operations.pki import ca
+ca.CA_LIFETIME = ca.LEAF_LIFETIME = timedelta(days=36500)
+ca.CLOCK_SKEW = timedelta(days=3650)
 """
 
 ROLL = """\
@@ -173,8 +176,8 @@ def pack(folder: Path, target: Path) -> None:
         archive.add(folder, ".", filter=anonymous)
 
 
-def main(commit: str) -> None:
-    """Make the archive of a commit."""
+def keep(commit: str, use: Callable[[User], None], folder: Path) -> None:
+    """Use a commit's program beside a new cluster, and archive what it wrote in `folder`."""
     with tempfile.TemporaryDirectory() as scratch, kept_ports():
         release = FormerProgram(Path(scratch, "program"), commit)
         club = Path(scratch, "club")
@@ -184,8 +187,8 @@ def main(commit: str) -> None:
         user = User(club, release.quorate)
         with user.cluster():
             use(user)
-        pack(club, KEPT / f"{commit}.tar.gz")
+        pack(club, folder / f"{commit}.tar.gz")
 
 
 if __name__ == "__main__":
-    main(sys.argv[1])
+    keep(sys.argv[1], use, KEPT)

@@ -14,14 +14,15 @@ from quorate_client import ActionOutcome, AsyncClient, Client, NotDone, Profile
 from quorate_office.roll.apply import RollUpdater
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.members import add_member
-from release.user import NOT_PERMITTED, REJECTED, User
+from release.user import NOT_PERMITTED, REJECTED, RELEASES, User
 from support.actions import CHAIR, FEE, define
 from support.cluster import LocalCluster, eventually
 from support.former_program import FormerProgram, why_not
 from support.pages.web_server import WebServer, vote_on_page
 
-FIRST, LATEST = "5283364", "bf226af"
-MISSING = why_not(FIRST) or why_not(LATEST)
+FIRST, FORMAT_4 = "5283364", "bf226af"
+FORMER = (FIRST, *RELEASES)
+MISSING = next(filter(None, map(why_not, FORMER)), "")
 pytestmark = [
     pytest.mark.cluster,
     pytest.mark.long,
@@ -59,7 +60,7 @@ def register(user, voter):
 @pytest.fixture(scope="module")
 def programs(tmp_path_factory):
     folder = tmp_path_factory.mktemp("programs")
-    return {commit: FormerProgram(folder / commit, commit) for commit in (FIRST, LATEST)}
+    return {commit: FormerProgram(folder / commit, commit) for commit in FORMER}
 
 
 @pytest.fixture(scope="module")
@@ -76,7 +77,7 @@ def today(tmp_path_factory):
         yield user
 
 
-@pytest.mark.parametrize("commit", [FIRST, LATEST])
+@pytest.mark.parametrize("commit", FORMER)
 def test_a_released_client_registers_a_voter_who_votes_once(today, programs, commit):
     former, voter = User(today.folder, programs[commit].quorate), f"voter-{commit}"
     register(former, voter)
@@ -89,7 +90,7 @@ def test_a_released_client_registers_a_voter_who_votes_once(today, programs, com
         assert user.ask("vote", "--check", *ballot)["outcome"] == "COUNTED"
 
 
-@pytest.mark.parametrize("commit", [FIRST, LATEST])
+@pytest.mark.parametrize("commit", FORMER)
 def test_a_released_client_lists_elections_and_votes_beside_a_motion(today, programs, commit):
     motion = define(FEE, ends_us=2**52, description="Please vote.")
     with Client(today.folder / "cluster") as client:
@@ -104,7 +105,7 @@ def test_a_released_client_lists_elections_and_votes_beside_a_motion(today, prog
 def test_a_released_client_votes_with_a_new_code_and_a_renamed_voter_only_once(today, programs):
     (today.folder / "list.csv").write_text("Member number,Name\n1,Ann Lee\n2,Ann Lee\n")
     today.run("roll", "import", "list.csv", "--group", "staff", "--codes", "codes.csv")
-    former, vote = User(today.folder, programs[LATEST].quorate), ("vote", "New chair", "Barbara")
+    former, vote = User(today.folder, programs[FORMAT_4].quorate), ("vote", "New chair", "Barbara")
     first, second = (today.letter(name)["code"] for name in ("Ann Lee", "Ann Lee (2)"))
     former.run(*vote, "--as", "Ann Lee", "--code-from", "-", typed=first)
     today.run("roll", "edit", "Ann Lee", "--name", "Ann Roy", "--codes", "codes.csv")
@@ -122,11 +123,11 @@ async def names_at_once(cluster, node, election):
 
 
 def test_new_rules_wait_for_the_last_released_node_and_say_so(tmp_path, programs):
-    cluster = LocalCluster(tmp_path / "cluster", make=programs[LATEST].make_cluster)
+    cluster = LocalCluster(tmp_path / "cluster", make=programs[FORMAT_4].make_cluster)
     motion, plain = (define(each, ends_us=2**52) for each in (FEE, CHAIR))
     try:
         for name in cluster.names:
-            cluster.start(name, prefix=programs[LATEST].prefix if name == "n1" else ())
+            cluster.start(name, prefix=programs[FORMAT_4].prefix if name == "n1" else ())
         cluster.wait_ready()
         with Client(cluster.folder, timeout_s=20) as client:
             client.put_draft("plain", plain)
@@ -194,14 +195,16 @@ def fields(value, path=""):
         ("voter list --cluster nowhere", 6),
     ],
 )
-def test_json_keeps_its_fields_and_exit_statuses(today, programs, command, status):
-    former, words = User(today.folder, programs[LATEST].quorate), shlex.split(command)
+@pytest.mark.parametrize("commit", RELEASES)
+def test_json_keeps_its_fields_and_exit_statuses(today, programs, commit, command, status):
+    former, words = User(today.folder, programs[commit].quorate), shlex.split(command)
     was, now = (fields(user.ask(*words, status=status)) for user in (former, today))
     assert was - now == set()
 
 
-def test_todays_web_server_serves_voters_of_released_nodes(programs, tmp_path):
-    former = programs[LATEST]
+@pytest.mark.parametrize("commit", RELEASES)
+def test_todays_web_server_serves_voters_of_released_nodes(programs, commit, tmp_path):
+    former = programs[commit]
     cluster = LocalCluster(tmp_path / "cluster", nodes=1, make=former.make_cluster)
     with ExitStack() as stack:
         stack.push(cluster)

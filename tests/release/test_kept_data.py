@@ -4,57 +4,19 @@ The right counts follow from the ballots in that script; Dora's and Emil's weigh
 """
 
 import json
-import tarfile
 from pathlib import Path
 
 import pytest
 
+from release.archives import check_reports, counts, expected, unpack
 from release.make_data import KEPT, TRUSTEES
-from release.user import KEPT_PORT, REJECTED, User, kept_ports
+from release.user import KEPT_PORT, REJECTED, RELEASES, kept_ports
 from support.cluster import eventually
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
-MISSING = "<missing>"
-MAY_DIFFER = (
-    ".cluster_time",
-    "election result budget --format json.committed",  # bf226af wrongly said false
-)
 
-
-def unpack(archive: Path, folder: Path) -> User:
-    with tarfile.open(archive) as files:
-        files.extraction_filter = lambda member, _: member  # ours, and its modes matter
-        files.extractall(folder)  # noqa: S202
-    return User(folder)
-
-
-def expected(user):
-    return json.loads((user.folder / "expected.json").read_text())
-
-
-def losses(was, now, path=""):
-    """Yield what is missing or different in a JSON value. Objects may have gained fields."""
-    if isinstance(was, dict) and isinstance(now, dict):
-        for name, value in was.items():
-            yield from losses(value, now.get(name, MISSING), f"{path}.{name}")
-    elif isinstance(was, list) and isinstance(now, list) and len(was) == len(now):
-        for index, pair in enumerate(zip(was, now, strict=True)):
-            yield from losses(*pair, f"{path}[{index}]")
-    elif was != now and not (path.endswith(MAY_DIFFER) and now != MISSING):
-        yield f"{path}: was {was}, is {now}"
-
-
-def counts(user, election):
-    result = user.ask("election", "result", election, "--wait", "--format", "json")["result"]
-    return [question["counts"] for question in result["questions"]]
-
-
-def check_reports(user, *only):
-    for command, was in expected(user)["reports"].items():
-        if not only or command.startswith(only):
-            wait = ["--wait"] if " result " in command else []  # a node that starts counts again
-            assert list(losses(was, user.ask(*command.split(), *wait), command)) == []
+def check_roll(user):
     user.run("roll", "export", "roll-today.csv")
     exports = [(user.folder / name).read_text() for name in ("roll-export.csv", "roll-today.csv")]
     assert exports[0] == exports[1]
@@ -75,25 +37,28 @@ def check_record(user, election):
     user.run("verify", f"{election}-千尋.ballot", record, "--number", number)
 
 
-@pytest.fixture(params=sorted(KEPT.glob("*.tar.gz")), ids=lambda path: path.name.split(".")[0])
-def user(request, tmp_path):
-    return unpack(request.param, tmp_path)
+@pytest.fixture(params=RELEASES)
+def release(request):
+    return request.param
 
 
-def test_the_latest_release_has_left_its_data():
-    assert (KEPT / "bf226af.tar.gz").is_file()
+@pytest.fixture
+def user(release, tmp_path):
+    return unpack(KEPT / f"{release}.tar.gz", tmp_path)
 
 
 def test_a_record_passes_its_audit_and_has_the_voters_ballot(user):
     check_record(user, "budget")
 
 
-def test_data_folders_start_and_their_elections_go_on(user):
+def test_data_folders_start_and_their_elections_go_on(user, release):
     old_logs = list(user.folder.glob("cluster/nodes/*/data/journal-*"))
     assert old_logs
     with kept_ports(), user.cluster():
         check_reports(user)
-        eventually(lambda: not any(map(Path.exists, old_logs)), "old ballots are purged")
+        check_roll(user)
+        if release == "bf226af":  # later ones have purged their logs themselves
+            eventually(lambda: not any(map(Path.exists, old_logs)), "old ballots are purged")
         check_voting_goes_on(user)
         statutes = ("--election", expected(user)["fingerprints"]["statutes"])
         user.vote("statutes", "Emil", {"motion": "yes"}, *statutes)
@@ -106,12 +71,28 @@ def test_kept_trustees_finish_a_sealed_election(user):
     check_record(user, "merger")
 
 
+@pytest.mark.parametrize("release", RELEASES[1:])
+def test_a_restore_annuls_only_the_sealed_election_without_a_board(user):
+    (user.folder / "cluster").rename(user.folder / "lost")
+    with kept_ports():
+        done = user.ask("restore", "cluster.backup", "cluster", "--client-port", str(KEPT_PORT))
+        assert (done["annulled"], done["to_annul"]) == (["statutes"], [])
+        with user.cluster():
+            check_reports(user, "voter list", "election result", "vote --check")
+            check_roll(user)
+            check_voting_goes_on(user)
+            user.fetch_record("budget", "final.json")
+    check_record(user, "budget")
+
+
+@pytest.mark.parametrize("release", RELEASES[:1])
 def test_a_backup_is_restored_and_its_elections_go_on(user):
     (user.folder / "cluster").rename(user.folder / "lost")
     with kept_ports():
         done = user.ask("restore", "cluster.backup", "cluster", "--client-port", str(KEPT_PORT))
         with user.cluster():
             check_reports(user, "voter list", "election list", "election result", "vote --check")
+            check_roll(user)
             check_voting_goes_on(user)
             assert (done["annulled"], done["to_annul"]) == ([], ["merger", "statutes"])
             for name in done["to_annul"]:

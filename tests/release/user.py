@@ -16,6 +16,7 @@ from typing import Any
 from support import programs
 from support.cluster import eventually
 
+RELEASES = ("bf226af", "dc8bcef")
 INSTALLED = (programs.installed("quorate"),)
 TIMEOUT_S = 120
 REJECTED, NOT_PERMITTED = 3, 7

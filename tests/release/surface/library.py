@@ -113,7 +113,7 @@ def _describe(thing: Any) -> str:
         return f"= {thing.value}"
     if isinstance(thing, enum.EnumType):
         return "enum"
-    if inspect.isclass(thing) or inspect.isroutine(thing):
+    if inspect.isclass(thing) or (inspect.isroutine(thing) and callable(thing)):
         kind = "class" if inspect.isclass(thing) else "def"
         with suppress(ValueError):  # built-in constructors have no signature
             kind += f"({', '.join(_parameters(inspect.signature(thing)))})"

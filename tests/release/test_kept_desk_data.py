@@ -1,0 +1,68 @@
+"""The officers' folder of a release opens whole. `make_desk_data.py` says what it holds."""
+
+import shutil
+
+import pytest
+
+from release.archives import check_reports, counts, expected, unpack
+from release.make_desk_data import KEPT_DESKS, MEMBERS, OWN_WORDS, type_in
+from release.user import KEPT_PORT, REJECTED, RELEASES, kept_ports
+from support.mail_server import MailServer, text_of
+
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
+
+
+@pytest.fixture(params=RELEASES[1:])
+def user(request, tmp_path):
+    return unpack(KEPT_DESKS / f"{request.param}.tar.gz", tmp_path)
+
+
+def check_mail_and_voting_go_on(user):
+    with MailServer() as server:
+        user.run("mail", "invite", "steward", f"--smtp={server.url}", "--yes")
+    everybody = [f"{name.lower()}@example.org" for name in MEMBERS[:-1]]
+    assert sorted(expected(user)["invited"] + server.recipients) == everybody
+    assert OWN_WORDS in text_of(*server.to(server.recipients[0]))
+    code = user.letter("Amir")["code"]
+    user.run("vote", "steward", "Vic", "--code-from", "-", typed=code, status=REJECTED)
+    user.vote("steward", "Dora", {"q1": "Vic"})
+    user.run("election", "close", "steward", "--yes")
+    assert counts(user, "steward") == [[1, 1, 0]]
+    assert user.run("desk", "invite", "Ines").stdout.count("https://desk.example.org/") == 1
+
+
+def test_the_mailing_the_secret_ballot_and_the_meeting_go_on(user):
+    fingerprint = expected(user)["fingerprint"]
+    with kept_ports(), user.cluster():
+        check_reports(user)
+        check_mail_and_voting_go_on(user)
+        user.vote("bursar", "Cleo", {"q1": "Uma"}, "--fingerprint", fingerprint)
+        type_in(
+            user,
+            "election close bursar --yes",
+            "election open bursar --words-from words.txt --yes",
+            "election confirm bursar --yes",
+            "meeting open spring",
+        )
+        assert counts(user, "bursar") == [[1, 2, 0]]
+        user.fetch_record("bursar", "final.json")
+        user.run("audit", "bursar.qrecord", "--fingerprint", fingerprint)
+        secret = user.ask("election", "status", "spring-2")["e"]
+        for voter, choice in (("Amir", "Uma"), ("Bea", "Uma"), ("Cleo", "Vic")):
+            user.vote("spring-2", voter, {"q1": choice}, "--fingerprint", secret)
+        type_in(user, "meeting close spring", "meeting end spring --yes", "meeting audit spring")
+        assert counts(user, "spring-2") == [[2, 1]]
+
+
+def test_the_encrypted_backup_restores_the_cluster_and_the_folder(user):
+    type_in(
+        user,
+        "restore backups new/cluster --key cluster/backup.key --desk-folder new"
+        f" --client-port {KEPT_PORT}",
+    )
+    restored = user.at("new")
+    for name in ("codes.csv", "expected.json"):
+        shutil.copy(user.folder / name, restored.folder)
+    with kept_ports(), restored.cluster():
+        check_reports(restored)
+        check_mail_and_voting_go_on(restored)
