@@ -65,13 +65,14 @@ class LetterElection:
     def of_sealed(cls, definition: Definition, ends_us: int = 0) -> "LetterElection":
         """Describe a sealed election. `ends_us` overrides its end after an extension."""
         d = definition
-        return cls(d.title, d.title, d.groups, d.opens_us, ends_us or d.ends_us, True, d)
+        return cls(d.title, d.title, d.groups, d.opens_us, ends_us or d.ends_us, not d.by_heads, d)
 
     @classmethod
     def of_plain(cls, name: str, definition: PlainDefinition, ends_us: int = 0) -> "LetterElection":
         """Describe a plain election. `ends_us` overrides its end after an extension."""
         d = definition
-        return cls(name, d.title, d.groups, d.opens_us, ends_us or d.ends_us, d.weighted)
+        weighted = any(map(d.is_weighted, d.questions))
+        return cls(name, d.title, d.groups, d.opens_us, ends_us or d.ends_us, weighted)
 
     @property
     def notes(self) -> str:

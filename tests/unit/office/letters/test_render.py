@@ -28,6 +28,7 @@ from quorate_office.roll.credentials import Letter
 from quorate_proto.v1.roll_pb2 import Voter
 from quorate_record.formats.definition import WeightClass, format_fingerprint
 from support import fake_sealed
+from support.actions import FEE, define
 from support.qr_codes import seen_in
 
 SEALED = fake_sealed.definition()
@@ -118,6 +119,13 @@ def test_the_small_print_says_what_this_election_is_like() -> None:
     assert "tess, who could also find out how each of you voted" in told
     assert "never opened, and do not count" in told
     assert "Your ballot counts once, as do those of all 1,234 voters." in told
+
+
+def test_a_weight_and_its_risk_are_stated_only_where_it_counts() -> None:
+    assert "Your weight" not in written(LetterElection.of_sealed(replace(SEALED, by_heads=True)))
+    plain = LetterElection.of_plain("fee", define(replace(FEE, weighted=True)))
+    assert "Your weight" in written(plain)
+    assert "the result can reveal how you voted" in small_print_of(plain)
 
 
 def test_a_plain_election_is_described_as_not_sealed() -> None:
