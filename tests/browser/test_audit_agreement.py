@@ -20,6 +20,7 @@ from support.sealed.insiders import (
     forge,
     with_revoked_proxy,
 )
+from support.trust.versions import FOLDER, MAKERS
 
 AUDIT = """
 const { findings, results } = await t.verifyElection(given.record);
@@ -70,6 +71,11 @@ def test_both_refuse_a_wrong_record_that_everybody_signed(booth: Booth, name: st
 def test_the_browser_refuses_a_revoked_proxy_too(booth: Booth, how: str) -> None:
     expected = [[], True] if REVOCATIONS[how] else [["entitled-wrong"], False]
     assert booth.run(AUDIT, record=with_revoked_proxy(how)) == expected
+
+
+@pytest.mark.parametrize("name", MAKERS)
+def test_the_browser_verifies_the_test_vectors(booth: Booth, name: str) -> None:
+    assert booth.run(AUDIT, record=(FOLDER / f"{name}.qrecord").read_bytes()) == [[], True]
 
 
 def is_valid(definition: str) -> bool:

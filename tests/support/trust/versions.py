@@ -1,0 +1,129 @@
+"""Test vectors for the definition versions after the first.
+
+`python -m support.trust.versions` writes those that are missing. A written one never changes.
+"""
+
+import json
+import random
+from contextlib import suppress
+from pathlib import Path
+from typing import Any
+
+from quorate_counting import Question, QuestionError
+from quorate_counting.registry import METHODS
+from quorate_proto.signing.encoding import from_base64
+from quorate_record.audit.audit import audit
+from quorate_record.audit.layers import step_hashes
+from quorate_record.formats import archive
+from quorate_record.formats.charter import Charter
+from quorate_record.formats.definition import PADDED_STEP, WeightClass, max_ballot_bytes
+from support import trust
+from support.forging import record
+from support.sealed import SealedElection
+from support.sealed.memory_cluster import VOTERS
+from support.sealed.secret_vote import honest_record
+
+FOLDER = Path(__file__).parent / "records"
+TWO_THIRDS = {"at_least": "2/3"}
+CORNERS: dict[str, dict[str, Any]] = {
+    "no-quorum": {"quorum": {"at_least": "1/1", "by": "both"}, "weighted": False},
+    "blank": {"threshold": {"at_least": "1/3"}},
+    "withdrawn": {"seats": 4, "threshold": {"at_least": "1/3"}},
+    "none": {"none_of_the_above": "B", "majority": TWO_THIRDS | {"of": "ballots"}},
+    "one-seat": {"seats": 1, "default_option": "D", "ratios": {"A": "3:1"}, "casting_vote": True},
+    "run-off": {"seats": 1, "none_of_the_above": "A", "majority": {"at_least": "1/1"}},
+    "ties": {"ties": "none", "weighted": False, "details": {"A": {"statement": "Vote for me."}}},
+}
+"""Each method is asked in each corner, with those of its fields that the method takes."""
+
+
+def questions(corner: str, fields: dict[str, Any]) -> list[Question]:
+    asked = []
+    for method in METHODS.values():
+        name, choices = method.short_name, list("ABC" if method.is_motion else "ABCD")
+        taken = {"id": f"{name}:{corner}", "text": "?", "choices": choices, "method": name}
+        taken |= {"grades": ["bad", "fair", "good"]} if method.scale == "grades" else {}
+        for field, value in ({"seats": 2} | fields).items():
+            with suppress(QuestionError):
+                taken = Question.from_json(taken | {field: value}).as_json()
+        asked.append(Question.from_json(taken))
+    return asked
+
+
+def answer(rng: random.Random, question: Question) -> list[object]:
+    choices = range(len(question.choices))
+    named = rng.sample(choices, rng.randint(1, question.max))
+    if question.id.endswith(":blank"):
+        return []
+    if question.kind == "scoring":
+        return [rng.randint(0, question.best) if each in named else -1 for each in choices]
+    return [[each] for each in named] if question.kind == "ranking" else sorted(named)
+
+
+def hold(asked: list[Question], **changes: Any) -> bytes:
+    """Return a record in which Ada does not vote, and Bob's ballot is invalid."""
+    padded = (max_ballot_bytes(asked) // PADDED_STEP + 1) * PADDED_STEP
+    election = SealedElection(trustees=1, questions=tuple(asked), padded=padded, **changes)
+    rng = random.Random(1)  # noqa: S311 - repeatable answers
+    election.begin()
+    election.cast("bob")
+    for name in list(VOTERS)[2:]:
+        election.cast(name, *(answer(rng, each) for each in asked))
+    for each in asked:
+        if each.id.endswith(":withdrawn") and each.candidates:
+            election.give(election.about("withdraw-candidate", question=each.id, withdrawn="A"))
+    election.close()
+    election.open(1)
+    election.count()
+    election.confirm()
+    return record(election.files(), election)
+
+
+def other_ca() -> bytes:
+    return from_base64(json.loads(trust.member(archive.CERTIFICATES))["ca"])
+
+
+MAKERS = {
+    "version-2": lambda: hold(
+        [each for each in questions("basic", {}) if each.version == 1], other_cas=(other_ca(),)
+    ),
+    "version-3": lambda: hold(
+        [each for corner in CORNERS.items() for each in questions(*corner)], key_holder="officer"
+    ),
+    "version-3-meeting-by-heads": honest_record,
+    "version-3-meeting-withheld": lambda: honest_record(weighted=True),
+    "version-4": lambda: hold(
+        questions("heads", {"weighted": False}),
+        by_heads=True,
+        classes=(WeightClass(1, len(VOTERS)),),
+    ),
+    "version-4-meeting": lambda: honest_record(weighted=True, count_every_ballot=True),
+}
+
+
+def values_of(written: bytes) -> dict[str, object]:
+    """Audit a record, and return what a reader computes on the way."""
+    report, read = audit(archive.read(written))
+    assert report.findings == []
+    d, charter = read.definition, Charter.of(read.definition)
+    return {
+        "version": d.version,
+        "E": d.e.hex(),
+        **({"M": charter.hash.hex()} if charter else {}),
+        "board_message": read.board.message(d.e).hex(),
+        "steps": [step.hex() for step in step_hashes(read)],
+        "outcome_hash": read.outcome.hash.hex(),
+    }
+
+
+def main() -> None:
+    FOLDER.mkdir(exist_ok=True)
+    for name, make in MAKERS.items():
+        if not (path := FOLDER / f"{name}.qrecord").exists():
+            written = make()
+            path.with_suffix(".json").write_text(json.dumps(values_of(written), indent=1) + "\n")
+            path.write_bytes(written)
+
+
+if __name__ == "__main__":
+    main()
