@@ -4,6 +4,7 @@ import shutil
 
 import pytest
 
+from quorate_office.accounts.store import AccountStore
 from release.archives import check_reports, counts, expected, unpack
 from release.make_desk_data import KEPT_DESKS, MEMBERS, OWN_WORDS, type_in
 from release.user import KEPT_PORT, REJECTED, RELEASES, kept_ports
@@ -28,7 +29,7 @@ def check_mail_and_voting_go_on(user):
     user.vote("steward", "Dora", {"q1": "Vic"})
     user.run("election", "close", "steward", "--yes")
     assert counts(user, "steward") == [[1, 1, 0]]
-    assert user.run("desk", "invite", "Ines").stdout.count("https://desk.example.org/") == 1
+    assert [each.name for each in AccountStore(user.folder).current().invitations] == ["Ines"]
 
 
 def test_the_mailing_the_secret_ballot_and_the_meeting_go_on(user):

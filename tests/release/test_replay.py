@@ -47,7 +47,7 @@ LISTS = {
     ),
 }
 SHEETS = {
-    "names.csv": (RELEASES, "plurality", "Vote\nUma\nVic\nUma\n"),
+    "names.csv": (SINCE_0_3, "plurality", "Vote\nUma\nVic\nUma\n"),
     "marks.csv": (RELEASES, "approval", "Uma;Vic;Wyn\r\nx;x;\r\n;x;\r\n;x;x\r\n"),
     "ranks.csv": (RELEASES, "irv", "Uma,Vic,Wyn\n1,2,3\n1,3,2\n2,1,\n,1,2\n3,2,1\n"),
     "surnames.csv": (ONLY_0_2, "plurality", "Ward,Uma,Vic\nx,,\nx,,\n,x,\n,,x\n"),
