@@ -238,6 +238,7 @@ def test_the_desk_reads_a_qr_code_in_the_cameras_picture(desk) -> None:
     rows = list(segno.make(door_code(7), micro=False).matrix_iter(scale=4))
     picture = bytes(0 if dark else 255 for row in rows for dark in row)
     assert read(picture, len(rows)).json() == {"text": door_code(7)}
+    assert read(bytes(70_000), 1).status_code == 400
     assert read(bytes(len(picture)), len(rows)).json() == {"text": ""}
     assert read(picture + b"\0", len(rows)).status_code == 400
     assert read(picture, 0).status_code == 400

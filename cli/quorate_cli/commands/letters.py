@@ -47,8 +47,6 @@ from quorate_office.organisation import Organisation
 from quorate_office.roll.credentials import CodeList, Letter
 from quorate_proto.signing.confusables import spellings
 
-PAGE = 1000
-
 
 class Paper(StrEnum):
     """The paper size."""

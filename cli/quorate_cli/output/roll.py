@@ -108,8 +108,8 @@ def group_change_warning(election: str) -> str:
 def latecomers_warning(late: Latecomers) -> str:
     """Warn that new members cannot vote in a secret ballot that is under way."""
     return (
-        f"warning: {listing(late.logins)} cannot vote in {quoted(late.election.name)}: its roll was "
-        "frozen before they were added"
+        f"warning: {listing(late.logins)} cannot vote in {quoted(late.election.name)}: its roll "
+        "was frozen before they were added"
     )
 
 

@@ -80,7 +80,7 @@ _STATISTIC = re.compile(
     r")(?: total| in total| insgesamt| gesamt)?(?: ?\(.*\)| ?%|:)?"
 )
 """The labels of rows that stand among the votes in a table of results."""
-_FIGURE = re.compile("[-0-9.,% ]+")
+_FIGURE = re.compile(r"[-0-9.,%\s]+(?:E\+[0-9]+)?")
 _MIN_TELLING_SUM = 50
 """A smaller weight often equals the sum of others by chance."""
 _SURVEY_TOOLS = {
@@ -214,14 +214,14 @@ class _SheetReader:
         return len(figures) > 1 and are_figures and _SUMMARY.fullmatch(row.cells[0]) is not None
 
     def _is_statistic(self, row: Row, rows: Sequence[Row]) -> bool:
-        """Return whether a row has only figures and a label such as `Valid votes`, as no other."""
+        """Return whether a row has figures and a label such as `Valid votes`, as no other."""
         texts = [cell for cell in row.filled if not _FIGURE.fullmatch(cell)]
-        if len(texts) != 1 or len(row.filled) == 1 or self._is_kept(label := texts[0]):
+        if not 0 < len(texts) < len(row.filled) or self._is_kept(label := texts[0]):
             return False
         is_abstention = re.search("abstention|enthaltung", fold(label))
         if is_abstention and self._cells.question.counting_method.is_motion:
             return False
-        if label != row.filled[0] and not self._how.weight:  # a remark or an answer on a ballot
+        if texts != row.filled[:1] and not self._how.weight:  # a remark or an answer on a ballot
             return False
         is_label = _STATISTIC.fullmatch(fold(label)) is not None or is_total(Row(0, [label]))
         return is_label and sum(label in other.cells for other in rows) == 1

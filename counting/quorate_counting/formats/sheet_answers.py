@@ -293,8 +293,9 @@ class NamedAnswers(Answers):
         texts = sum((column.cells for column in layout.columns), Counter[str]())
         self._is_list = layout.shape == "list"
         self._is_motion = question.counting_method.is_motion
+        has_seats = question.seats > 1 and not question.counting_method.one_choice
         several = self._is_list and (
-            question.kind == "ranking" or question.seats > 1 or is_approval(question)
+            question.kind == "ranking" or has_seats or is_approval(question)
         )
         self._parts, self._separators = split_cells(texts, expects_several=several)
         spellings = Counter[str]()

@@ -381,6 +381,7 @@ SIGNED_NAMES = [
 )
 def test_a_chosen_option_is_not_cut_up(names: tuple[str, ...]) -> None:
     assert votes(held(form(*names * 2), "plurality")) == dict.fromkeys(names, 2)
+    assert votes(held(form(*names * 2), "dhondt", 3)) == dict.fromkeys(names, 2)
 
 
 @pytest.mark.parametrize("names", SIGNED_NAMES)
