@@ -35,6 +35,7 @@ VERSION = 1
 ID_BYTES = 16
 MAX_CHARTER_BYTES = 32 << 10
 MAX_PROXIES_HELD = 100
+MAX_MEETING_VOTES = 100
 MAX_EXCLUDED = 1000
 MAX_VOTE_US = 24 * 3600 * 1_000_000
 """A vote that nobody closes ends after this time."""
@@ -104,6 +105,8 @@ class MeetingTerms(_Document):
         self_check_in: members may check in with their own login, and not only at the door.
         starts_us: the planned start in microseconds since 1970 UTC, or 0. It is only displayed.
         charter: a canonical JSON object that pins the keys for secret votes. It is set only once.
+        weighted: whether votes count by weight, or None if the meeting has no such rule. The desk
+            and the command line copy it into each draft, and only the draft decides the count.
     """
 
     meeting_id: bytes
@@ -115,6 +118,7 @@ class MeetingTerms(_Document):
     starts_us: int = 0
     description: str = ""
     charter: bytes = b""
+    weighted: bool | None = None
 
     def _as_json(self) -> dict[str, object]:
         optional = {
@@ -126,7 +130,8 @@ class MeetingTerms(_Document):
             "starts": self.starts_us,
         }
         named = {"groups": sorted(set(self.groups)), "id": to_base64(self.meeting_id)}
-        return {"title": self.title, **named, **_given(optional)}
+        rule = {} if self.weighted is None else {"weighted": self.weighted}
+        return {"title": self.title, **named, **rule, **_given(optional)}
 
     @classmethod
     def _read(cls, fields: FieldReader) -> Self:
@@ -150,6 +155,7 @@ class MeetingTerms(_Document):
             starts_us=fields.integer("starts") if fields.has("starts") else 0,
             description=_description(fields),
             charter=charter,
+            weighted=fields.flag("weighted") if fields.has("weighted") else None,
         )
 
 

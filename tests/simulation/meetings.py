@@ -41,7 +41,7 @@ from support.registrar import add
 NAME, GROUP = "meeting", "delegates"
 MEMBERS, CARDS = range(9001, 9007), range(9101, 9113)
 QUORUM = Quorum(Threshold(1, 2), counts="represented")
-TERMS = MeetingTerms(b"m" * 16, "Meeting", (GROUP,), QUORUM, max_proxies=2)
+TERMS = MeetingTerms(b"m" * 16, "Meeting", (GROUP,), QUORUM, max_proxies=2, weighted=False)
 DRAFT = VoteDraft("Motion", (Question("1", "Shall we?", commands.CHOICES, "motion"),))
 LATE_S = 20  # two members come late, so that their proxies count for a while
 _NOT_NOW = {Outcome.ATTENDANCE_DIFFERS, Outcome.NOBODY_ENTITLED, Outcome.END_TIME_INVALID}

@@ -8,6 +8,7 @@ from quorate_client.validation import from_microseconds
 from quorate_counting.publishing.rules import describe_quorum
 from quorate_counting.rules import Presence
 from quorate_office.letters.mailing import LetterElection
+from quorate_office.meetings import weighting
 from quorate_office.meetings.attendance import Attendee
 from quorate_office.roll.members import Member
 
@@ -59,12 +60,27 @@ def meeting_lines(meeting: Meeting) -> Iterator[str]:
         "quorum": " ".join(describe_quorum(terms.quorum)).replace("Quorum: ", "")
         if terms.quorum
         else "none",
+        "votes count": _rule(meeting),
         "proxies": f"at most {terms.max_proxies} for each holder" if terms.max_proxies else "none",
         "check-in": "by phone or at the door" if terms.self_check_in else "at the door",
         "fingerprint": LetterElection.of_meeting(meeting.name, terms).e,
         "attendance": attendance_line(meeting),
     }
     yield from (f"  {label:<12} {value}" for label, value in facts.items() if value)
+
+
+def _rule(meeting: Meeting) -> str:
+    unstated = "as each vote says" if weighting.has_weights(meeting) else ""
+    return {True: "by weight", False: "one vote each", None: unstated}[weighting.rule_of(meeting)]
+
+
+def vote_traits(meeting: Meeting, vote: MeetingVote) -> str:
+    """Return how a vote is held, to append to its name or state: `, secret, by weight`."""
+    draft = vote.draft
+    traits = ["secret" * draft.secret, weighting.describe_weighting(meeting, vote).lower()]
+    if weighting.sorts_by_weight(meeting, draft):
+        traits.append("every ballot counts" if draft.count_every_ballot else "rare weights secret")
+    return "".join(f", {each}" for each in traits if each)
 
 
 def meeting_json(meeting: Meeting) -> dict[str, object]:
@@ -78,6 +94,7 @@ def meeting_json(meeting: Meeting) -> dict[str, object]:
         "quorum": terms.quorum and terms.quorum.as_json(),
         "max_proxies": terms.max_proxies,
         "self_check_in": terms.self_check_in,
+        "weighted": weighting.rule_of(meeting),
         "fingerprint": LetterElection.of_meeting(meeting.name, terms).e or None,
         "starts": time_json(terms.starts_us),
         "began": time_json(meeting.began_us),
@@ -94,6 +111,8 @@ def vote_json(vote: MeetingVote) -> dict[str, object]:
         "title": vote.draft.title,
         "state": vote.state.name,
         "secret": vote.draft.secret,
+        "weighted": bool(weighting.weighting_of(vote.draft)),
+        "count_every_ballot": vote.draft.count_every_ballot,
         "questions": [question.as_json() for question in vote.draft.questions],
         "excluded": list(vote.draft.excluded),
         "presence": vote.presence and _presence_json(vote.presence),

@@ -178,6 +178,8 @@ class MeetingsApi(RollApi, AdminApi):
         self, name: str, terms: MeetingTerms, *, replaces: bytes = b"", act_id: bytes | None = None
     ) -> MeetingResult:
         """Create a meeting, or replace the terms whose `digest` is `replaces` (registrar)."""
+        if terms.weighted is not None:  # an older node would call the terms invalid
+            await self._check_format(DataFormat.SEALED_V4)
         fields = {
             "name": validation.text(name, "name"),
             "replaces": to_base64(replaces),

@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import NamedTuple, TypeVar, cast
 from unicodedata import normalize
 
-from quorate_client import Client, LocalError, Meeting, NotFound
+from quorate_client import Client, LocalError, Meeting, MeetingState, NotFound
 from quorate_office.election_toml import (
     ElectionFileError,
     Table,
@@ -19,16 +19,28 @@ from quorate_office.election_toml import (
     read_time,
     read_toml_file,
 )
+from quorate_office.meetings import weighting
 from quorate_office.meetings.attendance import find_member, members_of
-from quorate_office.meetings.refusals import require
+from quorate_office.meetings.changes import change_meeting
 from quorate_office.meetings.votes import draft_of
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.members import list_members
+from quorate_office.weighting import count_weights
+from quorate_proto.signing.confusables import legibility_error
+from quorate_record.formats.definition import SMALL_CLASS_POLICIES
 from quorate_record.meetings import ID_BYTES, MAX_PROXIES_HELD, MeetingTerms, VoteDraft
 
 _SHARED_FIELDS = ("name", "title", "description", "groups", "quorum")
-_FIELDS = (*_SHARED_FIELDS, "starts", "max_proxies", "self_check_in", "weighted", "questions")
-_VOTE_FIELDS = ("title", "secret", "excluded")
+_FIELDS = (
+    *_SHARED_FIELDS,
+    "starts",
+    "max_proxies",
+    "self_check_in",
+    "weighted",
+    "small",
+    "questions",
+)
+_VOTE_FIELDS = ("title", "secret", "small", "excluded")
 _KINDS: Mapping[type, str] = {
     bool: "true or false",
     int: "a whole number",
@@ -45,6 +57,7 @@ groups = ["members"]
 quorum = { at_least = "1/2", counts = "represented" }  # or "present", or "ballots"
 max_proxies = 2                    # for each holder; 0 allows none
 self_check_in = true               # false: only at the door
+# weighted = true                  # every vote counts by weight; false: one vote each
 
 # Each question is one vote.
 [[questions]]
@@ -110,20 +123,21 @@ def _parse(table: Table) -> WrittenMeeting:
         self_check_in=_value(table, (), "self_check_in", default=True),
         starts_us=read_time(table, "starts") if "starts" in table else 0,
         description=rules.definition.description,
+        weighted=_value(table, (), "weighted", default=False) if "weighted" in table else None,
     )
     shared.pop("quorum", None)  # the meeting's applies when a vote opens
-    weighted = _value(table, (), "weighted", default=False)
+    small = _small(table, (), "")
     questions = table.get("questions", [])
     if not isinstance(questions, list) or not all(isinstance(each, dict) for each in questions):
         raise ElectionFileError(("questions",), "write [[questions]] above each question")
     votes = [
-        _vote(shared, each, number, weighted=weighted)
+        _vote(shared, each, number, small, weighted=bool(terms.weighted))
         for number, each in enumerate(cast("list[Table]", questions))
     ]
     return WrittenMeeting(rules.name, terms, votes)
 
 
-def _vote(shared: Table, table: Table, number: int, *, weighted: bool) -> WrittenVote:
+def _vote(shared: Table, table: Table, number: int, small: str, *, weighted: bool) -> WrittenVote:
     place = ("questions", number)
     if table.get("quorum") is False:
         raise ElectionFileError((*place, "quorum"), "the meeting's quorum applies to every vote")
@@ -138,17 +152,30 @@ def _vote(shared: Table, table: Table, number: int, *, weighted: bool) -> Writte
         problem_text = "a meeting's votes have no photos or long statements"
         raise ElectionFileError((*place, "details"), problem_text)
     excluded = _value(table, place, "excluded", list[object]())
+    title, small = _value(table, place, "title", ""), _small(table, place, small)
+    if title and (problem_text := legibility_error(title) or ""):
+        raise ElectionFileError((*place, "title"), problem_text)
     draft = draft_of(
         question,
-        title=_value(table, place, "title", ""),
+        title=title,
         secret=_value(table, place, "secret", default=False),
         weighted=weighted,
     )
+    draft = replace(draft, count_every_ballot=draft.secret and small == "accept")
     try:
         draft = VoteDraft.read(normalize("NFC", draft.written.decode()).encode())  # as it is stored
     except ValueError as error:
         raise ElectionFileError(place, str(error)) from None
     return WrittenVote(draft, [str(each) for each in excluded])
+
+
+def _small(table: Table, place: tuple[str | int, ...], default: str) -> str:
+    if "small" in table and table["small"] not in SMALL_CLASS_POLICIES:
+        problem = (
+            'must be "accept" to count every ballot, or "withhold" to keep rare weights secret'
+        )
+        raise ElectionFileError((*place, "small"), problem)
+    return _value(table, place, "small", default)
 
 
 def _value(table: Table, place: tuple[str | int, ...], key: str, default: T) -> T:
@@ -163,8 +190,9 @@ def save_meeting(
 ) -> Saved:
     """Create the meeting and the votes that the cluster lacks.
 
-    The file's first question is the vote NAME-1, and so on. Other votes stay. What differs from the
-    file is an error unless `replaces` is set. Raises LocalError and MeetingRefused.
+    The file's first question is the vote NAME-1, and so on. Other votes stay, and follow a new
+    rule of weighting. What differs from the file is an error unless `replaces` is set. Raises
+    LocalError and MeetingRefused, after which nothing has changed.
     """
     name, terms = written.name, written.terms
     drafts = _drafts(client, letters, written)
@@ -172,28 +200,61 @@ def save_meeting(
         known: Meeting | None = client.get_meeting(name)
     except NotFound:
         known = None
-    digests = {vote.name: vote.draft.digest for vote in known.votes} if known else {}
+    terms = replace(terms, weighted=_rule_to_store(client, known, terms))
+    if terms.weighted is False:
+        stored = {vote.name: vote.draft.digest for vote in known.votes} if known else {}
+        drafts |= {
+            vote: weighting.with_weighting(draft, weighted=False)
+            for vote, draft in drafts.items()
+            if weighting.weighting_of(draft) is None and draft.digest != stored.get(vote)
+        }
     if known is not None:
         terms = replace(terms, meeting_id=known.terms.meeting_id, charter=known.terms.charter)
-        digests[name] = known.terms.digest
-    wanted = {name: terms.digest} | {vote: draft.digest for vote, draft in drafts.items()}
-    changes = [each for each in wanted if digests.get(each) != wanted[each]]
-    if (differing := [each for each in changes if each in digests]) and not replaces:
+        if not replaces:
+            _refuse_differences(known, terms, drafts)
+        elif terms.weighted != known.terms.weighted:
+            drafts = weighting.follow_rule(known, weighted=terms.weighted) | drafts
+    changed = change_meeting(client, name, known, terms, drafts)
+    warnings = [f"{each}: {warning}" for each, found in changed.items() for warning in found]
+    saved = client.get_meeting(name)
+    warnings += (
+        f'{vote}: {weighting.WITHHOLDS}; small = "accept" counts every ballot'
+        for vote, draft in drafts.items()
+        if vote in changed
+        and weighting.sorts_by_weight(saved, draft)
+        and not draft.count_every_ballot
+    )
+    return Saved(bool(changed), warnings)
+
+
+def _rule_to_store(client: Client, known: Meeting | None, terms: MeetingTerms) -> bool | None:
+    """Return the file's rule of weighting, or None where older terms must do or say as much."""
+    rule = terms.weighted
+    if rule is None or (known is not None and known.terms.weighted is not None):
+        return rule
+    if known is None:
+        is_needed = rule or bool(count_weights(client, terms.groups).keys() - {1})
+    else:
+        is_needed = known.state != MeetingState.ENDED and rule != bool(weighting.rule_of(known))
+    return rule if is_needed and weighting.can_store_rule(client) else None
+
+
+def _refuse_differences(
+    known: Meeting, terms: MeetingTerms, drafts: Mapping[str, VoteDraft]
+) -> None:
+    """Raise LocalError if saving would overwrite something. A first rule of weighting does not."""
+    same = {terms.digest, replace(terms, weighted=None).digest}
+    differing = [] if known.terms.digest in same else [known.name]
+    differing += (
+        name
+        for name, draft in drafts.items()
+        if (vote := known.vote(name)) and vote.draft.digest != draft.digest
+    )
+    if differing:
         raise LocalError(
             f"the cluster has another version of {', '.join(differing)}; nothing was changed. "
             "Add --replace to overwrite it with the file's"
         )
-    warnings: list[str] = []
-    for each in changes:
-        old = digests.get(each, b"")
-        put = (
-            client.put_meeting(name, terms, replaces=old)
-            if each == name
-            else client.put_vote(name, drafts[each], name=each, replaces=old)
-        )
-        require(put)
-        warnings += (f"{each}: {warning}" for warning in put.warnings)
-    return Saved(bool(changes), warnings)
 
 
 def _drafts(

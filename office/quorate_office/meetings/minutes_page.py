@@ -12,6 +12,7 @@ from quorate_office.i18n import SOURCE_LANGUAGE, translations
 from quorate_office.letters.mailing import LetterElection
 from quorate_office.letters.wording import Wording
 from quorate_office.meetings.minutes import Minutes
+from quorate_office.meetings.weighting import describe_weighting
 
 
 def write_minutes(
@@ -50,6 +51,7 @@ def write_minutes(
         _=gettext,
         attended=[each for each in listed if each.stays],
         clock=clock,
+        counted_by={it.name: describe_weighting(meeting, it, gettext) for it in meeting.votes},
         fingerprint=LetterElection.of_meeting(meeting.name, meeting.terms).e,
         has_ended=meeting.state == MeetingState.ENDED,
         has_numbers=any(each.member.member_number for each in listed),

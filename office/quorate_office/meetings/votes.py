@@ -190,6 +190,8 @@ def _add_after(
 ) -> str:
     names = [vote.name for vote in meeting.votes]
     if name not in names:
+        if any(vote.state == VoteState.OPEN for vote in meeting.votes):  # it could not open
+            raise MeetingRefused(ActionOutcome.ANOTHER_VOTE_OPEN)
         put = client.put_vote(meeting.name, draft, name=name, position=names.index(first.name) + 2)
         if not put and client.get_meeting(meeting.name).vote(name) is None:
             require(put)  # otherwise another officer was faster

@@ -71,7 +71,9 @@ class Meeting:
         while await enroll(self._recorder, client, members, GROUP) != "REGISTERED":
             if not await pause(PAUSE_S, stopping):
                 return False
-        terms = MeetingTerms(secrets.token_bytes(16), "Meeting", (GROUP,), QUORUM, max_proxies=2)
+        terms = MeetingTerms(
+            secrets.token_bytes(16), "Meeting", (GROUP,), QUORUM, max_proxies=2, weighted=False
+        )
         put = partial(client.put_meeting, NAME, terms, act_id=secrets.token_bytes(16))
         while not await answer_to(put):
             if not await pause(PAUSE_S, stopping):

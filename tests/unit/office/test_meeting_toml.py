@@ -21,6 +21,12 @@ def test_each_question_of_the_example_is_a_vote_without_a_quorum_of_its_own(tmp_
     assert [vote.draft.questions[0].quorum for vote in votes] == [None] * 3
 
 
+def test_a_vote_can_override_what_the_file_does_with_rare_weights(tmp_path):
+    text = f'small = "accept"\n{EXAMPLE}'
+    assert [v.draft.count_every_ballot for v in read(tmp_path, text).votes] == [False, False, True]
+    assert not read(tmp_path, f'{text}small = "withhold"').votes[2].draft.count_every_ballot
+
+
 def test_a_meeting_needs_no_prepared_vote(tmp_path):
     _, terms, votes = read(tmp_path, 'name = "agm"\ngroups = ["members"]')
     assert (terms.title, terms.quorum, votes) == ("agm", None, [])
@@ -32,11 +38,12 @@ def test_a_meeting_needs_no_prepared_vote(tmp_path):
         ("max_proxies = 2", "max_proxy = 2", r"line 6: max_proxy.*max_proxies"),
         ("max_proxies = 2", "max_proxies = 101", r"line 6: max_proxies: must be 0 to 100"),
         ('"represented"', '"there"', r"line 5: quorum, counts"),
-        ('of = "present"', 'of = "here"', r"line 18: question 2, majority, of"),
-        ("secret = true", 'secret = "yes"', r"line 24: question 3, secret.*true or false"),
-        ("secret = true", "sealed = true", r"line 24: question 3, sealed.*secret = true"),
-        ("secret = true", "quorum = false", r"line 24: .*applies to every vote"),
-        ('# excluded = ["Dee Dunn"]', 'excluded = "Dee"', r"line 13: question 1, .*a list"),
+        ('of = "present"', 'of = "here"', r"line 19: question 2, majority, of"),
+        ("secret = true", 'secret = "yes"', r"line 25: question 3, secret.*true or false"),
+        ("secret = true", "sealed = true", r"line 25: question 3, sealed.*secret = true"),
+        ("secret = true", 'small = "all"', r"line 25: question 3, small.*count every ballot"),
+        ("secret = true", "quorum = false", r"line 25: .*applies to every vote"),
+        ('# excluded = ["Dee Dunn"]', 'excluded = "Dee"', r"line 14: question 1, .*a list"),
     ],
 )
 def test_an_error_names_its_line(tmp_path, right, wrong, error):

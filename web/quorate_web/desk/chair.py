@@ -18,17 +18,17 @@ from quorate_client import (
     MeetingVote,
     VoteState,
 )
-from quorate_counting.decision import awaits_casting_vote, check_quorum
+from quorate_counting.decision import awaits_casting_vote
 from quorate_counting.publishing.rules import describe_rules, describe_tie_rule
 from quorate_counting.publishing.sections import Section, sections
 from quorate_counting.publishing.sentences import display_names
 from quorate_counting.questions import Question
-from quorate_office.meetings import secret, votes
+from quorate_office.meetings import guards, secret, votes, weighting
 from quorate_office.meetings.refusals import require
 from quorate_office.publishing import describe_irregularities, read_publication
 from quorate_office.runoff import needs_runoff
+from quorate_office.weighting import withholding_warning
 from quorate_record.formats.charter import Charter
-from quorate_record.formats.meeting_vote import MIN_BALLOTS
 from quorate_web.desk.elections import MAX_REASON_BYTES
 from quorate_web.desk.mail_state import mail_state, site_for
 from quorate_web.desk.meeting_request import (
@@ -44,6 +44,7 @@ from quorate_web.desk.roll import all_members
 from quorate_web.desk.secret_count import continue_counts
 from quorate_web.forms import form_value
 from quorate_web.i18n import lazy
+from quorate_web.i18n.errors import error_text
 
 MAX_KEPT_RESULTS = 500
 _UNCONFIRMED = lazy("Tick the box to confirm. This cannot be undone.")
@@ -56,6 +57,7 @@ class Item(NamedTuple):
         number: its place in the list, from 1.
         label: what its title says beyond the wording, such as "Run-off".
         lacks_quorum: too few attended when it opened, so it cannot decide anything.
+        counted_by: by weight or by heads; empty if no member has a weight.
         irregularities: sentences on secret ballots that did not count.
         tied: the motions that wait for the casting vote.
         needs_repeat: withheld ballots left it undecided, and it has not been repeated.
@@ -67,6 +69,8 @@ class Item(NamedTuple):
     label: str
     rules: Sequence[str]
     lacks_quorum: bool
+    counted_by: str
+    sorts_by_weight: bool
     outcomes: Sequence[Section] = ()
     irregularities: Sequence[str] = ()
     tied: Sequence[Question] = ()
@@ -91,7 +95,15 @@ async def _item(ctx: DeskContext, meeting: Meeting, vote: MeetingVote) -> Item:
     label = vote.draft.title
     if len(vote.draft.questions) == 1:
         label = label.removesuffix(votes.title_for(vote.draft.questions[0].text)).rstrip(": ")
-    item = Item(names.index(vote.name) + 1, vote, label, rules, _lacks_quorum(meeting, vote))
+    item = Item(
+        names.index(vote.name) + 1,
+        vote,
+        label,
+        rules,
+        guards.lacks_quorum(meeting, vote),
+        weighting.describe_weighting(meeting, vote, ctx.gettext),
+        weighting.sorts_by_weight(meeting, vote.draft),
+    )
     found = await _result(ctx, vote) if vote.state == VoteState.PUBLISHED else None
     if found is None:
         return item
@@ -103,15 +115,6 @@ async def _item(ctx: DeskContext, meeting: Meeting, vote: MeetingVote) -> Item:
         needs_runoff=needs_runoff(publication) and votes.runoff_name(vote.name) not in names,
         has_rare_weights=bool(publication.undecided and sealed and sealed.definition.classes[1:]),
         needs_repeat=bool(publication.undecided) and votes.repeat_name(vote.name) not in names,
-    )
-
-
-def _lacks_quorum(meeting: Meeting, vote: MeetingVote) -> bool:
-    fixed = vote.presence
-    quorums = (each.quorum or meeting.terms.quorum for each in vote.draft.questions)
-    return fixed is not None and all(
-        each is not None and not check_quorum(each, fixed.voting, fixed.members, fixed).met
-        for each in quorums
     )
 
 
@@ -211,8 +214,8 @@ async def end(ctx: DeskContext) -> None:
     if not confirmed(ctx):
         raise DeskError(_UNCONFIRMED)
     meeting = await read_meeting(ctx)
-    if any(vote.state in {VoteState.OPEN, VoteState.CLOSED} for vote in meeting.votes):
-        raise DeskError(lazy("A vote has no result yet. Finish or annul it first."))
+    if objection := guards.objection_to_ending(meeting):
+        raise DeskError(error_text(objection))
     if meeting.state != MeetingState.ENDED:
         require(await ctx.client.end_meeting(meeting.name, act_id=ctx.action_id))
     if meeting.terms.charter:
@@ -235,21 +238,19 @@ async def open_vote(ctx: DeskContext) -> None:
 
 
 @meeting_action("/meeting")
-async def close_vote(ctx: DeskContext) -> None:
-    """Close a vote. Its result follows by itself."""
-    vote = votes.find_vote(await read_meeting(ctx), form_value(ctx.filled, "vote"))
-    if vote.state == VoteState.OPEN and not vote.ballots:
-        raise DeskError(lazy("Nobody has voted yet. To stop this vote, annul it."))
-    if vote.state == VoteState.OPEN and vote.draft.secret and vote.ballots < MIN_BALLOTS:
-        too_few = lazy(
-            "With fewer than %(least)s ballots, a secret vote cannot be counted. Wait for more, "
-            "or annul it.",
-            least=MIN_BALLOTS,
-        )
-        raise DeskError(too_few)
+async def close_vote(ctx: DeskContext) -> Response | None:
+    """Close a vote, after a warning if that withholds ballots. Its result follows by itself."""
+    meeting = await read_meeting(ctx)
+    vote = votes.find_vote(meeting, form_value(ctx.filled, "vote"))
+    if objection := await ctx.desk.run(lambda it: guards.objection_to_closing(it, vote.name)):
+        raise DeskError(error_text(objection))
     if vote.state == VoteState.OPEN and vote.draft.secret:
+        warning = await ctx.desk.run(lambda client: withholding_warning(client, vote.name))
+        if warning and not confirmed(ctx):
+            return show(ctx, "close.html", meeting, vote=vote, warning=error_text(warning))
         ctx.desk.state.meetings.closed_by[vote.name] = ctx.officer
     await ctx.desk.run(lambda client: votes.close_vote(client, vote.name))
+    return None
 
 
 @meeting_action("/meeting")

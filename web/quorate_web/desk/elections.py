@@ -23,6 +23,7 @@ from quorate_counting.publishing.rules import describe_withdrawal
 from quorate_counting.publishing.sections import sections
 from quorate_counting.questions import Question
 from quorate_counting.result import QuorumCheck
+from quorate_office.meetings.guards import objection_to_closing
 from quorate_office.runoff import default_name
 from quorate_office.sealed import actions
 from quorate_office.sealed.actions import ActionRequest
@@ -42,6 +43,7 @@ from quorate_web.desk.status import ElectionStatus, read_status
 from quorate_web.desk.turnout_chart import observe_turnout, turnout_chart
 from quorate_web.forms import form_value
 from quorate_web.i18n import Text, lazy
+from quorate_web.i18n.errors import error_text
 from quorate_web.request import redirect
 
 MAX_REASON_BYTES = 500
@@ -184,6 +186,11 @@ async def close(ctx: DeskContext) -> Response:
     """Close the election now."""
     if not confirmed(ctx):
         return await ask_to_confirm(ctx)
+    closing = form_value(ctx.filled, "name")
+    if (await ctx.client.get_election(closing)).meeting and (
+        objection := await ctx.desk.run(lambda client: objection_to_closing(client, closing))
+    ):
+        return await show_error(ctx, error_text(objection))
     return await _submit(ctx, lambda name: ctx.client.close_election(name, act_id=ctx.action_id))
 
 

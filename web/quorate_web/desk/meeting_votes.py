@@ -7,6 +7,7 @@ from starlette.responses import Response
 
 from quorate_client import ActionOutcome, LocalError, Meeting, MeetingState, MeetingVote, VoteResult
 from quorate_counting.definition import MAX_TITLE_BYTES
+from quorate_office.meetings import weighting
 from quorate_office.meetings.attendance import find_member, unique_names
 from quorate_office.meetings.refusals import MeetingRefused, require
 from quorate_office.meetings.votes import find_vote, is_unopened, title_for
@@ -18,6 +19,7 @@ from quorate_web.desk.election_form import (
     METHOD_NAMES,
     questions_in,
     read_questions,
+    read_rare_weights,
     with_questions,
 )
 from quorate_web.desk.fields import FieldError, FormError, read_lines, read_number
@@ -31,7 +33,7 @@ from quorate_web.desk.meeting_request import (
     refusal_text,
     show,
 )
-from quorate_web.desk.meetings import check_length
+from quorate_web.desk.meetings import WEIGHTED, check_length, read_weighted
 from quorate_web.desk.question_form import question_fields
 from quorate_web.desk.request import DeskContext, DeskError, confirmed, describe_error
 from quorate_web.forms import FormFields, form_value
@@ -46,14 +48,13 @@ _CHANGED = lazy(
 async def form(ctx: DeskContext) -> Response:
     """Show a vote for rewording, or the form for a new motion or election."""
     meeting = await read_meeting(ctx)
-    members = await read_members(ctx, meeting)
     if not ctx.query("vote"):
         is_election = ctx.query("kind") == "election"
-        return _show(ctx, meeting, members, _new_fields(meeting, is_election=is_election))
+        return _show(ctx, meeting, _new_fields(meeting, is_election=is_election))
     vote = find_vote(meeting, ctx.query("vote"))
     if not is_unopened(vote):
         raise MeetingRefused(ActionOutcome.VOTE_OPENED)
-    return _show(ctx, meeting, members, _fields_of(vote, members))
+    return _show(ctx, meeting, _fields_of(meeting, vote, await read_members(ctx, meeting)))
 
 
 def _new_fields(meeting: Meeting, *, is_election: bool) -> FormFields:
@@ -64,11 +65,12 @@ def _new_fields(meeting: Meeting, *, is_election: bool) -> FormFields:
     fields = {
         "position": [str(place)],
         "secret": ["yes" if is_election else ""],  # people are elected by secret ballot
+        "weighted": [WEIGHTED[weighting.rule_of(meeting)]],
     }
     return with_questions(fields, [{"text": "", "blank": "yes" if is_election else "", **question}])
 
 
-def _fields_of(vote: MeetingVote, members: Sequence[Member]) -> FormFields:
+def _fields_of(meeting: Meeting, vote: MeetingVote, members: Sequence[Member]) -> FormFields:
     draft, names = vote.draft, unique_names(members)
     fields = {
         "excluded": "\n".join(sorted(names[each] for each in draft.excluded if each in names)),
@@ -76,8 +78,10 @@ def _fields_of(vote: MeetingVote, members: Sequence[Member]) -> FormFields:
         "secret": "yes" if draft.secret else "",
         "title": "" if draft.title == title_for(draft.questions[0].text) else draft.title,
         "vote": vote.name,
-        "weighted": "yes" if draft.weighted else "",
+        "weighted": WEIGHTED[weighting.weighting_of(draft)],
     }
+    if weighting.sorts_by_weight(meeting, draft):
+        fields["small"] = "accept" if draft.count_every_ballot else "withhold"
     questions = [question_fields(each, {}) for each in draft.questions]
     return with_questions({name: [value] for name, value in fields.items()}, questions)
 
@@ -85,7 +89,6 @@ def _fields_of(vote: MeetingVote, members: Sequence[Member]) -> FormFields:
 def _show(
     ctx: DeskContext,
     meeting: Meeting,
-    members: Sequence[Member],
     filled: FormFields,
     errors: Sequence[FieldError] = (),
 ) -> Response:
@@ -96,10 +99,11 @@ def _show(
         422 if errors else 200,
         errors=errors,
         filled=filled,
-        has_weights=any(each.weight > 1 for each in members),
+        has_weights=weighting.has_weights(meeting),
         method_fields=METHOD_FIELDS,
         methods=METHOD_NAMES,
         questions=questions_in(filled),
+        rule=weighting.rule_of(meeting),
     )
 
 
@@ -110,18 +114,18 @@ async def save(ctx: DeskContext) -> Response:
     members, filled = await read_members(ctx, meeting), ctx.filled
     old = meeting.vote(form_value(filled, "vote"))
     try:
-        draft = _read_draft(filled, members, old)
+        draft = _read_weighting(filled, meeting, _read_draft(filled, members, old))
         if old and old.draft.digest.hex() not in {
             draft.digest.hex(),
             form_value(filled, "replaces"),
         }:
             filled = {**filled, "replaces": [old.draft.digest.hex()]}
-            return _show(ctx, meeting, members, filled, [FieldError("save", _CHANGED)])
+            return _show(ctx, meeting, filled, [FieldError("save", _CHANGED)])
         put = await _put(ctx, meeting, draft, old)
     except FormError as invalid:
-        return _show(ctx, meeting, members, filled, invalid.errors)
+        return _show(ctx, meeting, filled, invalid.errors)
     except (MeetingRefused, LocalError) as error:
-        return _show(ctx, meeting, members, filled, [FieldError("save", refusal_text(error))])
+        return _show(ctx, meeting, filled, [FieldError("save", refusal_text(error))])
     if form_value(filled, "do") == "open":
         try:
             await open_now(ctx, put.name)
@@ -169,8 +173,20 @@ def _read_draft(
         questions=questions,
         secret=bool(form_value(filled, "secret")),
         excluded=tuple(sorted(excluded)),
-        weighted=bool(form_value(filled, "weighted")),
     )
+
+
+def _read_weighting(filled: FormFields, meeting: Meeting, draft: VoteDraft) -> VoteDraft:
+    """Return the draft with the officer's choices about weights. Raises FormError."""
+    weighted = read_weighted(filled)
+    is_stated = draft.weighted or any(each.weighted is not None for each in draft.questions)
+    if weighted is not None or not is_stated:
+        if weighting.has_weights(meeting) and weighted is weighting.rule_of(meeting) is None:
+            raise FormError(FieldError("weighted", lazy("Choose how the ballots count.")))
+        draft = weighting.weigh(meeting, draft, weighted=weighted)
+    if not weighting.sorts_by_weight(meeting, draft):
+        return draft
+    return replace(draft, count_every_ballot=read_rare_weights(filled) == "accept")
 
 
 @meeting_action("/meeting")

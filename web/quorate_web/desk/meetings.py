@@ -5,6 +5,7 @@ from base64 import b64encode
 from collections.abc import Sequence
 from dataclasses import replace
 from hashlib import sha256
+from itertools import chain
 from zoneinfo import ZoneInfo
 
 from starlette.responses import HTMLResponse, Response
@@ -15,10 +16,13 @@ from quorate_common.messages import Message
 from quorate_counting.definition import MAX_TITLE_BYTES
 from quorate_counting.questions import MAX_TEXT_BYTES, QuestionError
 from quorate_counting.rules import Quorum
+from quorate_office.meetings import weighting
+from quorate_office.meetings.changes import change_meeting
 from quorate_office.meetings.minutes import Minutes, read_minutes
 from quorate_office.meetings.minutes_page import write_minutes
 from quorate_office.meetings.refusals import MeetingRefused, require
 from quorate_office.roll.credentials import CodeList
+from quorate_office.weighting import count_weights
 from quorate_record.meetings import ID_BYTES, MAX_PROXIES_HELD, MeetingTerms
 from quorate_web.desk.drafts import count_groups
 from quorate_web.desk.election_form import groups_in, moment_of, names_for
@@ -45,6 +49,8 @@ from quorate_web.i18n.errors import error_text
 from quorate_web.request import redirect
 
 _ORDER = {MeetingState.OPEN: 0, MeetingState.PLANNED: 1, MeetingState.ENDED: 2}
+WEIGHTED = {True: "yes", False: "no", None: ""}
+"""The values of the field `weighted`."""
 _STYLE = re.compile(rb"<style>(.*?)</style>", re.DOTALL)
 
 
@@ -61,13 +67,13 @@ async def settings(ctx: DeskContext) -> Response:
     """Show a meeting's settings, or the form for a new meeting."""
     if meeting_name(ctx):
         meeting = await read_meeting(ctx)
-        return await _form(ctx, meeting, _fields_of(meeting.terms, ctx.zone))
+        return await _form(ctx, meeting, _fields_of(meeting, ctx.zone))
     usual = {"max_proxies": ["0"], "quorum_counts": ["represented"], "check_in": ["self"]}
     return await _form(ctx, None, {**usual, "groups": list(await count_groups(ctx))})
 
 
-def _fields_of(terms: MeetingTerms, zone: str) -> FormFields:
-    quorum = terms.quorum
+def _fields_of(meeting: Meeting, zone: str) -> FormFields:
+    terms, quorum = meeting.terms, meeting.terms.quorum
     fields = {
         **rule_fields("quorum", quorum.as_json() if quorum else {}),
         "check_in": "self" if terms.self_check_in else "door",
@@ -76,6 +82,7 @@ def _fields_of(terms: MeetingTerms, zone: str) -> FormFields:
         "quorum_counts": quorum.counts if quorum else "represented",
         "starts": written(from_microseconds(terms.starts_us), zone) if terms.starts_us else "",
         "title": terms.title,
+        "weighted": WEIGHTED[weighting.rule_of(meeting)],
     }
     return {name: [value] for name, value in fields.items()} | {"groups": list(terms.groups)}
 
@@ -87,9 +94,15 @@ async def _form(
     errors: Sequence[FieldError] = (),
 ) -> Response:
     sizes = await count_groups(ctx)
+
+    def asks_weighting(client: Client) -> bool:
+        matters = form_value(filled, "weighted") or count_weights(client, sizes).keys() - {1}
+        return bool(matters) and weighting.can_store_rule(client)
+
     return ctx.render_desk(
         "meeting/settings.html",
         422 if errors else 200,
+        asks_weighting=await ctx.desk.run(asks_weighting),
         errors=errors,
         filled=filled,
         groups=dict.fromkeys(groups_in(filled), 0) | sizes,
@@ -132,10 +145,18 @@ async def _create(ctx: DeskContext, terms: MeetingTerms) -> Response:
 async def _change(ctx: DeskContext, meeting: Meeting, typed: MeetingTerms) -> Response:
     old = meeting.terms
     terms = replace(typed, meeting_id=old.meeting_id, charter=old.charter)
-    if terms == old:
-        return after_saving(ctx, ())
-    require(put := await ctx.client.put_meeting(meeting.name, terms, replaces=old.digest))
-    return after_saving(ctx, put.warnings)
+    drafts = weighting.follow_rule(meeting, weighted=terms.weighted)
+    if terms.weighted is None:  # the form did not ask
+        terms, drafts = replace(terms, weighted=old.weighted), {}
+    changed = await ctx.desk.run(
+        lambda it: change_meeting(it, meeting.name, meeting, terms, drafts)
+    )
+    return after_saving(ctx, list(dict.fromkeys(chain(*changed.values()))))
+
+
+def read_weighted(filled: FormFields) -> bool | None:
+    """Return the form's choice of weighting, if it has one."""
+    return {"yes": True, "no": False}.get(form_value(filled, "weighted"))
 
 
 def _read_terms(ctx: DeskContext) -> MeetingTerms:
@@ -166,6 +187,7 @@ def _read_terms(ctx: DeskContext) -> MeetingTerms:
         self_check_in=form_value(filled, "check_in") != "door",
         starts_us=starts_us,
         description=description,
+        weighted=read_weighted(filled),
     )
 
 

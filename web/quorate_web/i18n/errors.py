@@ -42,6 +42,12 @@ ERROR_TEXTS: Mapping[str, Text] = {
         "“%(text)s” matches several members, such as %(names)s. Write one of them in full."
     ),
     "vote-unknown": lazy("This vote has been deleted."),
+    "vote-without-ballots": lazy("Nobody has voted yet. To stop this vote, annul it."),
+    "vote-too-few-ballots": lazy(
+        "With fewer than %(least)s ballots, a secret vote cannot be counted. Wait for more, or "
+        "annul it."
+    ),
+    "vote-unfinished": lazy("A vote has no result yet. Finish or annul it first."),
     "vote-uncounted": lazy("Nothing is counted yet."),
     # Secret votes in a meeting
     "meeting-no-charter": lazy("This meeting is not set up for secret votes. Do that first."),

@@ -33,6 +33,7 @@ OTHER_SOURCES = (
     Path(str(resources.files("quorate_office") / "publishing.py")),
     Path(str(resources.files("quorate_office") / "practice.py")),
     Path(str(resources.files("quorate_office") / "meetings" / "minutes.html")),
+    Path(str(resources.files("quorate_office") / "meetings" / "weighting.py")),
 )
 """Modules of other packages whose texts the pages show."""
 KEYWORDS = {"_": None, "gettext": None, "ngettext": (1, 2), "lazy": None, "translate": None}

@@ -40,6 +40,7 @@ from quorate_counting.paper import complete
 from quorate_counting.publishing.sections import sections
 from quorate_office.letters.render import qr_svg
 from quorate_office.meetings.attendance import door_code
+from quorate_office.meetings.weighting import describe_weighting
 from quorate_office.publishing import describe_irregularities
 from quorate_proto.signing.encoding import to_base64
 from quorate_record.meetings import card_name
@@ -148,6 +149,7 @@ def _variables(ctx: RequestContext, snapshot: Snapshot, standing: Standing) -> d
         "e": to_base64(vote.sealed) if vote else "",
         "standing": standing,
         "is_weighted": any(map(election.definition.is_weighted, questions)) if election else False,
+        "counted_by": describe_weighting(snapshot.meeting, vote, gettext) if vote else "",
         "papers": papers,
         "opening": election.election.definition_hash.hex() if election else "",
         "irregularities": [*describe_irregularities(scene.sealed, gettext)] if scene.sealed else [],

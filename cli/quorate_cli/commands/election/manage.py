@@ -36,6 +36,7 @@ from quorate_cli.output.console import command_line, with_names
 from quorate_cli.output.outcomes import Rejected, require_outcome
 from quorate_cli.output.times import format_iso, format_time
 from quorate_client import ActionOutcome, Client, ExtendElectionOutcome, new_request_id
+from quorate_office.meetings.guards import objection_to_closing
 from quorate_office.weighting import withholding_warning
 from quorate_proto.signing.actions import ID_BYTES
 
@@ -122,7 +123,7 @@ def close(
     repeated = action_id(request_id_hex)
     if repeated is None and (yes or in_terminal()):
         with settings.client() as client:
-            if warning := withholding_warning(client, name):
+            if warning := objection_to_closing(client, name) or withholding_warning(client, name):
                 console.warn(warning)
     confirm(f"End {name} now? Nobody can vote afterwards.", yes=yes or repeated is not None)
     with settings.client() as client, interrupt_hint(settings.election_command("show", name)):

@@ -5,6 +5,7 @@ from typing import Annotated
 
 import typer
 
+from quorate_cli.options import prompts
 from quorate_cli.options.actions import action_id, interrupt_hint, print_warnings
 from quorate_cli.options.common import RequestIdOption, Settings, check_names, with_settings
 from quorate_cli.options.count_rules import parse_share, usage_error
@@ -16,12 +17,14 @@ from quorate_cli.options.meeting import (
     find_members,
 )
 from quorate_cli.output import console
-from quorate_cli.output.meetings import vote_json
-from quorate_client import Client, LocalError, VoteResult
+from quorate_cli.output.meetings import vote_json, vote_traits
+from quorate_client import Client, LocalError, Meeting, VoteResult
 from quorate_counting import Question, QuestionError
 from quorate_counting.publishing.rules import describe_rules, describe_tie_rule
+from quorate_office.meetings import weighting
 from quorate_office.meetings.refusals import require
 from quorate_office.meetings.votes import draft_of, find_vote, title_for
+from quorate_record.meetings import VoteDraft
 
 CandidatesOption = Annotated[
     list[str] | None,
@@ -50,6 +53,20 @@ ExcludeOption = Annotated[
         "--exclude", metavar="MEMBER", help="A member who takes no part in this vote. Repeatable."
     ),
 ]
+WeightedOption = Annotated[
+    bool | None,
+    typer.Option(
+        "--weighted/--one-vote-each",
+        help="Count by the members' weights, or by heads. A new vote follows the meeting's rule.",
+    ),
+]
+RareWeightsOption = Annotated[
+    bool | None,
+    typer.Option(
+        "--count-every-ballot/--keep-rare-weights-secret",
+        help="In a weighted secret vote: open the ballots of a rare weight, or withhold them.",
+    ),
+]
 PositionOption = Annotated[
     int | None, typer.Option("--position", metavar="N", min=1, help="Its place in the list.")
 ]
@@ -68,9 +85,8 @@ def add(  # noqa: PLR0913 - a vote has that many properties
     casting_vote: Annotated[
         bool, typer.Option("--casting-vote", help="The chair decides a tied motion.")
     ] = False,
-    weighted: Annotated[
-        bool, typer.Option("--weighted", help="Count each ballot with its member's weight.")
-    ] = False,
+    weighted: WeightedOption = None,
+    count_every_ballot: RareWeightsOption = None,
     secret: Annotated[bool, typer.Option("--secret", help="Seal the ballots.")] = False,
     exclude: ExcludeOption = None,
     position: PositionOption = None,
@@ -90,9 +106,12 @@ def add(  # noqa: PLR0913 - a vote has that many properties
     fields |= {"casting_vote": True} if casting_vote else {}
     question = _question(fields | _changes(text, candidates, seats, majority, base))
     with settings.client() as client:
-        members = find_members(client, code_list(codes), client.get_meeting(name), exclude or ())
+        meeting = client.get_meeting(name)
+        members = find_members(client, code_list(codes), meeting, exclude or ())
         excluded = [member.number for member in members]
-        draft = draft_of(question, secret=secret, excluded=excluded, weighted=weighted)
+        draft = draft_of(question, secret=secret, excluded=excluded)
+        draft = weighting.weigh(meeting, draft, weighted=weighted)
+        draft = _with_rare_weights(meeting, draft, count_every_ballot=count_every_ballot)
         with interrupt_hint(["meeting", "show", name, *settings.flags()]):
             put = client.put_vote(
                 name, draft, position=position or 0, act_id=action_id(request_id_hex)
@@ -114,6 +133,8 @@ def reword(  # noqa: PLR0913 - a vote has that many properties
     secret: Annotated[
         bool | None, typer.Option("--secret/--not-secret", help="Seal the ballots, or do not.")
     ] = None,
+    weighted: WeightedOption = None,
+    count_every_ballot: RareWeightsOption = None,
     exclude: ExcludeOption = None,
     exclude_nobody: Annotated[
         bool, typer.Option("--exclude-nobody", help="Let the excluded members take part again.")
@@ -146,6 +167,10 @@ def reword(  # noqa: PLR0913 - a vote has that many properties
             members = find_members(client, code_list(codes), meeting, exclude or ())
             draft = replace(draft, excluded=tuple(member.number for member in members))
         draft = replace(draft, secret=draft.secret if secret is None else secret)
+        if weighted is not None:
+            draft = weighting.weigh(meeting, draft, weighted=weighted)
+        if count_every_ballot is not None or not weighting.sorts_by_weight(meeting, vote.draft):
+            draft = _with_rare_weights(meeting, draft, count_every_ballot=count_every_ballot)
         put = client.put_vote(
             name, draft, name=vote.name, replaces=vote.draft.digest, position=position or 0
         )
@@ -166,6 +191,26 @@ def remove(settings: Settings, name: MeetingArgument, which: VoteArgument) -> No
     document = {"meeting": name, "vote": vote.name, "outcome": "DONE"}
     line = f"removed: {vote.name}, {vote.draft.title}"
     console.print_result(document, line, as_json=settings.json)
+
+
+def _with_rare_weights(
+    meeting: Meeting, draft: VoteDraft, *, count_every_ballot: bool | None
+) -> VoteDraft:
+    """Apply the choice for a weighted secret vote. Without one, ask, or else warn."""
+    if count_every_ballot is not None:
+        return replace(draft, count_every_ballot=count_every_ballot and draft.secret)
+    if draft.count_every_ballot or not weighting.sorts_by_weight(meeting, draft):
+        return draft
+    if not prompts.in_terminal():
+        console.warn(f"{weighting.WITHHOLDS}; --count-every-ballot counts them")
+        return draft
+    console.print_note(
+        "1  Count every ballot. If nobody else of a member's weight votes, their vote can be read.",
+        "2  Keep rare weights secret. Their ballots are withheld, and there may be no decision.",
+    )
+    while (answer := prompts.ask("Choose 1 or 2: ")) not in {"1", "2"}:
+        continue
+    return replace(draft, count_every_ballot=answer == "1")
 
 
 def _changes(
@@ -203,7 +248,7 @@ def _report(settings: Settings, client: Client, name: str, put: VoteResult, verb
     place = meeting.votes.index(vote) + 1
     console.print_result(
         {"meeting": name, "outcome": "DONE", "number": place, **vote_json(vote)},
-        f"{verb}: vote {place} ({vote.name}{', secret' * vote.draft.secret}), {vote.draft.title}",
+        f"{verb}: vote {place} ({vote.name}{vote_traits(meeting, vote)}), {vote.draft.title}",
         *(
             f"  {rule}"
             for question in vote.draft.questions

@@ -12,16 +12,23 @@ import typer
 from quorate_cli.options.actions import interrupt_hint
 from quorate_cli.options.common import Settings, name_argument, with_settings
 from quorate_cli.options.meeting import CodesOption, MeetingArgument, VoteArgument, officer_folder
-from quorate_cli.options.prompts import YesOption, confirm
+from quorate_cli.options.prompts import YesOption, confirm, in_terminal
 from quorate_cli.output import console
-from quorate_cli.output.meetings import attendance_json, attendance_line, ballots_of, vote_json
+from quorate_cli.output.meetings import (
+    attendance_json,
+    attendance_line,
+    ballots_of,
+    vote_json,
+    vote_traits,
+)
 from quorate_cli.output.outcomes import Rejected
 from quorate_cli.output.results import require_available, result_lines
 from quorate_client import Client, Meeting, MeetingState, MeetingVote, VoteState
 from quorate_counting.publishing.export import write_json
-from quorate_office.meetings import secret, votes
+from quorate_office.meetings import guards, secret, votes
 from quorate_office.meetings.refusals import require
 from quorate_office.publishing import fetch_publication
+from quorate_office.weighting import withholding_warning
 
 _POLL_S = 0.2
 _WAITS = {
@@ -90,6 +97,8 @@ def _open(settings: Settings, client: Client, name: str, vote: MeetingVote, fold
         votes.open_vote(client, folder, name, vote.name, vote.draft.digest)
     meeting = client.get_meeting(name)
     vote = votes.find_vote(meeting, vote.name)
+    if guards.lacks_quorum(meeting, vote):
+        console.warn("this vote opened without a quorum, so it decides nothing")
     console.print_result(
         {
             "meeting": name,
@@ -98,7 +107,7 @@ def _open(settings: Settings, client: Client, name: str, vote: MeetingVote, fold
             **vote_json(vote),
         },
         f"{'opened' if is_new else 'already open'}: {vote.name}, {vote.draft.title}",
-        f"{ballots_of(vote)} ballots cast",
+        f"{ballots_of(vote)} ballots cast{vote_traits(meeting, vote)}",
         attendance_line(meeting),
         as_json=settings.json,
     )
@@ -110,12 +119,14 @@ def close(
     name: MeetingArgument,
     which: OptionalVote = None,
     *,
+    yes: YesOption = False,
     codes: CodesOption = None,
 ) -> None:
     """Close the vote, and show its result.
 
     For the registrar. The ballots of a secret vote are opened first, with your key or by the
-    tellers. Safe to interrupt and repeat.
+    tellers. It warns of a vote without ballots, and of ballots that would not be counted, and in a
+    terminal it then asks. Safe to interrupt and repeat.
 
     Example: quorate meeting close agm
     """
@@ -125,10 +136,17 @@ def close(
             raise Rejected("ELECTION_NOT_OPEN", f"{vote.name} is not open yet; wait, or annul it")
         with interrupt_hint(["meeting", "show", name, *settings.flags()]):
             if vote.state == VoteState.OPEN:
-                votes.close_vote(client, vote.name)
+                _close(client, vote.name, yes=yes)
             if vote.draft.secret and vote.state != VoteState.ANNULLED:
                 _open_ballots(client, officer_folder(codes), name, vote.name)
             _show_result(settings, client, vote, wait=True)
+
+
+def _close(client: Client, vote: str, *, yes: bool) -> None:
+    if warning := guards.objection_to_closing(client, vote) or withholding_warning(client, vote):
+        console.warn(warning)
+        confirm(f"Close {vote} anyway?", yes=yes or not in_terminal())
+    votes.close_vote(client, vote)
 
 
 def _open_ballots(client: Client, folder: Path, name: str, vote: str) -> None:
@@ -269,8 +287,11 @@ def end(
     Example: quorate meeting end agm
     """
     with settings.client() as client:
-        is_new = client.get_meeting(name).state != MeetingState.ENDED
+        meeting = client.get_meeting(name)
+        is_new = meeting.state != MeetingState.ENDED
         if is_new:
+            if objection := guards.objection_to_ending(meeting):
+                console.warn(objection)
             confirm(f"End {name}? Nobody can check in or vote afterwards.", yes=yes)
             require(client.end_meeting(name))
         uncounted = secret.finish(client, officer_folder(codes), name)

@@ -11,7 +11,13 @@ from quorate_cli.options.meeting import CodesOption, MeetingArgument, code_list
 from quorate_cli.options.prompts import YesOption, confirm
 from quorate_cli.output import console
 from quorate_cli.output.console import command_line
-from quorate_cli.output.meetings import ballots_of, meeting_json, meeting_lines, time_json
+from quorate_cli.output.meetings import (
+    ballots_of,
+    meeting_json,
+    meeting_lines,
+    time_json,
+    vote_traits,
+)
 from quorate_cli.output.results import truncate
 from quorate_client import Meeting
 from quorate_office.meetings.meeting_toml import EXAMPLE, read_meeting_file, save_meeting
@@ -108,7 +114,7 @@ def _overview(meeting: Meeting) -> list[str]:
         (
             str(place),
             vote.name,
-            vote.state.name.lower() + ", secret" * vote.draft.secret,
+            vote.state.name.lower() + vote_traits(meeting, vote),
             ballots_of(vote),
             truncate(vote.draft.title, _TITLE_WIDTH),
         )

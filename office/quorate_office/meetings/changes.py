@@ -1,0 +1,92 @@
+"""Changes a meeting's terms and several of its votes together.
+
+Each is an action of its own. What can be foreseen is refused before the first. After any other
+refusal the earlier ones are undone, so only the audit log shows the attempt.
+"""
+
+from collections.abc import Mapping
+from contextlib import suppress
+
+from quorate_client import (
+    ActionOutcome,
+    Client,
+    InvalidRequest,
+    LocalError,
+    Meeting,
+    NotDone,
+    NotFound,
+)
+from quorate_common.data_format import NEEDS_FORMAT_6
+from quorate_office.meetings.refusals import MeetingRefused, require
+from quorate_office.meetings.votes import is_unopened
+from quorate_office.meetings.weighting import can_store_rule
+from quorate_record.meetings import MAX_MEETING_VOTES, MeetingTerms, VoteDraft
+
+
+def change_meeting(
+    client: Client,
+    name: str,
+    known: Meeting | None,
+    terms: MeetingTerms,
+    drafts: Mapping[str, VoteDraft],
+) -> dict[str, tuple[str, ...]]:
+    """Store what differs from `known`. Return the cluster's warnings, by each name that changed.
+
+    Raises MeetingRefused, InvalidRequest and LocalError, after which the meeting is as it was.
+    """
+    old = {vote.name: vote.draft.digest for vote in known.votes} if known else {}
+    changed = {vote: draft for vote, draft in drafts.items() if draft.digest != old.get(vote)}
+    _check_votes(client, known, changed)
+    done: dict[str, tuple[str, ...]] = {}
+    if terms.digest != (before := known.terms.digest if known else b""):
+        require(put := client.put_meeting(name, terms, replaces=before))
+        done[name] = tuple(put.warnings)
+    try:
+        for vote, draft in changed.items():
+            require(put := client.put_vote(name, draft, name=vote, replaces=old.get(vote, b"")))
+            done[vote] = tuple(put.warnings)
+    except (MeetingRefused, InvalidRequest, LocalError):
+        _undo(client, name, known, terms, {vote: changed[vote] for vote in done if vote != name})
+        raise
+    return done
+
+
+def _check_votes(client: Client, known: Meeting | None, changed: Mapping[str, VoteDraft]) -> None:
+    votes = {vote.name: vote for vote in known.votes} if known else {}
+    if (count := len(votes.keys() | changed.keys())) > MAX_MEETING_VOTES:
+        reason = f"the meeting would have {count} votes, and {MAX_MEETING_VOTES} are allowed"
+        raise _refusal(ActionOutcome.MEETING_FULL, reason)
+    for name in changed:
+        if name not in votes:
+            with suppress(NotFound):
+                client.get_election(name)
+                raise _refusal(ActionOutcome.NAME_TAKEN, f"an election is called {name} already")
+        elif not is_unopened(votes[name]):
+            raise _refusal(
+                ActionOutcome.VOTE_OPENED, f"{name} has been opened, so it cannot change"
+            )
+    if any(each.count_every_ballot for each in changed.values()) and not can_store_rule(client):
+        raise NotDone(NEEDS_FORMAT_6)
+
+
+def _refusal(outcome: ActionOutcome, reason: str) -> MeetingRefused:
+    return MeetingRefused(outcome, f"{reason}; nothing was changed")
+
+
+def _undo(
+    client: Client,
+    name: str,
+    known: Meeting | None,
+    terms: MeetingTerms,
+    stored: Mapping[str, VoteDraft],
+) -> None:
+    if known is None:
+        client.delete_meeting(name)
+        return
+    for vote, draft in reversed(list(stored.items())):
+        if before := known.vote(vote):
+            client.put_vote(name, before.draft, name=vote, replaces=draft.digest)
+        else:
+            client.delete_vote(name, vote)
+    if terms.digest != known.terms.digest:
+        client.put_meeting(name, known.terms, replaces=terms.digest)

@@ -1,0 +1,49 @@
+"""Steps that the nodes allow, and that are almost always the chair's mistake.
+
+The desk refuses an objection. The command line prints it, and asks if there is a terminal, so
+that scripts go on.
+"""
+
+from contextlib import suppress
+
+from quorate_client import Client, Meeting, MeetingVote, NotFound, VoteState
+from quorate_common.messages import Message
+from quorate_counting.decision import check_quorum
+from quorate_record.formats.meeting_vote import MIN_BALLOTS
+
+
+def objection_to_closing(client: Client, election: str) -> Message | None:
+    """Return why a meeting's open vote should not close yet. Other elections have no objection."""
+    vote = None
+    with suppress(NotFound):  # closing it reports that
+        if meeting := client.get_election(election).meeting:
+            vote = client.get_meeting(meeting).vote(election)
+    if vote is None or vote.state != VoteState.OPEN:
+        return None
+    if not vote.ballots:
+        return Message("nobody has voted, so this vote has no ballots", code="vote-without-ballots")
+    if vote.draft.secret and vote.ballots < MIN_BALLOTS:
+        return Message(
+            f"with fewer than {MIN_BALLOTS} ballots, a secret vote cannot be counted",
+            code="vote-too-few-ballots",
+            least=MIN_BALLOTS,
+        )
+    return None
+
+
+def objection_to_ending(meeting: Meeting) -> Message | None:
+    """Return why the meeting should not end yet."""
+    unfinished = [it.name for it in meeting.votes if it.state in {VoteState.OPEN, VoteState.CLOSED}]
+    if not unfinished:
+        return None
+    return Message(f"no result yet: {', '.join(unfinished)}", code="vote-unfinished")
+
+
+def lacks_quorum(meeting: Meeting, vote: MeetingVote) -> bool:
+    """Return whether too few attended when the vote opened, so that it cannot decide anything."""
+    fixed = vote.presence
+    quorums = (each.quorum or meeting.terms.quorum for each in vote.draft.questions)
+    return fixed is not None and all(
+        each is not None and not check_quorum(each, fixed.voting, fixed.members, fixed).met
+        for each in quorums
+    )

@@ -1,0 +1,106 @@
+"""Whether a meeting's votes count by weight or by heads.
+
+Rule 1: a new vote follows the meeting's rule, unless the officer overrides it.
+Rule 2: each draft has its own copy. So an opened vote, its run-off and its repeat count alike,
+        whatever happens to the rule. When the rule changes, the unopened votes follow it.
+Rule 3: terms before data format 6 cannot hold the rule. It is then read from the drafts. An
+        override is stated in the questions, so that it is not taken for the rule.
+"""
+
+from dataclasses import replace
+
+from quorate_client import Client, Meeting, MeetingVote
+from quorate_client.errors import LocalError
+from quorate_common.data_format import DataFormat
+from quorate_counting.publishing.sentences import Translate, untranslated
+from quorate_office.meetings.votes import is_unopened
+from quorate_record.formats.definition import needs_weights
+from quorate_record.meetings import VoteDraft
+
+WITHHOLDS = (
+    "this secret vote keeps rare weights secret: if too few members of one weight vote, their "
+    "ballots are withheld, and there may be no decision"
+)
+
+
+def can_store_rule(client: Client) -> bool:
+    """Return whether the cluster has enabled data format 6."""
+    return any(node.format >= DataFormat.SEALED_V4 for node in client.cluster_status().nodes)
+
+
+def has_weights(meeting: Meeting, vote: MeetingVote | None = None) -> bool:
+    """Return whether a member has a weight above 1: now, or when the vote opened."""
+    members = ((vote and vote.presence) or meeting.presence).members
+    return members.weight != members.voters
+
+
+def rule_of(meeting: Meeting) -> bool | None:
+    """Return whether the meeting counts by weight; None if it has no rule."""
+    if meeting.terms.weighted is not None:
+        return meeting.terms.weighted
+    return True if _copies_of_rule(meeting) == {True} else None
+
+
+def _copies_of_rule(meeting: Meeting) -> set[bool]:
+    drafts = (vote.draft for vote in meeting.votes)
+    return {it.weighted for it in drafts if any(q.weighted != it.weighted for q in it.questions)}
+
+
+def weighting_of(draft: VoteDraft) -> bool | None:
+    """Return whether a vote counts by weight; None if it does not say, or its questions differ."""
+    usual = draft.weighted or None
+    stated = {usual if each.weighted is None else each.weighted for each in draft.questions}
+    return stated.pop() if len(stated) == 1 else None
+
+
+def weigh(meeting: Meeting, draft: VoteDraft, *, weighted: bool | None = None) -> VoteDraft:
+    """Return the draft as `weighted` says, or else by the meeting's rule. Raises LocalError."""
+    rule = rule_of(meeting)
+    if (chosen := rule if weighted is None else weighted) is not None:
+        return with_weighting(draft, weighted=chosen, overrides=chosen != rule)
+    if True in _copies_of_rule(meeting) and has_weights(meeting):
+        raise LocalError(
+            "some votes of this meeting count by weight, and others by heads; add --weighted or "
+            "--one-vote-each"
+        )
+    return draft
+
+
+def with_weighting(draft: VoteDraft, *, weighted: bool, overrides: bool = False) -> VoteDraft:
+    """Return a draft that states how it counts, so that its ballot and its result say so."""
+    if weighting_of(draft) == weighted:
+        return draft
+    stated = None if weighted and not overrides else weighted
+    questions = tuple(replace(each, weighted=stated) for each in draft.questions)
+    return replace(draft, questions=questions, weighted=weighted)
+
+
+def follow_rule(meeting: Meeting, *, weighted: bool | None) -> dict[str, VoteDraft]:
+    """Return, by name, the drafts of the unopened votes that follow a new rule."""
+    before = rule_of(meeting)
+    return {
+        vote.name: with_weighting(vote.draft, weighted=bool(weighted))
+        for vote in meeting.votes
+        if weighted != before and is_unopened(vote)
+        if all(each.weighted in {None, before} for each in vote.draft.questions)
+    }
+
+
+def sorts_by_weight(meeting: Meeting, draft: VoteDraft) -> bool:
+    """Return whether a vote is secret and uses weights, so that `count_every_ballot` matters."""
+    asked = draft.definition(meeting.terms, 0)
+    questions = [replace(each, weighted=asked.is_weighted(each)) for each in asked.questions]
+    return draft.secret and has_weights(meeting) and needs_weights(questions)
+
+
+def describe_weighting(
+    meeting: Meeting, vote: MeetingVote, gettext: Translate = untranslated
+) -> str:
+    """Return a label for how a vote counts. It is empty if no member has a weight."""
+    if not has_weights(meeting, vote):
+        return ""
+    asked = vote.draft.definition(meeting.terms, 0)
+    weighted = set(map(asked.is_weighted, asked.questions))
+    if len(weighted) > 1:
+        return gettext("Partly by weight")
+    return gettext("By weight") if True in weighted else gettext("One vote each")

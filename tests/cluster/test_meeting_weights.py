@@ -1,0 +1,187 @@
+"""A meeting whose members have weights: its rule, the guards of closing, and its file."""
+
+import json
+import shlex
+from pathlib import Path
+
+import pytest
+
+from quorate_cli.main import main
+from quorate_client import Client, VoteState
+from quorate_office.meetings import weighting
+from quorate_office.meetings.votes import draft_of, motion
+from quorate_office.roll.credentials import CodeList
+from support.cluster import LocalCluster, eventually
+from support.pages.scriptless_officer import officer_at_desk
+
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
+
+WEIGHTS = {"Ada": 4, "Bob": 4, "Cyd": 4, "Dan": 1, "Eve": 1, "Flo": 1}
+MOTION = '[[questions]]\ntext = "Repair the roof?"\nmethod = "motion"\n'
+BY_WEIGHT = "weighted = true\n"
+YES, NO = 0, 1
+
+
+@pytest.fixture(scope="module")
+def folder(tmp_path_factory):
+    folder = tmp_path_factory.mktemp("weights")
+    rows = "".join(f"{name},{weight}\n" for name, weight in WEIGHTS.items())
+    (folder / "members.csv").write_text(f"name,weight\n{rows}")
+    with LocalCluster(folder / "cluster", nodes=1):
+        files = [str(folder / "members.csv"), "--codes", str(folder / "letters.csv")]
+        assert main(["roll", "import", *files, "--cluster", str(folder / "cluster")]) == 0
+        yield folder
+
+
+@pytest.fixture(scope="module")
+def desk(folder):
+    with officer_at_desk(folder) as officer:
+        yield officer
+
+
+class Chair:
+    """Types commands, and casts ballots in members' places."""
+
+    def __init__(self, client, capsys):
+        self.client, self._capsys = client, capsys
+
+    def __call__(self, line, status=0):
+        code, printed = main(shlex.split(line)), self._capsys.readouterr()
+        assert code == status, printed
+        return printed
+
+    def save(self, name, text, options="", status=0):
+        Path("meeting.toml").write_text(f'name = "{name}"\ngroups = ["members"]\n{text}')
+        return self(f"meeting create meeting.toml {options}", status)
+
+    def begin(self, name):
+        self(f"meeting begin {name}")
+        self(f"meeting check-in {name} {' '.join(WEIGHTS)}")
+
+    def cast(self, meeting, **choices):
+        client = self.client
+        vote, letters = client.get_meeting(meeting).current, CodeList(Path("letters.csv"))
+        for name, choice in choices.items():
+            by, file = client.voter_by_code(code=letters[name].code), Path(f"{vote.name}.{name}")
+            if vote.sealed:
+                client.seal_vote(client.get_sealed_election(vote.name), [[choice]], file, by=by)
+                assert client.cast_sealed(file).is_cast
+            else:
+                assert client.cast_vote(vote.name, [[choice]], by=by)
+
+    def weighted(self, name):
+        votes = json.loads(self(f"meeting show {name} --json").out)["votes"]
+        return [each["weighted"] for each in votes]
+
+
+@pytest.fixture
+def chair(folder, monkeypatch, capsys):
+    monkeypatch.chdir(folder)
+    monkeypatch.setenv("QUORATE_CLUSTER", str(folder / "cluster"))
+    with Client(folder / "cluster") as client:
+        yield Chair(client, capsys)
+
+
+def test_a_motion_from_the_floor_follows_the_rule_and_a_repeat_its_first_vote(chair):
+    chair.save("floor", BY_WEIGHT)
+    chair.begin("floor")
+    assert "by weight" in chair("meeting add floor 'Only the gutter?'").out
+    chair("meeting add floor 'Adjourn?' --one-vote-each")
+    for outcome in ("Rejected: 2 yes, 4 no", "Adopted: 2 yes, 1 no"):
+        chair("meeting open floor")
+        chair.cast("floor", Ada=NO, Dan=YES, Eve=YES)
+        assert outcome in chair("meeting close floor").out
+    chair("meeting add floor 'And the door?'")
+    chair.save("floor", "weighted = false", "--replace")
+    assert "by weight" in chair("meeting repeat floor 1").out
+    assert "ANOTHER_VOTE_OPEN" in chair("meeting repeat floor floor-2", 3).err
+    assert chair.weighted("floor") == [True, True, False, False]
+
+
+def test_one_weighted_vote_makes_no_rule(chair):
+    chair.save("heads", "")
+    chair("meeting add heads 'Budget?' --weighted")
+    assert "one vote each" in chair("meeting add heads 'Adjourn?'").out
+
+
+def test_a_meeting_of_format_5_has_the_rule_of_its_votes(chair, monkeypatch):
+    with monkeypatch.context() as before_upgrade:
+        before_upgrade.setattr(weighting, "can_store_rule", lambda _: False)
+        chair.save("old", BY_WEIGHT + MOTION)
+    assert "unchanged" in chair.save("old", BY_WEIGHT + MOTION).out
+    chair("meeting add old 'Adjourn?' --one-vote-each")
+    chair("meeting add old 'Only the gutter?'")
+    assert chair.weighted("old") == [True, False, True]
+    assert chair.client.put_vote("old", draft_of(motion("Added by version 0.3?")))
+    assert "--one-vote-each" in chair("meeting add old 'And now?'", 6).err
+
+
+def test_the_desk_asks_for_a_rule_and_every_page_states_it(chair, desk):
+    chair.save("hall", MOTION)
+    chair.begin("hall")
+    assert "Next vote · One vote each" in desk.open("/meeting?name=hall")
+    desk.follow("Add a motion")
+    assert "Choose how the ballots count" in desk.press("Save and open", {"q0.text": "Paint it?"})
+    desk.open("/meeting/settings?name=hall")
+    assert "Next vote · By weight" in desk.press("Save", {"weighted": "yes"})
+    desk.follow("Add a motion")
+    desk.press("Save and open", {"q0.text": "Paint it?"})
+    chair.cast("hall", Ada=NO, Dan=YES, Eve=YES)
+    desk.press("Close the vote")
+    eventually(lambda: "2 yes, 4 no" in desk.open("/meeting?name=hall"), "the result")
+    for page in ("projector", "minutes"):
+        assert "By weight" in desk.open(f"/meeting/{page}?name=hall")
+
+
+def test_the_chair_chooses_for_rare_weights_and_is_warned_before_closing(chair, desk):
+    chair.save("rare", BY_WEIGHT)
+    chair.begin("rare")
+    ballots = {"Ada": NO, "Dan": YES, "Eve": YES, "Flo": YES}
+    desk.open("/meeting/vote?name=rare")
+    assert "Choose “Count every" in desk.press(
+        "Save and open", {"q0.text": "Sell?", "secret": "yes"}
+    )
+    assert "Keep rare weights secret." in desk.press("Save and open", {"small": "withhold"})
+    chair.cast("rare", **ballots)
+    assert "would not be counted" in desk.press("Close the vote")
+    assert chair.client.get_meeting("rare").current.state == VoteState.OPEN
+    desk.press("Close the vote anyway")
+    eventually(lambda: "No decision" in desk.open("/meeting?name=rare"), "the result", 90)
+
+    assert "withheld" in chair("meeting add rare 'Lease?' --secret").err
+    chair("meeting open rare")
+    chair.cast("rare", **ballots)
+    assert "withheld" in chair("meeting close rare").err
+    chair("meeting add rare 'Let?' --secret --count-every-ballot")
+    chair("meeting open rare")
+    chair.cast("rare", **ballots)
+    closed = chair("meeting close rare")
+    assert "Rejected: 3 yes, 4 no" in closed.out
+    assert "withheld" not in closed.err
+
+
+def test_every_way_of_closing_a_vote_without_ballots_is_guarded(chair, desk):
+    chair.save("empty", f"{MOTION}secret = true\n" * 2)
+    chair.begin("empty")
+    chair("meeting open empty")
+    desk.open("/election?name=empty-1")
+    assert "Nobody has voted yet. To stop" in desk.press("End voting now", {"sure": "yes"})
+    assert "warning: nobody has voted" in chair("meeting close empty").err
+    chair("meeting open empty")
+    chair.cast("empty", Ada=YES)
+    assert "cannot be counted" in chair("election close empty-2 --yes").err
+    assert "no result yet: empty-2" in chair("meeting end empty --yes").err
+
+
+def test_a_refused_file_changes_nothing(chair):
+    client = chair.client
+    chair.save("taken-2", "")
+    chair.save("kept-3", "")
+    chair.save("kept", MOTION)
+    before = client.list_meetings(), client.get_meeting("kept")
+    rows = len(client.read_audit_log().actions)
+    assert "101 votes" in chair.save("long", MOTION * 101, status=3).err
+    assert len(client.read_audit_log().actions) == rows
+    assert "NAME_TAKEN" in chair.save("taken", MOTION * 2, status=3).err
+    assert "NAME_TAKEN" in chair.save("kept", BY_WEIGHT + MOTION * 3, "--replace", 3).err
+    assert (client.list_meetings(), client.get_meeting("kept")) == before
