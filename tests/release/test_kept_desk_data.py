@@ -29,10 +29,10 @@ def check_mail_and_voting_go_on(user):
     user.vote("steward", "Dora", {"q1": "Vic"})
     user.run("election", "close", "steward", "--yes")
     assert counts(user, "steward") == [[1, 1, 0]]
-    assert [each.name for each in AccountStore(user.folder).current().invitations] == ["Ines"]
 
 
 def test_the_mailing_the_secret_ballot_and_the_meeting_go_on(user):
+    assert [each.name for each in AccountStore(user.folder).current().invitations] == ["Ines"]
     fingerprint = expected(user)["fingerprint"]
     with kept_ports(), user.cluster():
         check_reports(user)
