@@ -158,3 +158,24 @@ def test_a_browser_that_cannot_seal_is_told_so_at_check_in(
     expect(window.page.locator("h2")).to_have_text("You are checked in")
     expect(window.page.get_by_role("alert")).to_be_visible()
     window.context.close()
+
+
+def test_a_weighted_ballot_says_how_a_rare_weight_can_reveal_it(
+    chromium: Browser, site: Council, tmp_path: Path
+) -> None:
+    meeting, member = Assembly(site), site.someone()
+    charter = site.office(lambda client: secret.prepare(client, tmp_path, meeting.name))
+    meeting.admit(member, site.someone(), site.someone())
+    window = Window(chromium, member.site_url)
+    page = window.page
+    follow_link(page, meeting, member, charter.fingerprint.replace("-", ""))
+    plain = meeting.open(weighted=True)
+    expect(page.get_by_text("the result can reveal how you voted")).to_be_visible()
+    site.office(lambda client: client.close_election(plain))
+    vote = meeting.prepare(secret=True, weighted=True, count_every_ballot=True)
+    assert site.office(lambda client: secret.open_secret_vote(client, tmp_path, meeting.name, vote))
+    expect(page.get_by_text("your vote can be read from the record")).to_be_visible()
+    page.get_by_label("Yes").check()
+    page.get_by_role("button", name="Cast my ballot").click()
+    expect(page.get_by_text("The secret ballot is cast")).to_be_visible()
+    window.context.close()
