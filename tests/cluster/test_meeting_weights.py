@@ -117,13 +117,14 @@ def test_a_meeting_of_format_5_has_the_rule_of_its_votes(chair, monkeypatch):
 
 
 def test_the_desk_asks_for_a_rule_and_every_page_states_it(chair, desk):
-    chair.save("hall", MOTION)
+    chair.save("hall", f"{MOTION * 2}secret = true")
     chair.begin("hall")
     assert "Next vote · One vote each" in desk.open("/meeting?name=hall")
     desk.follow("Add a motion")
     assert "Choose how the ballots count" in desk.press("Save and open", {"q0.text": "Paint it?"})
     desk.open("/meeting/settings?name=hall")
     assert "Next vote · By weight" in desk.press("Save", {"weighted": "yes"})
+    assert "Edit each secret vote" in desk.text
     desk.follow("Add a motion")
     desk.press("Save and open", {"q0.text": "Paint it?"})
     chair.cast("hall", Ada=NO, Dan=YES, Eve=YES)
@@ -154,10 +155,10 @@ def test_the_chair_chooses_for_rare_weights_and_is_warned_before_closing(chair, 
     assert "withheld" in chair("meeting close rare").err
     chair("meeting add rare 'Let?' --secret --count-every-ballot")
     chair("meeting open rare")
-    chair.cast("rare", **ballots)
+    chair.cast("rare", Ada=NO, Dan=YES)
     closed = chair("meeting close rare")
-    assert "Rejected: 3 yes, 4 no" in closed.out
-    assert "withheld" not in closed.err
+    assert "Rejected: 1 yes, 4 no" in closed.out
+    assert "warning" not in closed.err
 
 
 def test_every_way_of_closing_a_vote_without_ballots_is_guarded(chair, desk):

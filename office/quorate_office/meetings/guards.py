@@ -22,13 +22,20 @@ def objection_to_closing(client: Client, election: str) -> Message | None:
         return None
     if not vote.ballots:
         return Message("nobody has voted, so this vote has no ballots", code="vote-without-ballots")
-    if vote.draft.secret and vote.ballots < MIN_BALLOTS:
+    if vote.sealed and _withholds_all(client, vote):
         return Message(
             f"with fewer than {MIN_BALLOTS} ballots, a secret vote cannot be counted",
             code="vote-too-few-ballots",
             least=MIN_BALLOTS,
         )
     return None
+
+
+def _withholds_all(client: Client, vote: MeetingVote) -> bool:
+    return (
+        vote.ballots < MIN_BALLOTS
+        and client.get_sealed_election(vote.name, e=vote.sealed).definition.small == "withhold"
+    )
 
 
 def objection_to_ending(meeting: Meeting) -> Message | None:

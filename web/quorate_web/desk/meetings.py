@@ -29,6 +29,7 @@ from quorate_web.desk.election_form import groups_in, moment_of, names_for
 from quorate_web.desk.fields import FieldError, FormError, read_number, read_paragraphs
 from quorate_web.desk.meeting_request import (
     after_saving,
+    back_to,
     meeting_action,
     meeting_name,
     read_meeting,
@@ -151,6 +152,14 @@ async def _change(ctx: DeskContext, meeting: Meeting, typed: MeetingTerms) -> Re
     changed = await ctx.desk.run(
         lambda it: change_meeting(it, meeting.name, meeting, terms, drafts)
     )
+    if any(
+        weighting.sorts_by_weight(meeting, it) and not it.count_every_ballot
+        for it in drafts.values()
+    ):
+        choose = lazy(
+            "Edit each secret vote, and choose “Count every ballot” or “Keep rare weights secret”."
+        )
+        return back_to(ctx, "/meeting", "warn", [lazy("Secret votes now count by weight"), choose])
     return after_saving(ctx, list(dict.fromkeys(chain(*changed.values()))))
 
 

@@ -16,12 +16,12 @@ from quorate_cli.output.meetings import (
     meeting_json,
     meeting_lines,
     time_json,
-    vote_traits,
 )
 from quorate_cli.output.results import truncate
-from quorate_client import Meeting
+from quorate_client import Meeting, MeetingVote
 from quorate_office.meetings.meeting_toml import EXAMPLE, read_meeting_file, save_meeting
 from quorate_office.meetings.refusals import require
+from quorate_office.meetings.weighting import describe_weighting
 
 _TITLE_WIDTH = 60
 
@@ -109,14 +109,19 @@ def show(settings: Settings, name: MeetingArgument) -> None:
         console.print_line(*_overview(meeting))
 
 
+def _title(meeting: Meeting, vote: MeetingVote) -> str:
+    title, counted_by = truncate(vote.draft.title, _TITLE_WIDTH), describe_weighting(meeting, vote)
+    return f"{title} ({counted_by.lower()})" if counted_by else title
+
+
 def _overview(meeting: Meeting) -> list[str]:
     rows = [
         (
             str(place),
             vote.name,
-            vote.state.name.lower() + vote_traits(meeting, vote),
+            vote.state.name.lower() + ", secret" * vote.draft.secret,
             ballots_of(vote),
-            truncate(vote.draft.title, _TITLE_WIDTH),
+            _title(meeting, vote),
         )
         for place, vote in enumerate(meeting.votes, 1)
     ]
