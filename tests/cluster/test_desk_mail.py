@@ -12,7 +12,7 @@ import httpx2
 import pytest
 
 from quorate_cli.main import main
-from quorate_client import Client
+from quorate_client import Client, Unauthenticated
 from quorate_counting.definition import Definition
 from quorate_office import practice
 from quorate_office.mail import Mailer, State
@@ -188,3 +188,22 @@ def test_a_pause_outlasts_the_desk_and_a_run_and_a_schedule_continue(folder, ser
     with browser_at_desk(folder):
         eventually(lambda: mailer.batches(election)[0].counts[State.SENT] == 3, "all are invited")
     assert server.recipients[4:] == [BEN, CYN]
+
+
+def test_a_corrected_address_gets_a_new_code(folder, client, server, election):
+    about = {"election": election}
+    with browser_at_desk(folder) as desk:
+        flo = {"display_name": "Flo", "email": "stranger@example.org", "group": "members"}
+        desk.post("/voter/save", data=flo)
+        desk.post("/mail/write", data=about | {"do": "send", "sure": "yes"})
+        await_page(desk, about, "The invitations are sent")
+        old = CodeList(folder / "letters.csv")["Flo"].code
+        corrected = {"name": "Flo", "email": "flo@example.org", "replace-code": "yes"}
+        desk.post("/voter/save", data=flo | corrected)
+        eventually(lambda: server.to("flo@example.org"), "the new code is sent")
+        new = CodeList(folder / "letters.csv")["Flo"].code
+        assert new in text_of(server.to("flo@example.org")[0])
+        assert client.voter_by_code(code=new).name == "Flo"
+        with pytest.raises(Unauthenticated):
+            client.voter_by_code(code=old)
+        desk.post("/voter/strike", data={"name": "Flo", "sure": "yes"})

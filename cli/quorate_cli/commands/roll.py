@@ -207,7 +207,8 @@ def import_(  # noqa: PLR0913 - what officers' files differ in
     For the registrar. The list needs names, in one column or two. It may have a group, a weight, a
     member number, an e-mail address and a key. Addresses go into the codes file, never to a node.
     The key is a .pub file, for voters who have their own keys; all others get codes. Voters are
-    recognised by member number, else address, else name, and keep their codes. If the file
+    recognised by name, member number and address, and keep their codes. A changed name needs the
+    same member number, and either the same address or a similar spelling. If the file
     has errors, they are listed by line and nothing changes. Safe to repeat: after an interruption
     it continues where it stopped.
 
@@ -228,6 +229,7 @@ def import_(  # noqa: PLR0913 - what officers' files differ in
     with settings.client() as client, lock:
         roll = client.list_voters(page_size=PAGE)
         plan = compare(entries, roll, letters=letters or (), group=group, only_new=only_new)
+        plan = _without_reread_names(plan) if letters is None else plan
         _print_notes(() if settings.json else [columns_line(plan)])
         _print_notes(map(str, summarize(plan.findings)))
         if plan.wrong:
@@ -259,6 +261,13 @@ def import_(  # noqa: PLR0913 - what officers' files differ in
     document = plan_json(plan, done=done, remove=remove_absent)
     document |= {"without_code": [voter.name for voter in missing], "new_codes": recoded}
     console.print_result(document, *lines, as_json=settings.json)
+
+
+def _without_reread_names(plan: Plan) -> Plan:
+    """Keep names that an earlier release read from another column. Changing them needs --codes."""
+    renamed = [(old, entry) for old, entry in plan.renamed if old not in entry.aliases]
+    changed = {entry.name for _, entry in (*renamed, *plan.changed, *plan.rekeyed)}
+    return replace(plan, renamed=renamed, same=[e for e in plan.known if e.name not in changed])
 
 
 def _replace_codes(updater: RollUpdater, plan: Plan, voters: Sequence[Voter]) -> int:

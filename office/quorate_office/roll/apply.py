@@ -69,7 +69,7 @@ class RollUpdater:
         with self.locked():
             cluster = self.client.get_roll_head().cluster
             if self.letters is not None:
-                if self._is_overtaken(plan):
+                if self._is_overtaken(plan.new):
                     return RollChanged(PutRollBatchOutcome.NAME_TAKEN, 0)
                 self._save(plan, self.letters)
             removed = plan.absent if remove or strike else ()
@@ -185,9 +185,9 @@ class RollUpdater:
                 letters.save()
             return result
 
-    def _is_overtaken(self, plan: Plan) -> bool:
-        """Return whether another writer has added one of the plan's new voters since."""
-        listed = {entry.name for entry in plan.new if self._code_list.get(entry.name)}
+    def _is_overtaken(self, new: Iterable[Entry]) -> bool:
+        """Return whether another writer has added one of a plan's new voters since."""
+        listed = {entry.name for entry in new if self._code_list.get(entry.name)}
         roll = self.client.list_voters(page_size=1000) if listed else ()
         return any(voter.number and voter.name in listed for voter in roll)
 
@@ -248,11 +248,13 @@ class RollUpdater:
             letter = self.letters.get(refused.name)
             if letter is None or (result.outcome != _ALREADY_ISSUED[0] and not letter.code):
                 return result._replace(done=before + done)
-            # The number or code belonged to a voter who has been removed, so issue new ones.
-            with_code = bool(letter.code)
-            self.letters.issue(
-                letter.name, letter.group, letter.weight, with_code=with_code, fresh=True
-            )
+            if self._is_overtaken(new):
+                return RollChanged(PutRollBatchOutcome.NAME_TAKEN, before + done)
+            # The number or code was a removed voter's. Others may be returning too, so renew all.
+            for entry in new:
+                self.letters.issue(
+                    entry.name, entry.group, entry.weight or 1, with_code=not entry.keys, fresh=True
+                )
             self.letters.save()
 
     def _report_progress(self, before: int, done: int) -> None:

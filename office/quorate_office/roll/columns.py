@@ -1,37 +1,44 @@
 """Finds the header of a member list, and the column of each field.
 
-Headings are compared by their letters and digits alone, so `First_Name` is `first name`.
+Headings are compared by their letters and digits alone, so `First_Name` is `first name`. Where
+they leave a doubt, the cells below them decide.
 """
 
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from itertools import takewhile
 from pathlib import Path
 
 from quorate_client import LocalError
 from quorate_common.messages import Message
-from quorate_counting.formats.table import MAX_HEADER_ROW, Row, fold, heading_key
+from quorate_counting.formats.table import MAX_HEADER_ROW, Row, fold, heading_key, plain_digits
 
 FIELDS: Mapping[str, Sequence[str]] = {
     "name": (
         *("name", "full name", "voter name", "member name", "display name", "contact name"),
         *("vollständiger name", "vor und nachname", "mitgliedsname", "name vorname", "your name"),
         *("last name first name", "nachname vorname", "voter", "member", "mitglied"),
+        *("nom complet", "nom et prénom", "nom prénom", "nom"),
     ),
     "first name": (
         *("first name", "given name", "forename", "vorname", "first names", "given names"),
         *("forenames", "vornamen", "first", "fname", "member first name", "contact first name"),
-        *("christian name", "name first"),
+        *("christian name", "name first", "prénom"),
     ),
     "last name": (
         *("last name", "surname", "family name", "nachname", "familienname", "zuname", "last"),
-        *("lname", "member last name", "contact last name", "name last"),
+        *("lname", "member last name", "contact last name", "name last", "nom de famille"),
     ),
     "group": ("group", "voter group", "gruppe", "wählergruppe"),
-    "weight": ("weight", "votes", "shares", "gewicht", "stimmgewicht", "stimmen", "anteile"),
+    "weight": (
+        *("weight", "votes", "shares", "gewicht", "stimmgewicht", "stimmen", "anteile"),
+        *("voting weight", "vote weight", "voter weight", "number of votes"),
+    ),
     "email": (
         *("email", "email address", "primary email", "member email", "contact email", "mail"),
         *("email 1", "email 1 value", "email adresse", "mailadresse", "user email", "home email"),
         *("email home", "email primary", "your email", "your email address", "email privat"),
+        *("courriel", "adresse courriel", "adresse email"),
     ),
     "member number": (
         *("member number", "member no", "member id", "membership number", "membership no"),
@@ -47,7 +54,7 @@ FIELDS: Mapping[str, Sequence[str]] = {
 """The accepted headings of each field, in English and German, the preferred one first."""
 NAME_PARTS = ("first name", "last name")
 _NAME_OR_NUMBER = frozenset({"voter", "member", "mitglied"})
-_MAYBE_OTHER_NAME = _NAME_OR_NUMBER | {"displayname", "contactname"}
+_MAYBE_OTHER_NAME = _NAME_OR_NUMBER | {"displayname", "contactname", "nom"}
 """Headings that yield to a first and a last name, unless their cells have these."""
 _MAYBE_ROW_NUMBER = frozenset({"number", "no", "nr"})
 _USER_NAME = re.compile("[a-z0-9._]+")
@@ -55,6 +62,33 @@ _REQUIRED = re.compile(r"\((?:required|optional|pflichtfeld)\)", re.IGNORECASE)
 _ANY_OF_SEVERAL = frozenset({"email", "member number"})
 """Fields for which the first of two columns with one heading will do."""
 _SAMPLE_ROWS = 200
+_SPARSEST = 4
+"""A column with an address in fewer than one of so many rows is taken for remarks."""
+_ALSO_VALUES = _NAME_OR_NUMBER | {"no", "mail", "email", "first", "last"}
+"""Headings that a member's row may have too, under Status, Paid or Delivery."""
+_ADDRESS = re.compile(r"[^\s@]@[\w-]+\.\w")
+_NUMBER = re.compile(r"(?!(?:19|20)[0-9]{2}$)[0-9]+")  # a year can be a heading
+_OF_ANOTHER_PERSON = re.compile(
+    "emergency|kin$|ofkin|parent|guardian|partner|spouse|sponsor|proxy|manager|coach|agent|tenant"
+    "|billing|edby|notfall|eltern|verwalter|mieter|rechnung"
+)
+_WEIGHT = re.compile(
+    "(?:(?:no|number)of|total|voting|vote|ballot|anzahl(?:der)?|nombrede)?"
+    "(?:votes?|shares?|weights?|weighting|stimmen|(?:geschäfts|miteigentums)?anteile?|voix|parts)"
+    "(?:held|owned|count)?|voting(?:power|rights|strength|units)|shareholding|gewichtung"
+    "|stimm(?:en)?(?:rechte?|anteile?|(?:an)?zahl|kraft|gewicht(?:ung)?)|tantièmes|votos"
+)
+"""Headings that mean a weight if whole numbers stand below them."""
+_MAYBE_WEIGHT = re.compile("vot|share|weight|units|entitlement|stimm|anteil|gewicht|voix|^mea$")
+_HEADINGS_0_2 = (
+    (
+        *("name", "full name", "voter", "voter name", "member", "member name"),
+        *("vollständiger name", "vor und nachname", "mitglied", "mitgliedsname"),
+    ),
+    ("first name", "given name", "forename", "vorname"),
+    ("last name", "surname", "family name", "nachname", "familienname", "zuname"),
+)
+"""Version 0.2's headings of the name and its halves. It took the first, whatever the cells had."""
 
 Columns = dict[str, list[int]]
 """The columns of each field. Several are joined with a space."""
@@ -78,15 +112,105 @@ def find_columns(rows: Sequence[Row], path: Path, named: Mapping[str, str]) -> t
     head = rows[:MAX_HEADER_ROW]
     found = [(at, _match(row, named)) for at, row in enumerate(head)]
     usable = [(at, each) for at, each in found if _has_names(each) and not _missing(named, each)]
+    if not named.get("name"):
+        usable = [(at, each) for at, each in usable if not _is_member_row(rows, at, each)]
     if not usable:
-        raise _header_error(max(head, key=lambda row: len(row.filled), default=None), path, named)
+        raise _header_error(rows[guess_header(rows) or 0] if rows else None, path, named)
     header, columns = max(usable, key=lambda each: len(each[1]))  # a title may say "Name: ..."
     _check_unique(rows[header], columns, path)
     if not named.get("name"):
         _settle_name(rows[header:], columns, path)
+    weight = () if "weight" in named else columns.get("weight", ())
+    if re.search("[%?]", rows[header].text(weight)) and not _are_weights(
+        row.text(weight) for row in rows[header + 1 :]
+    ):
+        del columns["weight"]  # `Shares (%)` with fractions, or `Votes?` with yes and no
     for half in NAME_PARTS:
         columns.pop(half, None)
     return header, columns
+
+
+def guess_header(rows: Sequence[Row]) -> int | None:
+    """Return the row that looks most like unknown headings, or None if the list has none."""
+    widths = [len(row.filled) for row in rows[:MAX_HEADER_ROW]]
+    wide = [at for at, width in enumerate(widths) if 2 * width > max(widths)]
+    above = takewhile(lambda at: not _has_data(rows[at]), wide)
+    widest = widths.index(max(widths))
+    return max(above, key=widths.__getitem__, default=None if _has_data(rows[widest]) else widest)
+
+
+def _has_data(row: Row) -> bool:
+    return any(_ADDRESS.search(cell) or _NUMBER.fullmatch(cell) for cell in row.cells)
+
+
+def _is_member_row(rows: Sequence[Row], at: int, columns: Columns) -> bool:
+    """Return whether a row only looks like a header, as `Ann Lee, Member, No` does."""
+    row, name = rows[at], columns.get("name", ())
+    if not name or any(
+        heading_key(row.text(each)) not in _ALSO_VALUES for each in columns.values()
+    ):
+        return False
+    below = [each for each in rows[at + 1 : at + _SAMPLE_ROWS] if each.cells != row.cells]
+    cells = [each.text(name) for each in below]
+    if row.text(name) in cells or any(map(_ADDRESS.search, row.cells)):
+        return True
+    above = [each for each in rows[:at] if len(each.filled) >= max(2, len(row.filled))]
+    if has_header(above, {}):
+        return True
+    if 2 * len({cell for cell in cells if cell and not cell.isalpha()}) > len(cells):
+        return False  # different full names or numbers
+    before = Row(row.line, row.cells[: name[0]])  # a member's name comes before their status
+    has_names = all(" " in each.text([0]) for each in (before, *below))
+    return has_names or (bool(before.filled) and (bool(above) or _has_data(row)))
+
+
+def find_by_content(
+    header: Row, rows: Sequence[Row], columns: Columns, named: Mapping[str, str]
+) -> Columns:
+    """Return columns of addresses and weights, for fields that no known heading has given."""
+    found = Columns()
+    for place, key, cells in _unused(header, rows, columns):
+        if 2 * sum(bool(_ADDRESS.search(cell)) for cell in cells) > len(cells):
+            is_own = 2 * len(set(cells)) > len(cells) and not _OF_ANOTHER_PERSON.search(key)
+            if is_own and ("mail" in key or _SPARSEST * len(cells) >= min(len(rows), _SAMPLE_ROWS)):
+                found.setdefault("email", [place])
+        elif _WEIGHT.fullmatch(key) and _are_weights(cells):
+            found.setdefault("weight", [place])
+    return {field: at for field, at in found.items() if field not in columns and field not in named}
+
+
+def _are_weights(cells: Iterable[str]) -> bool:
+    return all(re.fullmatch("[1-9][0-9]{0,5}", plain_digits(cell)) for cell in cells if cell)
+
+
+def possible_weights(header: Row, rows: Sequence[Row], columns: Columns) -> Iterator[str]:
+    """Yield the headings of unused columns that may be weights."""
+    for place, key, cells in _unused(header, rows, columns):
+        if _MAYBE_WEIGHT.search(key) and 2 * sum(c[0].isdecimal() for c in cells) > len(cells):
+            yield header.cells[place]
+
+
+def _unused(
+    header: Row, rows: Sequence[Row], columns: Columns
+) -> Iterator[tuple[int, str, list[str]]]:
+    """Yield each unused column that has a heading, with its key and a sample of filled cells."""
+    used = {place for places in columns.values() for place in places}
+    for place, title in enumerate(header.cells):
+        cells = [cell for row in rows[:_SAMPLE_ROWS] if (cell := row.text([place]))]
+        if title and cells and place not in used:
+            yield place, heading_key(title), cells
+
+
+def former_name_columns(header: Row, current: Sequence[int]) -> list[list[int]]:
+    """Return other columns from which an earlier release may have read the names."""
+    titles = [fold(re.sub("[-_]", " ", cell)) for cell in header.cells]
+    name, first, last = (
+        [titles.index(each) for each in known if each in titles][:1] for known in _HEADINGS_0_2
+    )
+    if first and last:
+        return [name or first + last]
+    joined = first + name + last
+    return [name, joined] if name and joined != list(current) else []
 
 
 def has_header(rows: Sequence[Row], named: Mapping[str, str]) -> bool:
@@ -161,7 +285,8 @@ def _settle_name(rows: Sequence[Row], columns: Columns, path: Path) -> None:
     numbers = [at for at in vague + name if are_numbers([row.text([at]) for row in sample])]
     if has_halves and name and name[0] not in numbers:
         is_contact = heading_key(header.text(name)) == "contactname"  # often a relative
-        if not _has_part(sample, name, halves[:1] if is_contact else halves[-1:]):
+        agrees = _has_part(sample, name, halves[:1] if is_contact else halves[-1:])
+        if not agrees and not _names_each_row(header, sample, name):
             _require_vague_heading(header, name, halves, path)
             columns["name"] = halves
     elif has_halves:
@@ -172,6 +297,12 @@ def _settle_name(rows: Sequence[Row], columns: Columns, path: Path) -> None:
         known = columns.get("member number", ())
         if not known or heading_key(header.text(known)) in _MAYBE_ROW_NUMBER:
             columns["member number"] = others[:1]
+
+
+def _names_each_row(header: Row, rows: Sequence[Row], name: Sequence[int]) -> bool:
+    """Return whether `Name` differs in every row, as with firms beside their contact persons."""
+    is_definite = heading_key(header.text(name)) not in _MAYBE_OTHER_NAME
+    return is_definite and len({row.text(name) for row in rows}) == len(rows) > 1
 
 
 def _has_part(rows: Sequence[Row], name: Sequence[int], half: Sequence[int]) -> bool:

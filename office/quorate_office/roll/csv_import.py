@@ -11,6 +11,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import date
 from pathlib import Path
+from shlex import quote
 from types import MappingProxyType
 from typing import NamedTuple
 
@@ -33,15 +34,19 @@ from quorate_office.roll.columns import (
     Columns,
     are_numbers,
     are_row_numbers,
+    find_by_content,
     find_column,
     find_columns,
+    former_name_columns,
     has_header,
+    possible_weights,
 )
 from quorate_office.roll.columns import HeaderError as HeaderError  # noqa: PLC0414
 from quorate_office.roll.csv_table import parse_tables
 from quorate_office.roll.eligibility import Filter, apply_filters, find_lapsed
 from quorate_office.roll.findings import Finding as Finding  # noqa: PLC0414
 from quorate_office.roll.findings import note
+from quorate_office.roll.memberships import one_row_each
 from quorate_proto.signing.confusables import MAX_NAME_BYTES, legibility_error, tidy, visual_form
 from quorate_proto.signing.ed25519 import is_voter_key
 
@@ -54,6 +59,7 @@ _NO_NAME = re.compile(r".*(?::|[0-9][-./][0-9]+[-./][0-9]).*|[\W\d_]+|(?i:n/a)")
 _GARBLED = re.compile("\ufffd|[ÃÂ][\x80-\xbf\u0152-\u2122]|[?]|</[a-z]+>|&#?[a-z0-9]+;")
 """Traces of a wrong encoding or of HTML from an earlier program."""
 _LABEL_WORDS = frozenset({"members", "mitglieder", "prepared", "vacant", "unknown", "tbc", "tbd"})
+_ADDRESS_SEPARATOR = re.compile(r"[\s,;/|<>()]+")
 _NAME_WITH_ADDRESS = re.compile(r"([^<>@]*[^<>@ ]) ?<([^<>@ ]+@[^<>@ ]+)>")
 
 
@@ -95,6 +101,10 @@ class Entry(NamedTuple):
     """It is saved in the code list, and never sent to a node."""
     shown_as: str = ""
     """In a plan, `name` is the login id, and this is the display name if it differs."""
+    aliases: tuple[str, ...] = ()
+    """Other names under which an earlier release may have imported this line."""
+    empty: tuple[str, ...] = ()
+    """The fields that have a column, and nothing in it on this line."""
 
     @property
     def display_name(self) -> str:
@@ -155,6 +165,10 @@ def _workbook_notes(table: Table, tables: Sequence[Table]) -> Iterator[Finding]:
 def _find_entries(rows: Sequence[Row], path: Path, options: ListOptions) -> Entries:
     at, columns = find_columns(rows, path, options.named)
     header, findings = rows[at], list[Finding]()
+    members = without_remarks(rows, at, columns, findings)
+    guessed = find_by_content(header, members, columns, options.named)
+    columns |= guessed
+    findings += _column_notes(header, members, columns, guessed)
     titles = {name: [header.cells[place] for place in places] for name, places in columns.items()}
     filtered = {find_column(header, each.column) for each in options.filters}
     used = {place for places in columns.values() for place in places}
@@ -168,12 +182,15 @@ def _find_entries(rows: Sequence[Row], path: Path, options: ListOptions) -> Entr
     if unused := ", ".join(headings):
         text = f"columns that are not used: {unused}; use --map to assign them"
         findings.append(note(header.line, Message(text, code="csv-unused-columns", columns=unused)))
-    members = without_remarks(rows, at, columns, findings)
     counts_rows = "member number" not in options.named and are_row_numbers(
         header, members, columns.get("member number", ())
     )
     members, left_out = apply_filters(header, members, options.filters, path)
-    findings += left_out
+    members, repeated = one_row_each(
+        header, members, columns, has_namesakes=options.number_namesakes
+    )
+    findings += left_out + repeated
+    readings = [columns["name"], *former_name_columns(header, columns["name"])]
     voters, mistakes = list[Entry](), 0
     key_folder = path.parent if options.reads_key_files else None
     for row in members:
@@ -185,7 +202,8 @@ def _find_entries(rows: Sequence[Row], path: Path, options: ListOptions) -> Entr
         if any(row.cells[len(header.cells) :]):
             findings.append(_too_many_cells(row, header))
         else:
-            voters.append(_parse_entry(row, columns, key_folder, findings))
+            entry = _parse_entry(row, columns, key_folder, findings)
+            voters.append(_with_aliases(entry, [row.text(each) for each in readings]))
         mistakes += sum(finding.wrong for finding in findings[before:])
     if options.number_namesakes:
         voters = _with_numbered_namesakes(voters)
@@ -200,6 +218,32 @@ def _find_entries(rows: Sequence[Row], path: Path, options: ListOptions) -> Entr
         header, members, [*others, *columns.get("group", ())], columns["name"], today
     )
     return Entries(voters, findings, titles)
+
+
+def _column_notes(
+    header: Row, rows: Sequence[Row], columns: Columns, guessed: Columns
+) -> Iterator[Finding]:
+    for name, places in guessed.items():
+        title = header.text(places)
+        text = f"{title!r} is read as {name}, judging by its cells; if not, add --map {name}="
+        yield note(header.line, Message(text, code="column-guessed", column=title))
+    for title in () if "weight" in columns else possible_weights(header, rows, columns):
+        text = (
+            f"{title!r} may have weights, but is not read, so new voters get one vote each; to "
+            f"use it, add --map {quote(f'weight={title}')}"
+        )
+        yield note(header.line, Message(text, code="weights-unused", column=title))
+
+
+def _with_aliases(entry: Entry, readings: Sequence[str]) -> Entry:
+    forms = (form for text in readings for form in (text, without_leading_zeros(text)))
+    aliases = dict.fromkeys(tidy(form) for form in forms if form not in ("", entry.name))
+    return entry._replace(aliases=tuple(aliases)) if aliases else entry
+
+
+def without_leading_zeros(text: str) -> str:
+    """Return a cell as a spreadsheet stores it: `00042` becomes `42`."""
+    return text.lstrip("0") or "0" if text.isdecimal() else text
 
 
 def without_remarks(
@@ -297,7 +341,10 @@ def _parse_entry(
         say(message_of(error))
     on_roll = int(number) if _is_number(number) else 0
     email = _parse_email(address, row.line, findings)
-    return Entry(row.line, name, group, votes, keys, on_roll, cell("member number"), email)
+    member = cell("member number")
+    given = {"weight": weight, "group": group, "email": address, "member number": member}
+    empty = tuple(field for field, text in given.items() if not text and field in columns)
+    return Entry(row.line, name, group, votes, keys, on_roll, member, email, empty=empty)
 
 
 def is_email(text: str) -> bool:
@@ -311,10 +358,19 @@ def member_number_key(number: str) -> str:
 
 
 def _parse_email(text: str, line: int, findings: list[Finding]) -> str:
-    """Return the address in a cell such as `Ann <ann@example.org>`, or "" with a note."""
+    """Return the first address in a cell such as `Ann <ann@example.org>`, or "" with a note."""
     address = text.rpartition("<")[2].removesuffix(">").removeprefix("mailto:")
     if not text or (len(text) <= MAX_EMAIL_CHARS and text.count("@") == 1 and is_email(address)):
         return address
+    parts = [part for part in _ADDRESS_SEPARATOR.split(text) if "@" in part]
+    if parts[1:] and is_email(first := parts[0].removeprefix("mailto:")):
+        message = Message(
+            f"this line has several e-mail addresses; mail goes to the first, {first}",
+            code="email-several",
+            address=first,
+        )
+        findings.append(note(line, message))
+        return first
     message = Message(
         f"{excerpt(text)} is not one e-mail address, and is not kept",
         code="email-invalid",

@@ -12,12 +12,14 @@ from typing import NamedTuple
 
 from quorate_client import LocalError
 from quorate_client.errors import local_error
-from quorate_counting.formats.table import MAX_HEADER_ROW, Row, Table, fold
+from quorate_counting.formats.table import Table, fold
 from quorate_office.roll.columns import (
     Columns,
     are_row_numbers,
+    find_by_content,
     find_column,
     find_columns,
+    guess_header,
     has_header,
 )
 from quorate_office.roll.csv_import import without_remarks
@@ -87,8 +89,7 @@ def inspect_member_list(
     table = max(named or lists or tables, key=lambda each: len(each.rows))
     at, fields = _find_header(table, path)
     header, rows = table.rows[at], without_remarks(table.rows, at, fields, [])
-    if "email" not in fields and (addresses := _address_column(header, rows)) is not None:
-        fields["email"] = [addresses]
+    fields |= find_by_content(header, rows, fields, {})
     if are_row_numbers(header, rows, fields.get("member number", ())):
         del fields["member number"]
     personal = {at for name in ("name", "email", "member number") for at in fields.get(name, ())}
@@ -107,28 +108,19 @@ def inspect_member_list(
 
 
 def _find_header(table: Table, path: Path) -> tuple[int, Columns]:
-    """Return the header's index and the fields. With unknown headings, it is the widest row."""
+    """Return the header's index and the fields. Unknown headings give no fields."""
     if not table.rows:
         raise local_error(f"{path}: the list is empty", code="csv-empty")
     try:
         return find_columns(table.rows, path, {})
     except LocalError:
-        head = table.rows[:MAX_HEADER_ROW]
-        at = max(range(len(head)), key=lambda at: len(head[at].filled))
-    if any("@" in cell for cell in head[at].cells):
+        at = guess_header(table.rows)
+    if at is None:
         raise local_error(
             f"{path}: the list has no headings; add a first line such as Name,Email",
             code="headings-missing",
         )
     return at, {}
-
-
-def _address_column(header: Row, rows: Sequence[Row]) -> int | None:
-    """Return the first column in which most rows have an e-mail address."""
-    for place, title in enumerate(header.cells):
-        if title and 2 * sum("@" in row.text([place]) for row in rows) > len(rows):
-            return place
-    return None
 
 
 def _values(title: str, cells: Sequence[str]) -> list[Value]:

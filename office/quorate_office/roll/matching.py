@@ -3,30 +3,32 @@
 A line that is wrongly taken for a new person gives somebody a second ballot. A line that is matched
 with the wrong person sends a code to the wrong address. So:
 
-Rule 1. Lines are matched by roll number, else member number, else e-mail address, else name. Two
-        of these that agree come before one alone, because families share numbers and addresses.
+Rule 1. A changed name matches by roll number, by member number and address, or by member number if
+        it is similar. Less is not enough: clubs reuse numbers, and families share addresses.
 Rule 2. A value matches only if one line and one person have it, among those still unmatched.
-Rule 3. A line that may be either of two people is an error. Nothing is guessed.
+Rule 3. A line that agrees with somebody only in part is a doubt, which the officer can answer.
+        Unanswered, the name decides, with a warning. Between namesakes it is an error.
 Rule 4. A removed voter who returns gets their former login id, and so no second ballot.
 """
 
-import re
-from collections import defaultdict
-from collections.abc import Callable, Iterable, Iterator, Sequence
-from itertools import count
+from collections import Counter, defaultdict
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from itertools import count, islice
 from typing import NamedTuple
 
 from quorate_common.messages import Message
 from quorate_counting.display import quoted
 from quorate_office.roll.credentials import Letter
 from quorate_office.roll.csv_import import Entry, member_number_key
-from quorate_office.roll.findings import Finding
+from quorate_office.roll.findings import Finding, note
+from quorate_office.roll.similarity import NAMESAKE_SUFFIX, are_similar
 from quorate_proto.signing.confusables import MAX_NAME_BYTES, name_key, tidy, visual_form
 from quorate_proto.v1.roll_pb2 import Voter
 
 MIN_TYPO_CHECK_LENGTH = 8
 """In a shorter name, a typo cannot be distinguished from a different name."""
-_SUFFIX = re.compile(r" \([^()]*\)$")  # as namesakes have it
+MAX_CANDIDATES = 5
+"""Of the people who share one value with a doubtful line."""
 
 
 class Person(NamedTuple):
@@ -37,6 +39,52 @@ class Person(NamedTuple):
     email: str
     member_number: str
     voter: Voter | None
+
+
+class Doubt(NamedTuple):
+    """A line that may be one of `candidates`. `assumed` is the one that its name points to."""
+
+    entry: Entry
+    candidates: Sequence[Person]
+    assumed: Person | None
+
+    @property
+    def finding(self) -> Finding:
+        """What becomes of the line if nobody answers."""
+        name, line, first = self.entry.name, self.entry.line, self.candidates[0]
+        if self.assumed:
+            return assumed_same(self.entry, self.assumed)
+        if first.voter and name_key(first.display_name) == name_key(name):
+            message = Message(
+                f"{quoted(name)} may or may not be the voter {quoted(first.login_id)}: their "
+                "names, member numbers and addresses agree only in part; if they are one "
+                "person, make them agree with `quorate roll edit`; if not, add this one with "
+                "`quorate roll add --namesake`",
+                code="match-unclear",
+                name=name,
+                other=first.login_id,
+            )
+            return Finding(line, message)
+        others = ", ".join(quoted(each.display_name) for each in self.candidates)
+        return note(
+            line,
+            f"{quoted(name)} has the member number or the address of {others}, and is taken for "
+            "another person, with a code and a ballot of their own; if only the name has changed, "
+            "keep the earlier voter instead, and correct the name with `quorate roll edit`",
+        )
+
+
+def assumed_same(entry: Entry, person: Person) -> Finding:
+    """Warn that a line is matched although a name, a number or an address speaks against it."""
+    message = Message(
+        f"{quoted(entry.display_name)} is taken for the voter {quoted(person.display_name)}, and "
+        "keeps that code, although their details agree only in part; if they are two people, "
+        "add the new one with `quorate roll add --namesake`",
+        code="match-assumed",
+        name=entry.display_name,
+        other=person.display_name,
+    )
+    return note(entry.line, message)
 
 
 def person_of(voter: Voter, letter: Letter | None) -> Person:
@@ -61,7 +109,7 @@ def typo_variants(name: str) -> set[str]:
 
     Case, accents and word order are ignored. Names with digits must match exactly.
     """
-    key = name_key(_SUFFIX.sub("", name))
+    key = name_key(NAMESAKE_SUFFIX.sub("", name))
     if len(key) < MIN_TYPO_CHECK_LENGTH or any(map(str.isdecimal, key)):
         return {key}
     return {key, *(key[:place] + key[place + 1 :] for place in range(len(key)))}
@@ -110,16 +158,26 @@ _Check = Callable[[int, int], bool]
 
 
 class Matcher:
-    """Matches a list's lines with people. Lines and people are identified by their index."""
+    """Matches a list's lines with people. Lines and people are identified by their index.
 
-    def __init__(self, entries: Sequence[Entry], people: Sequence[Person]) -> None:
+    `answers` settles doubts: by line number, a candidate's login id, or "" for another person.
+    """
+
+    def __init__(
+        self,
+        entries: Sequence[Entry],
+        people: Sequence[Person],
+        answers: Mapping[int, str] | None = None,
+    ) -> None:
         self._entries, self._people = entries, people
         self._lines = {at: _traits(e) for at, e in enumerate(entries) if people and e.name}
         self._left = {at: _traits(person) for at, person in enumerate(people)}
         self._on_roll = {person.login_id for person in people if person.voter}
         self.found: dict[int, Person] = {}
         """The person of each line that has one."""
+        self.unanswered: dict[int, Doubt] = {}
         self._match()
+        self._settle(answers or {})
 
     def _match(self) -> None:
         self._pair(("roll_number",), self._has_no_other_login_id)
@@ -128,12 +186,26 @@ class Matcher:
         self._pair(("number", "loose_name"))
         self._pair(("email", "loose_name"), self._numbers_agree)
         self._pair(("number", "email"), self._unless_names_disagree())
-        self._pair(("number",), self._unless_names_disagree())
         names_allow = self._unless_names_disagree()
-        self._pair(("email",), lambda *at: names_allow(*at) and self._may_own_address(*at))
+        self._pair(("number",), lambda *at: names_allow(*at) and self._has_similar_name(*at))
         names_allow = self._unless_line_is_another()
         for field in ("name", "login_id", "name", "loose_name"):
             self._pair((field,), self._by_name(field, names_allow))
+        self._pair_aliases()
+
+    def _pair_aliases(self) -> None:
+        """Match those who are still named as an earlier release read their line."""
+        named = {each.name: at for at, each in self._left.items() if each.name == each.login_id}
+        uses = Counter(alias for entry in self._entries for alias in entry.aliases)
+        for line in list(self._lines):
+            for alias in self._entries[line].aliases:
+                if uses[alias] == 1 and alias in named and self._numbers_agree(line, named[alias]):
+                    self._join(line, named.pop(alias))
+                    break
+
+    def _join(self, line: int, at: int) -> None:
+        self.found[line] = self._people[at]
+        del self._lines[line], self._left[at]
 
     def _pair(self, fields: Sequence[str], allows: _Check | None = None) -> None:
         """Match those who alone share these values (rule 2)."""
@@ -145,8 +217,7 @@ class Matcher:
             candidates = [at for at in candidates if self._people[at].voter] or candidates
             if others or len(candidates) != 1 or (allows and not allows(line, candidates[0])):
                 continue
-            self.found[line] = self._people[candidates[0]]
-            del self._lines[line], self._left[candidates[0]]
+            self._join(line, candidates[0])
 
     def _has_no_other_login_id(self, line: int, at: int) -> bool:
         name = self._entries[line].name
@@ -156,11 +227,8 @@ class Matcher:
         one, other = self._lines[line].number, self._left[at].number
         return not one or not other or one == other
 
-    def _may_own_address(self, line: int, at: int) -> bool:
-        """A relative may have inherited a removed voter's address, so their name must be close."""
-        person, name = self._people[at], self._entries[line].name
-        is_close = person.voter or typo_variants(name) & typo_variants(person.display_name)
-        return bool(is_close) and self._numbers_agree(line, at)
+    def _has_similar_name(self, line: int, at: int) -> bool:
+        return are_similar(self._entries[line].name, self._people[at].display_name)
 
     def _unless_names_disagree(self) -> _Check:
         """Refuse a pair if the line has another voter's name, or another line has the person's."""
@@ -204,32 +272,54 @@ class Matcher:
         return check
 
     def doubts(self) -> Iterator[tuple[int, Finding]]:
-        """Yield the unmatched lines that may be an unmatched voter on the signed roll (rule 3)."""
-        voters = {
-            at: each
-            for at, each in self._left.items()
-            if self._people[at].voter and each.roll_number
-        }
-        indexes = {field: _index(voters, (field,)) for field in ("number", "loose_name", "email")}
-        for line, traits in self._lines.items():
-            others = (
-                at
-                for field, index in indexes.items()
-                for at in index.get((getattr(traits, field),), ())
-                if field != "email" or self._numbers_agree(line, at)
-            )
-            if (at := next(others, None)) is not None:
-                entry, other = self._entries[line], self._people[at].login_id
-                message = Message(
-                    f"{quoted(entry.name)} may or may not be the voter {quoted(other)}: their "
-                    "names, member numbers and addresses agree only in part; if they are one "
-                    "person, make them agree with `quorate roll edit`; if not, add this one with "
-                    "`quorate roll add --namesake`",
-                    code="match-unclear",
-                    name=entry.name,
-                    other=other,
+        """Yield the lines with unanswered doubts, each with its warning or error (rule 3)."""
+        for line, doubt in self.unanswered.items():
+            yield line, doubt.finding
+
+    def _settle(self, answers: Mapping[int, str]) -> None:
+        """Apply the answers, and then the assumptions. Nobody is given to two lines."""
+        doubts = dict(self._find_doubts())
+        claims = Counter(answers.get(doubt.entry.line) for doubt in doubts.values())
+        for line, doubt in doubts.items():
+            answer = answers.get(doubt.entry.line)
+            chosen = next((each for each in doubt.candidates if each.login_id == answer), None)
+            if chosen and claims[answer] == 1:
+                self.found[line] = chosen
+            elif answer != "":
+                assumed = (
+                    None if doubt.assumed and claims[doubt.assumed.login_id] else doubt.assumed
                 )
-                yield line, Finding(entry.line, message)
+                self.unanswered[line] = doubt._replace(assumed=assumed)
+                if assumed:
+                    self.found[line] = assumed
+
+    def _find_doubts(self) -> Iterator[tuple[int, Doubt]]:
+        """Yield unmatched lines that share a value with somebody unmatched, namesakes first."""
+        voters = {at: each for at, each in self._left.items() if each.roll_number}
+        removed = {at: each for at, each in self._left.items() if not self._people[at].voter}
+        indexes = {"loose_name": _index(voters, ("loose_name",))}
+        indexes |= {field: _index(voters | removed, (field,)) for field in ("number", "email")}
+        assumed = {
+            line: self._people[found[0]]
+            for name, (line, *others) in _index(self._lines, ("loose_name",)).items()
+            if not others and len(found := indexes["loose_name"].get(name, [])) == 1
+            if not self._may_be_namesake(line, found[0])
+        }
+        for line, traits in self._lines.items():
+            candidates = {
+                at: self._people[at]
+                for field, index in indexes.items()
+                for at in islice(index.get((getattr(traits, field),), ()), MAX_CANDIDATES)
+            }
+            if candidates:
+                yield line, Doubt(self._entries[line], [*candidates.values()], assumed.get(line))
+
+    def _may_be_namesake(self, line: int, at: int) -> bool:
+        """Another number is a renumbering, except with another address or among latecomers."""
+        mine, theirs = self._lines[line].email, self._left[at].email
+        is_partial = 2 * len(self._entries) <= len(self._on_roll)
+        has_moved = bool(mine and theirs) and mine != theirs
+        return not self._numbers_agree(line, at) and (is_partial or has_moved)
 
 
 def _index(

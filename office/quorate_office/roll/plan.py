@@ -6,7 +6,7 @@ has nothing but names, a corrected typo looks like a new member, so the plan war
 """
 
 import unicodedata
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from difflib import get_close_matches
@@ -16,15 +16,23 @@ from quorate_common import sample_members
 from quorate_common.messages import Message
 from quorate_counting.display import quoted
 from quorate_office.roll.credentials import Letter
-from quorate_office.roll.csv_import import Entries, Entry
+from quorate_office.roll.csv_import import Entries, Entry, without_leading_zeros
 from quorate_office.roll.findings import Finding, note
-from quorate_office.roll.matching import LoginIds, Matcher, Person, known_people, typo_variants
+from quorate_office.roll.matching import (
+    Doubt,
+    LoginIds,
+    Matcher,
+    Person,
+    assumed_same,
+    known_people,
+    person_of,
+    typo_variants,
+)
+from quorate_office.roll.similarity import MIN_RESEMBLANCE, are_similar, may_be_relatives
 from quorate_proto.signing.confusables import name_key, tidy, visual_form
 from quorate_proto.v1.roll_pb2 import Voter
 
 DEFAULT_GROUP = "members"
-MIN_RESEMBLANCE = 0.75
-"""Of a corrected spelling, by difflib's ratio. A relative with another first name has about 0.7."""
 MAX_COMPARISONS = 50_000
 
 
@@ -82,6 +90,8 @@ class Plan:
     """All who are in the file and on the signed roll, changed or not."""
     exposed: list[Voter] = field(default_factory=list[Voter])
     """Voters whose code may have been sent to an address that the file replaces."""
+    doubts: list[Doubt] = field(default_factory=list[Doubt])
+    """Lines that agree with somebody only in part, and about which the officer was not asked."""
 
     def count(self, *, remove: bool) -> int:
         """Return the number of changes. With `remove`, the absent voters are among them."""
@@ -130,13 +140,14 @@ class Plan:
             )
 
 
-def compare(
+def compare(  # noqa: PLR0913 - the officer's choices
     entries: Entries,
     roll: Sequence[Voter],
     *,
     letters: Iterable[Letter] = (),
     group: str = "",
     only_new: bool = False,
+    answers: Mapping[int, str] | None = None,
 ) -> Plan:
     """Return the plan that makes the roll match the file.
 
@@ -147,6 +158,7 @@ def compare(
         group: the default group of new voters. Without it, a list that has no groups joins
             `DEFAULT_GROUP`, unless the roll has others.
         only_new: whether a voter who is already on the roll is an error.
+        answers: to the plan's `doubts`, by line: a login id, or "" for another person.
     """
     if group != sample_members.GROUP:  # no list of real members has the samples
         roll = [voter for voter in roll if voter.group != sample_members.GROUP]
@@ -159,15 +171,20 @@ def compare(
     group = DEFAULT_GROUP if uses_default else group
     listed = {letter.name: letter for letter in letters}
     people = known_people(roll, listed.values())
-    matcher = Matcher(entries.voters, people)
+    matcher = Matcher(entries.voters, people, answers)
     doubts = dict(matcher.doubts())
+    plan.doubts.extend(matcher.unanswered.values())
+    plan.findings.extend(doubts.values())
     identified = _with_login_ids(entries.voters, matcher.found, people)
     voters = list(_with_groups(identified, roll, tidy(group)))
     for at, entry in enumerate(voters):
         voter = known.get(entry.name)
-        if at in doubts:
-            plan.findings.append(doubts[at])
-        elif conflict := _conflict(entry, voter, skeletons, owners, only_new=only_new):
+        if at in doubts and doubts[at].wrong:
+            continue
+        plan.findings.extend(
+            _empty_cells(entries.voters[at], entries.columns, matcher.found.get(at), group)
+        )
+        if conflict := _conflict(entry, voter, skeletons, owners, only_new=only_new):
             plan.findings.append(Finding(entry.line, conflict))
         elif voter is None or not voter.number:
             plan.new.append(entry)
@@ -189,6 +206,31 @@ def compare(
     plan.findings.extend(_similar_groups(voters, roll))
     plan.findings.sort(key=lambda finding: finding.line)
     return plan
+
+
+def _empty_cells(
+    entry: Entry, columns: Mapping[str, Sequence[str]], person: Person | None, group: str
+) -> Iterator[Finding]:
+    """Report each empty cell for which a default or the voter's present value is used."""
+    voter = person.voter if person and person.voter and person.voter.number else None
+    for name in entry.empty if entry.name else ():
+        used = {
+            "weight": str(voter.weight) if voter else "1",
+            "group": voter.group if voter else group,
+            "email": person.email if person else "",
+            "member number": person.member_number if person else "",
+        }[name]
+        if used:
+            column = " ".join(columns.get(name, (name,)))
+            message = Message(
+                f"{quoted(entry.name)} has nothing under {quoted(column)}, so "
+                f"{quoted(used)} applies",
+                code="cell-empty",
+                name=entry.name,
+                column=column,
+                value=used,
+            )
+            yield note(entry.line, message)
 
 
 def _maybe_known(
@@ -215,21 +257,31 @@ def _maybe_known(
 def find_respelled(plan: Plan, letters: Iterable[Letter]) -> Iterator[Entry]:
     """Yield those of `plan.maybe_known` whose name resembles an absent voter's.
 
-    Voters with different member numbers are different people. Beyond MAX_COMPARISONS pairs of
-    names, only a difference of one letter is found.
+    Relatives, latecomers, and voters with different member numbers or addresses are different
+    people. Beyond MAX_COMPARISONS pairs of names, only a difference of one letter is found.
     """
-    numbered = {letter.name for letter in letters if letter.member_number}
-    for has_number in (False, True):
-        new = [entry for entry in plan.maybe_known if bool(entry.member_number) == has_number]
-        absent = [each for each in plan.absent if not (has_number and each.name in numbered)]
-        lines = {finding.line for finding in find_renamed(new, absent)}
-        compared = absent if len(new) * len(absent) <= MAX_COMPARISONS else ()
-        known = [form for each in compared for form in _forms(each.display_name or each.name)]
-        for entry in new:
-            forms = _forms(entry.display_name)
-            close = (get_close_matches(form, known, 1, MIN_RESEMBLANCE) for form in forms)
-            if entry.line in lines or any(close):
-                yield entry
+    listed = {letter.name: letter for letter in letters}
+    is_small = len(plan.maybe_known) * len(plan.absent) <= MAX_COMPARISONS
+    forms_of = _forms if is_small else typo_variants
+    absent = defaultdict[str, list[Person]](list)
+    for voter in plan.absent if plan.known else ():
+        person = person_of(voter, listed.get(voter.name))
+        for form in forms_of(person.display_name):
+            absent[form].append(person)
+    for entry in plan.maybe_known:
+        forms = forms_of(entry.display_name)
+        if is_small:
+            forms = {c for f in forms for c in get_close_matches(f, absent, cutoff=MIN_RESEMBLANCE)}
+        if not all(_are_distinct(entry, each) for form in forms for each in absent.get(form, ())):
+            yield entry
+
+
+def _are_distinct(entry: Entry, person: Person) -> bool:
+    return (
+        bool(entry.member_number and person.member_number)
+        or bool(entry.email and leaves_address(person.email, entry.email))
+        or may_be_relatives(entry.display_name, person.display_name)
+    )
 
 
 def _forms(name: str) -> set[str]:
@@ -259,7 +311,9 @@ def _with_login_ids(
             is_bare and entry.name == tidy(person.login_id)
         )
         name = person.display_name if keeps else entry.name
-        yield entry._replace(name=name).with_login_id(person.login_id)
+        lost_zeros = entry.member_number == without_leading_zeros(person.member_number)
+        number = person.member_number if lost_zeros else entry.member_number
+        yield entry._replace(name=name, member_number=number).with_login_id(person.login_id)
 
 
 def _with_groups(entries: Iterable[Entry], roll: Sequence[Voter], group: str) -> Iterator[Entry]:
@@ -269,7 +323,9 @@ def _with_groups(entries: Iterable[Entry], roll: Sequence[Voter], group: str) ->
     spelt = {tidy(group): group for group in groups} | {group: group for group in groups}
     for entry in entries:
         named = entry.group or ("" if entry.name in signed else group)
-        yield entry._replace(group=spelt.get(named, named))
+        yield entry._replace(
+            group=spelt.get(named) or spelt.get(without_leading_zeros(named), named)
+        )
 
 
 def _similar_groups(entries: Sequence[Entry], roll: Sequence[Voter]) -> Iterator[Finding]:
@@ -370,6 +426,8 @@ def _compare_details(plan: Plan, person: Person, entry: Entry, letter: Letter | 
     before = plan.corrections
     if entry.display_name != person.display_name:
         plan.renamed.append((person.display_name, entry))
+        if entry.number and not are_similar(entry.display_name, person.display_name):
+            plan.findings.append(assumed_same(entry, person))
     if letter and entry.email not in ("", letter.email):
         plan.readdressed.append((letter.email, entry))
         voter = person.voter

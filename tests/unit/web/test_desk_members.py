@@ -121,6 +121,43 @@ def test_a_name_that_may_be_a_correction_is_confirmed_during_an_election(
     assert "Anne Lee" in cluster.voters
 
 
+def preview(desk, lines):
+    return desk.post("/roll/look", files={"file": ("members.csv", f"ID,Name,Email\n{lines}")})
+
+
+@pytest.mark.parametrize(("answer", "logins"), [("new", {"Di", "Zoe"}), ("is:Di", {"Di"})])
+def test_the_desk_asks_who_has_a_reused_number(desk, cluster, answer, logins):
+    apply(desk, preview(desk, "14,Di,"))
+    filled = form(preview(desk, "14,Zoe,"), "/roll/look")
+    assert "Is this the same person?" in desk.post("/roll/look", data=filled).text
+    apply(desk, desk.post("/roll/look", data=filled | {"line-2": answer}))
+    assert cluster.voters.keys() == logins
+
+
+def test_an_import_offers_new_codes_for_those_that_are_lost(desk, tmp_path):
+    apply(desk, preview(desk, "14,Di,di@example.org"))
+    (tmp_path / "letters.csv").unlink()
+    plan = preview(desk, "14,Di,di@example.org")
+    assert "no valid code for some members" in plan.text
+    desk.post("/roll/begin", data=form(plan, "/roll/begin") | {"replace-missing": "yes"})
+    eventually(lambda: desk.get("/roll/progress/now").json()["over"], "the import has ended")
+    assert CodeList(tmp_path / "letters.csv")["Di"].email == "di@example.org"
+
+
+def test_a_corrected_address_replaces_the_code_unless_that_is_unticked(desk, tmp_path):
+    def code():
+        return CodeList(tmp_path / "letters.csv")["Di"].code
+
+    apply(desk, preview(desk, "14,Di,a@example.org"))
+    first, filled = code(), form(desk.get("/voter?name=Di"), "/voter/save")
+    desk.post("/voter/save", data=filled | {"email": "b@example.org", "replace-code": []})
+    assert code() == first
+    desk.post("/voter/save", data=filled | {"email": "c@example.org"})
+    second = code()
+    apply(desk, preview(desk, "14,Di,d@example.org"))
+    assert len({first, second, code()}) == 3
+
+
 def test_a_file_and_typed_headings_may_come_in_one_form(desk):
     sent = {"file": ("members.xlsx", xlsx({"Members": ROWS}))}
     typed = {"column-name": "Surname+First name", "group": "staff", "where": "Shares=3"}

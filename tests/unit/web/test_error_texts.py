@@ -115,7 +115,7 @@ def test_every_error_in_a_list_is_translated() -> None:
     path = Path("list.csv")
     entries = find_entries(parse_rows("\n".join(rows).encode(), path), path)
     plan = compare(entries, [Voter(name="Old", group="g", public_key=bytes(32))])
-    assert len(plan.findings) == len(rows)
+    assert sum(each.text.code != "cell-empty" for each in plan.findings) == len(rows)
     assert not [each.text for each in plan.findings if error_text(each.text).untranslated]
 
 

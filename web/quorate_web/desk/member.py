@@ -6,16 +6,18 @@ from typing import TypeVar
 
 from starlette.responses import Response
 
-from quorate_client import Client
+from quorate_client import Client, NotDone
 from quorate_office import practice
 from quorate_office.roll import members
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.members import Member, MemberError, RollRefused
-from quorate_office.roll.plan import DEFAULT_GROUP
+from quorate_office.roll.plan import DEFAULT_GROUP, leaves_address
 from quorate_web.desk.fields import FieldError, FormError, read_number
+from quorate_web.desk.new_codes import send_new_codes
 from quorate_web.desk.request import DeskContext, confirmed, describe_error, desk_page, roll_error
 from quorate_web.desk.roll import all_members, current_elections, frozen_until
 from quorate_web.forms import form_value
+from quorate_web.i18n import lazy
 from quorate_web.request import redirect
 
 T = TypeVar("T")
@@ -69,6 +71,7 @@ async def new(ctx: DeskContext) -> Response:
 async def save(ctx: DeskContext) -> Response:
     """Add a member, or edit the one whose login id is `name`."""
     login = form_value(ctx.filled, "name")
+    known = await _get(ctx, login) if login else None
     try:
         member = await _change(ctx, lambda client, letters: _save(ctx, client, letters))
     except RollRefused as refusal:
@@ -80,9 +83,25 @@ async def save(ctx: DeskContext) -> Response:
         is_namesake = getattr(failure.args[0], "code", "") == "namesake"
         errors = (FieldError("namesake" if is_namesake else field, describe_error(failure)),)
     else:
+        is_exposed = known is not None and leaves_address(known.email, member.email)
+        if is_exposed and form_value(ctx.filled, "replace-code"):
+            return await _replace_and_send(ctx, login)
         return redirect("/voter", name=member.login_id, done="saved" if login else "added")
-    known = await _get(ctx, login) if login else None
     return await _form(ctx, known, *errors, asks_namesake=is_namesake)
+
+
+async def _replace_and_send(ctx: DeskContext, login: str) -> Response:
+    try:
+        await _change(ctx, lambda client, codes: members.reissue_code(client, codes, login))
+    except RollRefused as refusal:
+        reasons = roll_error(refusal.result)[1:]
+    except NotDone as error:
+        reasons = (describe_error(error),)
+    else:
+        resends = await send_new_codes(ctx.desk, {login})
+        return redirect("/voter", name=login, done="resent" if resends else "reissued")
+    title = lazy("The address is saved, but the old link still works")
+    return ctx.show_message(title, *reasons, status=409)
 
 
 def _save(ctx: DeskContext, client: Client, letters: CodeList) -> Member:

@@ -49,6 +49,7 @@ from quorate_office.mail.background import BackgroundSender
 from quorate_office.organisation import Organisation
 from quorate_office.roll.plan import Plan
 from quorate_proto.signing.actions import ID_BYTES
+from quorate_proto.v1.roll_pb2 import Voter
 from quorate_web.forms import FormFields, form_value
 from quorate_web.i18n import Text, lazy
 from quorate_web.i18n.errors import error_text
@@ -96,6 +97,7 @@ class RollImport:
     """A previewed import and its progress.
 
     `total` and `done` count changes of the roll. `messages` has the outcome once it has ended.
+    `recoded` are those whom the officer chose for new codes. `resends`: these are being mailed.
     """
 
     id: str
@@ -106,6 +108,9 @@ class RollImport:
     messages: tuple[Text, ...] = ()
     task: asyncio.Task[None] | None = None
     risks_second_ballot: bool = False
+    without_code: Sequence[Voter] = ()
+    recoded: Sequence[Voter] = ()
+    resends: bool = False
 
 
 class Notice(NamedTuple):

@@ -7,6 +7,7 @@ list after an interruption continues with the same codes.
 
 import asyncio
 import logging
+import re
 import secrets
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
@@ -27,7 +28,9 @@ from quorate_office.roll.eligibility import Filter
 from quorate_office.roll.findings import Finding, summarize
 from quorate_office.roll.inspection import ListOverview, inspect_member_list
 from quorate_office.roll.plan import DEFAULT_GROUP, Plan, compare
+from quorate_proto.v1.roll_pb2 import Voter
 from quorate_web.desk.fields import FieldError
+from quorate_web.desk.new_codes import send_new_codes
 from quorate_web.desk.request import (
     DeskContext,
     DeskSite,
@@ -39,7 +42,7 @@ from quorate_web.desk.request import (
 )
 from quorate_web.desk.roll import PAGE_SIZE, current_elections, frozen_until
 from quorate_web.forms import FormFields, form_value
-from quorate_web.i18n import lazy
+from quorate_web.i18n import Text, lazy
 from quorate_web.i18n.errors import error_text
 from quorate_web.request import redirect
 
@@ -61,6 +64,7 @@ _CHOSEN = frozenset({"csv-unused-columns", "sheet-chosen", "filter-value-unknown
 """Notes that repeat what the officer has just chosen."""
 _ROUTINE = frozenset({"csv-remark", "csv-repeated-header", "filter-leaves-out"})
 """Notes that need no checking."""
+_ANSWER = re.compile("line-([0-9]{1,9})")
 _NO_FILE = FieldError("file", lazy("Choose the file with your members first."))
 
 
@@ -155,27 +159,41 @@ def _readings(file: UploadedList, line: int) -> dict[str, str]:
 async def preview_import(ctx: DeskContext) -> Response:
     """Show a list's errors and what it would change, without changing anything.
 
-    The form comes from the page of columns, or brings a file and typed headings with it.
+    The form comes from the page of columns or of doubts, or brings a file and typed headings.
     """
     sent, filled, desk = ctx.files.get("file"), ctx.filled, ctx.desk
     if sent is not None and sent.content:
         ctx.own.uploaded = UploadedList(sent.name, sent.content, filled)
     if ctx.own.uploaded is None:
         return _ask_for_file(ctx, _NO_FILE)
+    if "answers" in filled:
+        filled = {**ctx.own.uploaded.filled, **filled}
     file = ctx.own.uploaded = ctx.own.uploaded._replace(filled=filled)
     is_chosen, remove = "chosen" in filled, bool(form_value(filled, "strike"))
     if is_chosen and not form_value(filled, "column-name"):
         missing = FieldError("column-name", lazy("Choose the column with the names."))
         return await _ask_for_columns(ctx, file, missing)
     try:
-        plan, concerned = await desk.run(lambda client: _compare(client, file, desk))
+        plan, concerned, without_code = await desk.run(lambda client: _compare(client, file, desk))
     except LocalError as failure:
         return await _ask_for_columns(ctx, file, _field_error(failure))
+    doubtful = {each.entry.line for each in plan.doubts}
+    if doubtful and all(each.line in doubtful for each in plan.wrong):
+        answers = _answers(filled)
+        return ctx.render_desk(
+            "roll/doubts.html",
+            doubts=plan.doubts[:MAX_SHOWN],
+            is_conflict=any(each.entry.line in answers for each in plan.doubts),
+        )
     work, count = None, plan.count(remove=remove)
-    if count and not plan.wrong and not _running_import(desk):
+    if (count or without_code) and not plan.wrong and not _running_import(desk):
         work = ctx.own.roll = RollImport(secrets.token_hex(16), plan, remove, count)
+        work.without_code = without_code
         work.risks_second_ballot = await desk.run(lambda client: risks_second_ballot(client, plan))
-    findings = summarize(f for f in plan.findings if not (is_chosen and _code(f) in _CHOSEN))
+    asked_later = {each.finding for each in plan.doubts}
+    findings = summarize(
+        f for f in plan.findings if f not in asked_later and not (is_chosen and _code(f) in _CHOSEN)
+    )
     return ctx.render_desk(
         "roll/plan.html",
         422 if plan.wrong else 200,
@@ -207,8 +225,12 @@ def _field_error(error: LocalError) -> FieldError:
     return FieldError(field or "column-name", describe_error(error))
 
 
-def _compare(client: Client, file: UploadedList, desk: DeskSite) -> tuple[Plan, Sequence[str]]:
+def _compare(
+    client: Client, file: UploadedList, desk: DeskSite
+) -> tuple[Plan, Sequence[str], Sequence[Voter]]:
+    """Return the plan, the open elections that it affects, and the voters without a code."""
     filled = file.filled
+    letters, remove = CodeList(desk.letters), bool(form_value(filled, "strike"))
     conditions = [Filter.parse(t) for t in form_value(filled, "where").split(";") if t.strip()]
     options = ListOptions(
         encoding=form_value(filled, "encoding") or None,
@@ -221,10 +243,20 @@ def _compare(client: Client, file: UploadedList, desk: DeskSite) -> tuple[Plan, 
     entries = read_member_list(file.content, _path(file), options)
     roll = [v for v in client.list_voters(page_size=PAGE_SIZE) if v.group != practice.GROUP]
     group = form_value(filled, "group").strip()
-    plan = compare(entries, roll, letters=CodeList(desk.letters), group=group)
-    if form_value(filled, "strike") and not form_value(filled, "most"):
+    plan = compare(entries, roll, letters=letters, group=group, answers=_answers(filled))
+    if remove and not plan.doubts and not form_value(filled, "most"):
         plan.check_removals(roll)
-    return plan, list(open_elections(client, plan.moved))
+    without_code = RollUpdater(client, letters).without_code(plan, roll, remove=remove)
+    return plan, list(open_elections(client, plan.moved)), without_code
+
+
+def _answers(filled: FormFields) -> dict[int, str]:
+    """Return the answers to doubts. The field `line-7` has "new", or "is:" and a login id."""
+    return {
+        int(found[1]): answer.partition(":")[2]
+        for name in filled
+        if (found := _ANSWER.fullmatch(name)) and (answer := form_value(filled, name))
+    }
 
 
 def _named(filled: FormFields) -> dict[str, str]:
@@ -263,6 +295,8 @@ async def start_import(ctx: DeskContext) -> Response:
             status=422,
         )
     if work.task is None:
+        offers = {"replace-missing": work.without_code, "replace-code": work.plan.exposed}
+        work.recoded = [v for name in offers if form_value(ctx.filled, name) for v in offers[name]]
         work.task = asyncio.create_task(_run_import(desk, work))
         ctx.own.uploaded = None
         for other in desk.state.officers.values():  # their previews no longer show the changes
@@ -320,6 +354,8 @@ async def _run_import(desk: DeskSite, work: RollImport) -> None:
     )
     try:
         result = await desk.run_with_codes(apply)
+        is_done = result.outcome == PutRollBatchOutcome.DONE
+        problems = await _replace_codes(desk, work) if work.recoded else ()
     except QuorateError as error:
         log.warning("the import failed: %s", error)
         work.messages = (interrupted, describe_error(error), again)
@@ -327,8 +363,22 @@ async def _run_import(desk: DeskSite, work: RollImport) -> None:
         work.messages = (interrupted, again)
         raise
     else:
-        if result.outcome == PutRollBatchOutcome.DONE:
+        if is_done:
             work.done = work.total
-            work.messages = (lazy("Your members are imported"),)
+            work.messages = (lazy("Your members are imported"), *problems)
         else:
-            work.messages = (*roll_error(result), again)
+            work.messages = (*roll_error(result), *problems, again)
+
+
+async def _replace_codes(desk: DeskSite, work: RollImport) -> tuple[Text, ...]:
+    """Replace and send the chosen codes. Returns why that was refused, if it was."""
+
+    def replace(client: Client) -> RollChanged:
+        return RollUpdater(client, CodeList(desk.letters)).replace_after(work.plan, work.recoded)
+
+    result = await desk.run_with_codes(replace)
+    if result.outcome != PutRollBatchOutcome.DONE:
+        kept = lazy("Not all codes were replaced, so old links still work. Try each member's page.")
+        return kept, *roll_error(result)[1:]
+    work.resends = await send_new_codes(desk, {voter.name for voter in work.recoded})
+    return ()

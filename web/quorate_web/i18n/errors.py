@@ -231,6 +231,24 @@ ERROR_TEXTS: Mapping[str, Text] = {
         "A key of %(name)s belongs to %(other)s, who is on the roll. If they are one person, "
         "correct the name on that member's page."
     ),
+    "match-assumed": lazy(
+        "%(name)s is taken for the member %(other)s, and keeps that code. Check that they are one "
+        "person."
+    ),
+    "membership-skipped": lazy(
+        "%(name)s has another membership on line %(line)s, and gets one ballot."
+    ),
+    "membership-repeated": lazy(
+        "%(name)s seems to have another membership on line %(line)s, and would get two ballots. "
+        "Keep one line, with the right group and votes. For two people, make the names differ."
+    ),
+    "cell-empty": lazy("%(name)s has nothing under %(column)s, so %(value)s applies."),
+    "column-guessed": lazy("The column %(column)s was recognised by its contents."),
+    "weights-unused": lazy(
+        "The column %(column)s is not used, so new members get one vote each. If it has their "
+        "numbers of votes, go back and choose it."
+    ),
+    "email-several": lazy("There are several e-mail addresses. Mail goes to %(address)s."),
     "match-unclear": lazy(
         "Is %(name)s the member %(other)s? Their names, member numbers and addresses agree only "
         "in part. If they are one person, edit that member to match your list. If not, add this "

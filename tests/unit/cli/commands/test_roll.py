@@ -345,3 +345,24 @@ def test_a_script_cannot_import_a_corrected_spelling_during_an_election(terminal
     assert corrected not in voters(terminal)
     imported(terminal, "--new-people")
     assert corrected in voters(terminal)
+
+
+@pytest.mark.parametrize(
+    ("others", "relative"),
+    [(MEMBERS, "Paula Meier"), (MEMBERS, "Karl Meier"), ("name,group,weight\n", "Raul Meier")],
+)
+def test_a_script_can_add_a_relative_during_an_election(terminal, others, relative):
+    put(f"{MEMBERS}Paul Meier,board,1\n")
+    imported(terminal)
+    lunch = ("lunch", "--group", "board", "--choice", "soup", "--for", "1h")
+    terminal.ask("election", "create", *lunch, *AS_ALICE)
+    put(f"{others}{relative},board,1\n")
+    assert "second ballot" in imported(terminal)
+    assert relative in voters(terminal)
+
+
+def test_a_list_whose_numbers_were_once_read_as_names_needs_no_codes_file(terminal):
+    put("name\n1001\n")
+    imported(terminal)
+    put("Member,First name,Last name\n1001,Ada,Lee\n")
+    assert "1 as before" in terminal.ask("roll", "import", "members.csv")[0]

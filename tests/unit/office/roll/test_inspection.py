@@ -62,3 +62,8 @@ def test_unknown_headings_are_offered_but_a_member_is_never_taken_for_them() -> 
     assert ([each.title for each in overview.columns], overview.fields) == (["Who", "Where"], {})
     with pytest.raises(LocalError, match="no headings"):
         inspect_member_list(b"Ada,ada@example.org\nBob,bob@example.org\n", PATH)
+
+
+def test_a_row_that_is_fuller_than_unknown_headings_does_not_replace_them() -> None:
+    overview = inspect_member_list(b"Who,Where,\nAda,here,7\nBob,there,8\n", PATH)
+    assert ([each.title for each in overview.columns], overview.rows) == (["Who", "Where"], 2)

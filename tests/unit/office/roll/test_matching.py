@@ -10,7 +10,7 @@ from quorate_office.roll.plan import Plan, compare
 from quorate_proto.v1.roll_pb2 import Voter
 
 
-def plan_of(lines, letters=(), removed=(), header="Member number,Name,Email") -> Plan:
+def plan_of(lines, letters=(), removed=(), header="Member number,Name,Email", **options) -> Plan:
     text = "\n".join([header, *lines.split(";")])
     entries = read_member_list(text.encode(), Path("list.csv"), ListOptions())
     roll = [
@@ -18,7 +18,7 @@ def plan_of(lines, letters=(), removed=(), header="Member number,Name,Email") ->
         for each in letters
         if each.name not in removed
     ]
-    return compare(entries, roll, letters=letters)
+    return compare(entries, roll, letters=letters, **options)
 
 
 def imported(lines, **options) -> list[Letter]:
@@ -35,8 +35,8 @@ def renamed(plan: Plan) -> dict[str, str]:
 @pytest.mark.parametrize(
     ("before", "after", "names"),
     [
-        ("007,Ann Lee,a@x.org", "7,Ann Roy,new@x.org", {"Ann Lee": "Ann Roy"}),
-        (",Ann Lee,a@x.org", ",Ann Roy,A@X.org", {"Ann Lee": "Ann Roy"}),
+        ("007,Ann Lee,a@x.org", "7,Ann Roy,A@X.org", {"Ann Lee": "Ann Roy"}),
+        ("7,Ann Lee,a@x.org", "7,Anne Lee-Roy,new@x.org", {"Ann Lee": "Anne Lee-Roy"}),
         (",Ann Lee,", "7,Ann Lee,a@x.org", {}),
         (",muller jurgen,", ",Jürgen Müller,", {"muller jurgen": "Jürgen Müller"}),
         ("7,Ann Lee,a@x.org", "8,Ann Lee,a@x.org", {}),
@@ -44,7 +44,6 @@ def renamed(plan: Plan) -> dict[str, str]:
         (",Ann,a@x.org;,Bob,b@x.org", ",Ann,b@x.org;,Bob,a@x.org", {}),
         ("1,Ann,;2,Ann,", "2,Ann,;1,Anne,", {"Ann": "Anne"}),
         (",Ann,a@x.org;,Ann,b@x.org", ",Ann,c@x.org;,Ann,a@x.org", {}),
-        (",Ann,a@x.org;,Bea,b@x.org", ",Ann,a@x.org;,Ann,b@x.org", {"Bea": "Ann"}),
     ],
 )
 def test_a_correction_makes_no_second_voter(before, after, names) -> None:
@@ -55,10 +54,8 @@ def test_a_correction_makes_no_second_voter(before, after, names) -> None:
 @pytest.mark.parametrize(
     ("before", "after"),
     [
-        ("1,Ann,", "2,Ann,"),
-        ("1,Ann,;2,Bob,", "2,Ann,;1,Bob,"),
-        (",Ann,a@x.org;,Bob,b@x.org", ",Bob,a@x.org"),
-        (",Ann,f@x.org;,Bob,f@x.org", ",Anne,f@x.org;,Rob,f@x.org"),
+        ("1,Ann,a@x.org", "2,Ann,b@x.org"),
+        ("1,Ann,;2,Bob,;3,Cy,", "4,Ann,"),
         (",Ann,", "1,Ann,;2,Ann,"),
         ("1,Ann,;2,Ann,", ",Ann,"),
     ],
@@ -93,7 +90,8 @@ def test_row_numbers_identify_nobody() -> None:
 def test_a_removed_voter_returns_under_the_same_login_id_and_a_relative_does_not() -> None:
     letters = imported("1,Ann Lee,a@x.org")
     for line, login_id in (
-        ("1,Ann Roy,", "Ann Lee"),
+        ("1,Ann Roy,a@x.org", "Ann Lee"),
+        ("1,Zoe Young,", "Zoe Young"),
         (",Bob Lee,a@x.org", "Bob Lee"),
         ("2,Ann Lee,", "Ann Lee (2)"),
     ):
@@ -105,3 +103,75 @@ def test_an_export_undoes_no_correction_and_can_make_one() -> None:
     assert plan_of("Ann,2;Ann (2),3", letters, header="name,roll number").count(remove=True) == 0
     plan = plan_of("Ann,2;Bea,3", letters, header="name,roll number")
     assert (plan.new, renamed(plan)) == ([], {"Ann (2)": "Bea"})
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        "7,Zoe Young,z@x.org",
+        "7,Tom Featherstone,",
+        "7,Tim Featherstone Jr.,",
+        ",Ida Featherstone,f@x.org",
+        ",Timo Featherstone,f@x.org",
+    ],
+)
+def test_a_number_or_an_address_alone_passes_no_code_on_unless_the_officer_says_so(line) -> None:
+    former, name = "Tim Featherstone", line.split(",")[1]
+    letters = imported(f"7,{former},f@x.org")
+    plan = plan_of(line, letters)
+    assert ([entry.name for entry in plan.new], plan.renamed, plan.wrong) == ([name], [], [])
+    assert any(f"'{former}'" in each.text and name in each.text for each in plan.findings)
+    assert renamed(plan_of(line, letters, answers={2: former})) == {former: name}
+    assert plan_of(line, letters, answers={2: ""}).doubts == []
+
+
+def test_two_lines_cannot_be_answered_with_one_person() -> None:
+    letters = imported(",Ann,f@x.org;,Bob,f@x.org")
+    plan = plan_of(",Anne,f@x.org;,Rob,f@x.org", letters, answers={2: "Ann", 3: "Ann"})
+    assert (len(plan.doubts), plan.renamed) == (2, [])
+
+
+@pytest.mark.parametrize(
+    ("before", "after"),
+    [
+        ("1,Ann,", "2,Ann,"),
+        ("1,Ann,;2,Bob,", "2,Ann,;1,Bob,"),
+        (",Ann,a@x.org;,Bob,b@x.org", ",Bob,a@x.org"),
+    ],
+)
+def test_a_unique_name_outweighs_another_number_or_address_with_a_warning(before, after) -> None:
+    plan = plan_of(after, imported(before))
+    assert (plan.wrong, plan.new, plan.renamed) == ([], [], [])
+    assert {finding.text.code for finding in plan.findings} == {"match-assumed"}
+
+
+@pytest.mark.parametrize(
+    ("header", "line", "login_id"),
+    [
+        ("Member,First name,Last name", "1001,Ann,Lee", "1001"),
+        ("Voter,First name,Last name", "alee,Ann,Lee", "alee"),
+        ("Member,Display name", "Ann Lee,Annie", "Ann Lee"),
+        ("Name", "Ann <a@x.org>", "Ann <a@x.org>"),
+        ("Name,FirstName", "Lee,Ann", "Lee"),
+        ("Name", "00042", "42"),
+    ],
+)
+def test_a_line_that_an_earlier_release_read_otherwise_is_no_new_voter(header, line, login_id):
+    plan = plan_of(line, [Letter(1, login_id, "members", 1, "", "")], header=header)
+    assert (plan.wrong, plan.new, plan.absent) == ([], [], [])
+
+
+def test_leading_zeros_are_gained_and_never_lost() -> None:
+    assert plan_of("42,Ann,", imported("00042,Ann,")).count(remove=True) == 0
+    [(former, entry)] = plan_of("00042,Ann,", imported("42,Ann,")).renumbered
+    assert (former, entry.member_number) == ("42", "00042")
+
+
+def test_what_applies_to_an_empty_cell_is_reported() -> None:
+    letters = imported(",Ann,a@x.org")
+    plan = plan_of("Ann,,3,members;Bob,,,", letters, header="Name,Email,Shares,Group", group="new")
+    assert [finding.text for finding in plan.findings] == [
+        "'Ann' has nothing under 'Email', so 'a@x.org' applies",
+        "'Bob' has nothing under 'Shares', so '1' applies",
+        "'Bob' has nothing under 'Group', so 'new' applies",
+    ]

@@ -206,3 +206,49 @@ def test_a_column_without_a_heading_is_reported() -> None:
 def test_a_filter_takes_a_code_literally_and_reports_a_typo() -> None:
     assert names(listed("Name,Class\nAnn,J\nBen,Y\nCy,S\n", "Class=J")) == ["Ann"]
     assert "nobody has 'Lapsd' in the column 'Status'" in told(listed(STATUS, "Status!=Lapsd"))
+
+
+@pytest.mark.parametrize(
+    "header", ["Name,Courriel,Voting weight", "Nom,Contact,No. of shares", "Name,Post,Stimmrechte"]
+)
+def test_addresses_and_weights_are_found_under_other_headings(header: str) -> None:
+    (voter,) = listed(f"{header}\nAnn,a@example.org,30\n").voters
+    assert (voter.email, voter.weight) == ("a@example.org", 30)
+
+
+def test_a_column_that_may_mean_something_else_is_not_read() -> None:
+    found = listed("Name,Emergency contact,Weight (kg)\nAnn,b@example.org,70\n")
+    assert [(voter.email, voter.weight) for voter in found.voters] == [("", 0)]
+    assert "add --map 'weight=Weight (kg)'" in told(found)
+    assert "note: 'Shares (%)' may have weights" in told(listed("Name,Shares (%)\nAnn,12.5\n"))
+
+
+def test_a_members_row_is_not_the_header() -> None:
+    rows = "Ann,Member,No\nBen,Chair,Yes\n"
+    assert names(listed(f"Name,Role,Paid\n{rows}")) == ["Ann", "Ben"]
+    for text in (f"Who,Role,Paid\n{rows}", "Ann,Member,a@example.org\nBen,Chair,\n"):
+        with pytest.raises(LocalError, match="no column has the names"):
+            listed(text)
+    assert names(listed("Club,2030\nMember,Town\nAnn Lee,Ely\n")) == ["Ann Lee"]
+
+
+def test_two_memberships_give_no_second_ballot() -> None:
+    found = listed("Contact ID,Membership ID,Name\n1,11,Ann\n1,12,Ann\n2,13,Ann\n")
+    assert [voter.member_number for voter in found.voters] == ["11", "13"]
+    unclear = "Membership ID,Name,Email\n11,Ann,a@example.org\n12,Ann,a@example.org\n"
+    assert "line 3: 'Ann' seems to have another membership" in told(listed(unclear))
+    assert names(listed(unclear, number_namesakes=True)) == ["Ann (11)", "Ann (12)"]
+
+
+@pytest.mark.parametrize(
+    "cell", ["a@x.org; b@x.org", "A <a@x.org>, B <b@x.org>", "a@x.org/b@x.org"]
+)
+def test_of_two_addresses_the_first_is_kept(cell: str) -> None:
+    found = listed(f'Name,Email\nAnn,"{cell}"\n')
+    assert found.voters[0].email == "a@x.org"
+    assert "mail goes to the first" in told(found)
+
+
+def test_firms_are_read_beside_their_contact_persons() -> None:
+    found = listed("Name,First name,Last name\nAcme,Ann,Lee\nBolt,Ann,Lee\n")
+    assert names(found) == ["Acme", "Bolt"]

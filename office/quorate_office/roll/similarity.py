@@ -1,0 +1,57 @@
+"""Tells another spelling of a name from the name of another person."""
+
+import re
+from difflib import SequenceMatcher
+from functools import partial
+
+from quorate_proto.signing.confusables import name_key
+
+MIN_RESEMBLANCE = 0.75
+"""Of a corrected spelling, by difflib's ratio. Jon and John have 0.86, Jon and Jan 0.67."""
+NAMESAKE_SUFFIX = re.compile(r" \([^()]*\)$")
+_GENERATIONS = frozenset({"jr", "jnr", "jun", "junior", "sr", "snr", "sen", "senior", "ii", "iii"})
+
+
+def are_similar(one: str, other: str) -> bool:
+    """Return whether two names differ only by typos, or by additions such as a middle name.
+
+    Words are compared one by one, so that a long surname does not make relatives similar.
+    """
+    if "".join(_words(one)) == "".join(_words(other)):
+        return True
+    fewer, more = sorted((_words(one), _words(other)), key=len)
+    if _differ_in_generation(fewer, more) or len(fewer) <= 1 < len(more):
+        return False
+    for word in fewer:
+        closest = max(more, key=partial(_resemblance, word))
+        if _resemblance(word, closest) < MIN_RESEMBLANCE:
+            return False
+        more.remove(closest)
+    return bool(fewer)
+
+
+def may_be_relatives(one: str, other: str) -> bool:
+    """Return whether names differ as within a family: Tim and Tom, Paul and Paula, or by `Jr`."""
+    mine, theirs = _words(one), _words(other)
+    return _differ_in_generation(mine, theirs) or not any(
+        first[-1] == word[-1] and _resemblance(first, word) >= MIN_RESEMBLANCE
+        for name, words in ((mine, theirs), (theirs, mine))
+        for first in name[:1]
+        for word in words
+    )
+
+
+def _words(name: str) -> list[str]:
+    """Return a name's words without case and accents, beginning with the first name."""
+    last, _, first = NAMESAKE_SUFFIX.sub("", name).partition(",")
+    return list(filter(None, map(name_key, re.split(r"[\s.,-]+", f"{first} {last}"))))
+
+
+def _differ_in_generation(one: list[str], other: list[str]) -> bool:
+    return not _GENERATIONS.isdisjoint(set(one) ^ set(other))
+
+
+def _resemblance(one: str, other: str) -> float:
+    if any(map(str.isdecimal, one + other)):
+        return float(one.lstrip("0") == other.lstrip("0"))
+    return SequenceMatcher(None, one, other).ratio()
