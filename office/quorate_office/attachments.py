@@ -28,6 +28,8 @@ _MAX_COPIED_PIXELS = 13_000_000
 """Converting and resizing copy an image three times, so a larger one is first reduced in strips."""
 _REDUCTION, _STRIP_PX = 4, 32
 _WEBP_COPIES = 4
+_BLOCK_BYTES = 64 << 20
+"""glibc gives a block of this size back at once. It keeps smaller ones, for each thread."""
 _decoding = Lock()  # the memory is enough for one photo at a time
 
 
@@ -79,6 +81,7 @@ def prepare_photo(source: bytes) -> Attachment:
 def _thumbnail(source: bytes) -> "Picture":
     from PIL import ExifTags, Image, ImageOps  # noqa: PLC0415
 
+    Image.core.set_block_size(_BLOCK_BYTES)
     with Image.open(BytesIO(source), formats=("JPEG", "PNG", "WEBP")) as opened:
         buffered = _buffered_pixels(opened)
         opened.draft("RGB", (2 * PHOTO_SIDE_PX, 2 * PHOTO_SIDE_PX))

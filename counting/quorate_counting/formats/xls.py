@@ -8,6 +8,7 @@ import io
 from collections.abc import Iterator, Sequence
 
 import xlrd
+from xlrd.book import Book
 from xlrd.sheet import Cell, Sheet
 
 from quorate_counting.formats.leading_zeros import padded_width
@@ -34,22 +35,24 @@ def read_xls(
         sheet = book.sheet_by_index(at)
         book.unload_sheet(at)
         if not sheet.visibility:
-            yield sheet.name, _rows(sheet, budget, widths)
+            yield sheet.name, _rows(sheet, budget, book, widths)
 
 
-def _rows(sheet: Sheet, budget: WorkbookBudget, widths: Sequence[int]) -> Iterator[list[object]]:
+def _rows(
+    sheet: Sheet, budget: WorkbookBudget, book: Book, widths: Sequence[int]
+) -> Iterator[list[object]]:
     unfilled = bytes((xlrd.XL_CELL_EMPTY, xlrd.XL_CELL_BLANK))
     lengths = [len(bytes(sheet.row_types(at)).rstrip(unfilled)) for at in range(sheet.nrows)]
     height = max((line for line, length in enumerate(lengths, 1) if length), default=0)
     width = max(lengths, default=0)
     budget.add_sheet(height, width)
     for at, length in enumerate(lengths[:height]):
-        row = [_value(cell, sheet, widths) for cell in sheet.row_slice(at, 0, length)]
+        row = [_value(cell, book, widths) for cell in sheet.row_slice(at, 0, length)]
         budget.add_text(sum(len(each) for each in row if isinstance(each, str)))
         yield [*row, *[""] * (width - length)]
 
 
-def _value(cell: Cell, sheet: Sheet, widths: Sequence[int]) -> object:
+def _value(cell: Cell, book: Book, widths: Sequence[int]) -> object:
     value, style = cell.value, cell.xf_index or 0
     if isinstance(value, str):
         return value
@@ -58,7 +61,7 @@ def _value(cell: Cell, sheet: Sheet, widths: Sequence[int]) -> object:
     if cell.ctype == xlrd.XL_CELL_BOOLEAN:
         return bool(value)
     if cell.ctype == xlrd.XL_CELL_DATE and 0 <= value < _END_OF_DATES:
-        moment = xlrd.xldate_as_datetime(value, sheet.book.datemode)
+        moment = xlrd.xldate_as_datetime(value, book.datemode)
         return moment.time() if value < 1 else moment if value % 1 else moment.date()
     width = widths[style] if style < len(widths) else 0
     return f"{value:0{width}.0f}" if width and not value % 1 else value
