@@ -4,6 +4,7 @@ A voter's PEM file holds two Ed25519 keys: the login key, then the ballot key. F
 versions have only the first. Private keys are written once, with mode 0600, and never printed.
 """
 
+import re
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
@@ -143,6 +144,7 @@ def _read(path: Path) -> bytes:
     return read_file(path, missing="no such key file; `quorate key new` makes one")
 
 
+_PEM_BLOCK = re.compile(rb"-----BEGIN .*?-----END [A-Z ]+-----", re.DOTALL)
 ROLE_URI = "urn:quorate:officer:"
 
 
@@ -152,6 +154,11 @@ class OfficerKey:
 
     certificate: bytes
     key: EllipticCurvePrivateKey
+
+    @property
+    def point(self) -> bytes:
+        """The public key, as an uncompressed point."""
+        return self.key.public_key().public_bytes(Encoding.X962, PublicFormat.UncompressedPoint)
 
     def sign(self, message: bytes) -> bytes:
         """Return the signature: ECDSA with SHA-256, in DER."""
@@ -173,6 +180,23 @@ def load_officer_key(profile: Profile, role: OfficerRole) -> OfficerKey:
     if not isinstance(key, EllipticCurvePrivateKey):
         raise LocalError(f"{officer.key}: not a P-256 key; see `quorate certificate issue`")
     return OfficerKey(certificate.public_bytes(Encoding.DER), key)
+
+
+FORMER_REGISTRAR_KEY = "former-registrar.key"
+"""Beside the registrar's key: those that sign for the sealed elections from before a restore."""
+
+
+def load_former_key(profile: Profile, point: bytes) -> OfficerKey | None:
+    """Return the former registrar's key with this public point, if any. Raises LocalError."""
+    path = profile.officers["registrar"].key.with_name(FORMER_REGISTRAR_KEY)
+    for pem in _PEM_BLOCK.findall(read_file(path)) if path.exists() else ():
+        try:
+            key = load_pem_private_key(pem, password=None)
+        except (ValueError, TypeError, UnsupportedAlgorithm) as error:
+            raise LocalError(f"{path}: is damaged; ask the operator for a new copy") from error
+        if isinstance(key, EllipticCurvePrivateKey) and OfficerKey(b"", key).point == point:
+            return OfficerKey(b"", key)
+    return None
 
 
 def _lab_key(role: OfficerRole) -> OfficerKey:

@@ -7,6 +7,7 @@ Rule 2: a new cluster takes one block of consecutive ports, away from those of `
 
 import errno
 import socket
+from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
@@ -15,9 +16,12 @@ from urllib.parse import urlsplit
 from quorate_client import LocalError, Profile
 from quorate_client.files.io import write_file
 from quorate_common.address import is_local_url, parse_address
+from quorate_common.files.parsing import decode_text, parse_toml
 from quorate_common.files.staging import PRIVATE_FOLDER
 from quorate_office.letters.mailing import parse_root_url
+from quorate_office.organisation import FILE_NAME as ORGANISATION
 from quorate_office.organisation import Organisation
+from quorate_operations.backups.desk import DESK, REGISTRAR, SITE_SETTINGS
 from quorate_operations.backups.folder import DEFAULT_NAME
 from quorate_operations.cluster_folder import (
     NODES,
@@ -31,6 +35,7 @@ from quorate_operations.cluster_folder import (
 from quorate_operations.hostnames import LOOPBACK
 from quorate_operations.processes.process_table import WebServer, web_servers
 from quorate_operations.provision import Plan, plan_cluster, provision
+from quorate_operations.provision.layout import local_web_settings
 
 CLUSTER = "cluster"
 HOME_FOLDER = "quorate-elections"
@@ -108,12 +113,7 @@ class Workspace:
         """Serve the site at `url`, behind a reverse proxy on this machine. Raises LocalError."""
         settings, organisation = read_web_settings(self.cluster), Organisation.load(self.folder)
         if _site_urls(settings) != [url]:
-            settings.pop("entrances", None)
-            settings["site_urls"] = [url]
-            if "certificate" not in settings:
-                settings["behind_proxy"] = True
-                settings.setdefault("trusted_proxies", [LOOPBACK])
-            write_file(self._web_settings, to_toml(settings), mode=None)
+            write_file(self._web_settings, to_toml(_made_public(settings, url)), mode=None)
         if organisation.site:
             replace(organisation, site=url).save(self.folder)
 
@@ -140,6 +140,36 @@ def parse_public_url(text: str) -> str:
     if parts.scheme != "https":
         raise LocalError("it must start with https://, as in https://vote.example.org")
     return f"https://{parts.netloc.lower().removesuffix(':443')}"
+
+
+def restored_web_settings(archived: Mapping[str, bytes], plan: Plan) -> bytes | None:
+    """Return the `web.toml` for a workspace from a backup's files (rule 1), or None for a new one.
+
+    Backups of version 0.3 lack it. There, the port follows from the nodes' block (rule 2).
+    """
+    if SITE_SETTINGS in archived:
+        return archived[SITE_SETTINGS]
+    try:
+        node = parse_toml(decode_text(archived[REGISTRAR + PROFILE]))["nodes"][0]
+        client, officer = (parse_address(node[kind])[1] for kind in ("client", "officer"))
+        site = parse_toml(decode_text(archived.get(DESK + ORGANISATION, b""))).get("site", "")
+    except (LookupError, ValueError):
+        return None
+    settings = local_web_settings(replace(plan, site_port=client - 1))
+    if settings is None or officer != client + NODE_COUNT:
+        return None
+    if not site or is_local_url(site):
+        return settings
+    return to_toml(_made_public(parse_toml(settings.decode()), site.removesuffix("/")))
+
+
+def _made_public(settings: dict[str, Any], url: str) -> dict[str, Any]:
+    settings.pop("entrances", None)
+    settings["site_urls"] = [url]
+    if "certificate" not in settings:
+        settings["behind_proxy"] = True
+        settings.setdefault("trusted_proxies", [LOOPBACK])
+    return settings
 
 
 def _site_urls(settings: dict[str, Any]) -> list[str]:

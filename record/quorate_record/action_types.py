@@ -89,6 +89,13 @@ class Delete(NamedTuple):
     name: str
 
 
+class Resume(NamedTuple):
+    """Let a restored sealed election go on. `record` is the hash of the one to adopt, or empty."""
+
+    name: str
+    record: bytes
+
+
 class SetRetention(NamedTuple):
     """Set how long a finished election's ballots are kept. 0 means for ever."""
 
@@ -192,6 +199,7 @@ UnsealedAction = (
     | Announce
     | Annul
     | Delete
+    | Resume
     | Erase
     | Setting
     | ElectionAction
@@ -372,6 +380,11 @@ ACTION_TYPES: Mapping[str, ActionType] = {
         _("deleted the ballots of %(name)s"),
         lambda f: Delete(_name(f)),
         since=DataFormat.ELECTORATES,
+    ),
+    "resume": ActionType(
+        _("stated that the old servers are gone for good, and resumed %(name)s"),
+        lambda f: Resume(_name(f), f.data("record")),
+        since=DataFormat.SEALED_V4,
     ),
     "retention": ActionType(
         _word_retention,

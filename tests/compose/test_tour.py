@@ -277,3 +277,9 @@ def test_the_tour_ends_and_its_backups_restore_it_on_five_nodes(project, new_pro
             client.set_creator_groups(["board"])
         fresh.start_again("n1", "n5")
         fresh.wait_same()
+        search = ("--entrypoint", "grep", "init", "-rl", "Barbara", "/vault")
+        assert fresh.compose("run", "--rm", "-T", *search, check=False).returncode == 1
+        fresh.compose("rm", "--stop", "--force", "n2", "init")
+        docker("volume", "rm", f"{fresh.name}_n2")
+        replaced = fresh.compose("run", "--rm", "-T", "init", "--replace", "n2").stdout
+        assert "n2 has a new disk" in replaced

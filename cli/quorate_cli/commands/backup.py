@@ -116,6 +116,14 @@ def restore(  # noqa: PLR0913  one argument per option
     desk_folder: Annotated[
         Path | None, file_option("--desk-folder", "Restore the desk's files to this folder.", "DIR")
     ] = None,
+    registrar: Annotated[
+        Path | None,
+        file_option(
+            "--registrar",
+            "Folder with the old registrar's key, for sealed elections, if the backup lacks it.",
+            "DIR",
+        ),
+    ] = None,
     compare: Annotated[
         Path | None,
         file_option(
@@ -138,8 +146,8 @@ def restore(  # noqa: PLR0913  one argument per option
 
     The new cluster has the same roll, elections and results, but a new identity. Voters need its
     cluster.toml and ca.pem, and keep their keys. Changes made after the backup are lost. A sealed
-    election that was not final is annulled, and must be held again. If the backup is from before
-    version 0.3, you annul it yourself.
+    election whose voting had ended keeps its ballots and result, and waits for `quorate election
+    resume`. One that was still open is annulled, by you if the backup is from before version 0.3.
 
     Example: quorate restore backups cluster2 --key backup.key --desk-folder desk2
 
@@ -151,7 +159,9 @@ def restore(  # noqa: PLR0913  one argument per option
     if compare is not None:
         made = open_backup(file, None if key is None else load_identity(key)).backup
         newer = changes_since(made, summarize_backup(made), Profile.load(compare))
-    done = recovery.restore(file, directory, plan, key=key, desk_folder=desk_folder)
+    done = recovery.restore(
+        file, directory, plan, key=key, desk_folder=desk_folder, registrar=registrar
+    )
     if not as_json:
         console.warn(*plan.warnings)
     document = {
@@ -161,6 +171,8 @@ def restore(  # noqa: PLR0913  one argument per option
         "desk_files": done.desk_files,
         "annulled": list(done.annulled),
         "to_annul": list(done.to_annul),
+        "held": list(done.held),
+        "uncountable": list(done.uncountable),
     }
     lines = [
         *backup_lines(done.backup, f"restored: {done.backup.path}"),
@@ -175,12 +187,19 @@ def restore(  # noqa: PLR0913  one argument per option
 
 def sealed_lines(done: Restored) -> list[str]:
     """Say what became of each sealed election that was under way."""
-    return [
-        f"annulled: {name}; it is sealed and was not final, so hold it again"
-        if name in done.annulled
-        else f"{name} is sealed and cannot be finished: annul it with `quorate election annul`"
-        for name in done.contents.unfinished_sealed
-    ]
+    sentences = {
+        "annulled: {}; it is sealed and may lack ballots, so hold it again": done.annulled,
+        "{} is sealed and cannot be finished: annul it with `quorate election annul`": (
+            done.to_annul
+        ),
+        "on hold: {}; it keeps its ballots, and its result if it has one": done.held,
+        "{} cannot be counted here: that needs a scheduled backup, and as many nodes as before": (
+            done.uncountable
+        ),
+    }
+    lines = [sentence.format(name) for sentence, names in sentences.items() for name in names]
+    resume = "once the old cluster is gone for good, go on with `quorate election resume`"
+    return [*lines, resume] if done.held else lines
 
 
 def _desk_lines(done: Restored, folder: Path | None) -> list[str]:

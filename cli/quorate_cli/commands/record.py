@@ -9,6 +9,7 @@ from typing import Annotated
 
 import typer
 
+from quorate_cli.commands.election.restored import restore_note
 from quorate_cli.commands.vote_sealed import find
 from quorate_cli.options.common import (
     FingerprintOption,
@@ -80,6 +81,8 @@ def fetch(
         "e": election.fingerprint,
         "stage": election.stage.name,
     }
+    if note := restore_note(election):
+        console.print_note(f"note: {name}: {note}")
     judge = command_line("quorate", "audit", str(path))
     console.print_result(
         document,

@@ -143,7 +143,7 @@ MESSAGES = {
     "NOT_TIED": "the motion is not tied, so the chair has no casting vote",
     "CASTING_VOTE_GIVEN": "the casting vote has already been given, and it stands",
     "NOT_ENTITLED": "only members who were present when the vote opened can cast a ballot in it",
-    "ROLL_FROZEN": "the roll is frozen for a sealed election",
+    "ROLL_FROZEN": "the roll is frozen for a sealed election (see `quorate election freezes`)",
     "HAS_CAST": "the voter has voted in a sealed election, and keeps their keys until it is over",
     "VOTER_NOT_FOUND": "there is no such voter on the roll; see `quorate voter list`",
 }

@@ -13,7 +13,7 @@ from quorate_client import validation
 from quorate_client.acting import acting_officer
 from quorate_client.api.base import A, ClientBase, Listing, O
 from quorate_client.errors import InvalidRequest, NotDone, NotFound
-from quorate_client.keys import load_officer_key
+from quorate_client.keys import OfficerKey, load_former_key, load_officer_key
 from quorate_client.models import (
     ActionOutcome,
     ActionResult,
@@ -31,14 +31,15 @@ from quorate_common.messages import Message
 from quorate_counting.definition import Definition
 from quorate_proto.signing.actions import ID_BYTES, action_message, row_signer
 from quorate_proto.signing.confusables import spellings
-from quorate_proto.signing.encoding import to_base64, to_json
+from quorate_proto.signing.encoding import from_base64, to_base64, to_json
 from quorate_proto.signing.roll import signer_of
-from quorate_proto.v1 import cluster_pb2, election_pb2, office_pb2, roll_pb2
+from quorate_proto.v1 import cluster_pb2, election_pb2, office_pb2, record_pb2, roll_pb2
 from quorate_proto.v1.cluster_pb2 import GetClusterStatusResponse
 from quorate_proto.v1.cluster_pb2_grpc import ClusterServiceStub
 from quorate_proto.v1.election_pb2_grpc import ElectionServiceStub
 from quorate_proto.v1.office_pb2 import Draft
 from quorate_proto.v1.office_pb2_grpc import OfficeServiceStub
+from quorate_proto.v1.record_pb2_grpc import RecordServiceStub
 from quorate_proto.v1.roll_pb2 import Voter
 from quorate_proto.v1.roll_pb2_grpc import RollServiceStub
 
@@ -72,6 +73,11 @@ class AdminApi(ClientBase):
         (`act_object`). Methods such as `close_election` build them for you.
         """
         call = self._new_call(act_id or secrets.token_bytes(ID_BYTES), repeated=act_id is not None)
+        return await self._submit(call, what, act_object, attachment)
+
+    async def _submit(
+        self, call: Call, what: str, act_object: Mapping[str, object], attachment: bytes = b""
+    ) -> ActionResult:
         request = office_pb2.ActRequest(
             id=call.request_id,
             what=validation.text(what, "what"),
@@ -84,7 +90,7 @@ class AdminApi(ClientBase):
             message = action_message(
                 cluster, request.id, request.what, request.object, request.officer
             )
-            request.signature = load_officer_key(self._profile, "registrar").sign(message)
+            request.signature = (await self._signing_key(act_object)).sign(message)
         answer = await call.run(
             self._routes.officers("registrar"),
             lambda channel: OfficeServiceStub(channel).Act,
@@ -94,6 +100,23 @@ class AdminApi(ClientBase):
         outcome = parse_outcome(ActionOutcome, answer.outcome, call.request_id)
         warnings = _warnings_of(answer)
         return ActionResult(outcome, answer.annulled_because, warnings, answer.refused_because)
+
+    async def _signing_key(self, fields: Mapping[str, object]) -> OfficerKey:
+        """Return the registrar's key, or the former one that a restored election needs."""
+        own = load_officer_key(self._profile, "registrar")
+        if not self._profile.former_cas or "election" not in fields:
+            return own
+        try:
+            found = await self._new_call().run(
+                self._routes.officers("registrar"),
+                lambda channel: RecordServiceStub(channel).GetSealedElection,
+                record_pb2.GetSealedElectionRequest(election=from_base64(fields["election"])),
+                mutates=False,
+            )
+        except (NotFound, ValueError):  # the action's outcome reports it
+            return own
+        needed = found.restored.registrar_key
+        return (load_former_key(self._profile, needed) if needed else None) or own
 
     async def put_draft(
         self,

@@ -5,9 +5,11 @@ machine until it is known to be done.
 """
 
 import time
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from hashlib import sha256
+from secrets import token_bytes
+from typing import TypeVar
 from unicodedata import normalize
 
 from cryptography import x509
@@ -30,7 +32,7 @@ from quorate_client.sealed.definition import (
     build_secret_vote,
     names_authority,
 )
-from quorate_client.transport.call import Failure, classify_error, trailing_metadata
+from quorate_client.transport.call import Call, Failure, classify_error, trailing_metadata
 from quorate_client.transport.channels import NotConnected
 from quorate_client.transport.routes import Route
 from quorate_client.validation import new_request_id
@@ -39,7 +41,9 @@ from quorate_counting.definition import Definition as PlainDefinition
 from quorate_proto.signing.actions import ID_BYTES
 from quorate_proto.signing.encoding import FieldReader, from_json, to_base64, to_json
 from quorate_proto.signing.x509 import ca_fingerprint, has_issued
-from quorate_proto.v1 import record_pb2
+from quorate_proto.v1 import office_pb2, record_pb2
+from quorate_proto.v1.office_pb2 import RollFreeze
+from quorate_proto.v1.office_pb2_grpc import OfficeServiceStub
 from quorate_proto.v1.record_pb2 import PutOpeningRequest
 from quorate_proto.v1.record_pb2_grpc import RecordServiceStub
 from quorate_record.formats import audit_log
@@ -49,6 +53,8 @@ from quorate_record.formats.definition import RULES_VERSION, Definition, Trustee
 from quorate_record.formats.setup import Accept
 from quorate_record.formats.signed_messages import Head, Signed, Signer, signatures_json
 from quorate_record.meetings import EntitledSet
+
+T = TypeVar("T")
 
 CHUNK_BYTES = 64 << 10
 MIN_UPLOAD_TIMEOUT_S = 60.0  # a node audits the upload, and a majority stores it
@@ -108,6 +114,12 @@ class SealedAdminApi(AuditLogApi, RollApi, ElectionQueries, AdminApi):
         count_every_ballot: bool = False,
     ) -> Definition:
         """Build the definition of a meeting's vote, for its chair to sign. Raises LocalError."""
+        if charter.ca not in map(ca_fingerprint, load_authorities(self._profile.ca)):
+            raise local_error(
+                "the cluster was restored or has a new CA since this meeting's secret votes were "
+                "set up; vote openly, or create a new meeting for the remaining secret votes",
+                code="meeting-ca-changed",
+            )
         now_us, head = await self._now_us(), await self.get_roll_head()
         facts = VoteFacts(Head(head.rows, head.root), now_us, self._other_cas(charter.ca))
         return build_secret_vote(
@@ -142,6 +154,47 @@ class SealedAdminApi(AuditLogApi, RollApi, ElectionQueries, AdminApi):
     async def unfreeze_roll(self, election_id: bytes) -> ActionResult:
         """Unfreeze the roll and abandon the election. Its id cannot be used again."""
         return await self.submit_action_once("thaw", {"id": to_base64(election_id)})
+
+    async def list_freezes(self) -> list[RollFreeze]:
+        """Return the elections that keep the roll frozen, oldest first (any officer)."""
+        answer = await self._query(
+            lambda channel: OfficeServiceStub(channel).ListFreezes,
+            office_pb2.ListFreezesRequest(),
+            as_officer=True,
+        )
+        return list(answer.freezes)
+
+    async def list_held_elections(self) -> list[str]:
+        """Return the names of the elections that are on hold since a restore (any officer)."""
+        answer = await self._query(
+            lambda channel: OfficeServiceStub(channel).ListHeldElections,
+            office_pb2.ListHeldElectionsRequest(),
+            as_officer=True,
+        )
+        return list(answer.names)
+
+    async def resume_election(self, name: str, *, record: bytes | None) -> ActionResult:
+        """State that the cluster from before a restore is gone, and end a hold (registrar).
+
+        `record` is that cluster's newest record of the election, and None states that there is no
+        newer one than the backup's. Raises InvalidRequest if it cannot be adopted.
+        """
+        self._check_open()
+        if record is not None:
+            chunks = [record[at : at + CHUNK_BYTES] for at in range(0, len(record), CHUNK_BYTES)]
+            await self._upload(
+                self._routes.officers("registrar"),
+                lambda channel, left_s: OfficeServiceStub(channel).PutRecord(
+                    (office_pb2.PutRecordRequest(data=each) for each in chunks), timeout=left_s
+                ),
+            )
+        fields = {
+            "name": name,
+            "record": "" if record is None else to_base64(sha256(record).digest()),
+        }
+        wait_s = max(self._timeout_s, MIN_UPLOAD_TIMEOUT_S)
+        call = Call(timeout_s=wait_s, attempt_timeout_s=wait_s, request_id=token_bytes(ID_BYTES))
+        return await self._submit(call, "resume", fields)
 
     async def announce_sealed(
         self, definition: Definition, accepts: Sequence[Accept], checked: Sequence[Signed]
@@ -253,7 +306,17 @@ class SealedAdminApi(AuditLogApi, RollApi, ElectionQueries, AdminApi):
             raise local_error(
                 "this is not one trustee's opening: it must have one layer", code="opening-invalid"
             )
-        [layer], route = layers, self._upload_route()
+        [layer] = layers
+        answer = await self._upload(
+            self._upload_route(),
+            lambda channel, left_s: RecordServiceStub(channel).PutOpening(
+                _upload_messages(e, layer, files), timeout=left_s
+            ),
+        )
+        return bytes(answer.step)
+
+    async def _upload(self, route: Route, send: Callable[[aio.Channel, float], Awaitable[T]]) -> T:
+        """Send a stream to one node after another, until one has taken it."""
         deadline, definite = time.monotonic() + max(self._timeout_s, MIN_UPLOAD_TIMEOUT_S), True
         untried = list(route.health.endpoints)
         failure = Failure(definite=True, reason="no node has answered")
@@ -262,10 +325,9 @@ class SealedAdminApi(AuditLogApi, RollApi, ElectionQueries, AdminApi):
             untried.remove(endpoint)
             try:
                 async with route.channels.ready(endpoint) as lease:
-                    put = RecordServiceStub(lease.channel).PutOpening
-                    answer = await put(_upload_messages(e, layer, files), timeout=left_s)
+                    answer = await send(lease.channel, left_s)
                     route.health.answered(endpoint)
-                    return bytes(answer.step)
+                    return answer
             except aio.AioRpcError as error:
                 failure = classify_error(error, trailing_metadata(error))
             except NotConnected as error:

@@ -65,6 +65,17 @@ class SealedElection:
         return bool(self.response.deleted_us)
 
     @property
+    def is_on_hold(self) -> bool:
+        """Whether it waits for `resume_election`, because the cluster was restored."""
+        return self.response.restored.held
+
+    @property
+    def is_uncountable(self) -> bool:
+        """Whether it is not counted yet, and was restored without the keys that a count needs."""
+        lacks_keys = self.response.HasField("restored") and not self.response.restored.can_count
+        return lacks_keys and self.stage == SealedStage.OPENING
+
+    @property
     def is_identified(self) -> bool:
         """Whether the hash or the profile identifies it; if not, compare `fingerprint`."""
         return self.is_named

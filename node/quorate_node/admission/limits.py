@@ -116,6 +116,8 @@ _KINDS = {
         "ListRollLog",
         "ListActions",
         "ListDrafts",
+        "ListFreezes",
+        "ListHeldElections",
         "GetDraft",
         "ListAnswers",
         "GetAttachment",
@@ -156,7 +158,7 @@ _RULES["PutAttachment"] = MethodLimits(
 )
 _RULES["PutRelay"] = MethodLimits(CostClass.LARGE_WRITE, MAX_OFFICER_BYTES + MAX_MESSAGE_BYTES)
 _RULES["PutRelayFile"] = MethodLimits(CostClass.LARGE_WRITE, MAX_FILE_BYTES + MAX_MESSAGE_BYTES)
-_RULES["PutOpening"] = MethodLimits(CostClass.LIGHT, MAX_UPLOAD_BYTES)
+_RULES["PutOpening"] = _RULES["PutRecord"] = MethodLimits(CostClass.LIGHT, MAX_UPLOAD_BYTES)
 _RULES["PutNote"] = MethodLimits(CostClass.WRITING, MAX_OBJECT_BYTES + MAX_MESSAGE_BYTES)
 _DEFAULT = MethodLimits(CostClass.WRITING)
 

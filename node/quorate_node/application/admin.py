@@ -18,7 +18,7 @@ from quorate_node.application.validation import ConfusableChecker, NewVoter, fin
 from quorate_node.auth.officers import OfficerKey
 from quorate_node.errors import invalid_field
 from quorate_proto.internal import command_pb2 as pb
-from quorate_proto.signing.actions import row_signer
+from quorate_proto.signing.actions import action_message, row_signer
 from quorate_proto.signing.encoding import MemberError, from_base64
 from quorate_record.action_types import (
     Delete,
@@ -36,6 +36,7 @@ from quorate_replication.state import limits
 from quorate_replication.state.ballot_box.contest import parse_definition
 from quorate_replication.state.collections import Page, paginate
 from quorate_replication.state.commands.officers import needs_newer_format
+from quorate_replication.state.commands.restored import awaits_statement
 from quorate_replication.state.commands.sealed import explain_refusal
 from quorate_replication.state.election import Election
 
@@ -128,6 +129,27 @@ class AdminApplication:
             draft = _read_attachment(attachment, "draft", action.draft, VoteDraft.read)
             planned = Definition(draft.title, draft.questions, (), 0)
             await self._confusables.check_definition(action.vote, planned, timeout_s)
+
+    async def former_signer(self, act: pb.Act) -> OfficerKey | None:
+        """Return the former registrar, if their key signed this action on a restored election."""
+        try:
+            action = parse_action(act.what, act.object)
+            if not isinstance(action, SealedAction):
+                return None
+            e = from_base64(action.fields.get("election"))
+        except ValueError:
+            return None
+
+        def query(state: Elections) -> OfficerKey | None:
+            election, signers = state.sealed(e), state.signed.signers
+            if election is None or election.box.restored is None:
+                return None
+            by, cluster = election.box.restored.registrar, election.box.terms.cluster
+            message = action_message(cluster, act.id, act.what, act.object, act.officer)
+            former = signers.get(by) if signers.signed(by, "", message, act.signature) else None
+            return None if former is None else OfficerKey(*former)
+
+        return await self._replica.read(query)
 
     async def why_refused(self, act: pb.Act) -> str:
         """Return the rule of sealed elections that an action violates."""
@@ -287,6 +309,13 @@ class AdminApplication:
             lambda state: [state.signed.signers.certificate(by) for by in named]
         )
         return found._replace(certificates=[known for known in certificates if known])
+
+    async def held_elections(self, timeout_s: float) -> list[str]:
+        """Return the names of the elections that wait for an officer since a restore."""
+        return await self._replica.read_latest(
+            lambda state: sorted(it.name for it in state.all_sealed() if awaits_statement(it.box)),
+            timeout_s,
+        )
 
     async def drafts(self, after: str, size: int, timeout_s: float) -> Page[tuple[str, bytes]]:
         """Return a page of draft elections as names and definitions."""

@@ -11,10 +11,13 @@ from quorate_node.auth.tokens import TokenIssuer
 from quorate_node.errors import invalid_field, invalid_token
 from quorate_proto.internal import command_pb2 as pb
 from quorate_proto.signing.actions import MAX_OFFICER_BYTES
+from quorate_proto.signing.encoding import to_base64
+from quorate_proto.v1.office_pb2 import RollFreeze
 from quorate_proto.v1.roll_pb2 import PlanErasureRequest, PlanErasureResponse
 from quorate_record.formats.definition import Definition
 from quorate_replication import Elections, NotCommitted, Outcome, Replica
 from quorate_replication.state import limits
+from quorate_replication.state.commands.sealed import freeze_row
 from quorate_replication.state.roll.voters import Voter
 
 MAX_PAGE_BYTES = 250 << 10
@@ -87,9 +90,14 @@ class SignedRollApplication:
         return outcome, verdict.position if verdict.outcome is outcome else 0
 
     @property
+    def data_format(self) -> int:
+        """The format that every node supports."""
+        return self._replica.status.configuration.format
+
+    @property
     def takes_details(self) -> bool:
         """Whether every node can store voters' details."""
-        return self._replica.status.configuration.format >= DataFormat.ELECTORATES
+        return self.data_format >= DataFormat.ELECTORATES
 
     async def put_details(self, command: pb.PutVoterDetails, timeout_s: float) -> Outcome:
         """Store display names and the lookup keys of codes. Raises ClusterError."""
@@ -119,6 +127,12 @@ class SignedRollApplication:
         if outcome not in (Outcome.ROLL_FROZEN, Outcome.HAS_CAST):
             return ""
         return await self._replica.read(_describe_freezes)
+
+    async def freezes(self, timeout_s: float) -> list[RollFreeze]:
+        """Return the freezes of the roll, oldest first."""
+        return await self._replica.read_latest(
+            lambda state: [_freeze(state, each) for each, _ in state.freezes], timeout_s
+        )
 
     async def rows(self, after: int, timeout_s: float) -> tuple[list[bytes], int]:
         """Return a page of the log, and the start of the next page or 0."""
@@ -190,12 +204,28 @@ def _describe_freezes(state: Elections) -> str:
 
 
 def _describe_setup(state: Elections, election_id: bytes) -> str:
-    """Before the announcement, the nodes know the end only if they relay the definition."""
-    relay = state.relays.get(election_id)
-    try:
-        planned = Definition.read(b"" if relay is None else relay.definition)
-    except ValueError:
+    if (planned := _planned(state, election_id)) is None:
         end = "an election that is not announced yet (see `ends` in its file)"
     else:
         end = f"{planned.title}, {format_time(planned.ends_us)}"
     return f"until the end of {end}, unless officers unfreeze it before the announcement"
+
+
+def _planned(state: Elections, election_id: bytes) -> Definition | None:
+    """Before the announcement, the nodes know a definition only if they relay it."""
+    relay = state.relays.get(election_id)
+    try:
+        return Definition.read(b"" if relay is None else relay.definition)
+    except ValueError:
+        return None
+
+
+def _freeze(state: Elections, election_id: bytes) -> RollFreeze:
+    if (election := state.by_id(election_id)) is not None:
+        return RollFreeze(election_id=election_id, name=election.name, announced=True)
+    planned, row = _planned(state, election_id), freeze_row(state, to_base64(election_id))
+    return RollFreeze(
+        election_id=election_id,
+        name="" if planned is None else planned.title,
+        since_us=0 if row is None else row.at_us,
+    )

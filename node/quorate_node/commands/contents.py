@@ -18,6 +18,7 @@ from quorate_common.files.writing import atomic_write
 from quorate_node.commands import streams
 from quorate_node.config import lock_data_dir
 from quorate_node.errors import SetupError
+from quorate_proto.internal.command_pb2 import Attest
 from quorate_replication.errors import EngineStartError
 from quorate_replication.machine import ElectionMachine
 from quorate_replication.membership import EMPTY_CONFIG, ClusterMember
@@ -130,6 +131,16 @@ def _summary(state: Elections) -> dict[str, object]:
             for election in state.in_order()
             if holds(election, SealedBox) and election.box.last_actions is None
         },
+        "unattested": [
+            {
+                "definition": box.definition.decode(),
+                "has_board": box.ballots is not None,
+                "has_outcome": bool(box.outcome),
+                "escrow": box.restored.escrow.hex() if box.restored else "",
+            }
+            for box in (election.box for election in state.all_sealed())
+            if Attest.KIND_FINAL not in box.attested
+        ],
     }
 
 

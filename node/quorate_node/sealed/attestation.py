@@ -8,6 +8,8 @@ Rule 3: it never signs a board that one of its own receipts contradicts.
 Rule 4: if a ballot with a receipt is missing from the board, or the last trustee lost many ballots,
 it signs no outcome until officers let the election continue.
 Rule 5: if it may have lost part of its signed log, it reports `restored` in the audit log.
+Rule 6: after a restore from a backup it signs only an outcome and a final statement, with a key of
+the old cluster, and only once an officer has resumed the election.
 """
 
 import asyncio
@@ -147,6 +149,9 @@ class ElectionAttester:
         """Take the next possible step. Raises ClusterError, StoreError and OSError."""
         sealed, annulled = await self._replica.read(self._read_state)
         definition = sealed.terms
+        if sealed.restored is not None:
+            await self._advance_restored(sealed)
+            return
         await self._report_loss(definition)
         self.is_dormant = is_dormant(sealed, self._receipts.signed_log.lost)
         if sealed.last_actions is not None:
@@ -166,6 +171,17 @@ class ElectionAttester:
             if self._owes(sealed, Attest.KIND_OUTCOME) and sealed.counted_actions is not None:
                 await self._attest_outcome(sealed)
 
+    async def _advance_restored(self, sealed: SealedBox) -> None:
+        """Apply rule 6. The old nodes have compared the board, and these signed no receipts."""
+        log = await self._replica.read(lambda state: state.audit_log.freeze())
+        self.is_over = Attest.KIND_FINAL in sealed.attested or not sealed.may_be_signed(log)
+        if self.is_over:
+            return
+        if sealed.last_actions is not None:
+            await self._attest(sealed, Attest.KIND_FINAL, b"")
+        elif self._owes(sealed, Attest.KIND_OUTCOME) and sealed.counted_actions is not None:
+            await self._attest_outcome(sealed)
+
     def _read_state(self, state: Elections) -> tuple[SealedBox, bool]:
         election = state.sealed(self._e)
         if election is None:
@@ -174,15 +190,14 @@ class ElectionAttester:
 
     # ------------------------------------------------------------------ signing
 
-    def _number(self, definition: Definition) -> int:
+    def _number(self, sealed: SealedBox) -> int:
         """Return this node's number in the definition, or 0 if its key is not listed."""
-        keys = [node.key for node in definition.nodes]
-        key = self._receipts.public_key
-        return keys.index(key) + 1 if key in keys else 0
+        own = self._receipts.statement_keys if sealed.restored else [self._receipts.public_key]
+        return next((at for at, node in enumerate(sealed.terms.nodes, 1) if node.key in own), 0)
 
     def _owes(self, sealed: SealedBox, kind: int) -> bool:
         """Return whether a statement of this kind is wanted, and this node has not signed one."""
-        number = self._number(sealed.terms)
+        number = self._number(sealed)
         given = any(number in signed for (of, _), signed in sealed.pending.items() if of == kind)
         return number > 0 and not given and kind not in self._refused | sealed.attested.keys()
 
@@ -193,16 +208,17 @@ class ElectionAttester:
         message = sealed.message(kind, subject)
         if message is None or not self._owes(sealed, kind):
             return
-        terms = sealed.terms
+        terms, number = sealed.terms, self._number(sealed)
         name = terms.election_id if kind == Attest.KIND_ANNOUNCED else self._e
-        signature = await self._receipts.sign_statement(kind, name, message)
+        key = terms.nodes[number - 1].key
+        signature = await self._receipts.sign_statement(kind, name, message, key)
         if signature is None:
             self._refuse(kind, "it has already signed a conflicting statement")
             return
         attest = Attest(
             election=self._e,
             kind=kind,
-            node=self._number(terms),
+            node=number,
             subject=subject,
             signature=signature,
         )
@@ -354,7 +370,8 @@ class AttestationService:
 def _due(state: Elections, lost: Collection[bytes]) -> list[bytes]:
     """Return the elections with something to attest or report. See `SignedLog.lost`."""
     boxes = (election.box for election in state.all_sealed())
-    return [b.e for b in boxes if Attest.KIND_FINAL not in b.attested and not is_dormant(b, lost)]
+    due = (b for b in boxes if Attest.KIND_FINAL not in b.attested and not is_dormant(b, lost))
+    return [box.e for box in due if box.may_be_signed(state.audit_log.freeze())]
 
 
 def _in_progress(state: Elections) -> list[bytes]:

@@ -19,6 +19,7 @@ from cryptography.hazmat.primitives.serialization import (
     load_pem_private_key,
 )
 
+from quorate_common.files.reading import read_bytes
 from quorate_node.errors import SetupError, setup_error, setup_errors
 from quorate_replication.storage.disk import OsDisk, read_whole, replace_file
 
@@ -53,6 +54,13 @@ def load_or_create_key(data: Path) -> Ed25519PrivateKey:
         return from_pem(read_whole(disk, NAME, MAX_KEY_BYTES), None, f"{disk.path}/{NAME}")
     except (OSError, ValueError) as error:
         raise setup_error(f"cannot use {disk.path}/{NAME}: {error}", error) from None
+
+
+def load_restored_keys(data: Path) -> list[Ed25519PrivateKey]:
+    """Return the old cluster's keys that `quorate restore` gave this node. Raises SetupError."""
+    files = sorted((data / FOLDER).glob("restored-*.pem"))
+    with setup_errors(f"cannot read the keys in {data / FOLDER}"):
+        return [from_pem(read_bytes(file, MAX_KEY_BYTES), None, str(file)) for file in files]
 
 
 def has_key(data: Path) -> bool:

@@ -196,6 +196,8 @@ class ReceiptSigner:
     def __init__(self, replica: Replica) -> None:
         self._replica = replica
         self.public_key = b""
+        self.statement_keys = dict[bytes, Ed25519PrivateKey]()
+        """By public key: its own, and those that only finish elections from before a restore."""
         self._loop = asyncio.get_running_loop()
         self._unlogged = deque[AcceptedBallot]()  # appended to by the Raft thread
         self._arrived, self._is_notified = asyncio.Event(), False
@@ -209,10 +211,16 @@ class ReceiptSigner:
         """The leader's name, or "". The leader has applied everything that this node has."""
         return self._replica.status.leader
 
-    def open(self, key: Ed25519PrivateKey, signed_log: SignedLog) -> None:
+    def open(
+        self,
+        key: Ed25519PrivateKey,
+        signed_log: SignedLog,
+        restored: Iterable[Ed25519PrivateKey] = (),
+    ) -> None:
         """Start signing, once the data folder is known to be this node's."""
         self._key, self.signed_log = key, signed_log
         self.public_key = key.public_key().public_bytes_raw()
+        self.statement_keys = {it.public_key().public_bytes_raw(): it for it in (key, *restored)}
 
     def sign(self, batch: ReceiptTree) -> int:
         """Sign a tree of verified, logged ballots. Return this node's number, or 0."""
@@ -318,12 +326,15 @@ class ReceiptSigner:
             await self._replica.barrier(CATCH_UP_S)
         await self._replica.wait_for_change(since)
 
-    async def sign_statement(self, kind: int, name: bytes, message: bytes) -> bytes | None:
+    async def sign_statement(
+        self, kind: int, name: bytes, message: bytes, key: bytes = b""
+    ) -> bytes | None:
         """Sign a statement, or return None if the signed log has a conflicting one."""
         recorded = await self._on_disk(
             lambda: self.signed_log.record_statement(kind, name, message)
         )
-        return self._key.sign(message) if recorded == message else None
+        signer = self.statement_keys[key or self.public_key]
+        return signer.sign(message) if recorded == message else None
 
     async def definition(self, e: bytes) -> Definition:
         """Return the definition of an election. Raises LookupError if there is none."""

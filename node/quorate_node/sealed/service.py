@@ -8,7 +8,7 @@ from quorate_node.cluster.peer_rpc import PeerRpc
 from quorate_node.errors import SetupError
 from quorate_node.sealed.attestation import AttestationService, NodeInfo
 from quorate_node.sealed.comparison import BoardComparer
-from quorate_node.sealed.receipt_key import load_or_create_key, receipts_dir
+from quorate_node.sealed.receipt_key import load_or_create_key, load_restored_keys, receipts_dir
 from quorate_node.sealed.receipts import EagerSigner, ReceiptCollector, ReceiptSigner
 from quorate_node.sealed.record.sync_task import RecordStore
 from quorate_node.sealed.scheduled_backups import ScheduledBackups
@@ -44,7 +44,9 @@ class SealedServices:
 
     def open(self, data: Path) -> None:
         """Load the receipt key and the signed log. Raises SetupError."""
-        self.receipts.open(load_or_create_key(data), _open_signed_log(data))
+        self.receipts.open(
+            load_or_create_key(data), _open_signed_log(data), load_restored_keys(data)
+        )
         self.record_store.open()
 
     async def run(self) -> None:

@@ -1,5 +1,6 @@
 """`quorate.v1.OfficeService`: officers' signed actions, the audit log and drafts."""
 
+from collections.abc import AsyncIterator
 from hashlib import sha256
 
 import grpc
@@ -7,7 +8,7 @@ import grpc
 from quorate_node.application.voting import Application
 from quorate_node.auth.officers import OPERATOR, REGISTRAR, check_signature
 from quorate_node.errors import Refusal, invalid_field
-from quorate_node.sealed.record.attachments import AttachmentStore
+from quorate_node.sealed.record.sync_task import RecordStore
 from quorate_node.services.common import (
     Context,
     OfficerAuthorizer,
@@ -27,6 +28,7 @@ from quorate_proto.v1 import office_pb2_grpc
 from quorate_replication import Outcome
 from quorate_replication.state.ballot_box.contest import parse_definition
 
+MAX_HELD_LISTED = 200
 _ACT = outcome_table(pb.ActOutcome, ACCEPTED="DONE", REQUEST_ID_REUSED="ID_TAKEN")
 
 
@@ -34,9 +36,9 @@ class OfficeService(office_pb2_grpc.OfficeServiceServicer):
     """Serves signed actions, the audit log and drafts."""
 
     def __init__(
-        self, application: Application, officers: OfficerAuthorizer, attachments: AttachmentStore
+        self, application: Application, officers: OfficerAuthorizer, record_store: RecordStore
     ) -> None:
-        self._attachments = attachments
+        self._attachments, self._adopter = record_store.attachments, record_store.adopter
         self._application = application
         self._officers = officers
 
@@ -57,8 +59,10 @@ class OfficeService(office_pb2_grpc.OfficeServiceServicer):
         if signer is None:
             act.signature = b""  # lab mode has no certificate to verify it with
         else:
+            signer = await self._application.former_signer(act) or signer
             check_signature(act, signer, await self._application.signed_roll.signing_cluster_id())
         await self._attachments.require(act, call_timeout(context))
+        await self._adopter.complete(act)
         outcome = await self._application.act(act, signer, call_timeout(context))
         if outcome not in _ACT:
             check_well_formed(outcome)
@@ -107,6 +111,30 @@ class OfficeService(office_pb2_grpc.OfficeServiceServicer):
         draft = _draft(request.name, definition)
         add_warnings(draft, await self._application.draft_warnings(parse_definition(definition)))
         return pb.GetDraftResponse(draft=draft)
+
+    @unary_rpc
+    async def ListFreezes(
+        self, request: pb.ListFreezesRequest, context: Context
+    ) -> pb.ListFreezesResponse:
+        self._officers.check(context, REGISTRAR, OPERATOR)
+        freezes = await self._application.signed_roll.freezes(call_timeout(context))
+        return pb.ListFreezesResponse(freezes=freezes)
+
+    @unary_rpc
+    async def ListHeldElections(
+        self, request: pb.ListHeldElectionsRequest, context: Context
+    ) -> pb.ListHeldElectionsResponse:
+        self._officers.check(context, REGISTRAR, OPERATOR)
+        names = await self._application.held_elections(call_timeout(context))
+        return pb.ListHeldElectionsResponse(names=names[:MAX_HELD_LISTED])
+
+    @unary_rpc
+    async def PutRecord(
+        self, request_iterator: AsyncIterator[pb.PutRecordRequest], context: Context
+    ) -> pb.PutRecordResponse:
+        self._officers.check(context, REGISTRAR)
+        await self._adopter.receive(part.data async for part in request_iterator)
+        return pb.PutRecordResponse()
 
 
 def _draft(name: str, definition: bytes) -> pb.Draft:

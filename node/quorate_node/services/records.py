@@ -67,6 +67,7 @@ class RecordService(record_pb2_grpc.RecordServiceServicer):
             annulled_because=source.annulled_because,
             complaints_until_us=progress.complaints_until_us,
             deleted_us=0 if source.deletion is None else source.deletion.at_us,
+            restored=progress.restored,
             unopened=lost.unopened,
             copies=lost.copies,
             withheld_ballots=lost.withheld_ballots,

@@ -111,8 +111,10 @@ class RollService(roll_pb2_grpc.RollServiceServicer):
         head = await self._application.signed_roll.head(call_timeout(context))
         if not self._officers.has_role(context, REGISTRAR, OPERATOR):
             return pb.GetRollHeadResponse(cluster=head.cluster)
-        takes_details = self._application.signed_roll.takes_details
-        return pb.GetRollHeadResponse(**head._asdict(), takes_details=takes_details)
+        roll = self._application.signed_roll
+        return pb.GetRollHeadResponse(
+            **head._asdict(), takes_details=roll.takes_details, data_format=roll.data_format
+        )
 
     @unary_rpc
     async def PutRollBatch(

@@ -102,7 +102,7 @@ class ServiceSet:
         self._auth = AuthService(application)
         self._ballots = BallotService(application)
         self._sealed_ballots = SealedBallotService(application, sealed.collector)
-        self._office = OfficeService(application, officers, sealed.record_store.attachments)
+        self._office = OfficeService(application, officers, sealed.record_store)
         self._attachments = AttachmentService(sealed.record_store.attachments, officers)
         self._relay = RelayService(application.relay, officers)
         self._meetings = MeetingService(application, officers)

@@ -188,6 +188,14 @@ def freeze(
     return definition, result
 
 
+def abandon_freeze(client: Client, election_id: bytes) -> ActionResult:
+    """End the freeze of a setup whose files are lost, and its trustees' links."""
+    result = client.unfreeze_roll(election_id)
+    if result.outcome == ActionOutcome.DONE:
+        client.put_relay(election_id, ())
+    return result
+
+
 def approve_page(client: Client, definition: Definition, page: bytes) -> ActionResult | None:
     """Sign the hash of the voting page. Returns None if that hash applies already."""
     e, hashed = to_base64(definition.e), to_base64(page)

@@ -26,6 +26,7 @@ from quorate_client.sealed.definition import ClusterFacts, build_definition
 from quorate_client.sealed.files import read_record
 from quorate_office.sealed import actions
 from quorate_office.sealed.election_key import ElectionKey
+from quorate_office.sealed.restored import require_resumed
 from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_proto.signing.encoding import digest
 from quorate_record.audit.outcome import count_record
@@ -166,6 +167,7 @@ def open_ballots(
 
     A restored key needs `never_opened`: the officer's word that no other copy opened other ballots.
     """
+    require_resumed(election)
     audited = _audited(client, election.definition)
     if audited.turn > _LAYER:
         return
@@ -193,6 +195,7 @@ def check_and_publish(client: Client, election: SealedElection) -> ActionResult:
     """Wait for the nodes' count, count again from the record, and publish if both agree."""
     if election.stage in _PUBLISHED:
         return ActionResult(ActionOutcome.DONE)
+    require_resumed(election)
     election = _await(client, election, lambda it: bool(it.response.waits_for), "stored the votes")
     audited = _audited(client, election.definition)
     _require_no_heavy_losses(audited)

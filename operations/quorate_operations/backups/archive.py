@@ -5,6 +5,7 @@
 | `cluster.backup` | What `quorate backup` writes |
 | `manifest.json` | The format's version, the cluster's ids and the encrypted receipt keys |
 | `desk/...`, `registrar/...` | The desk's files and the registrar's folder, if asked for |
+| `site/web.toml` | With them, the voting site's settings, if the cluster's folder has any |
 
 Rule 1: no plaintext reaches a disk. Writing streams, and reading decrypts into memory.
 Rule 2: nothing is used before the whole file is decrypted, and so known to be complete.

@@ -21,15 +21,18 @@ from pathlib import Path, PurePosixPath
 
 from quorate_client import LocalError, Profile
 from quorate_client.files.io import read_error, read_file, write_file
+from quorate_client.keys import FORMER_REGISTRAR_KEY
 from quorate_client.profile import FORMER_CAS
 from quorate_common.files.reading import MIB, FileTooLargeError, read_bytes
 from quorate_common.files.staging import PRIVATE_FOLDER
 from quorate_office.accounts.store import FILE_NAME as ACCOUNTS
 from quorate_office.organisation import FILE_NAME as ORGANISATION
-from quorate_operations.cluster_folder import PROFILE, file_errors, to_toml
+from quorate_operations.cluster_folder import PROFILE, WEB_SETTINGS, file_errors, to_toml
 
 DESK, REGISTRAR = "desk/", "registrar/"
 """The folders in an archive."""
+SITE_SETTINGS = f"site/{WEB_SETTINGS}"
+"""The voting site's settings in an archive. Mailed links depend on its address."""
 MAX_FILE_BYTES = 256 * MIB
 PATTERNS = (
     "letters.csv",  # the codes and addresses
@@ -52,7 +55,14 @@ PATTERNS = (
     "*.trustees/links.json",
     "keys/*.tellers",
 )
-_REGISTRAR_FILES = (PROFILE, "ca.pem", FORMER_CAS, "registrar.pem", "registrar.key")
+_REGISTRAR_FILES = (
+    PROFILE,
+    "ca.pem",
+    FORMER_CAS,
+    "registrar.pem",
+    "registrar.key",
+    FORMER_REGISTRAR_KEY,
+)
 _DATABASE_ATTEMPTS = 5
 _FORMAT_VERSIONS, _WAL_MODE = slice(18, 20), b"\x02\x02"  # in the header of an SQLite file
 
@@ -158,7 +168,9 @@ def registrar_files(profile: Profile) -> Iterator[tuple[str, bytes]]:
         "officers": {"registrar": {"certificate": "registrar.pem", "key": "registrar.key"}},
     }
     credentials = read_file(registrar.certificate), read_file(registrar.key)
-    contents = (to_toml(table), profile.ca, profile.former_cas, *credentials)
+    former = registrar.key.with_name(FORMER_REGISTRAR_KEY)
+    former_key = read_file(former) if former.exists() else b""
+    contents = (to_toml(table), profile.ca, profile.former_cas, *credentials, former_key)
     for name, content in zip(_REGISTRAR_FILES, contents, strict=True):
         if content:
             yield REGISTRAR + name, content

@@ -3,7 +3,7 @@
 Rule 1: a node that is down keeps its key from the previous backup.
 Rule 2: a node's former key stays while an unfinished sealed election names it, and is then the one
 to restore. So starting a new disk without its key can be put right.
-Rule 3: a data folder that has a key keeps it. A restored cluster's nodes never get the old keys.
+Rule 3: a data folder that has a key keeps it. A restored cluster's nodes make their own.
 """
 
 import io

@@ -17,9 +17,10 @@ from pathlib import Path
 from typing import NoReturn
 
 from quorate_client import AsyncClient, Client, Profile, QuorateError
+from quorate_client.files.io import read_file
 from quorate_common.files.staging import PRIVATE_FOLDER
 from quorate_operations.backups.archive import ArchiveWriter, EncryptedKey
-from quorate_operations.backups.desk import desk_files, registrar_files
+from quorate_operations.backups.desk import SITE_SETTINGS, desk_files, registrar_files
 from quorate_operations.backups.folder import (
     INCOMING,
     StoredBackup,
@@ -31,7 +32,12 @@ from quorate_operations.backups.keys import load_recipient
 from quorate_operations.backups.pruning import expired
 from quorate_operations.backups.receipt_keys import former_keys, merge_keys
 from quorate_operations.backups.schedule import Schedule, load_schedule, save_schedule
-from quorate_operations.cluster_folder import BACKUP_RECIPIENT, file_errors, lock_folder
+from quorate_operations.cluster_folder import (
+    BACKUP_RECIPIENT,
+    WEB_SETTINGS,
+    file_errors,
+    lock_folder,
+)
 from quorate_operations.pki.inventory import unfinished_sealed_elections
 from quorate_proto.v1.cluster_pb2 import GetClusterStatusResponse, NodeStatus
 
@@ -137,6 +143,8 @@ class Scheduler:
         if self.schedule.desk_folder is not None:
             yield from desk_files(self.schedule.desk_folder)
             yield from registrar_files(self._desk_profile(profile))
+            if (self.cluster / WEB_SETTINGS).is_file():
+                yield SITE_SETTINGS, read_file(self.cluster / WEB_SETTINGS)
 
     def _missing_registrar(self, profile: Profile) -> Iterator[str]:
         is_expected = self.schedule.desk_folder is not None and not profile.lab

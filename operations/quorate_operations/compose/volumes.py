@@ -11,6 +11,7 @@ Rule 4: a node is new only once. Its bootstrap marker leaves the vault before it
 volume. A lost volume is refilled without the marker, so its node votes only after all others have
 agreed, or after it was marked as a replacement.
 Rule 5: a public address switches `course_login` off in every node, and nothing switches it on.
+Rule 6: a restored state leaves the vault once its node has it, since no erasure reaches the vault.
 """
 
 import shutil
@@ -22,6 +23,7 @@ from pathlib import Path
 
 from quorate_client import LocalError, Profile
 from quorate_client.files.io import read_toml
+from quorate_client.keys import FORMER_REGISTRAR_KEY
 from quorate_client.profile import FORMER_CAS
 from quorate_common.files.reading import read_bytes
 from quorate_common.files.staging import (
@@ -144,6 +146,7 @@ class Volumes:
         messages += self._fill_web(cluster)
         for name in names:
             messages += self._fill_node(cluster, name, replaced=name in replaced)
+            _empty(cluster / "nodes" / name / DATA)
         for folder in (self.officers / CLUSTER, *(self.nodes / name / NODE for name in names)):
             _update(_copies(cluster, folder, [BACKUP_RECIPIENT]))
         return messages
@@ -185,7 +188,8 @@ class Volumes:
         own = {"certificate": "officers/registrar.pem", "key": "officers/registrar.key"}
         profile["officers"] = {"registrar": own}
         (self.registrar / "officers").mkdir(PRIVATE_FOLDER, exist_ok=True)
-        files = _copies(source, self.registrar, ["ca.pem", FORMER_CAS, *own.values()])
+        former = FORMER_CAS, f"officers/{FORMER_REGISTRAR_KEY}"
+        files = _copies(source, self.registrar, ["ca.pem", *former, *own.values()])
         changed = _update([*files, NewContent(self.registrar / PROFILE, to_toml(profile))])
         return [] if is_new else [f"the desk has the new {name}" for name in changed]
 
@@ -236,6 +240,8 @@ class Volumes:
             return [_mark_as_replacement(target)] if replaced else []
         original = cluster / "nodes" / name
         marker = _take_marker(original / "data" / BOOTSTRAP_MARKER)
+        if marker is None:  # version 0.3 left a restored state there
+            _empty(original / DATA)
         with atomic_folder(target) as staging:
             shutil.copytree(original, staging, dirs_exist_ok=True)
             if marker is not None:
@@ -290,6 +296,14 @@ def _without_vault(filled: dict[str, str], names: Sequence[str], replaced: Colle
             " changed"
         )
     return "the vault is empty: the cluster runs, but lost volumes can't be filled again"
+
+
+def _empty(folder: Path) -> None:
+    for entry in list(folder.glob("*")):
+        if entry.is_dir():
+            shutil.rmtree(entry)
+        else:
+            entry.unlink()
 
 
 def _take_marker(marker: Path) -> bytes | None:

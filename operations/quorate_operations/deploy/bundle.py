@@ -24,6 +24,7 @@ from pathlib import Path, PurePosixPath
 
 from quorate_client import LocalError, OfficerRole
 from quorate_client.files.io import read_file, read_toml
+from quorate_client.keys import FORMER_REGISTRAR_KEY
 from quorate_client.profile import FORMER_CAS
 from quorate_common.files.reading import REVOCATION_LIST_LIMIT
 from quorate_common.files.staging import PRIVATE_FOLDER, NewContent, atomic_folder
@@ -50,7 +51,7 @@ NODE, WEB, BACKUP, DESK = "quorate", "quorate-web", "quorate-backup", "quorate-d
 ARCHIVE_SUFFIX = ".tar.gz"
 DESK_OFFICER = "hosted desk"
 _NODE_CREDENTIALS = (CA_CERTIFICATE, "node.key", NODE_CERTIFICATE, SECRET)
-_IF_PRESENT = (REVOKED, FORMER_CAS)
+_IF_PRESENT = (REVOKED, FORMER_CAS, FORMER_REGISTRAR_KEY)
 
 
 def pack(directory: Path, name: str, target: Path, *, desk: bool = False) -> None:
@@ -110,6 +111,8 @@ def _officer_files(directory: Path, target: str, role: OfficerRole, name: str) -
     own = {"certificate": f"{role}.pem", "key": f"{role}.key"}
     yield from _copies(folder, target, *own.values())
     yield from _copies(directory, target, CA_CERTIFICATE, FORMER_CAS)
+    if role == "registrar":
+        yield from _copies(directory / "officers", target, FORMER_REGISTRAR_KEY)
     profile = read_toml(directory / PROFILE) | {"officers": {role: own}}
     yield NewFile(f"{target}/{PROFILE}", to_toml(profile))
 

@@ -141,11 +141,20 @@ def check_elections(store: CertificateStore, authority: x509.Certificate) -> Non
 
 
 def unfinished_sealed_elections(client: Client) -> list[Definition]:
-    """Return the sealed elections that are neither final nor annulled. Raises QuorateError."""
+    """Return the sealed elections that are neither final nor annulled. Raises QuorateError.
+
+    One that survived a restore is left out: it needs neither this CA nor these receipt keys.
+    """
     sealed = [each for each in client.list_elections() if each.sealed]
     held = (client.get_sealed_election(each.name, e=each.sealed) for each in sealed)
     over = (SealedStage.FINAL, SealedStage.ANNULLED)
-    return [each.definition for each in held if each.stage not in over]
+    with_board = (SealedStage.OPENING, SealedStage.COUNTED, SealedStage.PROVISIONAL)
+    return [
+        each.definition
+        for each in held
+        if each.stage not in over
+        and not (each.stage in with_board and each.response.HasField("restored"))
+    ]
 
 
 def _find_blocker(

@@ -113,6 +113,10 @@ class InitialState:
     """The ids of the clusters that had this state before."""
     backup_key: age.Identity | None = None
     """The key of that cluster's backups, which the new one keeps."""
+    keys: tuple[NewFile, ...] = ()
+    """That cluster's keys for its unfinished sealed elections."""
+    web_settings: bytes | None = None
+    """The `web.toml` that keeps its voting site's address."""
 
     def __repr__(self) -> str:
         return f"InitialState({self.name!r})"
@@ -173,6 +177,7 @@ def generate_cluster(
         files += _identity_files(f"officers/{role}", identity)
     if initial_state is not None and amend is not None:
         initial_state = amend(initial_state, officers.get("registrar"))
+        files += initial_state.keys
     secret = secrets.token_hex(SECRET_BYTES).encode()
     voters_create = plan.lab or plan.voters_create or initial_state is not None
     shared = SharedSettings(
@@ -186,7 +191,8 @@ def generate_cluster(
     )
     members = [member_entry(node) for node in plan.nodes]
     together = not any(node.own_machine for node in plan.nodes)
-    if together and (pages := local_web_settings(plan)):
+    kept = None if initial_state is None else initial_state.web_settings
+    if together and (pages := kept or local_web_settings(plan)):
         files.append(NewFile(WEB_SETTINGS, pages))
     for node in plan.nodes:
         files += node_files(shared, node, authority.issue_node(node.name, *node.hosts), members)

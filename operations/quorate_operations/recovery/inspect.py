@@ -64,6 +64,7 @@ from quorate_operations.pki.revoke import record_replaced
 from quorate_operations.pki.store import CA_CERTIFICATE, NODE_CERTIFICATE, read_certificates
 from quorate_operations.processes.process_table import contents_command, quorate_command
 from quorate_proto.signing.x509 import has_issued
+from quorate_record.formats.definition import Definition
 
 PROBE_TIMEOUT_S = 2.0
 _NO_CHECK_TIME = 0x200000  # OpenSSL's X509_V_FLAG_NO_CHECK_TIME, for which Python has no name
@@ -177,6 +178,17 @@ class ElectionSummary:
 
 
 @dataclass(frozen=True, slots=True)
+class Unattested:
+    """A sealed election whose nodes have not signed their final statement."""
+
+    definition: Definition
+    has_board: bool
+    has_outcome: bool
+    escrow: bytes
+    """The keys that an earlier restore has left; see `former_keys`."""
+
+
+@dataclass(frozen=True, slots=True)
 class StateSummary:
     """A summary of a state. `newest_time` is that of the last write, or None if there was none."""
 
@@ -192,6 +204,7 @@ class StateSummary:
     """The cluster id that officers sign for, once the signed roll has begun."""
     unfinished_sealed: Mapping[str, bytes] = field(default_factory=dict[str, bytes])
     """The hashes of the sealed elections that are neither final nor annulled, by name."""
+    unattested: tuple[Unattested, ...] = ()
 
     @property
     def ballots(self) -> int:
@@ -217,6 +230,15 @@ def parse_summary(table: Mapping[str, Any]) -> StateSummary:
         unfinished_sealed={
             name: bytes.fromhex(e) for name, e in table["unfinished_sealed"].items()
         },
+        unattested=tuple(
+            Unattested(
+                Definition.read(each["definition"].encode()),
+                each["has_board"],
+                each["has_outcome"],
+                bytes.fromhex(each["escrow"]),
+            )
+            for each in table["unattested"]
+        ),
         elections=tuple(
             ElectionSummary(
                 each["name"],

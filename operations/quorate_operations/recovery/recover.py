@@ -11,7 +11,7 @@ Rule 3: every node starts from the same state, including the one whose disk it c
 
 `restore` uses a backup. The new cluster has the same roll, elections and results, but its own id,
 CA and secret. Its nodes never talk to the old ones, and no voter's signature or token is valid in
-both. Sealed elections that were under way are annulled in it; see `annulment`.
+both. For sealed elections that were under way, see `sealed`.
 """
 
 import json
@@ -26,6 +26,7 @@ from pathlib import Path
 
 from quorate_client import Backup, Client, LocalError, Profile
 from quorate_client.files.io import read_file, read_toml
+from quorate_common import age
 from quorate_common.data_format import LATEST_FORMAT
 from quorate_common.files.parsing import decode_text, parse_toml
 from quorate_common.files.reading import REVOCATION_LIST_LIMIT
@@ -51,7 +52,7 @@ from quorate_operations.pki.store import REVOKED
 from quorate_operations.processes.process_table import contents_command
 from quorate_operations.provision import InitialState, NewCluster, Plan, check_target, provision
 from quorate_operations.provision.layout import initial_state_name
-from quorate_operations.recovery.annulment import annul_unfinished, is_restored_unchanged
+from quorate_operations.recovery.former_keys import FormerKeys
 from quorate_operations.recovery.inspect import (
     BACKUP_SUFFIX,
     Disk,
@@ -65,7 +66,9 @@ from quorate_operations.recovery.inspect import (
     run_node_command,
     summarize_backup,
 )
+from quorate_operations.recovery.sealed import SealedRestore
 from quorate_operations.supervisor.preflight import exclusive_run
+from quorate_operations.workspace import restored_web_settings
 
 
 @dataclass(frozen=True, slots=True)
@@ -229,33 +232,47 @@ class Restored:
     """Whether the backup has any."""
     annulled: tuple[str, ...] = ()
     """The names of the sealed elections that were under way, and are annulled now."""
+    held: tuple[str, ...] = ()
+    """Those with a signed board, which wait for an officer's statement."""
+    uncountable: tuple[str, ...] = ()
+    """Those of `held` that are not counted yet, and lack the keys for that."""
 
     @property
     def to_annul(self) -> tuple[str, ...]:
         """The names of those that were under way, and that the registrar must still annul."""
-        return tuple(name for name in self.contents.unfinished_sealed if name not in self.annulled)
+        settled = {*self.annulled, *self.held}
+        return tuple(name for name in self.contents.unfinished_sealed if name not in settled)
 
 
-def restore(
+def restore(  # noqa: PLR0913 - one argument per option
     file: Path,
     directory: Path,
     plan: Plan,
     *,
     key: Path | None = None,
     desk_folder: Path | None = None,
+    registrar: Path | None = None,
 ) -> Restored:
     """Create the cluster of `plan` in `directory` from a backup, or the newest in a folder.
 
     `key` opens scheduled backups, and becomes the new cluster's. The desk's files go to
-    `desk_folder`. Raises LocalError, and creates no cluster, if the backup is damaged or from a
-    newer version, or a folder is unusable.
+    `desk_folder`. `registrar` is a folder with the old registrar's key, if the backup lacks it.
+    Raises LocalError, and creates no cluster, if the backup is damaged or from a newer version, or
+    a folder is unusable.
     """
-    if desk_folder is None or directory.absolute().parent != desk_folder.absolute():
+    is_workspace = desk_folder is not None and directory.absolute().parent == desk_folder.absolute()
+    if not is_workspace:
         check_target(directory.absolute())  # fail before reading the backup
     identity = None if key is None else load_identity(key)
     archive = open_backup(file, identity)
     backup, header = archive.backup, archive.backup.header
     contents = summarize_backup(backup)
+    desk, files = with_desk(archive, file, identity), dict[Path, bytes]()
+    keys = FormerKeys.of_backups([archive, desk or archive], identity)
+    if registrar is not None:
+        keys = FormerKeys.of_registrar(registrar) + keys
+    identity = identity or age.Identity.generate()
+    sealed = SealedRestore(backup, contents, keys, identity, [node.name for node in plan.nodes])
     initial_state = InitialState(
         index=header.index,
         term=header.term,
@@ -265,8 +282,8 @@ def restore(
         authorities=header.authorities,
         restored_from=archive.cluster_ids,
         backup_key=identity,
+        web_settings=restored_web_settings(desk.files, plan) if desk and is_workspace else None,
     )
-    desk, files = with_desk(archive, file, identity), dict[Path, bytes]()
     if desk_folder is not None:  # first, since this step can be repeated
         if desk_folder.absolute().is_relative_to(directory.absolute()):
             raise LocalError(f"the desk's folder must lie outside {directory}")
@@ -275,16 +292,24 @@ def restore(
     remaining = set(contents.unfinished_sealed)
 
     def amend(state: InitialState, registrar: Identity | None) -> InitialState:
-        if not remaining or is_restored_unchanged(backup):
-            return state
-        state = annul_unfinished(contents, state, registrar)
-        after = parse_summary(run_node_command(contents_command(), [state.state]))
-        remaining.intersection_update(after.unfinished_sealed)  # if the audit log is full
+        state = sealed.amend(state, registrar)
+        if remaining.difference(sealed.held):
+            after = parse_summary(run_node_command(contents_command(), [state.state]))
+            remaining.intersection_update(after.unfinished_sealed)  # if the audit log is full
         return state
 
     cluster = provision(directory, plan, initial_state, amend)
     annulled = tuple(name for name in contents.unfinished_sealed if name not in remaining)
-    return Restored(cluster, backup, contents, len(files), desk is not None, annulled)
+    return Restored(
+        cluster,
+        backup,
+        contents,
+        len(files),
+        desk is not None,
+        annulled,
+        sealed.held,
+        sealed.uncountable,
+    )
 
 
 def changes_since(backup: Backup, contents: StateSummary, profile: Profile) -> StateDifference:

@@ -78,6 +78,7 @@ class Command(_message.Message):
     PUT_RELAY_FILE_FIELD_NUMBER: _builtins.int
     CHECK_IN_FIELD_NUMBER: _builtins.int
     EXPIRE_ELECTION_FIELD_NUMBER: _builtins.int
+    HOLD_ELECTION_FIELD_NUMBER: _builtins.int
     BY_FIELD_NUMBER: _builtins.int
     OFFICER_FIELD_NUMBER: _builtins.int
     by: _builtins.bytes
@@ -144,6 +145,10 @@ class Command(_message.Message):
     def expire_election(self) -> Global___ExpireElection:
         """since version 5"""
 
+    @_builtins.property
+    def hold_election(self) -> Global___HoldElection:
+        """since version 6"""
+
     def __init__(
         self,
         *,
@@ -169,14 +174,15 @@ class Command(_message.Message):
         put_relay_file: Global___PutRelayFile | None = ...,
         check_in: Global___CheckIn | None = ...,
         expire_election: Global___ExpireElection | None = ...,
+        hold_election: Global___HoldElection | None = ...,
         by: _builtins.bytes = ...,
         officer: _builtins.str = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _typing.Literal["act", b"act", "attest", b"attest", "cast_ballot", b"cast_ballot", "cast_sealed", b"cast_sealed", "check_in", b"check_in", "create_election", b"create_election", "enter_signer", b"enter_signer", "expire_election", b"expire_election", "extend_election", b"extend_election", "kind", b"kind", "put_note", b"put_note", "put_relay", b"put_relay", "put_relay_file", b"put_relay_file", "put_roll_batch", b"put_roll_batch", "put_step", b"put_step", "put_voter_details", b"put_voter_details", "record_result", b"record_result", "register_voter", b"register_voter", "replace_keys", b"replace_keys", "set_creators", b"set_creators", "set_members", b"set_members", "unregister_voter", b"unregister_voter", "withdraw_election", b"withdraw_election"]  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["act", b"act", "attest", b"attest", "cast_ballot", b"cast_ballot", "cast_sealed", b"cast_sealed", "check_in", b"check_in", "create_election", b"create_election", "enter_signer", b"enter_signer", "expire_election", b"expire_election", "extend_election", b"extend_election", "hold_election", b"hold_election", "kind", b"kind", "put_note", b"put_note", "put_relay", b"put_relay", "put_relay_file", b"put_relay_file", "put_roll_batch", b"put_roll_batch", "put_step", b"put_step", "put_voter_details", b"put_voter_details", "record_result", b"record_result", "register_voter", b"register_voter", "replace_keys", b"replace_keys", "set_creators", b"set_creators", "set_members", b"set_members", "unregister_voter", b"unregister_voter", "withdraw_election", b"withdraw_election"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["act", b"act", "attest", b"attest", "by", b"by", "cast_ballot", b"cast_ballot", "cast_sealed", b"cast_sealed", "check_in", b"check_in", "create_election", b"create_election", "enter_signer", b"enter_signer", "expire_election", b"expire_election", "extend_election", b"extend_election", "kind", b"kind", "officer", b"officer", "put_note", b"put_note", "put_relay", b"put_relay", "put_relay_file", b"put_relay_file", "put_roll_batch", b"put_roll_batch", "put_step", b"put_step", "put_voter_details", b"put_voter_details", "record_result", b"record_result", "register_voter", b"register_voter", "replace_keys", b"replace_keys", "set_creators", b"set_creators", "set_members", b"set_members", "unregister_voter", b"unregister_voter", "withdraw_election", b"withdraw_election"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["act", b"act", "attest", b"attest", "by", b"by", "cast_ballot", b"cast_ballot", "cast_sealed", b"cast_sealed", "check_in", b"check_in", "create_election", b"create_election", "enter_signer", b"enter_signer", "expire_election", b"expire_election", "extend_election", b"extend_election", "hold_election", b"hold_election", "kind", b"kind", "officer", b"officer", "put_note", b"put_note", "put_relay", b"put_relay", "put_relay_file", b"put_relay_file", "put_roll_batch", b"put_roll_batch", "put_step", b"put_step", "put_voter_details", b"put_voter_details", "record_result", b"record_result", "register_voter", b"register_voter", "replace_keys", b"replace_keys", "set_creators", b"set_creators", "set_members", b"set_members", "unregister_voter", b"unregister_voter", "withdraw_election", b"withdraw_election"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
-    _WhichOneofReturnType_kind: _TypeAlias = _typing.Literal["set_members", "register_voter", "unregister_voter", "create_election", "extend_election", "cast_ballot", "withdraw_election", "set_creators", "act", "record_result", "enter_signer", "put_roll_batch", "replace_keys", "cast_sealed", "attest", "put_step", "put_note", "put_voter_details", "put_relay", "put_relay_file", "check_in", "expire_election"]  # noqa: Y015
+    _WhichOneofReturnType_kind: _TypeAlias = _typing.Literal["set_members", "register_voter", "unregister_voter", "create_election", "extend_election", "cast_ballot", "withdraw_election", "set_creators", "act", "record_result", "enter_signer", "put_roll_batch", "replace_keys", "cast_sealed", "attest", "put_step", "put_note", "put_voter_details", "put_relay", "put_relay_file", "check_in", "expire_election", "hold_election"]  # noqa: Y015
     _WhichOneofArgType_kind: _TypeAlias = _typing.Literal["kind", b"kind"]  # noqa: Y015
     def WhichOneof(self, oneof_group: _WhichOneofArgType_kind) -> _WhichOneofReturnType_kind | None: ...
 
@@ -196,6 +202,7 @@ class Act(_message.Message):
     BY_FIELD_NUMBER: _builtins.int
     OFFICER_FIELD_NUMBER: _builtins.int
     KEPT_FIELD_NUMBER: _builtins.int
+    ADOPTED_FIELD_NUMBER: _builtins.int
     id: _builtins.bytes
     what: _builtins.str
     object: _builtins.bytes
@@ -209,6 +216,10 @@ class Act(_message.Message):
     def kept(self) -> Global___KeptResult:
         """since version 5, for "delete": added by the proposing node, and not signed"""
 
+    @_builtins.property
+    def adopted(self) -> Global___Adoption:
+        """since version 6, for "resume" with a record: likewise"""
+
     def __init__(
         self,
         *,
@@ -220,14 +231,87 @@ class Act(_message.Message):
         by: _builtins.bytes = ...,
         officer: _builtins.str = ...,
         kept: Global___KeptResult | None = ...,
+        adopted: Global___Adoption | None = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _typing.Literal["kept", b"kept"]  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["adopted", b"adopted", "kept", b"kept"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["attachment", b"attachment", "by", b"by", "id", b"id", "kept", b"kept", "object", b"object", "officer", b"officer", "signature", b"signature", "what", b"what"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["adopted", b"adopted", "attachment", b"attachment", "by", b"by", "id", b"id", "kept", b"kept", "object", b"object", "officer", b"officer", "signature", b"signature", "what", b"what"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
 Global___Act: _TypeAlias = Act  # noqa: Y015
+
+@_typing.final
+class HoldElection(_message.Message):
+    """Marks a sealed election as restored from a backup. Only `quorate restore` applies it, to the initial state."""
+
+    DESCRIPTOR: _descriptor.Descriptor
+
+    ELECTION_FIELD_NUMBER: _builtins.int
+    REGISTRAR_FIELD_NUMBER: _builtins.int
+    CAN_SIGN_FIELD_NUMBER: _builtins.int
+    ESCROW_FIELD_NUMBER: _builtins.int
+    election: _builtins.bytes
+    """E"""
+    registrar: _builtins.bytes
+    """as in RestoredState (snapshot.proto), as are the next two"""
+    can_sign: _builtins.bool
+    escrow: _builtins.bytes
+    def __init__(
+        self,
+        *,
+        election: _builtins.bytes = ...,
+        registrar: _builtins.bytes = ...,
+        can_sign: _builtins.bool = ...,
+        escrow: _builtins.bytes = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["can_sign", b"can_sign", "election", b"election", "escrow", b"escrow", "registrar", b"registrar"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___HoldElection: _TypeAlias = HoldElection  # noqa: Y015
+
+@_typing.final
+class Adoption(_message.Message):
+    """What the old cluster's record of an election has beyond the backup. The proposing node has audited it."""
+
+    DESCRIPTOR: _descriptor.Descriptor
+
+    ROWS_FIELD_NUMBER: _builtins.int
+    SIGNERS_FIELD_NUMBER: _builtins.int
+    STEPS_FIELD_NUMBER: _builtins.int
+    ATTESTS_FIELD_NUMBER: _builtins.int
+    @_builtins.property
+    def rows(self) -> _containers.RepeatedScalarFieldContainer[_builtins.bytes]:
+        """of the audit log"""
+
+    @_builtins.property
+    def signers(self) -> _containers.RepeatedCompositeFieldContainer[Global___EnterSigner]:
+        """of those rows"""
+
+    @_builtins.property
+    def steps(self) -> _containers.RepeatedCompositeFieldContainer[Global___PutStep]: ...
+    @_builtins.property
+    def attests(self) -> _containers.RepeatedCompositeFieldContainer[Global___Attest]:
+        """of the outcome, and the final ones"""
+
+    def __init__(
+        self,
+        *,
+        rows: _abc.Iterable[_builtins.bytes] | None = ...,
+        signers: _abc.Iterable[Global___EnterSigner] | None = ...,
+        steps: _abc.Iterable[Global___PutStep] | None = ...,
+        attests: _abc.Iterable[Global___Attest] | None = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["attests", b"attests", "rows", b"rows", "signers", b"signers", "steps", b"steps"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___Adoption: _TypeAlias = Adoption  # noqa: Y015
 
 @_typing.final
 class ExpireElection(_message.Message):

@@ -674,6 +674,7 @@ class SealedState(_message.Message):
     ATTESTS_FIELD_NUMBER: _builtins.int
     STEPS_FIELD_NUMBER: _builtins.int
     WEIGHT_FIELD_NUMBER: _builtins.int
+    RESTORED_FIELD_NUMBER: _builtins.int
     definition: _builtins.bytes
     """canonical JSON, as are the next"""
     accepts: _builtins.bytes
@@ -708,6 +709,10 @@ class SealedState(_message.Message):
 
     @_builtins.property
     def steps(self) -> _containers.RepeatedCompositeFieldContainer[Global___StepState]: ...
+    @_builtins.property
+    def restored(self) -> Global___RestoredState:
+        """since version 7"""
+
     def __init__(
         self,
         *,
@@ -723,14 +728,63 @@ class SealedState(_message.Message):
         attests: _abc.Iterable[Global___AttestState] | None = ...,
         steps: _abc.Iterable[Global___StepState] | None = ...,
         weight: _builtins.int = ...,
+        restored: Global___RestoredState | None = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _typing.Literal["actions", b"actions", "board_actions", b"board_actions", "counted_actions", b"counted_actions", "last_actions", b"last_actions", "roll", b"roll"]  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["actions", b"actions", "board_actions", b"board_actions", "counted_actions", b"counted_actions", "last_actions", b"last_actions", "restored", b"restored", "roll", b"roll"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["accepts", b"accepts", "act", b"act", "actions", b"actions", "attests", b"attests", "board_actions", b"board_actions", "checked", b"checked", "counted_actions", b"counted_actions", "definition", b"definition", "last_actions", b"last_actions", "roll", b"roll", "steps", b"steps", "weight", b"weight"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["accepts", b"accepts", "act", b"act", "actions", b"actions", "attests", b"attests", "board_actions", b"board_actions", "checked", b"checked", "counted_actions", b"counted_actions", "definition", b"definition", "last_actions", b"last_actions", "restored", b"restored", "roll", b"roll", "steps", b"steps", "weight", b"weight"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
 Global___SealedState: _TypeAlias = SealedState  # noqa: Y015
+
+@_typing.final
+class RestoredState(_message.Message):
+    """Of an election that was not final in the backup from which the cluster was restored."""
+
+    DESCRIPTOR: _descriptor.Descriptor
+
+    SHARED_FIELD_NUMBER: _builtins.int
+    ADOPTED_FIELD_NUMBER: _builtins.int
+    SINCE_FIELD_NUMBER: _builtins.int
+    IS_HELD_FIELD_NUMBER: _builtins.int
+    REGISTRAR_FIELD_NUMBER: _builtins.int
+    CAN_SIGN_FIELD_NUMBER: _builtins.int
+    ESCROW_FIELD_NUMBER: _builtins.int
+    shared: _builtins.int
+    """the record's log begins with this many rows of the audit log,"""
+    since: _builtins.int
+    """and ends with the rows about the election from this position on"""
+    is_held: _builtins.bool
+    """no officer has stated yet that the old cluster is gone"""
+    registrar: _builtins.bytes
+    """the former registrar whose key was restored, as in PutRollBatch; may be empty"""
+    can_sign: _builtins.bool
+    """a majority of the definition's receipt keys was restored"""
+    escrow: _builtins.bytes
+    """those keys, encrypted to the backups' key, for another restore"""
+    @_builtins.property
+    def adopted(self) -> _containers.RepeatedScalarFieldContainer[_builtins.bytes]:
+        """continues with these,"""
+
+    def __init__(
+        self,
+        *,
+        shared: _builtins.int = ...,
+        adopted: _abc.Iterable[_builtins.bytes] | None = ...,
+        since: _builtins.int = ...,
+        is_held: _builtins.bool = ...,
+        registrar: _builtins.bytes = ...,
+        can_sign: _builtins.bool = ...,
+        escrow: _builtins.bytes = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["adopted", b"adopted", "can_sign", b"can_sign", "escrow", b"escrow", "is_held", b"is_held", "registrar", b"registrar", "shared", b"shared", "since", b"since"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___RestoredState: _TypeAlias = RestoredState  # noqa: Y015
 
 @_typing.final
 class HeadState(_message.Message):

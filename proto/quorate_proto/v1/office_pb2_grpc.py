@@ -54,6 +54,21 @@ class OfficeServiceStub:
                 request_serializer=quorate__proto_dot_v1_dot_office__pb2.GetDraftRequest.SerializeToString,
                 response_deserializer=quorate__proto_dot_v1_dot_office__pb2.GetDraftResponse.FromString,
                 _registered_method=True)
+        self.ListFreezes = channel.unary_unary(
+                '/quorate.v1.OfficeService/ListFreezes',
+                request_serializer=quorate__proto_dot_v1_dot_office__pb2.ListFreezesRequest.SerializeToString,
+                response_deserializer=quorate__proto_dot_v1_dot_office__pb2.ListFreezesResponse.FromString,
+                _registered_method=True)
+        self.ListHeldElections = channel.unary_unary(
+                '/quorate.v1.OfficeService/ListHeldElections',
+                request_serializer=quorate__proto_dot_v1_dot_office__pb2.ListHeldElectionsRequest.SerializeToString,
+                response_deserializer=quorate__proto_dot_v1_dot_office__pb2.ListHeldElectionsResponse.FromString,
+                _registered_method=True)
+        self.PutRecord = channel.stream_unary(
+                '/quorate.v1.OfficeService/PutRecord',
+                request_serializer=quorate__proto_dot_v1_dot_office__pb2.PutRecordRequest.SerializeToString,
+                response_deserializer=quorate__proto_dot_v1_dot_office__pb2.PutRecordResponse.FromString,
+                _registered_method=True)
 
 
 class OfficeServiceServicer:
@@ -110,6 +125,11 @@ class OfficeServiceServicer:
         participation, and keeps its result.
         retention  {"seconds": 0 for never, or up to 100 years}       Deletes every election so, that long after it
         has finished.
+
+        This one needs data format 6. It is for a sealed election in a cluster that was restored from a backup.
+        resume     {"name", "record": hash or ""}                     States that the old cluster is gone for good, and
+        adopts its newest record (see PutRecord), or states
+        that there is none.
 
         About general meetings (docs/internals/meetings.md); they need data format 5. All but the first also have
         "meeting", its id, and "name". Members and cards are numbers on the signed roll.
@@ -188,6 +208,27 @@ class OfficeServiceServicer:
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def ListFreezes(self, request, context):
+        """Lists the elections that keep the roll frozen, oldest first. For officers of any role.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def ListHeldElections(self, request, context):
+        """Lists the sealed elections that wait for the action "resume". For officers of any role.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def PutRecord(self, request_iterator, context):
+        """Uploads a record of at most 256 MiB, for the action "resume" that follows at once. For the registrar.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
 
 def add_OfficeServiceServicer_to_server(servicer, server):
     rpc_method_handlers = {
@@ -210,6 +251,21 @@ def add_OfficeServiceServicer_to_server(servicer, server):
                     servicer.GetDraft,
                     request_deserializer=quorate__proto_dot_v1_dot_office__pb2.GetDraftRequest.FromString,
                     response_serializer=quorate__proto_dot_v1_dot_office__pb2.GetDraftResponse.SerializeToString,
+            ),
+            'ListFreezes': grpc.unary_unary_rpc_method_handler(
+                    servicer.ListFreezes,
+                    request_deserializer=quorate__proto_dot_v1_dot_office__pb2.ListFreezesRequest.FromString,
+                    response_serializer=quorate__proto_dot_v1_dot_office__pb2.ListFreezesResponse.SerializeToString,
+            ),
+            'ListHeldElections': grpc.unary_unary_rpc_method_handler(
+                    servicer.ListHeldElections,
+                    request_deserializer=quorate__proto_dot_v1_dot_office__pb2.ListHeldElectionsRequest.FromString,
+                    response_serializer=quorate__proto_dot_v1_dot_office__pb2.ListHeldElectionsResponse.SerializeToString,
+            ),
+            'PutRecord': grpc.stream_unary_rpc_method_handler(
+                    servicer.PutRecord,
+                    request_deserializer=quorate__proto_dot_v1_dot_office__pb2.PutRecordRequest.FromString,
+                    response_serializer=quorate__proto_dot_v1_dot_office__pb2.PutRecordResponse.SerializeToString,
             ),
     }
     generic_handler = grpc.method_handlers_generic_handler(
@@ -320,6 +376,87 @@ class OfficeService:
             '/quorate.v1.OfficeService/GetDraft',
             quorate__proto_dot_v1_dot_office__pb2.GetDraftRequest.SerializeToString,
             quorate__proto_dot_v1_dot_office__pb2.GetDraftResponse.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)
+
+    @staticmethod
+    def ListFreezes(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(
+            request,
+            target,
+            '/quorate.v1.OfficeService/ListFreezes',
+            quorate__proto_dot_v1_dot_office__pb2.ListFreezesRequest.SerializeToString,
+            quorate__proto_dot_v1_dot_office__pb2.ListFreezesResponse.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)
+
+    @staticmethod
+    def ListHeldElections(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(
+            request,
+            target,
+            '/quorate.v1.OfficeService/ListHeldElections',
+            quorate__proto_dot_v1_dot_office__pb2.ListHeldElectionsRequest.SerializeToString,
+            quorate__proto_dot_v1_dot_office__pb2.ListHeldElectionsResponse.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)
+
+    @staticmethod
+    def PutRecord(request_iterator,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.stream_unary(
+            request_iterator,
+            target,
+            '/quorate.v1.OfficeService/PutRecord',
+            quorate__proto_dot_v1_dot_office__pb2.PutRecordRequest.SerializeToString,
+            quorate__proto_dot_v1_dot_office__pb2.PutRecordResponse.FromString,
             options,
             channel_credentials,
             insecure,

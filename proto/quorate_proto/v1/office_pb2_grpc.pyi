@@ -83,6 +83,11 @@ class OfficeServiceStub:
     retention  {"seconds": 0 for never, or up to 100 years}       Deletes every election so, that long after it
                                                                   has finished.
 
+    This one needs data format 6. It is for a sealed election in a cluster that was restored from a backup.
+    resume     {"name", "record": hash or ""}                     States that the old cluster is gone for good, and
+                                                                  adopts its newest record (see PutRecord), or states
+                                                                  that there is none.
+
     About general meetings (docs/internals/meetings.md); they need data format 5. All but the first also have
     "meeting", its id, and "name". Members and cards are numbers on the signed roll.
     meeting         {"name", "replaces": hash, "terms": hash}     Like "draft", for a meeting's terms.
@@ -141,6 +146,12 @@ class OfficeServiceStub:
     """Elections that are not announced yet, by name. For officers of any role."""
     GetDraft: _grpc.UnaryUnaryMultiCallable[_office_pb2.GetDraftRequest, _office_pb2.GetDraftResponse]
     """NOT_FOUND if there is no such draft. For officers of any role."""
+    ListFreezes: _grpc.UnaryUnaryMultiCallable[_office_pb2.ListFreezesRequest, _office_pb2.ListFreezesResponse]
+    """Lists the elections that keep the roll frozen, oldest first. For officers of any role."""
+    ListHeldElections: _grpc.UnaryUnaryMultiCallable[_office_pb2.ListHeldElectionsRequest, _office_pb2.ListHeldElectionsResponse]
+    """Lists the sealed elections that wait for the action "resume". For officers of any role."""
+    PutRecord: _grpc.StreamUnaryMultiCallable[_office_pb2.PutRecordRequest, _office_pb2.PutRecordResponse]
+    """Uploads a record of at most 256 MiB, for the action "resume" that follows at once. For the registrar."""
 
 @_typing.type_check_only
 class OfficeServiceAsyncStub(OfficeServiceStub):
@@ -196,6 +207,11 @@ class OfficeServiceAsyncStub(OfficeServiceStub):
                                                                   participation, and keeps its result.
     retention  {"seconds": 0 for never, or up to 100 years}       Deletes every election so, that long after it
                                                                   has finished.
+
+    This one needs data format 6. It is for a sealed election in a cluster that was restored from a backup.
+    resume     {"name", "record": hash or ""}                     States that the old cluster is gone for good, and
+                                                                  adopts its newest record (see PutRecord), or states
+                                                                  that there is none.
 
     About general meetings (docs/internals/meetings.md); they need data format 5. All but the first also have
     "meeting", its id, and "name". Members and cards are numbers on the signed roll.
@@ -255,6 +271,12 @@ class OfficeServiceAsyncStub(OfficeServiceStub):
     """Elections that are not announced yet, by name. For officers of any role."""
     GetDraft: _aio.UnaryUnaryMultiCallable[_office_pb2.GetDraftRequest, _office_pb2.GetDraftResponse]  # type: ignore[assignment]
     """NOT_FOUND if there is no such draft. For officers of any role."""
+    ListFreezes: _aio.UnaryUnaryMultiCallable[_office_pb2.ListFreezesRequest, _office_pb2.ListFreezesResponse]  # type: ignore[assignment]
+    """Lists the elections that keep the roll frozen, oldest first. For officers of any role."""
+    ListHeldElections: _aio.UnaryUnaryMultiCallable[_office_pb2.ListHeldElectionsRequest, _office_pb2.ListHeldElectionsResponse]  # type: ignore[assignment]
+    """Lists the sealed elections that wait for the action "resume". For officers of any role."""
+    PutRecord: _aio.StreamUnaryMultiCallable[_office_pb2.PutRecordRequest, _office_pb2.PutRecordResponse]  # type: ignore[assignment]
+    """Uploads a record of at most 256 MiB, for the action "resume" that follows at once. For the registrar."""
 
 class OfficeServiceServicer(metaclass=_abc_1.ABCMeta):
     @_abc_1.abstractmethod
@@ -313,6 +335,11 @@ class OfficeServiceServicer(metaclass=_abc_1.ABCMeta):
                                                                       participation, and keeps its result.
         retention  {"seconds": 0 for never, or up to 100 years}       Deletes every election so, that long after it
                                                                       has finished.
+
+        This one needs data format 6. It is for a sealed election in a cluster that was restored from a backup.
+        resume     {"name", "record": hash or ""}                     States that the old cluster is gone for good, and
+                                                                      adopts its newest record (see PutRecord), or states
+                                                                      that there is none.
 
         About general meetings (docs/internals/meetings.md); they need data format 5. All but the first also have
         "meeting", its id, and "name". Members and cards are numbers on the signed roll.
@@ -390,5 +417,29 @@ class OfficeServiceServicer(metaclass=_abc_1.ABCMeta):
         context: _ServicerContext,
     ) -> _typing.Union[_office_pb2.GetDraftResponse, _abc.Awaitable[_office_pb2.GetDraftResponse]]:
         """NOT_FOUND if there is no such draft. For officers of any role."""
+
+    @_abc_1.abstractmethod
+    def ListFreezes(
+        self,
+        request: _office_pb2.ListFreezesRequest,
+        context: _ServicerContext,
+    ) -> _typing.Union[_office_pb2.ListFreezesResponse, _abc.Awaitable[_office_pb2.ListFreezesResponse]]:
+        """Lists the elections that keep the roll frozen, oldest first. For officers of any role."""
+
+    @_abc_1.abstractmethod
+    def ListHeldElections(
+        self,
+        request: _office_pb2.ListHeldElectionsRequest,
+        context: _ServicerContext,
+    ) -> _typing.Union[_office_pb2.ListHeldElectionsResponse, _abc.Awaitable[_office_pb2.ListHeldElectionsResponse]]:
+        """Lists the sealed elections that wait for the action "resume". For officers of any role."""
+
+    @_abc_1.abstractmethod
+    def PutRecord(
+        self,
+        request_iterator: _MaybeAsyncIterator[_office_pb2.PutRecordRequest],
+        context: _ServicerContext,
+    ) -> _typing.Union[_office_pb2.PutRecordResponse, _abc.Awaitable[_office_pb2.PutRecordResponse]]:
+        """Uploads a record of at most 256 MiB, for the action "resume" that follows at once. For the registrar."""
 
 def add_OfficeServiceServicer_to_server(servicer: OfficeServiceServicer, server: _typing.Union[_grpc.Server, _aio.Server]) -> None: ...

@@ -132,6 +132,36 @@ class GetSealedElectionResponse(_message.Message):
         def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
         def WhichOneof(self, oneof_group: _Never) -> None: ...
 
+    @_typing.final
+    class Restored(_message.Message):
+        DESCRIPTOR: _descriptor.Descriptor
+
+        HELD_FIELD_NUMBER: _builtins.int
+        CAN_COUNT_FIELD_NUMBER: _builtins.int
+        REGISTRAR_KEY_FIELD_NUMBER: _builtins.int
+        RECORD_IS_BEHIND_FIELD_NUMBER: _builtins.int
+        held: _builtins.bool
+        """nothing is opened or signed until an officer's action "resume" """
+        can_count: _builtins.bool
+        """the nodes have the keys to sign its outcome"""
+        registrar_key: _builtins.bytes
+        """actions on it need this former key (an uncompressed P-256 point), unless empty"""
+        record_is_behind: _builtins.bool
+        """officers have acted without that key, so the record lacks what `stage` says"""
+        def __init__(
+            self,
+            *,
+            held: _builtins.bool = ...,
+            can_count: _builtins.bool = ...,
+            registrar_key: _builtins.bytes = ...,
+            record_is_behind: _builtins.bool = ...,
+        ) -> None: ...
+        _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+        def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+        _ClearFieldArgType: _TypeAlias = _typing.Literal["can_count", b"can_count", "held", b"held", "record_is_behind", b"record_is_behind", "registrar_key", b"registrar_key"]  # noqa: Y015
+        def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+        def WhichOneof(self, oneof_group: _Never) -> None: ...
+
     DEFINITION_FIELD_NUMBER: _builtins.int
     ANNOUNCEMENT_FIELD_NUMBER: _builtins.int
     CERTIFICATES_FIELD_NUMBER: _builtins.int
@@ -152,6 +182,7 @@ class GetSealedElectionResponse(_message.Message):
     DELETED_US_FIELD_NUMBER: _builtins.int
     WITHHELD_BALLOTS_FIELD_NUMBER: _builtins.int
     WITHHELD_WEIGHT_FIELD_NUMBER: _builtins.int
+    RESTORED_FIELD_NUMBER: _builtins.int
     definition: _builtins.bytes
     """canonical JSON, as are the next two"""
     announcement: _builtins.bytes
@@ -195,6 +226,10 @@ class GetSealedElectionResponse(_message.Message):
     def withdrawn(self) -> _containers.MessageMap[_builtins.str, Global___GetSealedElectionResponse.Withdrawn]:
         """By question id, the candidates who have withdrawn. The record has the signed actions."""
 
+    @_builtins.property
+    def restored(self) -> Global___GetSealedElectionResponse.Restored:
+        """set if it was not final in the backup from which this cluster was restored"""
+
     def __init__(
         self,
         *,
@@ -218,10 +253,11 @@ class GetSealedElectionResponse(_message.Message):
         deleted_us: _builtins.int = ...,
         withheld_ballots: _builtins.int = ...,
         withheld_weight: _builtins.int = ...,
+        restored: Global___GetSealedElectionResponse.Restored | None = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["restored", b"restored"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["announcement", b"announcement", "annulled_because", b"annulled_because", "certificates", b"certificates", "complaints_until_us", b"complaints_until_us", "contested", b"contested", "copies", b"copies", "definition", b"definition", "deleted_us", b"deleted_us", "ends_us", b"ends_us", "layer", b"layer", "may_open_us", b"may_open_us", "outcome", b"outcome", "overdue_us", b"overdue_us", "stage", b"stage", "unopened", b"unopened", "voted", b"voted", "waits_for", b"waits_for", "withdrawn", b"withdrawn", "withheld_ballots", b"withheld_ballots", "withheld_weight", b"withheld_weight"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["announcement", b"announcement", "annulled_because", b"annulled_because", "certificates", b"certificates", "complaints_until_us", b"complaints_until_us", "contested", b"contested", "copies", b"copies", "definition", b"definition", "deleted_us", b"deleted_us", "ends_us", b"ends_us", "layer", b"layer", "may_open_us", b"may_open_us", "outcome", b"outcome", "overdue_us", b"overdue_us", "restored", b"restored", "stage", b"stage", "unopened", b"unopened", "voted", b"voted", "waits_for", b"waits_for", "withdrawn", b"withdrawn", "withheld_ballots", b"withheld_ballots", "withheld_weight", b"withheld_weight"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

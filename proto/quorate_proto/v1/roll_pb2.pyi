@@ -433,6 +433,7 @@ class GetRollHeadResponse(_message.Message):
     ROWS_FIELD_NUMBER: _builtins.int
     ROOT_FIELD_NUMBER: _builtins.int
     TAKES_DETAILS_FIELD_NUMBER: _builtins.int
+    DATA_FORMAT_FIELD_NUMBER: _builtins.int
     cluster: _builtins.bytes
     """16 bytes by which the roll names its cluster, for ever: in what is signed, and in the seeds of
     codes. It is the cluster's id when the first batch came.
@@ -447,6 +448,8 @@ class GetRollHeadResponse(_message.Message):
     """Merkle root over the rows (RFC 9162)"""
     takes_details: _builtins.bool
     """PutVoterDetails is enabled: every node supports data format 5"""
+    data_format: _builtins.int
+    """that the cluster has enabled; 0 from a node before version 0.4"""
     def __init__(
         self,
         *,
@@ -456,10 +459,11 @@ class GetRollHeadResponse(_message.Message):
         rows: _builtins.int = ...,
         root: _builtins.bytes = ...,
         takes_details: _builtins.bool = ...,
+        data_format: _builtins.int = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["before", b"before", "cluster", b"cluster", "root", b"root", "rows", b"rows", "seq", b"seq", "takes_details", b"takes_details"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["before", b"before", "cluster", b"cluster", "data_format", b"data_format", "root", b"root", "rows", b"rows", "seq", b"seq", "takes_details", b"takes_details"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

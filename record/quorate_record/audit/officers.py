@@ -90,6 +90,12 @@ def write(ca: bytes, officers: Iterable[bytes]) -> bytes:
     return to_json({"ca": to_base64(ca), "officers": list(map(to_base64, ascending))})
 
 
+def issued_by(ca: bytes, other_cas: Sequence[bytes], der: bytes) -> bool:
+    """Return whether one of a definition's CAs issued a certificate. All are in DER."""
+    certificate = _certificate(der, "officers")
+    return any(has_issued(_certificate(each, "ca"), certificate) for each in (ca, *other_cas))
+
+
 def _officer(der: bytes, issuers: Sequence[x509.Certificate]) -> Officer:
     certificate = _certificate(der, "officers")
     if not any(has_issued(each, certificate) for each in issuers):

@@ -32,6 +32,11 @@ class FrozenAuditLog:
         last = self.count if end is None else min(end, self.count)
         return (row for _, row in islice(self._rows, first, last))
 
+    def branch(self, shared: int, rows: Iterable[bytes]) -> "FrozenAuditLog":
+        """Return a log that has the first `shared` rows of this one, and then others."""
+        joined = [*self._rows[:shared], *((b"", row) for row in rows)]
+        return FrozenAuditLog(joined, len(joined))
+
 
 class AuditLog:
     """All rows, as canonical JSON. The certificates that they name are in `Signers`."""

@@ -42,6 +42,8 @@ MAX_DEFINITION_BYTES = 64 << 10
 
 MAX_ANNOUNCEMENT_BYTES = 160 << 10
 """A sealed election's definition, plus the signed documents of seven trustees."""
+MAX_ADOPTION_BYTES = 224 << 10
+"""What an adopted record adds, but for its files: about 700 rows. It must fit into a log entry."""
 MAX_DRAFTS = 100
 
 MAX_MEETINGS = 1000
@@ -126,7 +128,7 @@ def is_time(time_us: int) -> bool:
     return EARLIEST_US <= time_us <= LATEST_US
 
 
-SNAPSHOT_VERSION = 6
+SNAPSHOT_VERSION = 7
 """The newest version that this code reads and writes."""
 PARTICIPANTS_PER_RECORD = 1000
 ANSWERED_PER_RECORD = 100

@@ -10,7 +10,7 @@ from quorate_replication.state import limits
 from quorate_replication.state.ballot_box import BoxSummary
 from quorate_replication.state.ballot_box.contest import ContestBox
 from quorate_replication.state.ballot_box.sealed import SealedBox
-from quorate_replication.state.commands import audit_rows, deletion, meetings, sealed
+from quorate_replication.state.commands import audit_rows, deletion, meetings, restored, sealed
 from quorate_replication.state.commands.officers import apply_action
 from quorate_replication.state.commands.sealed import cast_sealed, close_sealed
 from quorate_replication.state.commands.voters import (
@@ -158,6 +158,8 @@ class Elections(StateStore):
                 return self.relays.put(command.put_relay)
             case "put_relay_file" if batch.version >= DataFormat.ELECTORATES:
                 return self.relays.put_file(command.put_relay_file)
+            case "hold_election" if batch.version >= DataFormat.SEALED_V4:
+                return restored.hold(self, command.hold_election)
             case _:
                 return Outcome.MALFORMED
 

@@ -545,7 +545,9 @@ def _version_for(config: ClusterConfig | None) -> int:
         return 3
     if config.format < DataFormat.OFFICERS:
         return 4
-    return 5 if config.format < DataFormat.ELECTORATES else SNAPSHOT_VERSION
+    if config.format < DataFormat.ELECTORATES:
+        return 5
+    return 6 if config.format < DataFormat.SEALED_V4 else SNAPSHOT_VERSION
 
 
 def _clock_record(clock: ClusterClock) -> pb.ClockState:

@@ -18,7 +18,9 @@ from quorate_office import practice
 from quorate_office.backup_status import BackupStatus
 from quorate_office.organisation import Organisation
 from quorate_proto.v1.election_pb2 import Election
+from quorate_web.desk.freezes import orphaned_freezes
 from quorate_web.desk.request import PAGE_SIZE, DeskContext, describe_error, desk_page
+from quorate_web.desk.restored import held_elections
 from quorate_web.desk.sealed import unannounced_elections
 from quorate_web.desk.status import ElectionStatus, read_status
 from quorate_web.desk.turnout_chart import observe_turnout
@@ -66,7 +68,9 @@ async def home(ctx: DeskContext) -> Response:
         checklist=checklist,
         detailed=detailed,
         drafts=drafts,
+        freezes=await orphaned_freezes(ctx),
         held=held,
+        on_hold=await held_elections(ctx),
         meetings=await _current_meetings(ctx),
         others=elections[MAX_DETAILED:],
         setups=unannounced_elections(ctx.desk.folder, {each.name for each in elections}),

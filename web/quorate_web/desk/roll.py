@@ -13,6 +13,7 @@ from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.csv_table import roll_as_csv
 from quorate_office.roll.members import Member, count_by_group, list_members, search_members
 from quorate_proto.v1.election_pb2 import Election
+from quorate_web.desk.freezes import orphaned_freezes
 from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.desk.sealed import planned_ends
 
@@ -74,6 +75,7 @@ async def roll(ctx: DeskContext) -> Response:
         found = [each for each in found if not each.email]
     return ctx.render_desk(
         "roll/list.html",
+        freezes=await orphaned_freezes(ctx),
         frozen_until=await frozen_until(ctx),
         groups=count_by_group(members),
         is_weighted=any(each.weight > 1 for each in members),

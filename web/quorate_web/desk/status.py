@@ -21,6 +21,8 @@ from quorate_web.desk.mail_state import MailState, mail_state
 from quorate_web.desk.request import DeskContext
 
 NextStep = Literal[
+    "resume",
+    "uncountable",
     "signatures",
     "invite",
     "wait",
@@ -94,6 +96,8 @@ class ElectionStatus:
     @property
     def allowed(self) -> set[str]:
         """The actions that the state allows."""
+        if self.sealed is not None and self.sealed.is_on_hold:
+            return set()
         if self.is_deleted:
             return self._allowed_by_state & {"publish"}
         is_finished = self.details.election.HasField("finish_time")
@@ -124,6 +128,8 @@ class ElectionStatus:
         is_running = self.state in {"ANNOUNCED", "OPEN"}
         applies: dict[NextStep, bool] = {
             "none": self.state == "ANNULLED",
+            "resume": self.sealed is not None and self.sealed.is_on_hold,
+            "uncountable": self.sealed is not None and self.sealed.is_uncountable,
             "signatures": self.stage == "ANNOUNCED",
             "invite": is_running and not self.is_invited,
             "wait": self.state == "ANNOUNCED",

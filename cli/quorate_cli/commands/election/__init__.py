@@ -9,6 +9,7 @@ from quorate_cli.commands.election import (
     deleting,
     key_holder,
     manage,
+    restored,
     sealed_setup,
     sealed_tally,
     show,
@@ -45,6 +46,7 @@ app.command("open", rich_help_panel=SEALED)(key_holder.open_)
 for command in (
     trustees.trustees,
     sealed_setup.freeze,
+    sealed_setup.freezes,
     sealed_setup.thaw,
     sealed_setup.collect,
     sealed_setup.status,
@@ -53,6 +55,7 @@ for command in (
     sealed_tally.declare_lost,
     sealed_tally.proceed,
     sealed_tally.extend_opening,
+    restored.resume,
 ):
     app.command(rich_help_panel=SEALED)(command)
 app.command("confirm", rich_help_panel=SEALED)(sealed_tally.confirm_outcome)

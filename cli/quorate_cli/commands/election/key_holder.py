@@ -21,6 +21,7 @@ from quorate_office.publishing import undecided_questions
 from quorate_office.sealed import key_holder
 from quorate_office.sealed.actions import await_signatures, draft_warnings
 from quorate_office.sealed.election_key import ElectionKey, read_backup, remember_folder
+from quorate_office.sealed.restored import require_resumed
 from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_proto.signing.encoding import FieldReader, from_json
 from quorate_record.formats.definition import Definition, format_fingerprint
@@ -148,6 +149,7 @@ def open_(  # noqa: PLR0913 - one argument per option
         _require_ended(election)
         is_new = election.stage in {SealedStage.OPENING, SealedStage.COUNTED}
         if is_new:
+            require_resumed(election)
             confirm(f"Open the ballots of {name}, and publish the result?", yes=yes)
         with interrupt_hint(settings.election_command("status", name)):
             if election.response.waits_for:

@@ -9,6 +9,9 @@ from datetime import UTC, datetime
 from pathlib import Path
 from typing import Annotated
 
+import typer
+
+from quorate_cli.commands.election.restored import restore_note
 from quorate_cli.commands.page import HashOption, read_hash
 from quorate_cli.options.actions import interrupt_hint, print_warnings, require_done
 from quorate_cli.options.common import (
@@ -43,7 +46,13 @@ from quorate_client.validation import from_microseconds
 from quorate_office.election_toml import read_election_file
 from quorate_office.page_check import installed_manifest
 from quorate_office.relay.officer import TrusteeRelay
-from quorate_office.sealed.actions import approve_page, await_signatures, define, draft_warnings
+from quorate_office.sealed.actions import (
+    abandon_freeze,
+    approve_page,
+    await_signatures,
+    define,
+    draft_warnings,
+)
 from quorate_office.sealed.actions import freeze as freeze_roll
 from quorate_office.sealed.setup_folder import SetupFolder, Step, missing_keys, setup_status
 from quorate_office.sealed.signers import SigningNodes
@@ -206,7 +215,51 @@ def freeze(settings: Settings, file: FileArgument, yes: YesOption = False) -> No
 
 
 @with_settings
-def thaw(settings: Settings, file: FileArgument, yes: YesOption = False) -> None:
+def freezes(settings: Settings) -> None:
+    """List the sealed elections that keep the roll frozen.
+
+    For any officer. It needs none of the elections' files.
+
+    Example: quorate election freezes
+    """
+    with settings.client() as client:
+        found = client.list_freezes()
+    rows, lines = list[dict[str, object]](), list[str]()
+    for each in found:
+        since, hex_id = from_microseconds(each.since_us), each.election_id.hex()
+        rows.append(
+            {
+                "id": hex_id,
+                "election": each.name or None,
+                "announced": each.announced,
+                "since": None if each.announced else format_iso(since),
+            }
+        )
+        if each.announced:
+            lines.append(f"{each.name}: announced; the freeze ends with its voting")
+        else:
+            end = command_line("quorate", "election", "thaw", *settings.flags(), "--id", hex_id)
+            lines.append(f"{each.name or 'an election'}: in setup since {format_time(since)}")
+            lines.append(f"  to abandon it: {end}")
+    lines = lines or ["the roll is not frozen"]
+    console.print_result({"freezes": rows}, *lines, as_json=settings.json)
+
+
+@with_settings
+def thaw(
+    settings: Settings,
+    file: Annotated[
+        Path | None, file_argument("FILE.toml", "The file that describes the election.")
+    ] = None,
+    yes: YesOption = False,
+    *,
+    hex_id: Annotated[
+        str | None,
+        typer.Option(
+            "--id", metavar="ID", help="If the files are lost: from `quorate election freezes`."
+        ),
+    ] = None,
+) -> None:
     """Unfreeze the roll, and abandon an election that is not announced yet.
 
     For the registrar. Use it to change the roll or the election after `freeze`. All trustees must
@@ -214,8 +267,14 @@ def thaw(settings: Settings, file: FileArgument, yes: YesOption = False) -> None
 
     Example: quorate election thaw board.toml
     """
+    if file is None and hex_id is not None:
+        _thaw_by_id(settings, hex_id, yes=yes)
+        return
+    if file is None or hex_id is not None:
+        raise typer.BadParameter("give the election's file, or an --id from `election freezes`")
     setup = SetupFolder(file)
-    draft = require_draft(setup)
+    if (draft := setup.draft()) is None:
+        raise LocalError(f"{setup.draft_file}: is missing; see `quorate election freezes`")
     confirm("Unfreeze the roll? All trustees will have to make new keys.", yes=yes)
     with settings.client() as client, interrupt_hint(["log", *settings.flags()]):
         outcome = require_done(client.unfreeze_roll(draft.election_id))
@@ -223,6 +282,19 @@ def thaw(settings: Settings, file: FileArgument, yes: YesOption = False) -> None
     _relay_files(settings, file)  # this ends the links
     document = {"election": draft.title, "outcome": outcome}
     message = f"the roll is unfrozen; to start again: {next_step('draft', file)}"
+    console.print_result(document, message, as_json=settings.json)
+
+
+def _thaw_by_id(settings: Settings, hex_id: str, *, yes: bool) -> None:
+    with settings.client() as client:
+        found = {each.election_id.hex(): each for each in client.list_freezes()}
+        if (chosen := found.pop(hex_id.lower(), None)) is None:
+            raise LocalError("no freeze has this id; see `quorate election freezes`")
+        confirm("Abandon this election? It can then never be announced.", yes=yes)
+        with interrupt_hint(["election", "freezes", *settings.flags()]):
+            outcome = require_done(abandon_freeze(client, chosen.election_id))
+    message = "abandoned; other elections keep the roll frozen" if found else "the roll is unfrozen"
+    document = {"election": chosen.name or None, "outcome": outcome}
     console.print_result(document, message, as_json=settings.json)
 
 
@@ -479,6 +551,8 @@ def _show_announced(settings: Settings, name: str) -> None:
         "voted": response.voted,
         "annulled_because": response.annulled_because,
         "deleted": election.is_deleted,
+        "on_hold": election.is_on_hold,
+        "record_is_behind": response.restored.record_is_behind,
     }
     if settings.json:
         console.print_json(document)
@@ -499,6 +573,8 @@ def _rows(
         yield "voted", f"{response.voted:,} of {sum(each.holders for each in d.classes):,}"
     if response.annulled_because:
         yield "reason", response.annulled_because
+    if note := restore_note(election):
+        yield "restored", note
     if response.waits_for:
         yield "turn", f"{response.waits_for} has to open the ballots"
         if response.may_open_us > now.astimezone(UTC).timestamp() * SECOND_US:
@@ -507,13 +583,20 @@ def _rows(
     if election.is_deleted:
         yield "record", f"deleted {format_time(from_microseconds(response.deleted_us))}"
         return
-    command = _NEXT_COMMANDS.get(stage, ("record", "fetch"))
-    if d.key_holder and stage in {SealedStage.OPENING, SealedStage.COUNTED}:
-        command = ("election", "open")
+    command = _next_command(election)
     to_run = command_line("quorate", *command, *with_names(settings.flags(), name))
     yield "next", _NEXT_STEPS.get(stage, to_run)
-    if stage == SealedStage.OPENING and not d.key_holder:
+    if stage == SealedStage.OPENING and command == ("record", "fetch"):
         yield "then", "quorate election hand-in FILE, with the file that the trustee sends back"
+
+
+def _next_command(election: SealedElection) -> tuple[str, str]:
+    if election.is_on_hold or election.is_uncountable:
+        return "election", "resume" if election.is_on_hold else "annul"
+    stage = election.stage
+    if election.definition.key_holder and stage in {SealedStage.OPENING, SealedStage.COUNTED}:
+        return "election", "open"
+    return _NEXT_COMMANDS.get(stage, ("record", "fetch"))
 
 
 _FROZEN = "the roll stands still; waits for the trustees to accept"  # a JSON value

@@ -3,12 +3,15 @@
 Rule 1: it depends on the state alone, so after a read barrier every node builds the same bytes.
 Rule 2: it is built once for each step of the election and stored on disk. So a download can resume
 at any offset and needs no memory.
+Rule 3: it ends before the first row of an officer whose CA the definition does not name, as after a
+restore. No auditor could check that row.
 """
 
 import asyncio
 import re
-from collections.abc import Iterable, Iterator
-from functools import partial
+from collections.abc import Callable, Iterable, Iterator
+from functools import lru_cache, partial
+from itertools import takewhile
 from typing import NamedTuple
 
 import grpc
@@ -38,6 +41,7 @@ _BATCH_BY = re.compile(rb'"by":"([\w-]+)","seq":\d+,"signature":"[\w-]+"\}$')
 _ACT_BY = re.compile(rb'\{"at":\d+,"by":"([\w-]+)"')
 _ARCHIVE_START = archive.CONTENTS.encode().ljust(100, b"\0")  # the name in a tar header
 _TAIL = 300  # the end of a row, long enough to include its signature
+_issued_by = lru_cache(4096)(officers.issued_by)
 
 
 class RecordSource(NamedTuple):
@@ -49,6 +53,7 @@ class RecordSource(NamedTuple):
     acts: FrozenAuditLog
     signers: tuple[Signer, ...]
     deletion: Deletion | None = None
+    may_be_signed: bool = True
 
 
 def record_source(state: Elections, e: bytes) -> RecordSource | None:
@@ -56,8 +61,11 @@ def record_source(state: Elections, e: bytes) -> RecordSource | None:
     election = state.sealed(e)
     if election is None:
         return None
-    logs = state.signed.log.freeze(), state.audit_log.freeze(), state.signed.signers.freeze()
-    return RecordSource(election.box.copy(), election.annulled_because, *logs, election.deletion)
+    box, log = election.box.copy(), state.audit_log.freeze()
+    logs = state.signed.log.freeze(), box.record_log(log), state.signed.signers.freeze()
+    return RecordSource(
+        box, election.annulled_because, *logs, election.deletion, box.may_be_signed(log)
+    )
 
 
 class RecordBuilder:
@@ -202,10 +210,22 @@ class RecordBuilder:
         e = source.sealed.e
         named = b'"election":"%b"' % to_base64(e).encode()
         seen, positions = self._own_rows.get(e, (0, []))
-        rows = enumerate(source.acts.rows(seen), seen)
-        positions = [*positions, *(position for position, row in rows if named in row)]
-        self._own_rows[e] = max(seen, source.acts.count), positions
+        if seen < source.acts.count:
+            rows = list(takewhile(self._is_checkable(source), source.acts.rows(seen)))
+            positions = [*positions, *(at for at, row in enumerate(rows, seen) if named in row)]
+            self._own_rows[e] = seen + len(rows), positions
         return [position for position in positions if position < source.acts.count]
+
+    def _is_checkable(self, source: RecordSource) -> Callable[[bytes], bool]:
+        """Return the test of rule 3."""
+        terms = source.sealed.terms
+        ca = self._authorities.certificate(terms.ca)
+        foreign = {
+            to_base64(signer_of(each.certificate)).encode()
+            for each in source.signers
+            if not _issued_by(ca, terms.other_cas, each.certificate)
+        }
+        return lambda row: not foreign or foreign.isdisjoint(_officers_in((), [row]))
 
 
 def announcement_of(sealed: SealedBox) -> bytes:

@@ -14,13 +14,16 @@ from typing import Any
 
 from quorate_counting import Headcount
 from quorate_node.sealed.record.blobs import Blob, BlobStore
+from quorate_proto.internal import command_pb2 as pb
 from quorate_proto.signing.ed25519 import is_signed
 from quorate_proto.signing.encoding import from_base64, to_base64
 from quorate_proto.signing.merkle import MerkleTree
-from quorate_record.audit.layers import check_next_layer
+from quorate_proto.signing.roll import signer_of
+from quorate_record.audit.audit import audit
+from quorate_record.audit.layers import check_next_layer, step_hashes
 from quorate_record.audit.officers import Officers
 from quorate_record.audit.reader import Record
-from quorate_record.formats import signed_messages, tally
+from quorate_record.formats import archive, signed_messages, tally
 from quorate_record.formats.ballots import BoardRow
 from quorate_record.formats.definition import Definition
 from quorate_record.formats.signed_messages import Head
@@ -83,6 +86,42 @@ def verify_opening(task: Json, store: BlobStore) -> Json:
     return {"flaws": problems, "step": to_base64(step)}
 
 
+def unpack_record(task: Json, store: BlobStore) -> Json:
+    """Audit a `record` of election `e`, and store its layers and its outcome.
+
+    Returns the first problem, or the step `board` and a file with all of it as an `Adoption`.
+    """
+    e = from_base64(task["e"])
+    try:
+        report, record = audit(archive.read(store.read(from_base64(task["record"]))), e=e)
+    except ValueError as error:
+        return {"error": f"is not a record: {error}"}
+    if report.is_other:
+        return {"error": "is the record of another election"}
+    if record is None or report.findings:
+        return {"error": "fails the audit; see `quorate audit`"}
+    whole, steps = pb.Adoption(rows=[row.written for row in record.actions]), step_hashes(record)
+    for der in map(from_base64, json.loads(record.files[archive.CERTIFICATES])["officers"]):
+        officer = record.officers.known[signer_of(der)]
+        whole.signers.add(certificate=der, key=officer.key, roles=sorted(officer.roles))
+    for layer, step in enumerate(steps[1:], 1):
+        put = whole.steps.add(election=e, layer=layer, step=step)
+        for weight in record.weights():
+            of = put.files.add(weight=weight)
+            of.list, of.list_size = store.put([record.files[archive.list_name(layer, weight)]])
+            account = record.files[archive.account_name(layer, weight)]
+            of.account, of.account_size = store.put([account])
+    outcome = store.put([record.files[archive.OUTCOME]]).sha256 if record.outcome else b""
+    for kind, subject, signed in (
+        (pb.Attest.KIND_OUTCOME, outcome, record.outcome_signed),
+        (pb.Attest.KIND_FINAL, b"", record.final),
+    ):
+        for node, given in () if signed is None else signed.nodes:
+            whole.attests.add(election=e, kind=kind, node=node, subject=subject, signature=given)
+    board = to_base64(steps[0]) if steps else ""
+    return _named(store.put([whole.SerializeToString()])) | {"board": board}
+
+
 def board_record(definition: Definition, board: Iterable[bytes]) -> Record:
     """Return a partial record that says which weights are opened and which are withheld.
 
@@ -101,6 +140,7 @@ TASKS: Mapping[str, Callable[[Json, BlobStore], Json]] = {
     "board": make_board,
     "opening": verify_opening,
     "outcome": count_outcome,
+    "record": unpack_record,
 }
 
 if __name__ == "__main__":

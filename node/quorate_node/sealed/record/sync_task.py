@@ -23,6 +23,7 @@ from time import monotonic
 
 from quorate_node.cluster.peer_rpc import PeerRpc
 from quorate_node.errors import setup_errors
+from quorate_node.sealed.record.adoption import RecordAdopter
 from quorate_node.sealed.record.archive import RecordBuilder, RecordSource, record_source
 from quorate_node.sealed.record.attachments import AttachmentStore
 from quorate_node.sealed.record.blob_sync import BlobSync, CaArchive
@@ -38,6 +39,7 @@ from quorate_record.formats.definition import Definition
 from quorate_record.formats.signed_messages import next_step
 from quorate_replication import ClusterError, Elections, Replica
 from quorate_replication.state.ballot_box.sealed import SealedBox
+from quorate_replication.state.commands.restored import awaits_statement
 from quorate_replication.state.commands.sealed import history_of
 from quorate_replication.state.election import holds
 from quorate_replication.storage.disk import OsDisk
@@ -54,6 +56,7 @@ class ElectionProgress:
     life: ElectionHistory
     ends_us: int
     closed: bool
+    restored: record_pb2.GetSealedElectionResponse.Restored | None = None
 
     @property
     def terms(self) -> Definition:
@@ -66,7 +69,7 @@ class ElectionProgress:
         sealed = self.source.sealed
         if self.source.annulled_because or sealed.ballots is None or sealed.counted_actions:
             return 0
-        return len(sealed.steps) + 1
+        return len(sealed.steps) + 1 if self.source.may_be_signed else 0
 
     @property
     def waits_for(self) -> str:
@@ -126,7 +129,23 @@ def progress_of(state: Elections, e: bytes) -> ElectionProgress | None:
     if source is None or election is None:
         return None
     life = history_of(state, election.box).copy()
-    return ElectionProgress(source, life, election.end_us, state.is_closed(election))
+    restored = _restore_status(state, election.box)
+    return ElectionProgress(source, life, election.end_us, state.is_closed(election), restored)
+
+
+def _restore_status(
+    state: Elections, box: SealedBox
+) -> record_pb2.GetSealedElectionResponse.Restored | None:
+    if box.restored is None:
+        return None
+    registrar = state.signed.signers.get(box.restored.registrar)
+    is_behind = box.is_ahead_of_record(state.audit_log.freeze())
+    return record_pb2.GetSealedElectionResponse.Restored(
+        held=awaits_statement(box),
+        can_count=box.restored.can_sign and not is_behind,
+        registrar_key=b"" if registrar is None else registrar.key,
+        record_is_behind=is_behind,
+    )
 
 
 def hash_by_name(state: Elections, name: str) -> bytes:
@@ -172,6 +191,7 @@ class RecordStore:
         self.openings = OpeningReceiver(
             replica, self.store, self.blob_sync, self.documents, self.records
         )
+        self.adopter = RecordAdopter(replica, self.store, self.blob_sync, self.documents)
         self.attachments = AttachmentStore(replica, self.store, self.blob_sync)
         self._synced: dict[bytes, Version] = {}  # elections whose blobs are all stored
         self._referenced: dict[bytes, set[bytes]] = {}

@@ -25,7 +25,7 @@ from quorate_record.formats import archive
 from quorate_replication import NotCommitted, Outcome, Replica
 from quorate_replication.state import limits
 from quorate_replication.state.ballot_box.sealed import SealedBox
-from quorate_replication.state.commands.sealed import check_note
+from quorate_replication.state.commands.sealed import HELD, check_note
 
 REPLICATE_TIMEOUT_S = 120.0
 PROPOSE_S = 10.0
@@ -76,6 +76,10 @@ class OpeningReceiver:
             raise _not_now(f"the election is annulled: {source.annulled_because}")
         if source.sealed.ballots is None:
             raise _not_now("the nodes have yet to sign the board: nothing can be opened before")
+        if (restored := source.sealed.restored) is not None and not source.may_be_signed:
+            raise _not_now(
+                HELD if restored.is_held else "the restored nodes lack the keys to count"
+            )
         following = len(source.sealed.steps) + 1
         if not 0 < layer <= min(following, len(source.sealed.terms.trustees)):
             raise _not_now(f"it is the turn of layer {following}, not of layer {layer}")

@@ -13,11 +13,13 @@ from quorate_counting.questions import Question
 from quorate_proto.internal import snapshot_pb2 as pb
 from quorate_proto.internal.command_pb2 import Attest
 from quorate_proto.internal.command_pb2 import StepFile as StepFileMessage
+from quorate_proto.signing.actions import row_signer
 from quorate_proto.signing.ed25519 import is_signed
-from quorate_proto.signing.encoding import digest
+from quorate_proto.signing.encoding import digest, to_base64
 from quorate_record.formats import signed_messages
 from quorate_record.formats.definition import Definition
 from quorate_record.formats.signed_messages import Head
+from quorate_replication.state.audit_log import FrozenAuditLog
 from quorate_replication.state.ballot_box import BoxSummary, VoteError
 from quorate_replication.state.limits import SEALED_PER_RECORD
 
@@ -59,6 +61,18 @@ class Attested:
     signatures: tuple[tuple[int, bytes], ...]
 
 
+class Restored(NamedTuple):
+    """See `commands.restored`, and `RestoredState` in `snapshot.proto`."""
+
+    shared: int
+    adopted: tuple[bytes, ...]
+    since: int
+    is_held: bool
+    registrar: bytes
+    can_sign: bool
+    escrow: bytes
+
+
 @dataclass(slots=True)
 class SealedBox:
     """A `BallotBox` for encrypted ballots. Its heads mark points in the roll and audit logs."""
@@ -90,6 +104,7 @@ class SealedBox:
     """By kind and subject, the signatures that are not a majority yet."""
     weight: int = 0
     """The total weight of all ballots, for a quorum. Kept only if the definition has version 3."""
+    restored: Restored | None = None
 
     def copy(self) -> "SealedBox":
         pending = {what: signed.copy() for what, signed in self.pending.items()}
@@ -125,6 +140,28 @@ class SealedBox:
         """The hash of the outcome that a majority has counted; empty until then."""
         counted = self.attested.get(Attest.KIND_OUTCOME)
         return b"" if counted is None else counted.subject
+
+    def record_log(self, log: FrozenAuditLog) -> FrozenAuditLog:
+        """Return the audit log as this election's record and its signed heads have it."""
+        if (restored := self.restored) is None:
+            return log
+        return log.branch(restored.shared, (*restored.adopted, *self._rows_since(log, restored)))
+
+    def is_ahead_of_record(self, log: FrozenAuditLog) -> bool:
+        """Return whether an officer whom the definition does not know has acted since a restore."""
+        if (restored := self.restored) is None or restored.registrar:
+            return False
+        return any(map(row_signer, self._rows_since(log, restored)))
+
+    def may_be_signed(self, log: FrozenAuditLog) -> bool:
+        """Return whether nodes may take openings and sign statements. A restore can forbid it."""
+        if (restored := self.restored) is None:
+            return True
+        return restored.can_sign and not restored.is_held and not self.is_ahead_of_record(log)
+
+    def _rows_since(self, log: FrozenAuditLog, restored: Restored) -> Iterator[bytes]:
+        named = b'"election":"%b"' % to_base64(self.e).encode()
+        return (row for row in log.rows(restored.since) if named in row)
 
     def message(self, kind: int, subject: bytes) -> bytes | None:
         """Return the bytes that nodes sign, or None if there is nothing to sign yet."""
@@ -243,6 +280,8 @@ class SealedBox:
                 for step in self.steps
             ],
         )
+        if self.restored is not None:
+            saved.restored.CopyFrom(pb.RestoredState(**self.restored._asdict()))
         record.sealed.CopyFrom(saved)
 
     @classmethod
@@ -262,6 +301,10 @@ class SealedBox:
             last_actions=_read_head(state, "last_actions"),
             steps=tuple(Step(step.step, step_files(step.files)) for step in state.steps),
         )
+        if state.HasField("restored"):
+            of = state.restored
+            log = of.shared, tuple(of.adopted), of.since
+            sealed.restored = Restored(*log, of.is_held, of.registrar, of.can_sign, of.escrow)
         for attest in state.attests:
             signed = {each.node: each.signature for each in attest.signatures}
             if len(signed) >= sealed.terms.majority:

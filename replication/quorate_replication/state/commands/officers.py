@@ -33,7 +33,14 @@ from quorate_record.formats.definition import data_format_of
 from quorate_record.meetings import VoteDraft
 from quorate_replication.state import limits
 from quorate_replication.state.ballot_box.contest import ContestBox, parse_definition
-from quorate_replication.state.commands import decisions, deletion, erasure, meetings, sealed
+from quorate_replication.state.commands import (
+    decisions,
+    deletion,
+    erasure,
+    meetings,
+    restored,
+    sealed,
+)
 from quorate_replication.state.commands.audit_rows import action_row, can_name_officer
 from quorate_replication.state.commands.voters import extend, withdraw
 from quorate_replication.state.election import Election, holds
@@ -243,6 +250,7 @@ HANDLERS: Mapping[str, Handler[Any]] = {
     "delete": deletion.delete,
     "retention": deletion.set_retention,
     "erase": erasure.erase,
+    "resume": restored.resume,
     "withdraw-candidate": _on_election(decisions.withdraw_candidate),
     "casting-vote": _on_election(decisions.give_casting_vote),
     "meeting": meetings.put_meeting,

@@ -71,6 +71,8 @@ from quorate_replication.state.roll.signed import Freeze, Signers
 from quorate_replication.state.roll.voters import SealedVoter, Voter
 from quorate_replication.state.store import StateStore
 
+HELD = "the election is on hold since a restore; an officer must run `quorate election resume`"
+
 
 class _Officers:
     """Verifies the signature of an officer of any role."""
@@ -98,12 +100,28 @@ def check_row(
     audit = _audit(state, sealed)
     audit.cast = partial(_ballot_of, state, sealed, number)
     try:
-        error = audit.try_append(audit_log.read(row), commit=takes)
+        action = audit_log.read(row)
+        error = _restore_forbids(sealed, action) or audit.try_append(action, commit=takes)
     except ValueError as why:
         return str(why)
     if takes and not error:
         state.audits[sealed.e] = (audit, len(state.audit_log) + 1)
     return error
+
+
+def _restore_forbids(sealed: SealedBox, row: Action) -> str:
+    """Apply rules 2 and 3 of `restored` to a row."""
+    if (restored := sealed.restored) is None:
+        return ""
+    may_annul = sealed.ballots is None or not restored.registrar
+    if restored.is_held and not (row.what == "annul" and may_annul):
+        return HELD
+    if row.by and restored.registrar and row.by != restored.registrar:
+        return (
+            "the election is from before a restore; ask the operator for former-registrar.key, "
+            "and put it beside your own key"
+        )
+    return ""
 
 
 def _audit(state: StateStore, sealed: SealedBox) -> ActionAuditor:
@@ -181,7 +199,7 @@ def apply_sealed_action(
     if outcome.is_acceptance:
         state.audit_log.add(row.written, act.id)
         if act.what in ("confirm", "annul"):
-            _apply_final_action(state, row.payload)
+            apply_final_action(state, row.payload)
         elif act.what == "close-early":
             _apply_early_close(state, row)
     return outcome
@@ -191,6 +209,8 @@ def explain_refusal(state: StateStore, act: pb.Act, reading_us: int) -> str:
     """Return the rule that an action breaks, or "". Changes nothing."""
     row = action_row(state, act, reading_us)
     try:
+        if act.what == "resume":
+            return "the election is not on hold after a restore"
         if not isinstance(parse_action(act.what, act.object), SealedAction):
             return "the election is sealed, so an action must name it by its hash, not by its name"
         fields = read_row(row).payload
@@ -226,7 +246,7 @@ def freeze_roll(state: StateStore, act: pb.Act, row: Action) -> Outcome:
     log = state.signed.log
     if frozen != Head(len(log.rows), log.root) or not log.rows:
         return Outcome.ROLL_DIFFERS
-    if state.freezes.is_full or _was_frozen(state, row.payload):
+    if state.freezes.is_full or freeze_row(state, row.payload["id"]):
         return Outcome.ACT_REFUSED
     state.freezes.begin(election_id, Freeze(frozen))
     return Outcome.ACCEPTED
@@ -236,16 +256,17 @@ def _explain_freeze_refusal(state: StateStore, what: str, fields: Mapping[str, o
     if what == "thaw":
         announced = state.by_id(from_base64(fields.get("id"))) is not None
         return "it is announced" if announced else "the roll is not frozen for it"
-    if _was_frozen(state, fields):
+    if freeze_row(state, fields["id"]):
         return "the roll was frozen for it before; a new election has a new id"
     return "the roll is already frozen for the maximum number of elections"
 
 
-def _was_frozen(state: StateStore, fields: Mapping[str, object]) -> bool:
-    """Return whether an earlier freeze used this id."""
-    taken = b'"id":' + to_json(fields["id"])
-    rows = state.audit_log.after(0, len(state.audit_log))
-    return any(taken in row and row.endswith(b'"what":"freeze"}') for row in rows)
+def freeze_row(state: StateStore, written_id: object) -> Action | None:
+    """Return the row that froze the roll for an election's id, given in base64url."""
+    taken = b'"id":' + to_json(written_id)
+    rows = reversed(state.audit_log.after(0, len(state.audit_log)))
+    found = (row for row in rows if taken in row and row.endswith(b'"what":"freeze"}'))
+    return next(map(read_row, found), None)
 
 
 def read_announcement(attachment: bytes, row: bytes) -> tuple[bytes, Announcement]:
@@ -337,8 +358,8 @@ def _check_meeting_vote(state: StateStore, terms: Definition, entitled: Entitled
     vote = None if meeting is None else meeting.vote(terms.title)
     if outcome is not Outcome.ACCEPTED or meeting is None or vote is None:
         return outcome
-    is_new = state.by_id(terms.election_id) is None and not _was_frozen(
-        state, {"id": to_base64(terms.election_id)}
+    is_new = state.by_id(terms.election_id) is None and not freeze_row(
+        state, to_base64(terms.election_id)
     )
     if not is_new or state.freezes.is_full or not _has_meetings_charter(state, terms):
         return Outcome.ACT_REFUSED
@@ -428,13 +449,13 @@ def _is_reason(reason: object) -> bool:
     return isinstance(reason, str) and 0 < len(reason.encode()) <= limits.MAX_REASON_BYTES
 
 
-def _apply_final_action(state: StateStore, fields: Mapping[str, object]) -> None:
+def apply_final_action(state: StateStore, fields: Mapping[str, object]) -> None:
     """Apply the action that confirms or annuls an election, right after its row was added."""
     election = state.sealed(from_base64(fields["election"]))
     if election is None or election.box.last_actions is not None:
         return
     changing = state.mutable(election)
-    changing.box.last_actions = _audit_head(state)
+    changing.box.last_actions = _audit_head(state, election.box)
     last = history_of(state, election.box).final_action
     if last is not None and last.what == "annul":
         state.annul(changing, str(last.payload["reason"]))
@@ -597,10 +618,12 @@ def close_sealed(state: StateStore, election: Election[SealedBox], reading_us: i
     log_event(state, "close", {"election": to_base64(election.box.e)}, reading_us)
     sealed, log = state.mutable(election).box, state.signed.log
     sealed.roll = Head(len(log.rows), log.root)
-    sealed.actions = _audit_head(state)
+    sealed.actions = _audit_head(state, sealed)
 
 
-def _audit_head(state: StateStore) -> Head:
+def _audit_head(state: StateStore, sealed: SealedBox) -> Head:
+    if sealed.restored is not None:
+        return Head.of(sealed.record_log(state.audit_log.freeze()).rows())
     return Head(len(state.audit_log), state.audit_log.root)
 
 
@@ -629,7 +652,7 @@ def put_step(state: StateStore, command: pb.PutStep) -> Outcome:
     sealed.steps = (*known, Step(command.step, files))
     if command.layer == layers:
         opened = any(step.files for step in sealed.steps)
-        sealed.counted_actions = _audit_head(state) if opened else sealed.board_actions
+        sealed.counted_actions = _audit_head(state, sealed) if opened else sealed.board_actions
     return Outcome.ACCEPTED
 
 
@@ -677,6 +700,8 @@ def _commit(state: StateStore, sealed: SealedBox, kind: int, subject: bytes) -> 
     signed = sealed.pending[kind, subject]
     sealed.attested[kind] = Attested(subject, tuple(sorted(signed.items())))
     sealed.pending = {what: other for what, other in sealed.pending.items() if what[0] != kind}
+    if kind == pb.Attest.KIND_FINAL and sealed.restored is not None:
+        sealed.restored = sealed.restored._replace(escrow=b"")
     if kind == pb.Attest.KIND_BOARD:
-        sealed.board_actions = _audit_head(state)
+        sealed.board_actions = _audit_head(state, sealed)
         state.freezes.end(sealed.terms.election_id)

@@ -352,6 +352,10 @@ class Signers:
     def __contains__(self, by: bytes) -> bool:
         return by in self._by_id
 
+    def get(self, by: bytes) -> Signer | None:
+        """Return the signer with this id."""
+        return self._by_id.get(by)
+
     def certificate(self, by: bytes) -> bytes:
         """Return the certificate (DER) with this id, or b"" if it is unknown."""
         signer = self._by_id.get(by)

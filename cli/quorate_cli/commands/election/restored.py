@@ -1,0 +1,80 @@
+"""`quorate election resume`: the officer's statement after a restore."""
+
+from pathlib import Path
+from typing import Annotated
+
+import typer
+
+from quorate_cli.options.actions import interrupt_hint, require_done
+from quorate_cli.options.common import Settings, file_option, name_argument, with_settings
+from quorate_cli.options.prompts import YesOption, confirm
+from quorate_cli.output import console
+from quorate_cli.output.console import command_line
+from quorate_client import SealedElection
+from quorate_client.sealed.files import read_record
+from quorate_office.sealed import restored
+
+
+@with_settings
+def resume(
+    settings: Settings,
+    name: Annotated[
+        str | None, name_argument("[NAME]", "The election. Default: all that are on hold.")
+    ] = None,
+    *,
+    record: Annotated[
+        list[Path] | None,
+        file_option("--record", "The old cluster's newest record of an election. Can be repeated."),
+    ] = None,
+    no_record: Annotated[
+        bool,
+        typer.Option(
+            "--no-record",
+            help="State that nobody has a newer record than the backup and those given.",
+        ),
+    ] = False,
+    yes: YesOption = False,
+) -> None:
+    """Let sealed elections go on after a restore.
+
+    For the registrar. You state that the old cluster is gone for good, so never do this in a trial
+    restore. Ask trustees and auditors for their newest record first: its opened ballots, result or
+    annulment are adopted unchanged. A second version of those would make the nodes look dishonest.
+
+    Example: quorate election resume board --record board.qrecord
+
+    Example: quorate election resume --no-record
+    """
+    with settings.client() as client:
+        names = client.list_held_elections() if name is None else [name]
+        files = [(str(path), read_record(path)) for path in record or ()]
+        records = restored.records_by_election(files, names)
+        if (lacking := [each for each in names if each not in records]) and not no_record:
+            raise typer.BadParameter(
+                f"give the old cluster's newest record of {', '.join(lacking)} with --record, or "
+                "state with --no-record that nobody has one"
+            )
+        if names:
+            confirm(f"Is the old cluster gone for good? This resumes {', '.join(names)}.", yes=yes)
+        with interrupt_hint(["log", *settings.flags()]):
+            for each in (*records, *lacking):  # a refused record stops the others
+                require_done(restored.resume(client, each, records.get(each)))
+    lines = [
+        f"resumed: {each}; see "
+        + command_line("quorate", *settings.election_command("status", each))
+        for each in names
+    ]
+    document = {"resumed": names, "adopted": list(records)}
+    console.print_result(document, *(lines or ["no election is on hold"]), as_json=settings.json)
+
+
+def restore_note(election: SealedElection) -> str:
+    """Return what a restore means for an election and its record now, or ""."""
+    if election.response.restored.record_is_behind:
+        return (
+            f"it is {election.stage.name.lower()}, but its record does not say so: the cluster was "
+            "restored without the former registrar's key"
+        )
+    if election.is_on_hold:
+        return "it is on hold since a restore, and the old cluster may have a newer record"
+    return "it was restored without the keys that its count needs" * election.is_uncountable

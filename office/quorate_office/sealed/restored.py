@@ -1,0 +1,63 @@
+"""Sealed elections that are on hold, because the cluster was restored from a backup."""
+
+from collections.abc import Iterable, Sequence
+
+from quorate_client import ActionResult, Client, InvalidRequest, SealedElection
+from quorate_client.errors import local_error
+from quorate_record.audit.audit import audit
+from quorate_record.formats import archive
+
+
+def require_resumed(election: SealedElection) -> None:
+    """Raise LocalError if a restore keeps an election from being opened, counted or published."""
+    if election.is_on_hold:
+        raise local_error(
+            "the election is on hold since a restore; first run `quorate election resume`",
+            code="restored-on-hold",
+        )
+    if election.is_uncountable:
+        raise local_error(
+            "the election was restored without the keys that its count needs; restore a scheduled "
+            "backup to as many nodes as before, or annul it and hold it again",
+            code="restored-uncountable",
+        )
+
+
+def records_by_election(
+    files: Iterable[tuple[str, bytes]], names: Sequence[str]
+) -> dict[str, bytes]:
+    """Audit records, each with its file's name, and return them by election. Raises LocalError."""
+    found = dict[str, bytes]()
+    for file, content in files:
+        try:
+            report, _ = audit(archive.read(content))
+        except ValueError:
+            report = None
+        if report is None or report.findings:
+            raise local_error(
+                f"{file}: is not a record that passes the audit; use another copy",
+                code="restored-record-invalid",
+                file=file,
+            )
+        if report.title not in names or report.title in found:
+            raise local_error(
+                f"{file}: is a record of {report.title}; give one for each election on hold",
+                code="restored-record-other",
+                file=file,
+                name=report.title,
+            )
+        found[report.title] = content
+    return found
+
+
+def resume(client: Client, name: str, record: bytes | None) -> ActionResult:
+    """Make the officer's statement for one election. Raises LocalError for an unusable record."""
+    try:
+        return client.resume_election(name, record=record)
+    except InvalidRequest as error:
+        raise local_error(
+            f"{name} stays on hold: {error}",
+            code="restored-record-refused",
+            name=name,
+            reason=str(error),
+        ) from None

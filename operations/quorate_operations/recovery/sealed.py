@@ -1,0 +1,152 @@
+"""Preparing a backup's unfinished sealed elections for the restored cluster.
+
+All of it happens in the initial state. `quorate_replication.state.commands.restored` has the rules
+from then on.
+
+Rule 1: every such election is put on hold, with those of the old cluster's keys that are at hand.
+Rule 2: one without a signed board is annulled, since the backup may lack ballots that have
+receipts. The former registrar signs that, or else the new one, beside the record.
+Rule 3: nothing is annulled in a backup made before version 0.3, because a release's data must open
+whole. The registrar annuls its elections, as in that release.
+"""
+
+import secrets
+import time
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from hashlib import sha256
+from typing import cast
+
+from cryptography import x509
+from cryptography.hazmat.primitives.asymmetric.ec import EllipticCurvePrivateKey
+from cryptography.hazmat.primitives.serialization import (
+    Encoding,
+    load_pem_private_key,
+)
+
+from quorate_client import Backup
+from quorate_client.api.audit_log import load_authorities
+from quorate_client.keys import FORMER_REGISTRAR_KEY, OfficerKey
+from quorate_common import age
+from quorate_common.data_format import LATEST_FORMAT
+from quorate_office.sealed.actions import annulment
+from quorate_operations.cluster_folder import DATA, NODES, RECEIPTS
+from quorate_operations.pki.ca import Identity
+from quorate_operations.processes.process_table import apply_command
+from quorate_operations.provision import InitialState
+from quorate_operations.provision.layout import NewFile
+from quorate_operations.recovery.former_keys import FormerKeys, successors
+from quorate_operations.recovery.inspect import StateSummary, node_command_output
+from quorate_proto.internal import command_pb2 as pb
+from quorate_proto.signing.actions import ID_BYTES, action_message
+from quorate_proto.signing.encoding import to_json
+from quorate_proto.signing.roll import signer_of
+from quorate_record.formats.definition import Definition
+
+REASON = "the cluster was restored from a backup, which may lack ballots"
+_RESTORED_UNCHANGED = ("0.1.", "0.2.")
+
+
+class SealedRestore:
+    """The unfinished sealed elections of a backup, for a new cluster of these `nodes`."""
+
+    def __init__(
+        self,
+        backup: Backup,
+        contents: StateSummary,
+        keys: FormerKeys,
+        backup_key: age.Identity,
+        nodes: Sequence[str],
+    ) -> None:
+        self._contents, self._recipient = contents, backup_key.recipient
+        self._annuls = not backup.header.version.startswith(_RESTORED_UNCHANGED)
+        cas = load_authorities(backup.header.authorities)
+        self._keys = dict[bytes, FormerKeys]()
+        for each in contents.unattested:
+            known = FormerKeys.of_escrow(each.escrow, backup_key) + keys
+            self._keys[each.definition.e] = known.accepted_by(each.definition, cas)
+        old = (
+            node.name
+            for each in contents.unattested
+            for node in each.definition.nodes
+            if node.key in self._keys[each.definition.e].receipts
+        )
+        self._successors = successors(old, nodes)
+        unfinished = (it for it in contents.unattested if self._is_unfinished(it.definition))
+        held = [each for each in unfinished if each.has_board and self._annuls]
+        self.held = tuple(sorted(each.definition.title for each in held))
+        """The names of those that survive."""
+        self.uncountable = tuple(
+            each.definition.title
+            for each in held
+            if not each.has_outcome and not self._can_sign(each.definition)
+        )
+        """Those of them that are not counted yet, and lack the keys for that."""
+
+    def amend(self, initial: InitialState, registrar: Identity | None) -> InitialState:
+        """Return the state to start with. `registrar` is the new one, or None in lab mode.
+
+        Raises LocalError.
+        """
+        if not self._keys:
+            return initial
+        batch = pb.Batch(version=LATEST_FORMAT, clock_us=time.time_ns() // 1000)
+        files = set[NewFile]()
+        for each in self._contents.unattested:
+            definition, keys = each.definition, self._keys[each.definition.e]
+            hold = pb.HoldElection(
+                election=definition.e,
+                registrar=_enter(batch, keys.registrars[0]) if keys.registrars else b"",
+                can_sign=self._can_sign(definition),
+                escrow=keys.escrow(self._recipient),
+            )
+            batch.commands.add(hold_election=hold)
+            files.update(self._receipt_files(definition))
+        for each in self._contents.unattested:
+            if self._annuls and not each.has_board and self._is_unfinished(each.definition):
+                former = self._keys[each.definition.e].registrars
+                _annul(batch, each.definition, former[0] if former else registrar)
+        if private := {it.key for keys in self._keys.values() for it in keys.registrars}:
+            files.add(NewFile(f"officers/{FORMER_REGISTRAR_KEY}", b"".join(private), secret=True))
+        packed = batch.SerializeToString()
+        state = node_command_output(
+            apply_command(), (len(packed).to_bytes(4), packed, initial.state)
+        )
+        return replace(initial, state=state, sha256=sha256(state).digest(), keys=tuple(files))
+
+    def _is_unfinished(self, definition: Definition) -> bool:
+        return definition.title in self._contents.unfinished_sealed
+
+    def _can_sign(self, definition: Definition) -> bool:
+        return len(list(self._receipt_files(definition))) >= definition.majority
+
+    def _receipt_files(self, definition: Definition) -> Iterator[NewFile]:
+        keys = self._keys[definition.e].receipts
+        for node in definition.nodes:
+            if node.key in keys and node.name in self._successors:
+                folder = f"{NODES}/{self._successors[node.name]}/{DATA}/{RECEIPTS}"
+                name = f"restored-{node.key.hex()[:16]}.pem"
+                yield NewFile(f"{folder}/{name}", keys[node.key], secret=True)
+
+
+def _enter(batch: pb.Batch, registrar: Identity) -> bytes:
+    """Add a registrar's certificate to the state, and return its id."""
+    signer = _officer_key(registrar)
+    entry = pb.EnterSigner(certificate=signer.certificate, key=signer.point, roles=["registrar"])
+    batch.commands.add(enter_signer=entry)
+    return signer_of(signer.certificate)
+
+
+def _annul(batch: pb.Batch, definition: Definition, registrar: Identity | None) -> None:
+    what, fields = annulment(definition.e, REASON)
+    act = pb.Act(id=secrets.token_bytes(ID_BYTES), what=what, object=to_json(fields))
+    if registrar is not None:
+        message = action_message(definition.cluster, act.id, what, act.object)
+        act.by, act.signature = _enter(batch, registrar), _officer_key(registrar).sign(message)
+    batch.commands.add(act=act)
+
+
+def _officer_key(identity: Identity) -> OfficerKey:
+    certificate = x509.load_pem_x509_certificate(identity.certificate)
+    key = cast("EllipticCurvePrivateKey", load_pem_private_key(identity.key, None))
+    return OfficerKey(certificate.public_bytes(Encoding.DER), key)
