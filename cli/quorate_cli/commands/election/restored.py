@@ -19,7 +19,7 @@ from quorate_office.sealed import restored
 def resume(
     settings: Settings,
     name: Annotated[
-        str | None, name_argument("[NAME]", "The election. Default: all that are on hold.")
+        str | None, name_argument("NAME", "The election. Default: all that are on hold.")
     ] = None,
     *,
     record: Annotated[
