@@ -21,6 +21,7 @@ from quorate_cli.output.roll import (
     columns_line,
     exposed_codes_warning,
     group_change_warning,
+    latecomers_warning,
     missing_codes_warning,
     plan_json,
     plan_lines,
@@ -47,6 +48,7 @@ from quorate_office.roll.csv_import import ListOptions, read_member_list
 from quorate_office.roll.csv_table import COLUMNS, MAX_BYTES, roll_as_csv, voter_row
 from quorate_office.roll.eligibility import Filter
 from quorate_office.roll.findings import summarize
+from quorate_office.roll.latecomers import find_latecomers
 from quorate_office.roll.plan import Plan, compare, find_respelled
 from quorate_proto.signing.roll import Remove
 from quorate_proto.v1.roll_pb2 import Voter
@@ -252,6 +254,8 @@ def import_(  # noqa: PLR0913 - what officers' files differ in
         if not dry_run:
             done = _apply(client, plan, letters, remove=remove_absent, quiet=settings.json)
             done += _replace_codes(updater, plan, chosen)
+            late = find_latecomers(client, (entry.name for entry in plan.new))
+            _print_notes(map(latecomers_warning, late))
     lines = plan_lines(plan, remove=remove_absent, whole=dry_run, recoded=recoded)
     lines.append(
         "nothing was done" if dry_run else f"done: {_count(done + plan.corrections, 'change')}"

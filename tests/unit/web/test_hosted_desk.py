@@ -322,3 +322,9 @@ def test_damaged_accounts_let_nobody_in(ada, stranger, tmp_path):
     refusal = stranger.sign_in()
     assert refusal.status_code == 503
     assert str(tmp_path) not in refusal.text
+
+
+def test_a_list_that_the_container_cannot_hold_is_refused(ada: DeskBrowser) -> None:
+    for content in (b"Name\n" * 60_001, b"," * 600_001):
+        page = ada.post("/roll/upload", files={"file": ("members.csv", content)})
+        assert (page.status_code, "too large for a desk" in page.text) == (422, True)

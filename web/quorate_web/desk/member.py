@@ -10,6 +10,7 @@ from quorate_client import Client, NotDone
 from quorate_office import practice
 from quorate_office.roll import members
 from quorate_office.roll.credentials import CodeList
+from quorate_office.roll.latecomers import find_latecomers
 from quorate_office.roll.members import Member, MemberError, RollRefused
 from quorate_office.roll.plan import DEFAULT_GROUP, leaves_address
 from quorate_web.desk.fields import FieldError, FormError, read_number
@@ -40,15 +41,21 @@ async def _form(
     """Show a member's page, or with None the form for a new one."""
     groups = members.count_by_group(await all_members(ctx))
     groups.pop(practice.GROUP, None)
+    late = await ctx.desk.run(
+        lambda client: find_latecomers(client, [member.login_id] if member else [])
+    )
+    missed = {each.election.name for each in late}
+    elections = [each for each in await current_elections(ctx) if each.name not in missed]
     return ctx.render_desk(
         "roll/voter.html",
         422 if ctx.filled else 200,
         asks_namesake=asks_namesake,
-        elections=[e for e in await current_elections(ctx) if member and member.group in e.groups],
+        elections=[e for e in elections if member and member.group in e.groups],
         errors=errors,
         filled=ctx.filled,
         frozen_until=await frozen_until(ctx),
         groups=list(groups),
+        latecomers=late,
         member=member,
         outcome=ctx.query("done"),
         usual_group=max(groups, key=groups.__getitem__, default=DEFAULT_GROUP),

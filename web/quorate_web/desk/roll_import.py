@@ -18,6 +18,9 @@ from starlette.responses import JSONResponse, Response
 
 from quorate_client import Client, LocalError, PutRollBatchOutcome, QuorateError, RollChanged
 from quorate_common.messages import Message
+from quorate_counting.formats.table import read_tables
+from quorate_counting.formats.table_limits import TableLimits
+from quorate_counting.formats.text import InputError
 from quorate_office import practice
 from quorate_office.roll.apply import RollUpdater, open_elections, risks_second_ballot
 from quorate_office.roll.columns import HeaderError
@@ -27,6 +30,7 @@ from quorate_office.roll.csv_table import EncodingError, parse_rows
 from quorate_office.roll.eligibility import Filter
 from quorate_office.roll.findings import Finding, summarize
 from quorate_office.roll.inspection import ListOverview, inspect_member_list
+from quorate_office.roll.latecomers import find_latecomers
 from quorate_office.roll.plan import DEFAULT_GROUP, Plan, compare
 from quorate_proto.v1.roll_pb2 import Voter
 from quorate_web.desk.fields import FieldError
@@ -65,6 +69,15 @@ _CHOSEN = frozenset({"csv-unused-columns", "sheet-chosen", "filter-value-unknown
 _ROUTINE = frozenset({"csv-remark", "csv-repeated-header", "filter-leaves-out"})
 """Notes that need no checking."""
 _ANSWER = re.compile("line-([0-9]{1,9})")
+HOSTED_MAX_BYTES = 8 << 20
+HOSTED_LIMITS = TableLimits(
+    lines=60_000, cells=600_000, unpacked_bytes=40 << 20, text_bytes=8 << 20
+)
+"""A hosted desk's container has 512 MiB."""
+_TOO_LARGE = lazy(
+    "This list is too large for a desk on a server. Copy the rows and columns that you need to a "
+    "new file, or ask your operator to import it."
+)
 _NO_FILE = FieldError("file", lazy("Choose the file with your members first."))
 
 
@@ -84,8 +97,20 @@ async def upload(ctx: DeskContext) -> Response:
     sent = ctx.files.get("file")
     if sent is None or not sent.name:
         return _ask_for_file(ctx, _NO_FILE)
+    if ctx.desk.hosted and await asyncio.to_thread(_exceeds_hosted_limits, sent.content):
+        return _ask_for_file(ctx, FieldError("file", _TOO_LARGE))
     ctx.own.uploaded = UploadedList(sent.name, sent.content, {})
     return redirect("/roll/columns")
+
+
+def _exceeds_hosted_limits(content: bytes) -> bool:
+    if len(content) > HOSTED_MAX_BYTES:
+        return True
+    try:
+        read_tables(content, limits=HOSTED_LIMITS)
+    except InputError as error:  # the next page explains any other
+        return error.kind in {"size", "cells"}
+    return False
 
 
 @desk_page
@@ -313,9 +338,14 @@ async def progress(ctx: DeskContext) -> Response:
     if work is None or work.task is None:
         return redirect("/roll")
     elections = await current_elections(ctx) if work.messages and work.plan.new else []
+    new = [entry.name for entry in work.plan.new] if elections else []
+    late = await ctx.desk.run(lambda client: find_latecomers(client, new)) if new else []
+    missed = {each.election.name for each in late if len(each.logins) == len(new)}
+    elections = [each for each in elections if each.name not in missed]
     return ctx.render_desk(
         "roll/progress.html",
         is_voting=any(not practice.is_practice(each.groups) for each in elections),
+        latecomers=late,
         letters=ctx.desk.letters,
         work=work,
     )

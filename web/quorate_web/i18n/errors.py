@@ -100,7 +100,7 @@ ERROR_TEXTS: Mapping[str, Text] = {
         "This line says %(stated)s, but the list has %(count)s. Check that it is complete."
     ),
     "csv-too-many-cells": lazy(
-        "The list has too many cells. Delete the columns that you do not need."
+        "The list has too many cells. Copy the rows and columns that you need to a new file."
     ),
     "csv-too-many-errors": lazy("The check stopped after %(most)s errors. Is this the right file?"),
     "csv-mixed-names": lazy(
@@ -301,6 +301,7 @@ ERROR_TEXTS: Mapping[str, Text] = {
     ),
     "letter-voter-removed": lazy("not on the roll any more"),
     "letter-code-replaced": lazy("has a newer code, which is on another list"),
+    "letter-voter-late": lazy("added too late to vote in this election"),
     "letter-voter-unlisted": lazy("on the roll, and not on this list"),
     # Files in the officer's folder
     "file-missing": lazy("There is no file %(file)s."),
@@ -376,7 +377,7 @@ ERROR_TEXTS: Mapping[str, Text] = {
         "This is not a JPEG, PNG or WebP image, or it is damaged. Save it as JPEG."
     ),
     "photo-too-large": lazy(
-        "This photo has more than %(most)s MB or 64 megapixels. Save a smaller copy."
+        "This photo has more than %(most)s MB or too many pixels. Save a smaller copy."
     ),
     "trustee-count": lazy("Enter 1 to %(most)s trustees."),
     "duration-invalid": lazy("Enter a duration such as 12h, 1d or 1w (hours, days, weeks), or 0."),
