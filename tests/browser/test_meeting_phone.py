@@ -1,6 +1,7 @@
 """A member's evening on a phone, with web servers under unrelated host names."""
 
 from collections.abc import Iterator
+from dataclasses import replace
 from pathlib import Path
 from urllib.parse import urlencode
 
@@ -10,20 +11,23 @@ from playwright.sync_api import Browser, Page, expect
 from quorate_office.meetings import secret
 from support.booth import WITHOUT_CURVES
 from support.cluster import eventually
+from support.informed import VERBATIM
 from support.pages import Council, Visitor
 from support.pages.accessibility import barriers
 from support.pages.council import KINDS
 from support.pages.faults import DEATHS
 from support.pages.https import THREE_SITES
-from support.pages.meeting import Assembly
-from support.pages.window import Window
+from support.pages.meeting import ROOF, Assembly
+from support.pages.officer import open_desk
+from support.pages.pictures import save_picture
+from support.pages.window import DESKTOP, Window
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 
 @pytest.fixture(scope="module")
 def site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Council]:
-    with Council(tmp_path_factory.mktemp("site"), 12, hosts=THREE_SITES) as council:
+    with Council(tmp_path_factory.mktemp("site"), 16, hosts=THREE_SITES) as council:
         yield council
 
 
@@ -179,3 +183,29 @@ def test_a_weighted_ballot_says_how_a_rare_weight_can_reveal_it(
     page.get_by_role("button", name="Cast my ballot").click()
     expect(page.get_by_text("The secret ballot is cast")).to_be_visible()
     window.context.close()
+
+
+def test_phone_chair_projector_and_minutes_have_one_wording(
+    chromium: Browser, site: Council
+) -> None:
+    meeting, member, wording = Assembly(site), site.someone(), f"{VERBATIM[0]}\n\n+ 2*40, not 3*20"
+    meeting.admit(member)
+    meeting.open(replace(ROOF, description=wording.replace("Fees", "**Fees**")))
+
+    def check(page: Page, picture: str) -> None:
+        shown = page.inner_text(".prose").splitlines()
+        assert list(filter(None, shown)) == list(filter(None, wording.splitlines()))
+        expect(page.locator(".prose li").first).to_have_css("list-style-type", "none")
+        save_picture(page, f"wording/{picture}")
+
+    phone = Window(chromium, member.site_url)
+    follow_link(phone.page, meeting, member)
+    check(phone.page, "phone")
+    with open_desk(site.cluster.folder.parent) as link:
+        desk = Window(chromium, link.partition("/#")[0], viewport=DESKTOP)
+        desk.page.goto(link)
+        desk.page.wait_for_selector(".sidebar")
+        for path in ("meeting", "meeting/projector", "meeting/minutes"):
+            check(desk.open(f"/{path}?{urlencode({'name': meeting.name})}"), path)
+        desk.context.close()
+    phone.context.close()
