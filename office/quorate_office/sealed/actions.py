@@ -196,12 +196,17 @@ def abandon_freeze(client: Client, election_id: bytes) -> ActionResult:
     return result
 
 
+def signed_pages(client: Client, definition: Definition) -> list[str]:
+    """Return an election's page hashes in base64. The last applies, and is empty if none does."""
+    rows = (each.object for each in client.read_audit_log().actions if each.what == "page")
+    signed = (str(row["hash"]) for row in rows if row.get("election") == to_base64(definition.e))
+    return [to_base64(definition.page), *signed]
+
+
 def approve_page(client: Client, definition: Definition, page: bytes) -> ActionResult | None:
     """Sign the hash of the voting page. Returns None if that hash applies already."""
     e, hashed = to_base64(definition.e), to_base64(page)
-    rows = (each.object for each in client.read_audit_log().actions if each.what == "page")
-    signed = (str(row["hash"]) for row in rows if row.get("election") == e)
-    before = [to_base64(definition.page), *signed]
+    before = signed_pages(client, definition)
     if before[-1] == hashed:
         return None
     # The same page may come back after another one: that is a new action. A repetition is not.

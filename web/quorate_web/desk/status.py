@@ -16,9 +16,13 @@ from quorate_counting.publishing.publication import Publication
 from quorate_counting.questions import Question
 from quorate_office.publishing import read_publication
 from quorate_office.runoff import default_name, needs_runoff
+from quorate_office.sealed.actions import signed_pages
+from quorate_proto.signing.encoding import to_base64
 from quorate_proto.v1.election_pb2 import Election
+from quorate_record.formats.booth_manifest import MANIFEST, PATH, hash_of
 from quorate_web.desk.mail_state import MailState, mail_state
 from quorate_web.desk.request import DeskContext
+from quorate_web.static_files import static_files
 
 NextStep = Literal[
     "resume",
@@ -47,6 +51,7 @@ class ElectionStatus:
         state: the name of an `ElectionState`, or COUNTING.
         publication: the result, once it is published.
         has_runoff: whether its run-off has been announced.
+        has_page_changed: whether the signed page hash is not that of this version's booth.
     """
 
     details: ElectionDetails
@@ -55,6 +60,7 @@ class ElectionStatus:
     publication: Publication | None
     mail: MailState
     has_runoff: bool
+    has_page_changed: bool = False
 
     @property
     def stage(self) -> str:
@@ -159,8 +165,18 @@ async def read_status(ctx: DeskContext, name: str) -> ElectionStatus:
         state=state,
         publication=publication,
         mail=await mail_state(ctx, election),
+        has_page_changed=state in {"ANNOUNCED", "OPEN"} and await _has_page_changed(ctx, sealed),
         has_runoff=wants_runoff and await find_election(ctx, default_name(name)) is not None,
     )
+
+
+async def _has_page_changed(ctx: DeskContext, sealed: SealedElection | None) -> bool:
+    # This reads the whole audit log, so a page's refreshes in the background leave it out.
+    if sealed is None or ctx.request.headers.get("sec-fetch-mode", "navigate") != "navigate":
+        return False
+    signed = await ctx.desk.run(lambda client: signed_pages(client, sealed.definition))
+    served = hash_of(static_files()[f"/{PATH}{MANIFEST}"].content)
+    return signed[-1] not in {"", to_base64(served)}
 
 
 async def _state(
