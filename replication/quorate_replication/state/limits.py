@@ -10,7 +10,7 @@ from itertools import islice
 from typing import TypeVar
 
 from quorate_proto.internal import snapshot_pb2 as pb
-from quorate_record import action_types
+from quorate_record import action_types, meetings
 
 MAX_NAME_BYTES = 256
 """UTF-8 length of any name: of a voter, a group, an election, a choice, a member."""
@@ -49,7 +49,7 @@ MAX_DRAFTS = 100
 MAX_MEETINGS = 1000
 MAX_MEETINGS_BYTES = 128 << 20
 """All meetings with their drafts, entitled sets and journals."""
-MAX_MEETING_VOTES = 100
+MAX_MEETING_VOTES = meetings.MAX_MEETING_VOTES
 MAX_AGENDA_BYTES = 1 << 20
 """The drafts of one meeting, which one response holds."""
 MAX_PRESENT = 10_000

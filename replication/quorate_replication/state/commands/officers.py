@@ -23,6 +23,7 @@ from quorate_record.action_types import (
     ElectionAction,
     Extend,
     PutDraft,
+    PutMeeting,
     PutVote,
     SealedAction,
     SetCreators,
@@ -30,7 +31,7 @@ from quorate_record.action_types import (
     parse_action,
 )
 from quorate_record.formats.definition import data_format_of
-from quorate_record.meetings import VoteDraft
+from quorate_record.meetings import MeetingTerms, VoteDraft
 from quorate_replication.state import limits
 from quorate_replication.state.ballot_box.contest import ContestBox, parse_definition
 from quorate_replication.state.commands import (
@@ -103,6 +104,10 @@ def _format_of_document(state: StateStore, act: pb.Act) -> DataFormat:
             name in state.drafts and parse_definition(state.drafts[name]).version > 1
         ):
             return DataFormat.ELECTORATES
+        case PutMeeting(terms=digest) if (
+            digest and MeetingTerms.read(act.attachment).weighted is not None
+        ):
+            return DataFormat.SEALED_V4
         case PutVote(draft=digest) if digest and VoteDraft.read(act.attachment).count_every_ballot:
             return DataFormat.SEALED_V4
         case SealedAction() if act.what == "announce":

@@ -402,6 +402,15 @@ def test_an_older_format_has_no_meetings():
     assert hall.batch(*commands, version=DataFormat.OFFICERS) == [Outcome.MALFORMED] * 3
 
 
+@pytest.mark.parametrize("weighted", [True, False])
+def test_a_rule_of_weighting_needs_format_6(weighted):
+    hall = Hall()
+    change = put_meeting(replace(hall.terms, weighted=weighted), hall.terms)
+    assert hall.batch(change, version=DataFormat.ELECTORATES) == [Outcome.MALFORMED]
+    hall.given(change)
+    assert hall.meeting.terms.weighted is weighted
+
+
 def test_a_frozen_view_does_not_follow_the_meeting():
     hall = Hall()
     hall.arrive(1)
