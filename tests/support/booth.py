@@ -23,7 +23,7 @@ MODULES = (
     *("audit/election", "audit/worker_client", "counting/count", "counting/withheld"),
 )
 WITHOUT_CURVES = """
-for (const method of ["importKey", "generateKey"]) {
+for (const method of crypto.subtle ? ["importKey", "generateKey"] : []) { // not on about:blank
   crypto.subtle[method] = (...given) => given.some((it) => /^(Ed|X)25519$/.test(it.name ?? it))
     ? Promise.reject(new DOMException("unknown algorithm", "NotSupportedError"))
     : SubtleCrypto.prototype[method].apply(crypto.subtle, given);
