@@ -66,11 +66,13 @@ ERROR_TEXTS: Mapping[str, Text] = {
         "since you set up secret votes, annul it and vote openly."
     ),
     "secret-vote-too-few": lazy(
-        "A secret vote needs at least %(least)s members who are present or represented."
+        "A secret vote needs at least %(least)s members who vote in person. Proxies do not count "
+        "towards that."
     ),
     "secret-vote-rare-weights": lazy(
         "Fewer than %(least)s of those who may vote have the weight %(weights)s, so the result "
-        "would show their votes. Give everybody one vote, or vote openly."
+        "would show their votes. Choose “Count every ballot”, give everybody one vote, or vote "
+        "openly."
     ),
     # A voter list that cannot be read
     "csv-malformed": lazy(
@@ -393,6 +395,14 @@ ERROR_TEXTS: Mapping[str, Text] = {
         "Fewer than %(least)s voters share a weight (%(weights)s). The result may reveal how they"
         " voted."
     ),
+    "would-withhold": lazy(
+        "Fewer than %(least)s ballots have the weight %(weights)s. If voting ends now, these "
+        "ballots (%(count)s) are withheld and not counted, and there may be no decision."
+    ),
+    "would-withhold-all": lazy(
+        "Fewer than %(least)s ballots are cast. If voting ends now, they are withheld and not "
+        "counted."
+    ),
     # Warnings about a draft's rules
     "yes-no-by-lot": lazy(
         "Question %(number)s is counted as an election between Yes and No, so a tie would go by "
@@ -481,7 +491,7 @@ ERROR_TEXTS: Mapping[str, Text] = {
     ),
     "rare-weights": lazy(
         "Fewer than %(least)s voters have these weights: %(weights)s. A rare weight can identify "
-        "a voter. Group voters into bands of equal weight."
+        "a voter. Group voters into bands of equal weight, or choose “Count every ballot”."
     ),
     "ballot-too-long": lazy(
         "The ballot is too long. Ask fewer questions, or give them fewer choices."
@@ -531,12 +541,13 @@ def error_text(message: str) -> Text:
     return Text(ERROR_TEXTS[message.code].text, dict(params))
 
 
-def warning_texts(subject: Election | Draft) -> list[Text]:
-    """Return a node's warnings. Older nodes send no codes, so their English is shown."""
+def warning_texts(subject: Election | Draft, code: str = "") -> list[Text]:
+    """Return a node's warnings, or those with one code. Older nodes send only English."""
     codes: Sequence[Election.WarningCode | Draft.WarningCode] = subject.warning_codes
     if len(codes) != len(subject.warnings):
-        return [error_text(text) for text in subject.warnings]
+        return [error_text(text) for text in subject.warnings if not code]
     return [
         error_text(Message(text, detail.code, **detail.params))
         for text, detail in zip(subject.warnings, codes, strict=True)
+        if code in {"", detail.code}
     ]
