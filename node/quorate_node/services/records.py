@@ -8,7 +8,7 @@ Rule 3: an upload is limited by the size of its input, and verified before it is
 
 import asyncio
 from collections.abc import AsyncIterator, Callable
-from contextlib import closing
+from contextlib import closing, suppress
 
 import grpc
 
@@ -27,6 +27,7 @@ CHUNK_BYTES = 64 << 10
 WRITE_TIMEOUT_S = 20.0  # for the client to read one chunk
 MAX_DOWNLOADS, MAX_DOWNLOADS_PER_CONNECTION = 50, 2
 MAX_UPLOADS, MAX_UPLOADS_PER_CONNECTION = 4, 1
+MAX_DRAINED_MESSAGES, DRAIN_TIMEOUT_S = 256, 2.0
 NOT_FOUND = "there is no sealed election of that name or hash"
 
 
@@ -103,7 +104,11 @@ class RecordService(record_pb2_grpc.RecordServiceServicer):
         async with self._uploads.slot(context):
             begin = (await anext(request_iterator, pb.PutOpeningRequest())).begin
             openings, store = self._record_store.openings, self._record_store.store
-            source = await openings.check_layer(begin.election, begin.layer)
+            try:
+                source = await openings.check_layer(begin.election, begin.layer)
+            except Refusal:
+                await _drain(request_iterator)
+                raise
             files = list[Blob]()
             try:
                 opened = await receive_files(
@@ -127,6 +132,15 @@ class RecordService(record_pb2_grpc.RecordServiceServicer):
             request.what, request.object, call_timeout(context)
         )
         return pb.PutNoteResponse()
+
+
+async def _drain(upload: AsyncIterator[pb.PutOpeningRequest]) -> None:
+    """Read on for a moment. gRPC hides a refusal's reason from a client that is still writing."""
+    with suppress(TimeoutError):
+        async with asyncio.timeout(DRAIN_TIMEOUT_S):
+            for _ in range(MAX_DRAINED_MESSAGES):
+                if await anext(upload, None) is None:
+                    return
 
 
 async def _write(context: Context, whole: Blob, file: ReadFile, at: int) -> None:
