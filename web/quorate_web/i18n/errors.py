@@ -504,6 +504,24 @@ ERROR_TEXTS: Mapping[str, Text] = {
         "The audit log has signatures from another installation. Sealed elections need a new "
         "installation."
     ),
+    "meeting-ca-changed": lazy(
+        "The servers were restored or have new certificates since the secret votes were set up. "
+        "Vote openly, or create a new meeting for the remaining secret votes."
+    ),
+    "restored-on-hold": lazy(
+        "This vote is on hold since the servers were restored. Resume it on the desk's first page."
+    ),
+    "restored-uncountable": lazy(
+        "It was restored without the old servers' keys. Ask your operator to restore a scheduled "
+        "backup, or annul it and hold it again."
+    ),
+    "restored-record-invalid": lazy(
+        "%(file)s is not a record that passes the audit. Use another copy."
+    ),
+    "restored-record-other": lazy(
+        "%(file)s is a record of %(name)s. Choose only one for each election that is on hold."
+    ),
+    "restored-record-refused": lazy("%(name)s stays on hold: %(reason)s"),
     "ca-changed": lazy(
         "The servers have new certificates, which this election does not know. Unfreeze the roll,"
         " and start with a new draft."
