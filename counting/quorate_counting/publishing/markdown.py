@@ -26,7 +26,7 @@ from quorate_counting.display import visible
 _CONTROLS = re.compile("[\x00-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069]")
 _LINE_BREAK = re.compile("\r\n|[\n-\r\x85\u2028\u2029]")
 _HEADING = re.compile(r"#{1,6} +(.+)")
-_ITEM = re.compile(r" *([-+*\u2022]|[0-9]+[.)]) ")
+_ITEM = re.compile(r" *([-+*\u2022]|[0-9]+[.)]|[a-z]\)| ) ")  # or an indented line
 _QUOTATION = re.compile(r"> [^0-9]|>$")
 _QUOTES = r"\"'\xab\xbb\u2018-\u201e"
 _NOT_URL = r" \xa0<>()"

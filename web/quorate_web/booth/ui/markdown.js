@@ -10,7 +10,7 @@ import { make } from "./dom.js";
 const CONTROLS = /[\0-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069]/g;
 const LINE_BREAK = /\r\n|[\n-\r\x85\u2028\u2029]/;
 const HEADING = /^#{1,6} +(\p{Lu}.*)/u;
-const ITEM = /^ *([-+*\u2022]|[0-9]+[.)]) /;
+const ITEM = /^ *([-+*\u2022]|[0-9]+[.)]|[a-z]\)| ) /; // or an indented line
 const QUOTATION = /^(> [^0-9]|>$)/;
 const QUOTES = "\"'\xab\xbb\u2018-\u201e";
 const NOT_URL = " \xa0<>()";
