@@ -292,7 +292,7 @@ class _Threaded:
         return self._of.voters[name]
 
     def get_roll_head(self) -> Any:
-        return SimpleNamespace(cluster=bytes(16), takes_details=False)
+        return SimpleNamespace(cluster=bytes(16), takes_details=False, data_format=0)
 
     def change_roll(
         self, changes: Iterable[RollChange], *, progress: Callable[[int], None] = lambda _: None

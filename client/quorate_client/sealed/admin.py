@@ -114,6 +114,7 @@ class SealedAdminApi(AuditLogApi, RollApi, ElectionQueries, AdminApi):
         count_every_ballot: bool = False,
     ) -> Definition:
         """Build the definition of a meeting's vote, for its chair to sign. Raises LocalError."""
+        self._check_open()
         if charter.ca not in map(ca_fingerprint, load_authorities(self._profile.ca)):
             raise local_error(
                 "the cluster was restored or has a new CA since this meeting's secret votes were "

@@ -119,6 +119,7 @@ ARGUMENTS: dict[str, tuple[tuple[object, ...], dict[str, object]]] = {
     "define_sealed": ((None, bytes(16), {}), {}),
     "freeze_roll": ((SEALED,), {}),
     "unfreeze_roll": ((bytes(16),), {}),
+    "resume_election": (("board",), {"record": None}),
     "announce_sealed": ((SEALED, (), ()), {}),
     "submit_action_once": (("thaw", {"id": "A"}), {}),
     "put_opening": ((bytes(32), {"layer-1/weight-1.json": b"", "layer-1/weight-1.list": b""}), {}),
