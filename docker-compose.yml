@@ -160,7 +160,11 @@ services:
         --listen 0.0.0.0:7800
         --trusted-proxy 10.0.0.0/8 --trusted-proxy 172.16.0.0/12 --trusted-proxy 192.168.0.0/16
     command: []
-    environment: *settings
+    environment:
+      <<: *settings
+      # Otherwise glibc keeps the memory of a large upload, once for each thread.
+      MALLOC_ARENA_MAX: "1"
+      MALLOC_MMAP_THRESHOLD_: "1048576"
     healthcheck: *health-check
     working_dir: /home/quorate
     networks: [access, cluster]

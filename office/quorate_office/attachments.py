@@ -81,7 +81,7 @@ def prepare_photo(source: bytes) -> Attachment:
 def _thumbnail(source: bytes) -> "Picture":
     from PIL import ExifTags, Image, ImageOps  # noqa: PLC0415
 
-    Image.core.set_block_size(_BLOCK_BYTES)
+    Image.core.set_block_size(_BLOCK_BYTES)  # type: ignore[attr-defined]
     with Image.open(BytesIO(source), formats=("JPEG", "PNG", "WEBP")) as opened:
         buffered = _buffered_pixels(opened)
         opened.draft("RGB", (2 * PHOTO_SIDE_PX, 2 * PHOTO_SIDE_PX))
