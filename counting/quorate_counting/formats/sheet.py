@@ -37,7 +37,7 @@ from quorate_counting.formats.sheet_answers import (
     NamedAnswers,
     UnreadableError,
 )
-from quorate_counting.formats.sheet_cells import CellReader, Marks
+from quorate_counting.formats.sheet_cells import NO_MARK, SPOILT, CellReader, Marks
 from quorate_counting.formats.sheet_layout import (
     Column,
     Layout,
@@ -69,20 +69,25 @@ _SUMMARY = re.compile(
     re.IGNORECASE,
 )
 """The labels of rows that have figures about the ballots."""
+_ALSO_OPTIONS = ("lists", "parties", "candidates", "points", "seats", "majority", "present")
+"""Alone, these label a figure only directly below another."""
 _STATISTIC = re.compile(
     r"(?:(?:total|all|number of|no\. of|sum of|anzahl|summe)(?: der)? )?(?:"
     r"valid(?: votes| ballots| papers| ballot papers| poll)?(?: cast)?"
     r"|(?:votes|ballots|papers)(?: cast| counted| issued)?"
     r"|(?:registered |eligible )?(?:voters|electors)"
-    r"|lists|parties|candidates|points|seats|eligible|electorate|(?:voter )?turnout|quota|majority"
+    rf"|{'|'.join(_ALSO_OPTIONS)}|electorate|(?:voter )?turnout|quota|overall|altogether"
+    r"|(?:eligible|voting) members|(?:members |voters )?(?:present|eligible|entitled)(?: to vote)?"
+    r"|did not vote|not voted|non-?voters|nichtwähler"
+    r"|(?:anwesende?|stimmberechtigte)(?: mitglieder)?"
     r"|abstentions|enthaltungen|gültige?|(?:gültigen? |abgegebenen? )*(?:stimmen|stimmzettel)"
     r"|(?:wahl|stimm)berechtigte|wähler(?:/?-?innen)?|wählende|wahlbeteiligung"
     r")(?: total| in total| insgesamt| gesamt)?(?: ?\(.*\)| ?%|:)?"
 )
 """The labels of rows that stand among the votes in a table of results."""
 _FIGURE = re.compile(r"[-0-9.,%\s]+(?:E\+[0-9]+)?")
-_MIN_TELLING_SUM = 50
-"""A smaller weight often equals the sum of others by chance."""
+_MIN_TELLING_SUM, _MIN_TELLING_ROWS = 50, 3
+"""With fewer votes or rows, one weight often equals the sum of others by chance."""
 _SURVEY_TOOLS = {
     "SurveyMonkey": {"respondentid", "collectorid"},
     "Qualtrics": {"responseid", "recordeddate", "distributionchannel"},
@@ -201,7 +206,10 @@ class _SheetReader:
         }
         ends = rows[:MAX_HEADER_ROW] + rows[max(end - MAX_HEADER_ROW, 0) : end]
         statistics = {row.line for row in ends if self._is_statistic(row, rows)}
+        is_other = False
         for row in rows[:end]:
+            if row.line in statistics and self._how.weight and not is_other and _may_be_option(row):
+                statistics.remove(row.line)
             is_other = row.cells[0] in totals or (row.cells == header and any(header[1:]))
             is_other = is_other or row.line in statistics
             (self._remarks if is_other else ballots).append(row)
@@ -232,8 +240,8 @@ class _SheetReader:
     def _check_sum_rows(self, layout: Layout) -> Iterator[str]:
         """Look for a sum with an unknown label, where each row has one candidate's votes.
 
-        Raises BallotFileError for the sum of the rows above. A first row that equals the rest only
-        gets a warning, since a winner can have exactly half.
+        Raises BallotFileError for a sum below the last candidate. Elsewhere it only gets a
+        warning, since a winner can have exactly half.
         """
         column = layout.columns[0]
         if not layout.weight or layout.shape != "list" or len(column.cells) < column.cells.total():
@@ -254,7 +262,8 @@ class _SheetReader:
                 f"{excerpt(name)} has as many votes as the rows {'above' if at else 'below'} "
                 f"together; delete the row if it is their sum, or else add --keep {quote(name)}"
             )
-            if is_sum and weight >= _MIN_TELLING_SUM:
+            below = {fold(each.text([column.at])) for each in self._rows[at + 1 :]}
+            if at >= _MIN_TELLING_ROWS and weight >= _MIN_TELLING_SUM and below <= NO_MARK | SPOILT:
                 raise refusal(row.line, doubt)
             yield f"line {row.line}: {doubt}"
 
@@ -459,6 +468,10 @@ def _meaning_of_zero(header: Row, how: ReadOptions) -> Marks | None:
     if {"voterid", "votetime", "pollid"} <= keys:  # star.vote has only scores
         return (0,)
     return () if {"ballotid", "precinct"} <= keys else None  # BetterVoting fills gaps with 0
+
+
+def _may_be_option(row: Row) -> bool:
+    return any(fold(cell) in _ALSO_OPTIONS for cell in row.cells)
 
 
 def _parse_weight(cell: str, decimal_mark: str | None) -> tuple[int, int]:

@@ -10,7 +10,8 @@ from collections.abc import Collection, Iterator
 
 COMMA = (
     r",(?! ?(?:[JS]n?r|II|III|Ph\.?D|Inc|Ltd)\b)"  # "Ben Birch, Jr."
-    r"(?!(?<=[0-9],)(?:0[0-9]|[0-9]{2,3} ?[^0-9,\s]))"  # "1,000" and "2,50 euros"
+    r"(?!(?<=[0-9],)(?<![0-9]{4},)(?<![:./][0-9]{2},)"  # after a number, but no year or time:
+    r"(?:0[0-9]|[0-9]{2,3} ?[^0-9,\s]))"  # "1,000" and "2,50 euros"
 )
 _SEPARATORS = {
     ";": ";",

@@ -430,3 +430,33 @@ def test_an_ambiguous_weight_never_decides() -> None:
         winner(700)
     assert winner(700, decimal_mark="comma") == winner(1) == (0,)
     assert winner(700, decimal_mark="point") == winner(2000) == (1,)
+
+
+@pytest.mark.parametrize(
+    "names", [("09:00", "18:00", "19:30"), ("3 May 2030", "10 May 2030", "17 May 2030")]
+)
+def test_a_comma_between_times_or_dates_separates_them(names: tuple[str, ...]) -> None:
+    text = form(",".join(names), ",".join(names[1:]), names[0])
+    assert votes(held(text, "approval")) == dict.fromkeys(names, 2)
+
+
+@pytest.mark.parametrize("name", ["Parties", "Seats", "Majority"])
+def test_a_common_noun_is_an_option_unless_it_follows_the_totals(name: str) -> None:
+    assert votes(held(f"{LISTS}{name},70\nTotal,180", "plurality", weight="Votes"))[name] == 70
+    assert name not in votes(held(f"{LISTS}Total,110\n{name},7", "plurality", weight="Votes"))
+
+
+@pytest.mark.parametrize(
+    "label", ["Eligible members", "Members present", "Did not vote", "Overall", "Nichtwähler"]
+)
+def test_a_count_of_members_is_no_candidate(label: str) -> None:
+    assert label not in votes(held(f"{LISTS}{label},200", "plurality", weight="Votes"))
+
+
+@pytest.mark.parametrize(
+    "text", [f"{LISTS}Gold,110\nPink,8", "Party,Votes\nRed,60\nBlue,50\nGold,110"]
+)
+def test_votes_that_may_equal_a_sum_by_chance_are_counted_with_a_warning(text: str) -> None:
+    found = held(text, "plurality", weight="Votes")
+    assert votes(found)["Gold"] == 110
+    assert "'Gold' has as many votes" in found.warnings[0]
