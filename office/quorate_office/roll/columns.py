@@ -70,7 +70,8 @@ _ADDRESS = re.compile(r"[^\s@]@[\w-]+\.\w")
 _NUMBER = re.compile(r"(?!(?:19|20)[0-9]{2}$)[0-9]+")  # a year can be a heading
 _OF_ANOTHER_PERSON = re.compile(
     "emergency|kin$|ofkin|parent|guardian|partner|spouse|sponsor|proxy|manager|coach|agent|tenant"
-    "|billing|edby|notfall|eltern|verwalter|mieter|rechnung"
+    "|billing|edby|notfall|eltern|verwalter|mieter|rechnung|mother|father|mutter|^vater|vater$"
+    "|^old|mailold|former|previous|^alte?e?mail|mailalt$"  # it may have passed to a stranger
 )
 _WEIGHT = re.compile(
     "(?:(?:no|number)of|total|voting|vote|ballot|anzahl(?:der)?|nombrede)?"
@@ -79,7 +80,9 @@ _WEIGHT = re.compile(
     "|stimm(?:en)?(?:rechte?|anteile?|(?:an)?zahl|kraft|gewicht(?:ung)?)|tantièmes|votos"
 )
 """Headings that mean a weight if whole numbers stand below them."""
-_MAYBE_WEIGHT = re.compile("vot|share|weight|units|entitlement|stimm|anteil|gewicht|voix|^mea$")
+_MAYBE_WEIGHT = re.compile(
+    "vot|share|weight|units|entitlement|stimm|anteil|gewicht|voix|poids|^mea$"
+)
 _HEADINGS_0_2 = (
     (
         *("name", "full name", "voter", "voter name", "member", "member name"),
@@ -154,6 +157,9 @@ def _is_member_row(rows: Sequence[Row], at: int, columns: Columns) -> bool:
     cells = [each.text(name) for each in below]
     if row.text(name) in cells or any(map(_ADDRESS.search, row.cells)):
         return True
+    for field, fits in (("email", _ADDRESS.search), ("member number", _NUMBER.fullmatch)):
+        if 2 * sum(bool(fits(each.text(columns.get(field, ())))) for each in below) > len(below):
+            return False
     above = [each for each in rows[:at] if len(each.filled) >= max(2, len(row.filled))]
     if has_header(above, {}):
         return True

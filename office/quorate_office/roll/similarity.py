@@ -9,6 +9,7 @@ from quorate_proto.signing.confusables import name_key
 MIN_RESEMBLANCE = 0.75
 """Of a corrected spelling, by difflib's ratio. Jon and John have 0.86, Jon and Jan 0.67."""
 NAMESAKE_SUFFIX = re.compile(r" \([^()]*\)$")
+_MIN_SHORT_FORM = 3  # Rob for Robert
 _GENERATIONS = frozenset({"jr", "jnr", "jun", "junior", "sr", "snr", "sen", "senior", "ii", "iii"})
 
 
@@ -24,7 +25,7 @@ def are_similar(one: str, other: str) -> bool:
         return False
     for word in fewer:
         closest = max(more, key=partial(_resemblance, word))
-        if _resemblance(word, closest) < MIN_RESEMBLANCE:
+        if _resemblance(word, closest) < MIN_RESEMBLANCE and not _is_short_form(word, closest):
             return False
         more.remove(closest)
     return bool(fewer)
@@ -49,6 +50,11 @@ def _words(name: str) -> list[str]:
 
 def _differ_in_generation(one: list[str], other: list[str]) -> bool:
     return not _GENERATIONS.isdisjoint(set(one) ^ set(other))
+
+
+def _is_short_form(one: str, other: str) -> bool:
+    short, long = sorted((one, other), key=len)
+    return len(short) >= _MIN_SHORT_FORM and long.isalpha() and long.startswith(short)
 
 
 def _resemblance(one: str, other: str) -> float:

@@ -37,6 +37,7 @@ def renamed(plan: Plan) -> dict[str, str]:
     [
         ("007,Ann Lee,a@x.org", "7,Ann Roy,A@X.org", {"Ann Lee": "Ann Roy"}),
         ("7,Ann Lee,a@x.org", "7,Anne Lee-Roy,new@x.org", {"Ann Lee": "Anne Lee-Roy"}),
+        ("7,Chris Lee,", "7,Christopher Lee,", {"Chris Lee": "Christopher Lee"}),
         (",Ann Lee,", "7,Ann Lee,a@x.org", {}),
         (",muller jurgen,", ",Jürgen Müller,", {"muller jurgen": "Jürgen Müller"}),
         ("7,Ann Lee,a@x.org", "8,Ann Lee,a@x.org", {}),

@@ -252,3 +252,19 @@ def test_of_two_addresses_the_first_is_kept(cell: str) -> None:
 def test_firms_are_read_beside_their_contact_persons() -> None:
     found = listed("Name,First name,Last name\nAcme,Ann,Lee\nBolt,Ann,Lee\n")
     assert names(found) == ["Acme", "Bolt"]
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "Plot no,Member,Email\nPlot 1,Lee,a@x.org\nPlot 2,Roy,b@x.org\n",
+        "Club,2030\nNo,Member\n1,Lee\n2,Roy\n",
+    ],
+)
+def test_addresses_or_numbers_below_their_heading_confirm_the_header(text: str) -> None:
+    assert names(listed(text)) == ["Lee", "Roy"]
+
+
+@pytest.mark.parametrize("other", ["Old email", "E-Mail (alt)", "Previous address", "Mother"])
+def test_a_former_or_a_relatives_address_is_passed_over(other: str) -> None:
+    assert listed(f"Name,{other},Household email\nAnn,b@x.org,a@x.org").voters[0].email == "a@x.org"
