@@ -192,6 +192,7 @@ def needs_paper(election):
     ("step", "reply", "names"),
     [
         ("RCPT", "554 5.7.1 <{}>: access denied", ["Ada", "Cyn", "Dan"]),
+        ("RCPT", "554 5.7.1 <{}>: Relay access denied", ["Ben"]),
         ("DATA", "554 5.7.1 not allowed", ["Ada", "Dan"]),
         ("RCPT", "550 5.1.1 no such user", ["Ada"]),
         ("RCPT", "450 4.1.2 <{}>: domain not found", ["Ben"]),
@@ -214,6 +215,8 @@ def test_an_address_that_fails_while_others_work_gets_paper(  # noqa: PLR0913
         ("550 5.1.1 mailbox unavailable", 0),
         ("554 5.7.1 <{}>: access denied", 0),
         ("450 4.1.2 <{}>: domain not found", 0),
+        ("554 5.7.1 <{}>: Relay access denied", 0),
+        ("554 5.7.1 <{}>: Relay access denied", 1),
         ("554 5.7.1 account suspended", 2),
     ],
 )

@@ -13,9 +13,10 @@ _ABOUT_ADDRESS = re.compile(r"5\.1\.([1-46]|10)|5\.2\.[12]|5\.4\.[14]|5\.6\.7")
 _ADDRESS_CODES = frozenset({501, 550, 551, 552, 553, 556})
 _ABOUT_SENDER = re.compile(r"(?i)\b(sender|from address|mail from)\b|[ #][45]\.1\.[78]\b")
 _ABOUT_ACCOUNT = re.compile(
-    r"(?i)\b(relay|sending|authenticat|auth\b|log ?in|limit|rate|too many|daily|client host)"
+    r"(?i)\b(authenticat|auth\b|log ?in|limit|rate|too many|daily|client host|sending quota)"
     r"|[ #]5\.4\.5\b"
 )
+_ABOUT_RELAYING = re.compile(r"(?i)\b(relay|sending)")
 _ABOUT_POLICY = re.compile(r"(?i)\b(spam|polic|block|authori|denied)")
 _NO_SUCH_ADDRESS = re.compile(
     r"(?i)[ #]4\.(1\.[1-3]|4\.4)\b|\b(no such|unknown|unroute?able) (domain|host|user|address)"
@@ -73,7 +74,8 @@ def classify(step: Step, code: int, text: str, sender: str = "", recipient: str 
         return Outcome.BLOCKED
     if not blames_sender and _is_about_address(step, code, words):
         return Outcome.REFUSED
-    return Outcome.BLOCKED if _ABOUT_ACCOUNT.search(words) else Outcome.REJECTED
+    is_general = denies_relaying(text) and not names(text, recipient)
+    return Outcome.BLOCKED if is_general or _ABOUT_ACCOUNT.search(words) else Outcome.REJECTED
 
 
 def _is_about_address(step: Step, code: int, words: str) -> bool:
@@ -81,13 +83,20 @@ def _is_about_address(step: Step, code: int, words: str) -> bool:
         # A mailbox that is full or disabled after the whole transaction may be the sender's own.
         is_unclear = code == _TRANSACTION_FAILED and enhanced[0].startswith("5.2.")
         return _ABOUT_ADDRESS.fullmatch(enhanced[0]) is not None and not is_unclear
-    has_other_cause = _ABOUT_ACCOUNT.search(words) or _ABOUT_POLICY.search(words)
+    has_other_cause = any(
+        each.search(words) for each in (_ABOUT_ACCOUNT, _ABOUT_RELAYING, _ABOUT_POLICY)
+    )
     return step == Step.RECIPIENT and code in _ADDRESS_CODES and not has_other_cause
 
 
 def names(reply: str, address: str) -> bool:
     """Return whether a reply quotes an address."""
     return address.lower() in (each.lstrip("'") for each in _ADDRESS.findall(reply.lower()))
+
+
+def denies_relaying(reply: str) -> bool:
+    """Return whether a server declines to pass a mail on, as it also does without a login."""
+    return _ABOUT_RELAYING.search(_ADDRESS.sub("", reply)) is not None
 
 
 def finds_no_recipient(reply: str) -> bool:

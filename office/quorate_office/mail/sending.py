@@ -8,6 +8,8 @@ Rule 4. A refusal is held against an address only once other mails show that the
         fault. Until then the mail counts as waiting.
 Rule 5. Servers defer a mistyped domain for ever. An address that they still cannot find after the
         last pause is refused, if most of the batch was sent.
+Rule 6. Without a login, a server still takes mail for its own domain. So denied relaying is held
+        against addresses only at the end, and only if they are very few.
 """
 
 import time
@@ -19,7 +21,7 @@ from typing import Any, NamedTuple, Protocol
 
 from quorate_office.mail.pacing import Pacer
 from quorate_office.mail.queue import Delivery, MailQueue, State
-from quorate_office.mail.replies import Attempt, Outcome, finds_no_recipient, names
+from quorate_office.mail.replies import Attempt, Outcome, denies_relaying, finds_no_recipient, names
 
 RETRY_PAUSES_S = (1, 2, 4, 8, 15, 30)
 """Together a minute, which outlasts a provider's limit per minute."""
@@ -100,6 +102,7 @@ class SendLoop:
         self._sent_in_batch = 0
         self._held = dict[Delivery, Attempt]()  # rule 4: refused since the last mail was sent
         self._not_found = dict[Delivery, Attempt]()  # rule 5
+        self._unrelayed = dict[Delivery, Attempt]()  # rule 6
 
     def run(  # noqa: PLR0913 - the parts of a plan
         self,
@@ -120,15 +123,19 @@ class SendLoop:
         self._update(left=len(ordered), resume_at=0.0)
         pending = deque(each for each in ordered if self._may_repeat(each))
         self._sent_in_batch, self._held, self._not_found = already_sent, {}, {}
+        self._unrelayed.clear()
         ending = self._send_all(queue, pending, write, pacer, until)
         if ending not in {Ending.DONE, Ending.DEFERRED}:
             return ending
         if len(self._not_found) <= self._sent_in_batch:
             self._refuse(queue, self._not_found)
-        if not self._are_addresses_at_fault():
-            self._update(reason=next(iter(self._held.values())).reply)
+        if len(self._unrelayed) <= min(_MAX_WRONG_ADDRESSES, self._sent_in_batch):
+            self._refuse(queue, self._unrelayed)
+        if self._are_addresses_at_fault():
+            self._refuse(queue, self._held)
+        if unexplained := self._held or self._unrelayed:
+            self._update(reason=next(iter(unexplained.values())).reply)
             return Ending.BLOCKED
-        self._refuse(queue, self._held)
         return Ending.DEFERRED if self.progress.left else Ending.DONE
 
     def _send_all(  # noqa: C901 - rules 1 to 3, in one place
@@ -139,6 +146,7 @@ class SendLoop:
         pacer: Pacer,
         until: float,
     ) -> Ending | None:
+        outcome = None
         while pending:
             settled, deferrals = False, 0
             for _ in range(len(pending)):
@@ -147,11 +155,12 @@ class SendLoop:
                     return Ending.DAILY_LIMIT
                 if self._stop.wait(max(pacer.rate_allows_at() - time.time(), 0)):
                     return Ending.STOPPED
-                if time.time() >= until and not self._held:
+                if time.time() >= until and not self._held and outcome != Outcome.REJECTED:
                     return None
                 delivery = pending.popleft()
                 outcome = self._attempt(queue, delivery, *write(delivery), pacer)
-                if outcome == Outcome.BLOCKED or len(self._held) >= MAX_REFUSALS_IN_A_ROW:
+                doubtful = len(self._held) + len(self._unrelayed)
+                if outcome == Outcome.BLOCKED or doubtful >= MAX_REFUSALS_IN_A_ROW:
                     return Ending.BLOCKED
                 if outcome in {Outcome.SENT, Outcome.REFUSED, Outcome.REJECTED}:
                     settled, deferrals = True, 0
@@ -202,7 +211,8 @@ class SendLoop:
         self._unknown[delivery.token] += outcome == Outcome.UNKNOWN
         self._not_found.pop(delivery, None)
         if outcome == Outcome.REJECTED:
-            self._held[delivery] = attempt
+            is_denied = attempt.outcome == outcome and denies_relaying(reply)
+            (self._unrelayed if is_denied else self._held)[delivery] = attempt
         elif outcome == Outcome.DEFERRED and finds_no_recipient(reply):
             self._not_found[delivery] = attempt
         sent, refused, left, *_ = self.progress
