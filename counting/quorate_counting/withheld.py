@@ -43,7 +43,9 @@ def could_change(question: Question, result: Result, votes: int) -> bool:
     if not votes or result.decision == "no-quorum":
         return False
     method = question.counting_method
-    if not (method.is_motion or method is PLURALITY) or _could_open_runoff(question, result):
+    if not (method.is_motion or method is PLURALITY) or _spread_could_change(
+        question, result, votes
+    ):
         return True
     counted = _outcome(question, result)
     return any(
@@ -53,25 +55,32 @@ def could_change(question: Question, result: Result, votes: int) -> bool:
     )
 
 
-def _could_open_runoff(question: Question, result: Result) -> bool:
-    """Return whether seats are vacant only because too few candidates have any vote.
+def _spread_could_change(question: Question, result: Result, votes: int) -> bool:
+    """Return whether a run-off could arise or change by votes that go to several choices.
 
-    This is the one change that may need the votes to be spread over several choices.
+    They could break a tie for its last place, or give enough candidates their first vote.
     """
+    if any(tie.by == "all" for tie in result.ties):
+        return True
     if result.decision != "vacant" or not question.majority or not question.runoff:
         return False
     against = sum(result.counts) - sum(result.counts[each] for each in question.candidates)
     standing = len(question.candidates) - len(result.withdrawn)
-    return standing > question.seats and against < result.needed
+    needed = question.majority.threshold.needed(_base_with(question, result, votes))
+    return standing > question.seats and against < needed
+
+
+def _base_with(question: Question, result: Result, votes: int) -> int:
+    """Return the majority's base with the withheld votes. All but `yes+no` have them already."""
+    majority = question.required_majority
+    return result.base + (votes if majority and majority.of == "yes+no" else 0)
 
 
 def _recount(question: Question, result: Result, choice: int, votes: int) -> Result:
     """Count the totals again, with more votes for one choice."""
     profile = {pack(question, (each,)): total for each, total in enumerate(result.counts)}
     profile[pack(question, (choice,))] += votes
-    majority, base = question.required_majority, result.base
-    if majority and majority.of == "yes+no":  # every other base has the withheld votes already
-        base += votes
+    majority, base = question.required_majority, _base_with(question, result, votes)
     rules = replace(
         question,
         quorum=None,

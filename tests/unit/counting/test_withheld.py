@@ -8,7 +8,7 @@ from dataclasses import replace
 import pytest
 
 from quorate_cli.output.results import result_lines
-from quorate_counting import Headcount, Result
+from quorate_counting import Context, Headcount, Question, Result, count
 from quorate_counting.decision import awaits_casting_vote, runoff_candidates
 from quorate_counting.publishing.export import write_csv, write_json, write_page
 from quorate_counting.withheld import could_change, with_withheld
@@ -29,10 +29,28 @@ def test_the_rule_agrees_with_trying_every_ballot():
         question, result = case.question, case.result
         shown = outcome(question, result)
         changes = any(outcome(question, each) != shown for each in case.completions())
-        if changes or result.decision != "vacant":  # there the rule may be too careful
+        is_careful = result.decision == "vacant" or any(tie.by == "all" for tie in result.ties)
+        if changes or not is_careful:
             assert could_change(question, result, sum(case.weights)) == changes, vars(case)
             seen[changes] += 1
     assert min(seen[True], seen[False]) > 300
+
+
+@pytest.mark.parametrize(
+    ("rules", "totals", "withheld"),
+    [
+        ({}, (3, 3, 3, 0), [(0,), (2,)]),
+        ({"seats": 2, "max": 2, "none_of_the_above": "B"}, (3, 7, 0, 0), [(2, 3)]),
+    ],
+)
+def test_votes_spread_over_several_candidates_can_change_a_runoff(rules, totals, withheld):
+    asked = {"id": "q", "text": "Who?", "method": "plurality", "choices": list("ABCD"), "max": 1}
+    question = Question.from_json(asked | {"min": 1, "majority": {"more_than": "2/3"}} | rules)
+    opened = +Counter({bytes([choice]): votes for choice, votes in enumerate(totals)})
+    profiles = (opened, opened + Counter(map(bytes, withheld)))
+    shown, true = (count(question, each, b"", Context()) for each in profiles)
+    assert shown.runoff != true.runoff
+    assert could_change(question, shown, len(withheld))
 
 
 @pytest.mark.parametrize("example", sorted(EXAMPLES.keys() - {"no quorum"}))

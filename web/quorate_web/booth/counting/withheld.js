@@ -2,6 +2,7 @@
 /** Whether withheld ballots leave a question undecided, as in `quorate_counting.withheld`. A test compares the two. */
 
 import { count } from "./count.js";
+import { neededFor } from "./decision.js";
 import { sortByAmount } from "./seats.js";
 
 /** @typedef {import("../formats/questions.js").Question} Question */
@@ -16,7 +17,7 @@ import { sortByAmount } from "./seats.js";
  */
 export async function couldChange(question, result, votes) {
   if (!votes || result.decision === "no-quorum") return false;
-  if (!["motion", "plurality"].includes(question.method) || couldOpenRunoff(question, result)) return true;
+  if (!["motion", "plurality"].includes(question.method) || spreadCouldChange(question, result, votes)) return true;
   for (const choice of question.choices.keys()) {
     if (result.withdrawn?.includes(choice)) continue;
     if (outcomeOf(question, await recount(question, result, choice, votes)) !== outcomeOf(question, result)) return true;
@@ -34,11 +35,12 @@ export async function couldChange(question, result, votes) {
 export const winnersOf = ({ seats = 1 }, { counts = [], elected }) =>
   elected ?? sortByAmount(counts.map(BigInt), [...counts.keys()].filter((choice) => counts[choice])).slice(0, seats);
 
-/** Return whether seats are vacant only because too few candidates have any vote. @param {Question} question @param {Result} result */
-function couldOpenRunoff({ choices, majority, none_of_the_above: none, runoff = 2, seats = 1 }, { counts, decision, needed, withdrawn = [] }) {
+/** Return whether a run-off could arise or change by votes that go to several choices. @param {Question} question @param {Result} result @param {bigint} votes */
+function spreadCouldChange({ choices, majority, none_of_the_above: none, runoff = 2, seats = 1 }, { base, counts, decision, ties = [], withdrawn = [] }, votes) {
+  if (ties.some((/** @type {{by: string}} */ tie) => tie.by === "all")) return true;
   if (decision !== "vacant" || !majority || !runoff) return false;
   const standing = choices.length - withdrawn.length - (none ? 1 : 0);
-  return standing > seats && BigInt(none ? counts[choices.indexOf(none)] : 0) < BigInt(needed);
+  return standing > seats && BigInt(none ? counts[choices.indexOf(none)] : 0) < neededFor(majority, BigInt(base ?? 0) + (majority.of ? 0n : votes));
 }
 
 /**
