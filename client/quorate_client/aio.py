@@ -6,18 +6,16 @@ from quorate_client.api.decisions import DecisionsApi
 from quorate_client.api.deletion import DeletionApi
 from quorate_client.api.erasure import ErasureApi
 from quorate_client.api.meetings import MeetingsApi
-from quorate_client.api.voting import VotingApi
 from quorate_client.sealed.admin import SealedAdminApi
 from quorate_client.sealed.relay import RelayApi
-from quorate_client.sealed.voting import SealedVotingApi
+from quorate_client.sealed.withheld import WithheldApi
 from quorate_client.validation import new_request_id
 
 __all__ = ["AsyncClient", "new_request_id"]
 
 
 class AsyncClient(
-    VotingApi,
-    SealedVotingApi,
+    WithheldApi,
     SealedAdminApi,
     DecisionsApi,
     DeletionApi,

@@ -141,6 +141,7 @@ class Client:
     get_receipt_keys = _blocking(AsyncClient.get_receipt_keys)
     get_relay = _blocking(AsyncClient.get_relay)
     get_results = _blocking(AsyncClient.get_results)
+    get_undecided = _blocking(AsyncClient.get_undecided)
     get_retention = _blocking(AsyncClient.get_retention)
     get_roll_head = _blocking(AsyncClient.get_roll_head)
     get_roll_log = _blocking(AsyncClient.get_roll_log)

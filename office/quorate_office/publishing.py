@@ -12,6 +12,7 @@ from datetime import UTC, tzinfo
 from typing import cast
 
 from quorate_client import Client, ElectionDetails, LocalError, Results, SealedElection, SealedStage
+from quorate_client.sealed.withheld import apply_withholding
 from quorate_client.sync import download_record
 from quorate_client.validation import from_microseconds
 from quorate_counting.answers import Answer, pack
@@ -50,13 +51,6 @@ def fetch_publication(
     return read_publication(name, results, now, about_sealed, sealed=election)
 
 
-def undecided_questions(client: Client, name: str) -> list[str]:
-    """Return the ids of the questions that withheld ballots leave undecided, once published."""
-    results = client.get_results(name)
-    undecided = fetch_publication(client, name, results).undecided if results.result else ()
-    return [question.id for question in undecided]
-
-
 def read_publication(
     name: str,
     results: Results,
@@ -93,7 +87,7 @@ def read_publication(
     if now.election.sealed and not needs_weights(now.definition.questions):
         found = replace(found, voted_weight=None)  # such a board may have every ballot at weight 1
     if sealed is not None:
-        found = _with_withheld(found, sealed)
+        found = apply_withholding(found, sealed)
     starts = (now.election.open_time, now.election.announce_time)
     return replace(
         found,
@@ -101,25 +95,6 @@ def read_publication(
         opened_us=max(each.ToMicroseconds() for each in starts),
         closed_us=now.election.end_time.ToMicroseconds(),
     )
-
-
-def _with_withheld(publication: Publication, sealed: SealedElection) -> Publication:
-    response = sealed.response
-    if response.withheld_ballots:
-        withheld = Headcount(response.withheld_ballots, response.withheld_weight)
-        return publication.withholding(withheld)
-    outcome = Outcome.read(response.outcome)
-    if not outcome.withheld:
-        return publication
-    # Older nodes name only the weights. Each has too few ballots, and none of those was counted.
-    most = sealed.definition.min_cast - 1
-    heads, weight = most * len(outcome.withheld), most * sum(outcome.withheld)
-    for question, result in publication.counted:
-        if not publication.definition.is_weighted(question):
-            heads = min(heads, publication.voted - result.valid - result.blank)
-        elif outcome.voted:
-            weight = min(weight, outcome.voted.weight - result.valid - result.blank)
-    return publication.withholding(Headcount(heads, weight), at_most=True)
 
 
 def write_certificate(

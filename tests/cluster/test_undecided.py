@@ -77,7 +77,9 @@ def test_withheld_ballots_leave_no_decision_until_a_repeat_counts_them(club):
         assert "4 void" not in text, page
 
     desk.press("Repeat and count every ballot")
-    club.vote("agm", choices, "Rejected: 3 yes, 5 no.")
+    repeat = club.vote("agm", choices, "Rejected: 3 yes, 5 no.")
+    assert client.get_undecided(name) == [votes.motion("Buy?").id]
+    assert client.get_undecided(repeat) == []
     desk.press("End the meeting", {"sure": "yes"})
     [shown] = votes.read_result(client, name).results
     assert client.delete_election(name)

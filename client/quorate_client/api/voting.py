@@ -244,7 +244,10 @@ class VotingApi(RegistrarCreation):
         return Listing(fetch)
 
     async def get_results(self, name: str) -> Results:
-        """Return an election's results, if they are AVAILABLE."""
+        """Return an election's results, if they are AVAILABLE.
+
+        Those of a sealed election leave out withheld ballots, so also ask `get_undecided`.
+        """
         answer = await self._query(
             lambda channel: ElectionServiceStub(channel).GetResults,
             election_pb2.GetResultsRequest(name=validation.text(name, "name")),

@@ -44,7 +44,7 @@ from quorate_counting.naming import find_name
 from quorate_counting.publishing.rules import describe_withdrawal
 from quorate_counting.questions import Question
 from quorate_office.election_toml import format_election_file, read_election_file
-from quorate_office.publishing import fetch_publication, undecided_questions
+from quorate_office.publishing import fetch_publication
 from quorate_office.runoff import default_name, needs_runoff, plan_runoff
 from quorate_proto.signing.encoding import to_base64, to_json
 
@@ -135,7 +135,7 @@ def casting_vote(  # noqa: PLR0913 - an action's usual options
         if len(motions) > 1:
             motions = _tied_motions(client, name) or motions
         asked = _only(motions, "several motions allow a casting vote")
-        if asked in undecided_questions(client, name):
+        if asked in client.get_undecided(name):
             raise Rejected(
                 "NOT_TIED", "no decision: withheld ballots could break the tie; repeat the vote"
             )

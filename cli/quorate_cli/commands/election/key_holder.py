@@ -17,7 +17,6 @@ from quorate_cli.output.outcomes import Rejected, rejected
 from quorate_cli.output.times import format_time
 from quorate_client import Client, LocalError, SealedElection, SealedStage, WrittenElection
 from quorate_client.files.io import read_file_or_pipe
-from quorate_office.publishing import undecided_questions
 from quorate_office.sealed import key_holder
 from quorate_office.sealed.actions import await_signatures, draft_warnings
 from quorate_office.sealed.election_key import ElectionKey, read_backup, remember_folder
@@ -158,7 +157,7 @@ def open_(  # noqa: PLR0913 - one argument per option
                     key_holder.open_ballots(client, election, trustee, never_opened=never_opened)
             require_done(key_holder.check_and_publish(client, election))
         election = sealed_election(client, name)
-        undecided = undecided_questions(client, name)
+        undecided = client.get_undecided(name)
     withheld = FieldReader(from_json(election.response.outcome)).array("withheld")
     lines = [f"{'opened, checked and' if is_new else 'already'} published: the result of {name}"]
     if withheld:
