@@ -311,7 +311,7 @@ class BallotSource:
         choice = self._given_choice()
         if choice is not None:
             if not repeated:
-                _refuse_withdrawn_choice(settings, election, choice)
+                _check_choice(settings, election, choice)
             return choice, None
         with settings.client() as client:
             now = client.get_election_details(election)
@@ -324,6 +324,7 @@ class BallotSource:
                         raise rejected("ALREADY_CAST")
             if self.answers_from is None:
                 _introduce(now, repeated=repeated)
+            _warn_of_rare_weight(definition)
             seed = f"{election}\0{by.name}"
             paper = Paper(definition.description, seed, now.withdrawn, client.get_attachment)
             return _shortest(definition, self.vote(questions, title=definition.title, paper=paper))
@@ -366,8 +367,8 @@ def _read_given(questions: Sequence[Question], given: object, paper: Paper) -> A
     return paper.completed(questions, vote)
 
 
-def _refuse_withdrawn_choice(settings: Settings, election: str, choice: str) -> None:
-    """Raise Rejected for a single choice that would make the ballot void."""
+def _check_choice(settings: Settings, election: str, choice: str) -> None:
+    """Raise Rejected for a single choice that would make the ballot void. Warn of weights."""
     try:
         with settings.client() as client:
             now = client.get_election_details(election)
@@ -379,6 +380,7 @@ def _refuse_withdrawn_choice(settings: Settings, election: str, choice: str) -> 
     if find_choice(question, choice) in now.withdrawn.get(question.id, ()):
         words = "this candidate has withdrawn, so nothing was sent; choose another"
         raise Rejected("CHOICE_NOT_FOUND", words)
+    _warn_of_rare_weight(now.definition)
 
 
 def _reject_duplicates(members: list[tuple[str, object]]) -> dict[str, object]:
@@ -411,6 +413,9 @@ def _introduce(now: ElectionDetails, *, repeated: bool) -> None:
     )
     if definition.revote:
         console.print_note("You may vote again until then: your last ballot counts.")
+
+
+def _warn_of_rare_weight(definition: Definition) -> None:
     if any(map(definition.is_weighted, definition.questions)):
         console.print_note(
             "If few others of your weight vote, the result can reveal how you voted."
