@@ -108,12 +108,55 @@ def test_a_meeting_of_format_5_has_the_rule_of_its_votes(chair, monkeypatch):
     with monkeypatch.context() as before_upgrade:
         before_upgrade.setattr(weighting, "can_store_rule", lambda _: False)
         chair.save("old", BY_WEIGHT + MOTION)
+        assert "is not stored" in chair.save("bare", BY_WEIGHT).err
     assert "unchanged" in chair.save("old", BY_WEIGHT + MOTION).out
     chair("meeting add old 'Adjourn?' --one-vote-each")
     chair("meeting add old 'Only the gutter?'")
     assert chair.weighted("old") == [True, False, True]
     assert chair.client.put_vote("old", draft_of(motion("Added by version 0.3?")))
-    assert "--one-vote-each" in chair("meeting add old 'And now?'", 6).err
+    assert "warning: this vote counts by heads" in chair("meeting add old 'And now?'").err
+    assert not chair.weighted("old")[-1]
+
+
+@pytest.mark.parametrize("rule", ["true", "false"])
+def test_a_released_file_gives_terms_that_its_release_reads(chair, rule):
+    chair.save(rule, f"weighted = {rule}\n{MOTION}")
+    chair(f"meeting add {rule} 'Only the gutter?'")
+    assert chair.weighted(rule) == [rule == "true"] * 2
+    assert b"weighted" not in chair.client.get_meeting(rule).terms.written
+
+
+@pytest.mark.parametrize(("verb", "option"), [("remove", ""), ("reword", "--one-vote-each")])
+def test_the_rule_outlives_the_last_vote_that_showed_it(chair, verb, option):
+    chair.save(verb, BY_WEIGHT + MOTION)
+    chair(f"meeting {verb} {verb} 1 {option}")
+    assert "by weight" in chair(f"meeting add {verb} 'Only the gutter?'").out
+
+
+def test_the_rule_outlives_a_file_whose_votes_now_all_override_it(chair):
+    chair.save("edited", BY_WEIGHT + MOTION)
+    chair.save("edited", f"{BY_WEIGHT}{MOTION}weighted = false", "--replace")
+    assert "by weight" in chair("meeting add edited 'Only the gutter?'").out
+
+
+def test_the_desk_stores_a_files_rule_only_when_it_would_be_lost(chair, desk):
+    chair.save("filed", BY_WEIGHT + MOTION)
+    desk.open("/meeting/settings?name=filed")
+    desk.press("Save", {"max_proxies": "1"})
+    assert chair.client.get_meeting("filed").terms.weighted is None
+    desk.open("/meeting/vote?name=filed&vote=filed-1")
+    desk.press("Save", {"weighted": "no"})
+    assert chair.client.get_meeting("filed").terms.weighted
+
+
+def test_a_voter_who_is_not_prompted_is_still_told_of_rare_weights(chair):
+    chair.save("told", f'{BY_WEIGHT}{MOTION}id = "roof"')
+    chair.begin("told")
+    chair("meeting open told")
+    Path("answers.json").write_text('{"roof": "Yes"}')
+    for name, given in (("Ada", "Yes"), ("Dan", "--answers answers.json")):
+        Path("code").write_text(CodeList(Path("letters.csv"))[name].code)
+        assert "others of your weight" in chair(f"vote told-1 {given} --code-from code").err
 
 
 def test_the_desk_asks_for_a_rule_and_every_page_states_it(chair, desk):

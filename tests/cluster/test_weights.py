@@ -37,6 +37,12 @@ id = "fee"
 text = "Raise the fee?"
 method = "motion"
 """
+MEETING = """\
+name = "agm"
+groups = ["members"]
+weighted = true
+questions = [{ text = "Repair the roof?", method = "motion" }]
+"""
 NOT_DONE = 4
 
 
@@ -65,6 +71,9 @@ def club(tmp_path_factory, former):
         for name in ("every", "secret"):
             user.run("election", "announce", f"{name}.toml", "--yes")
             cast(user, name, ["ann", "dov"])
+        (user.folder / "agm.toml").write_text(MEETING)
+        user.run("meeting", "create", "agm.toml")
+        user.run("meeting", "add", "agm", "Only the gutter?")
         assert cluster.same_digest()
         cluster.stop("n1")
         cluster.start("n1")
@@ -115,3 +124,9 @@ def test_only_officers_are_warned_of_the_ballots_that_would_be_withheld(club):
         assert not client.get_election("secret").warnings
     warning = club.run("election", "close", "secret", "--yes").stderr
     assert "the weight 3. If voting ends now, these ballots (2) are withheld" in warning
+
+
+def test_a_meeting_made_during_the_upgrade_keeps_its_rule_and_its_released_readers(club, former):
+    club.run("meeting", "add", "agm", "And the door?")
+    assert [each["weighted"] for each in club.ask("meeting", "show", "agm")["votes"]] == [True] * 3
+    assert len(User(club.folder, former.quorate).ask("meeting", "show", "agm")["votes"]) == 3

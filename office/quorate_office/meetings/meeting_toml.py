@@ -25,7 +25,6 @@ from quorate_office.meetings.changes import change_meeting
 from quorate_office.meetings.votes import draft_of
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.members import list_members
-from quorate_office.weighting import count_weights
 from quorate_proto.signing.confusables import legibility_error
 from quorate_record.formats.definition import SMALL_CLASS_POLICIES
 from quorate_record.meetings import ID_BYTES, MAX_PROXIES_HELD, MeetingTerms, VoteDraft
@@ -200,7 +199,7 @@ def save_meeting(
         known: Meeting | None = client.get_meeting(name)
     except NotFound:
         known = None
-    terms = replace(terms, weighted=_rule_to_store(client, known, terms))
+    terms = replace(terms, weighted=_rule_to_store(client, known, written))
     if terms.weighted is False:
         stored = {vote.name: vote.draft.digest for vote in known.votes} if known else {}
         drafts |= {
@@ -216,6 +215,8 @@ def save_meeting(
             drafts = weighting.follow_rule(known, weighted=terms.weighted) | drafts
     changed = change_meeting(client, name, known, terms, drafts)
     warnings = [f"{each}: {warning}" for each, found in changed.items() for warning in found]
+    if known is not None and written.terms.weighted:
+        weighting.keep_rule(client, known)
     saved = client.get_meeting(name)
     warnings += (
         f'{vote}: {weighting.WITHHOLDS}; small = "accept" counts every ballot'
@@ -224,16 +225,21 @@ def save_meeting(
         and weighting.sorts_by_weight(saved, draft)
         and not draft.count_every_ballot
     )
+    if changed and written.terms.weighted and not weighting.rule_of(saved):
+        warnings.append(
+            f"{name}: weighted = true is not stored until all nodes are upgraded; repeat this "
+            "command then, or add each vote with --weighted"
+        )
     return Saved(bool(changed), warnings)
 
 
-def _rule_to_store(client: Client, known: Meeting | None, terms: MeetingTerms) -> bool | None:
+def _rule_to_store(client: Client, known: Meeting | None, written: WrittenMeeting) -> bool | None:
     """Return the file's rule of weighting, or None where older terms must do or say as much."""
-    rule = terms.weighted
+    rule = written.terms.weighted
     if rule is None or (known is not None and known.terms.weighted is not None):
         return rule
     if known is None:
-        is_needed = rule or bool(count_weights(client, terms.groups).keys() - {1})
+        is_needed = rule and not weighting.implied_rule(vote.draft for vote in written.votes)
     else:
         is_needed = known.state != MeetingState.ENDED and rule != bool(weighting.rule_of(known))
     return rule if is_needed and weighting.can_store_rule(client) else None

@@ -3,16 +3,19 @@
 Rule 1: a new vote follows the meeting's rule, unless the officer overrides it.
 Rule 2: each draft has its own copy. So an opened vote, its run-off and its repeat count alike,
         whatever happens to the rule. When the rule changes, the unopened votes follow it.
-Rule 3: terms before data format 6 cannot hold the rule. It is then read from the drafts. An
-        override is stated in the questions, so that it is not taken for the rule.
+Rule 3: where the terms have no rule, it is read from the drafts. An override is stated in the
+        questions, so that it is not taken for the rule.
+Rule 4: terms with a rule need data format 6, and version 0.3 cannot read them. So they get it only
+        if an officer chooses it, or the drafts cannot say it.
 """
 
+from collections.abc import Iterable
 from dataclasses import replace
 
 from quorate_client import Client, Meeting, MeetingVote
-from quorate_client.errors import LocalError
 from quorate_common.data_format import DataFormat
 from quorate_counting.publishing.sentences import Translate, untranslated
+from quorate_office.meetings.refusals import require
 from quorate_office.meetings.votes import is_unopened
 from quorate_record.formats.definition import needs_weights
 from quorate_record.meetings import VoteDraft
@@ -38,11 +41,30 @@ def rule_of(meeting: Meeting) -> bool | None:
     """Return whether the meeting counts by weight; None if it has no rule."""
     if meeting.terms.weighted is not None:
         return meeting.terms.weighted
-    return True if _copies_of_rule(meeting) == {True} else None
+    return implied_rule(vote.draft for vote in meeting.votes)
 
 
-def _copies_of_rule(meeting: Meeting) -> set[bool]:
-    drafts = (vote.draft for vote in meeting.votes)
+def implied_rule(drafts: Iterable[VoteDraft]) -> bool | None:
+    """Return True if these drafts show that their meeting counts by weight, and else None."""
+    return True if _copies_of_rule(drafts) == {True} else None
+
+
+def is_mixed(meeting: Meeting) -> bool:
+    """Return whether the meeting has no rule because its votes differ."""
+    copies = _copies_of_rule(vote.draft for vote in meeting.votes)
+    return meeting.terms.weighted is None and len(copies) > 1 and has_weights(meeting)
+
+
+def keep_rule(client: Client, before: Meeting) -> None:
+    """Store the rule if a change took the last draft that showed it. Raises MeetingRefused."""
+    if before.terms.weighted is None and rule_of(before):
+        now = client.get_meeting(before.name)
+        if rule_of(now) is None and can_store_rule(client):
+            terms = replace(now.terms, weighted=True)
+            require(client.put_meeting(now.name, terms, replaces=now.terms.digest))
+
+
+def _copies_of_rule(drafts: Iterable[VoteDraft]) -> set[bool]:
     return {it.weighted for it in drafts if any(q.weighted != it.weighted for q in it.questions)}
 
 
@@ -54,15 +76,10 @@ def weighting_of(draft: VoteDraft) -> bool | None:
 
 
 def weigh(meeting: Meeting, draft: VoteDraft, *, weighted: bool | None = None) -> VoteDraft:
-    """Return the draft as `weighted` says, or else by the meeting's rule. Raises LocalError."""
+    """Return the draft as `weighted` says, or else by the meeting's rule."""
     rule = rule_of(meeting)
     if (chosen := rule if weighted is None else weighted) is not None:
         return with_weighting(draft, weighted=chosen, overrides=chosen != rule)
-    if True in _copies_of_rule(meeting) and has_weights(meeting):
-        raise LocalError(
-            "some votes of this meeting count by weight, and others by heads; add --weighted or "
-            "--one-vote-each"
-        )
     return draft
 
 

@@ -27,7 +27,6 @@ from quorate_web.desk.meeting_request import (
     after_saving,
     back_to,
     meeting_action,
-    meeting_name,
     read_meeting,
     read_members,
     refusal_text,
@@ -122,6 +121,8 @@ async def save(ctx: DeskContext) -> Response:
             filled = {**filled, "replaces": [old.draft.digest.hex()]}
             return _show(ctx, meeting, filled, [FieldError("save", _CHANGED)])
         put = await _put(ctx, meeting, draft, old)
+        if old:
+            await ctx.desk.run(lambda client: weighting.keep_rule(client, meeting))
     except FormError as invalid:
         return _show(ctx, meeting, filled, invalid.errors)
     except (MeetingRefused, LocalError) as error:
@@ -194,5 +195,6 @@ async def delete(ctx: DeskContext) -> None:
     """Delete a vote that has not been opened."""
     if not confirmed(ctx):
         raise DeskError(lazy("Tick the box to confirm. This cannot be undone."))
-    name = form_value(ctx.filled, "vote")
-    require(await ctx.client.delete_vote(meeting_name(ctx), name))
+    meeting = await read_meeting(ctx)
+    require(await ctx.client.delete_vote(meeting.name, form_value(ctx.filled, "vote")))
+    await ctx.desk.run(lambda client: weighting.keep_rule(client, meeting))

@@ -147,7 +147,7 @@ async def _change(ctx: DeskContext, meeting: Meeting, typed: MeetingTerms) -> Re
     old = meeting.terms
     terms = replace(typed, meeting_id=old.meeting_id, charter=old.charter)
     drafts = weighting.follow_rule(meeting, weighted=terms.weighted)
-    if terms.weighted is None:  # the form did not ask
+    if terms.weighted in {None, weighting.rule_of(meeting)}:  # not asked, or not changed
         terms, drafts = replace(terms, weighted=old.weighted), {}
     changed = await ctx.desk.run(
         lambda it: change_meeting(it, meeting.name, meeting, terms, drafts)

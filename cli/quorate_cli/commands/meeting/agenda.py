@@ -111,6 +111,11 @@ def add(  # noqa: PLR0913 - a vote has that many properties
         excluded = [member.number for member in members]
         draft = draft_of(question, secret=secret, excluded=excluded)
         draft = weighting.weigh(meeting, draft, weighted=weighted)
+        if weighted is None and weighting.is_mixed(meeting):
+            console.warn(
+                "this vote counts by heads, while others of this meeting count by weight; choose "
+                "with --weighted or --one-vote-each, which `quorate meeting reword` takes too"
+            )
         draft = _with_rare_weights(meeting, draft, count_every_ballot=count_every_ballot)
         with interrupt_hint(["meeting", "show", name, *settings.flags()]):
             put = client.put_vote(
@@ -174,6 +179,7 @@ def reword(  # noqa: PLR0913 - a vote has that many properties
         put = client.put_vote(
             name, draft, name=vote.name, replaces=vote.draft.digest, position=position or 0
         )
+        weighting.keep_rule(client, meeting)
         _report(settings, client, name, put, "changed")
 
 
@@ -186,8 +192,10 @@ def remove(settings: Settings, name: MeetingArgument, which: VoteArgument) -> No
     Example: quorate meeting remove agm 4
     """
     with settings.client() as client:
-        vote = find_vote(client.get_meeting(name), which)
+        meeting = client.get_meeting(name)
+        vote = find_vote(meeting, which)
         require(client.delete_vote(name, vote.name))
+        weighting.keep_rule(client, meeting)
     document = {"meeting": name, "vote": vote.name, "outcome": "DONE"}
     line = f"removed: {vote.name}, {vote.draft.title}"
     console.print_result(document, line, as_json=settings.json)
