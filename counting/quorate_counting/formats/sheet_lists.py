@@ -52,7 +52,7 @@ def _cut(text: str, pattern: str) -> list[str]:
 
 def _lists(cut: dict[str, list[str]], sign: str, *, expects_several: bool) -> Iterator[str]:
     """Yield the texts in which `sign` separates names. `cut` has their parts if it does."""
-    times = Counter(part for parts in cut.values() for part in set(parts))
+    times = Counter(part for parts in cut.values() for part in dict.fromkeys(parts))
     leading = {parts[0] for parts in cut.values() if parts}
     split = {text: parts for text, parts in cut.items() if parts != [text]}
     any_recurs = any(times[part] > 1 for parts in split.values() for part in parts)
