@@ -85,7 +85,7 @@ def test_a_nodes_error_takes_priority_over_another_being_down(
     terminal: Terminal, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     first = terminal.cluster.nodes[0]
-    first.faults.append(Fault.NO_LEADER)
+    first.faults.extend([Fault.NO_LEADER] * 100)  # it may be asked again before it has died
     for node in terminal.cluster.nodes[1:]:
         node.die()
     failed = RetryPolicy.failed
