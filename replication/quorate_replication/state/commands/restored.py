@@ -9,7 +9,8 @@ Rule 2: the election is on hold until an officer states that the old cluster is 
 nothing is opened or signed. An annulment may come earlier if there is no board, or no key to put it
 into the record.
 Rule 3: if the former registrar's key was restored, it signs every action. Otherwise any registrar
-may act, the record ends before that row, and the nodes sign nothing more.
+may act, the record ends before that row, and the nodes sign nothing more. So while they can still
+count, such a registrar may only annul.
 Rule 4: the statement adopts what the old cluster's newest record has beyond the backup.
 """
 

@@ -121,6 +121,12 @@ def _restore_forbids(sealed: SealedBox, row: Action) -> str:
             "the election is from before a restore; ask the operator for former-registrar.key, "
             "and put it beside your own key"
         )
+    awaits_count = restored.can_sign and not sealed.outcome
+    if row.by and not restored.registrar and awaits_count and row.what != "annul":
+        return (
+            "the former registrar's key was not restored, so the ballots could not be counted "
+            "after this step; let the trustees finish without it, or annul the election"
+        )
     return ""
 
 
