@@ -181,6 +181,8 @@ def _id_of(command: pb.Command) -> bytes:  # noqa: C901, PLR0911, PLR0912 - one 
             return command.expire_election.name.encode()
         case "attest":
             return command.attest.signature
+        case "hold_election":
+            return command.hold_election.election
         case "put_step":
             return command.put_step.step
         case kind:

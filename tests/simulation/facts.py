@@ -18,7 +18,7 @@ _WITHDRAWN = "withdrawn"
 _LOGGED = tuple(
     b'"what":"%b"}' % what
     for what in (
-        *b"draft close close-early freeze thaw outcome".split(),
+        *b"draft close close-early freeze thaw outcome resume".split(),
         *(b"withdraw-candidate", b"casting-vote"),
         *b"delete erase retention".split(),
         *b"meeting meeting-begin meeting-vote meeting-proxy meeting-revoke".split(),

@@ -162,6 +162,14 @@ class SealedElections:
             await self._act(
                 definition.title, "outcome", election=to_base64(definition.e), hash=hashed
             )
+            await self._hold_and_resume(definition)  # last, as a delayed retry holds it again
+
+    async def _hold_and_resume(self, definition: Definition) -> None:
+        """Put it on hold as a restore does, and make the officer's statement."""
+        name, registrar = definition.title, signer_of(certificate())
+        hold = pb.HoldElection(election=definition.e, registrar=registrar, can_sign=True)
+        if await self._ask(pb.Command(hold_election=hold), definition.e, name):
+            await self._act(name, "resume", name=name, record="")
 
     # ------------------------------------------------------------------ asking
 
@@ -185,7 +193,9 @@ class SealedElections:
             )
             await self._ask(pb.Command(attest=change), change.signature, definition.title)
 
-    async def _act(self, name: str, what: str, attachment: bytes = b"", **output: object) -> bool:
+    async def _act(
+        self, name: str, what: str, attachment: bytes = b"", /, **output: object
+    ) -> bool:
         """Do what an officer signs."""
         act_id = b"act-%012d" % self._requests.serial()
         message = action_message(CLUSTER, act_id, what, to_json(output))
