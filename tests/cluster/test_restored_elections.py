@@ -9,6 +9,7 @@ from dataclasses import replace
 from functools import partial
 from types import SimpleNamespace
 
+import httpx2
 import pytest
 
 from quorate_cli.main import main
@@ -17,12 +18,14 @@ from quorate_client import (
     Client,
     InvalidRequest,
     LocalError,
+    Profile,
     QuorateError,
     SealedStage,
 )
 from quorate_client.sync import download_record
 from quorate_office.meetings import secret, votes
 from quorate_office.publishing import fetch_publication
+from quorate_office.relay.trustee import RelayLink
 from quorate_office.sealed.actions import annulment, confirmation, opening_extension, publication
 from quorate_operations.backups.schedule import Schedule
 from quorate_operations.backups.scheduler import Scheduler
@@ -32,11 +35,13 @@ from quorate_operations.recovery.recover import restore
 from quorate_operations.workspace import Workspace, restored_web_settings
 from quorate_record.audit.audit import audit
 from quorate_record.formats import archive
+from quorate_record.trustees.files import Draft
 from support import second_reader
 from support.cluster import LocalCluster, eventually
 from support.pages.scriptless_officer import officer_at_desk
 from support.sealed.hall import Hall, enroll
 from support.sealed.on_nodes import announce, hold, opened, publish, set_peers
+from support.web_app import web_app
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
@@ -223,6 +228,39 @@ def test_without_keys_a_record_changes_only_by_adoption(old, tmp_path, quorate):
             assert record(client, name) == old.records[name]
             assert f"it is {stage}, but its record" in quorate("election", "status", name)
             assert "The record ends at the backup" in desk.open(f"/election?name={name}")
+
+
+def trustee_link(client, site, definition):
+    names = tuple(each.name for each in definition.trustees)
+    draft = Draft(definition.election_id, definition.title, names)
+    tokens = [secrets.token_urlsafe() for _ in names]
+    client.put_relay(draft.election_id, tokens, draft=draft.written, definition=definition.written)
+    return RelayLink(f"{site}/", tokens[0])
+
+
+def test_the_site_tells_voters_and_stops_trustees(old, tmp_path):
+    with (
+        restored(old.plain, tmp_path) as client,
+        web_app(Profile.load(tmp_path / "cluster")) as site,
+    ):
+        for name in ("closed", "published"):
+            assert "is on hold" in httpx2.get(f"{site}/result?name={name}", timeout=60).text
+        closed = old.held["closed"].definition
+        link = trustee_link(client, site, closed)
+        with pytest.raises(InvalidRequest, match="on hold"):
+            link.record()
+        assert client.resume_election("closed", record=None)
+        with pytest.raises(InvalidRequest, match="cannot count"):
+            link.record()
+        assert client.submit_action_once(*annulment(closed.e, "no keys"))
+        with pytest.raises(InvalidRequest, match="annulled"):
+            link.record()
+
+        assert client.resume_election("published", record=None)
+        assert confirm(client, "published")
+        link = trustee_link(client, site, old.held["published"].definition)
+        assert link.record() == old.records["published"]
+        assert "record lacks" in httpx2.get(f"{site}/result?name=published", timeout=60).text
 
 
 def test_a_record_that_contradicts_the_backup_is_refused(old, tmp_path):

@@ -14,6 +14,7 @@ from quorate_client import (
     MeetingSummary,
     NotFound,
     Results,
+    SealedElection,
 )
 from quorate_client.validation import from_microseconds
 from quorate_counting.publishing.certificate import certificate
@@ -116,13 +117,15 @@ async def result(ctx: RequestContext) -> Response:
         return await _show_pending(ctx, name, results)
     translate = ctx.site.renderer.localizers[ctx.language].catalogue.gettext
     now = await _details(ctx, name, results)
-    publication = await _publication(ctx, name, results, translate, now)
+    sealed = await _sealed(ctx, name, now)
+    publication = _read(name, results, now, sealed, translate)
     return ctx.render(
         "result.html",
         it=publication,
         questions=sections(publication, translate),
         e=to_base64(now.election.sealed) if now else "",
         election=now and now.election,
+        restored=sealed and sealed.response.restored,
     )
 
 
@@ -163,19 +166,29 @@ async def _details(ctx: RequestContext, name: str, results: Results) -> Election
     return await ctx.client.get_election_details(name) if results.result else None
 
 
+async def _sealed(
+    ctx: RequestContext, name: str, now: ElectionDetails | None
+) -> SealedElection | None:
+    e = now.election.sealed if now else b""
+    return await ctx.client.get_sealed_election(name, e=e) if e else None
+
+
 async def _publication(
-    ctx: RequestContext,
+    ctx: RequestContext, name: str, results: Results, translate: Translate
+) -> Publication:
+    now = await _details(ctx, name, results)
+    return _read(name, results, now, await _sealed(ctx, name, now), translate)
+
+
+def _read(
     name: str,
     results: Results,
+    now: ElectionDetails | None,
+    sealed: SealedElection | None,
     translate: Translate,
-    now: ElectionDetails | None = None,
 ) -> Publication:
-    now = now or await _details(ctx, name, results)
-    if now is None or not now.election.sealed:
-        return read_publication(name, results, now)
-    election = await ctx.client.get_sealed_election(name, e=now.election.sealed)
-    about_sealed = describe_sealed(election, translate)
-    return read_publication(name, results, now, about_sealed, sealed=election)
+    about_sealed = describe_sealed(sealed, translate) if sealed else ()
+    return read_publication(name, results, now, about_sealed, sealed=sealed)
 
 
 async def _show_pending(ctx: RequestContext, name: str, results: Results) -> Response:
@@ -210,7 +223,10 @@ async def _show_pending(ctx: RequestContext, name: str, results: Results) -> Res
 
 async def _next_step(ctx: RequestContext, name: str) -> Text:
     """Return what a sealed election waits for."""
-    response = (await ctx.client.get_sealed_election(name)).response
+    election = await ctx.client.get_sealed_election(name)
+    if election.is_on_hold or election.is_uncountable:
+        return lazy("The count is on hold, because the servers were restored from a backup.")
+    response = election.response
     if not response.waits_for:
         return lazy("The servers are processing them. Check again in a minute.")
     who = response.waits_for

@@ -6,7 +6,7 @@ Rule 2. No cookie counts here, so there is no CSRF check, and any origin may cal
         page also runs from a saved file.
 Rule 3. Nothing is kept here. Any web server can answer any call, and every call may be repeated.
 Rule 4. A record is served only if a majority of the nodes has the same, and never from a cache:
-        its last rows can forbid an opening.
+        its last rows can forbid an opening. It is not served if a restore forbids one.
 Rule 5. For a meeting's tellers, the election is the secret vote whose ballots are being opened.
 """
 
@@ -33,6 +33,7 @@ from quorate_client import (
     MeetingVote,
     NotFound,
     QuorateError,
+    SealedElection,
     VoteState,
 )
 from quorate_client.sealed.files import read_record
@@ -147,6 +148,7 @@ async def relay_upload(call: _Call) -> Response:
 async def relay_record(call: _Call) -> Response:
     """Return the current record."""
     client, definition = call.ctx.client, call.definition()
+    _check_restore(await client.get_sealed_election("", e=definition.e))
     if known := call.ctx.request.headers.get("if-none-match"):
         tag = f'"{(await client.get_record_digest(definition.e)).hex()}"'
         if known == tag:
@@ -163,6 +165,16 @@ async def relay_record(call: _Call) -> Response:
         content = await asyncio.to_thread(read_record, path)
     headers = {"ETag": f'"{sha256(content).hexdigest()}"'}
     return Response(content, media_type="application/octet-stream", headers=headers)
+
+
+def _check_restore(election: SealedElection) -> None:
+    """Stop a trustee where the record, by which they decide, would wrongly let them open."""
+    if election.is_on_hold:
+        raise HTTPException(409, "The election is on hold since a restore. Ask the officer.")
+    if election.is_uncountable:
+        raise HTTPException(409, "The restored servers cannot count the ballots. Ask the officer.")
+    if election.response.annulled_because and election.response.restored.record_is_behind:
+        raise HTTPException(409, "The election was annulled after a restore. Open no ballots.")
 
 
 async def relay_opening(call: _Call) -> Response:
