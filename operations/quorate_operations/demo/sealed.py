@@ -18,7 +18,7 @@ import secrets
 import time
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from datetime import UTC, datetime, timedelta
+from datetime import datetime, timedelta
 from pathlib import Path
 
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
@@ -342,8 +342,9 @@ class Trustee:
 
 TRUSTEES = ("Ada", "Bea", "Cyn")
 CHOICES = ("red", "green", "blue")
-SIGNED_WITHIN_S = 30.0
-VOTERS_PER_S, MIN_OPEN_S = 6, 15.0
+SIGNED_WITHIN_S = 120.0
+VOTING_TIME = timedelta(days=1)
+"""Voting is closed by hand after the last ballot, however slow the machine is."""
 MAX_CONCURRENT_VOTERS = 4
 POLL_INTERVAL_S = 0.2
 RECEIPT_KEY = "data/receipts/key.pem"
@@ -403,6 +404,7 @@ class _Demo(Demo):
             )
             self._stage.show(f"  {self.report.e}", style="bold")
             await self._cast(supervisor, definition)
+            _check_done(await client.close_election(ELECTION))
             await self._until(client, SealedStage.OPENING, definition)
             await self._open(client, definition)
             await self._until(client, SealedStage.COUNTED, definition)
@@ -410,11 +412,10 @@ class _Demo(Demo):
 
     async def _announce(self, client: AsyncClient) -> Definition:
         """Define, freeze and announce the election, as officers and trustees do."""
-        open_s = max(MIN_OPEN_S, len(self._voters) / VOTERS_PER_S)
-        ends = await client.cluster_clock() + timedelta(seconds=open_s)
+        ends = await client.cluster_clock() + VOTING_TIME
         ends_us = validation.timestamp(ends, "ends").ToMicroseconds()
         question = Question("colour", "Which colour?", CHOICES, "plurality")
-        asked = Asked(ELECTION, (question,), (GROUP,), ends_us=ends_us)
+        asked = Asked(ELECTION, (question,), (GROUP,), ends_us=ends_us, close_by_hand=True)
         terms = SealedTerms(
             TRUSTEES, min_cast=1, min_class=1, wait_board=0, wait_last=0, complaints=0
         )
@@ -441,6 +442,8 @@ class _Demo(Demo):
                 await client.seal_vote(election, [[voter.choice]], file, by=voter.by)
                 cast = await client.cast_sealed(file, repeated=False)
                 while not cast.is_cast:
+                    if time.monotonic() - began > SIGNED_WITHIN_S:
+                        raise QuorateError(f"the ballot of {voter.by.name} was not accepted")
                     cast = await client.cast_sealed(file)
                 ledger.acknowledged[CHOICES[voter.choice]] += 1
                 ledger.settle(time.monotonic() - began)
@@ -519,10 +522,8 @@ class _Demo(Demo):
 
     async def _until(self, client: AsyncClient, stage: SealedStage, definition: Definition) -> None:
         """Wait until the election reaches `stage`."""
-        ends = datetime.fromtimestamp(0, UTC) + timedelta(microseconds=definition.ends_us)
-        left_s = max(0.0, (ends - datetime.now(UTC)).total_seconds()) + SIGNED_WITHIN_S
         try:
-            async with asyncio.timeout(left_s):
+            async with asyncio.timeout(SIGNED_WITHIN_S):
                 while True:
                     election = await client.get_sealed_election(ELECTION, e=definition.e)
                     if election.stage >= stage:
