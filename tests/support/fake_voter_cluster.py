@@ -138,7 +138,7 @@ class StandIn:
         told = GetSealedElectionResponse(
             waits_for=self.words, may_open_us=self.opens_us, overdue_us=self.overdue_us
         )
-        return SimpleNamespace(response=told)
+        return SimpleNamespace(response=told, is_on_hold=False, is_uncountable=False)
 
     async def get_attachment(self, digest: str) -> bytes:
         if digest not in self.files:
