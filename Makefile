@@ -1,4 +1,4 @@
-.PHONY: start bench deb demo docs reference screenshots pictures test test-all test-long test-compose simulate chaos venv dev clean help
+.PHONY: start bench deb demo docs reference screenshots pictures test test-all test-long test-compose simulate chaos lifecycle venv dev clean help
 
 help:  ## say what can be made
 	@grep -E '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 16
@@ -35,6 +35,13 @@ CHAOS += $(if $(LIGHT),--light)
 
 chaos: .venv/ready  ## real nodes under real faults, judged: SECONDS=600, or SEED=7 NODES=5 KINDS=kill-all,latency
 	@PYTHONPATH=tests .venv/bin/python -m chaos.run $(CHAOS)
+
+LIFECYCLE = $(if $(SEED),--seed $(SEED),--seeds $(or $(SEEDS),200) --first $(or $(FIRST),1))
+LIFECYCLE += $(if $(MUTATION),--mutation $(MUTATION)) $(if $(TRACE),--trace)
+
+lifecycle: .venv/ready  ## years in the life of an organisation, judged: SEEDS=200 FIRST=1, or SEED=7 TRACE=1
+	@.venv/bin/python -m pip install -q --group test
+	@PYTHONPATH=tests .venv/bin/python -m lifecycle.run $(LIFECYCLE)
 
 test-compose: .venv/ready  ## the cluster of docker-compose.yml, on a real Docker engine
 	@.venv/bin/python -m pip install -q --group test

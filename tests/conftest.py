@@ -51,6 +51,7 @@ LONGEST_FIRST = (
     *OWN_CONTAINERS,  # in one process, before the shared cluster is up
     "compose",
     "chaos",
+    "lifecycle",
     "release",
     "cluster",
     "hostile",  # takes every core by itself: not beside the simulation, chaos and the type checkers
@@ -67,7 +68,7 @@ class Together(LoadFileScheduling):
 
     def _split_scope(self, nodeid: str) -> str:
         file: str = super()._split_scope(nodeid)
-        if file == "tests/chaos/test_chaos.py":
+        if file.startswith(("tests/chaos/test_chaos.py", "tests/lifecycle/")):
             return nodeid
         if file.startswith("tests/browser/") and "firefox" in nodeid.partition("[")[2]:
             return "firefox"  # they share its start
