@@ -10,6 +10,7 @@ import { candidatesOf, hasLists, isMotion, isYesOrNo, kindOf, maxScoreOf } from 
 
 /** @typedef {import("../formats/questions.js").Question} Question */
 
+/** @type {Record<string, unknown>} */
 const DEFAULTS = { blank: true, casting_vote: false, no_opinion: false, runoff: 2, seats: 1, shuffle: false, ties: "lot", top: 5 };
 const [YES, NO, ABSTAIN] = ["yes|aye|for|in favou?r|ja|dafür", "no|nay|against|nein|dagegen", "abstain|abstention|enthaltung"].map(
   (words) => new RegExp(`^[ .!]*(${words})[ .!]*$`, "i"),

@@ -17,7 +17,7 @@ const action = object(
 /**
  * With its own bytes, to find it by.
  *
- * @type {import("../formats/schema.js").Schema<ReturnType<typeof act> & {written: Uint8Array}>}
+ * @type {import("../formats/schema.js").Schema<ReturnType<typeof action> & {written: Uint8Array}>}
  */
 const writtenAction = (value, where) => ({ ...action(value, where), written: toJson(value) });
 const attested = object({ act: writtenAction, nodes: signedBy("node") });

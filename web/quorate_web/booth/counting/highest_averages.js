@@ -14,6 +14,7 @@ export function countHighestAverages(question, profile, lot) {
   const won = lists.map(() => 0);
   const divisor = (/** @type {number} */ list) => BigInt(won[list] * (method === "dhondt" ? 1 : 2) + 1);
   const isAhead = (/** @type {number} */ a, /** @type {number} */ b) => counts[a] * divisor(b) > counts[b] * divisor(a);
+  /** @type {[number[], import("./seats.js").Tie[]]} */
   const [elected, ties] = [[], []];
   while (elected.length < seats && !ties.length) {
     const open = lists.filter((list) => counts[list] && counts[list] >= needed && won[list] < (list_sizes?.[list] ?? seats));

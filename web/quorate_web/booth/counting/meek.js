@@ -9,6 +9,8 @@ export const MEEK_UNIT = 1_000_000_000n;
 const SURPLUS_LIMIT = 1_000n;
 
 /** @typedef {import("./count.js").Profile} Profile */
+/** @typedef {import("./transfers.js").Round & ReturnType<typeof distribute>} Round */
+/** @typedef {import("./seats.js").Tie} Tie */
 
 /** @param {bigint} dividend @param {bigint} divisor */
 const divideUp = (dividend, divisor) => (dividend + divisor - 1n) / divisor;
@@ -17,6 +19,7 @@ const divideUp = (dividend, divisor) => (dividend + divisor - 1n) / divisor;
 export function countMeek(question, profile, lot) {
   const { choices, seats = 1 } = question;
   const keep = choices.map(() => MEEK_UNIT);
+  /** @type {[number[], Round[], Tie[]]} */
   const [elected, rounds, ties] = [[], [], []];
   let hopeful = [...choices.keys()];
   let cause = { step: "first", of: -1 };
@@ -24,8 +27,8 @@ export function countMeek(question, profile, lot) {
   while (elected.length < seats && hopeful.length) {
     const rest = unopposed(question, hopeful, seats - elected.length);
     if (rest.length) {
-      if (cause.step !== "surplus") rounds.push(rounds.length ? fillRound(rounds.at(-1), cause.of, keep) : first);
-      const last = rounds.at(-1);
+      if (cause.step !== "surplus") rounds.push(rounds.length ? fillRound(rounds[rounds.length - 1], cause.of, keep) : first);
+      const last = rounds[rounds.length - 1];
       for (const list of [elected, last.elected]) list.push(...sortByAmount(last.votes, rest));
       break;
     }
@@ -37,7 +40,7 @@ export function countMeek(question, profile, lot) {
     if (round.elected.length) continue;
 
     const candidates = contenders(question, hopeful);
-    const fewest = round.votes[sortByAmount(round.votes, candidates).at(-1)];
+    const fewest = round.votes[sortByAmount(round.votes, candidates)[candidates.length - 1]];
     const among = candidates.filter((choice) => round.votes[choice] <= fewest + surplus);
     const chosen = among.length > 1 && lot.name === "none" ? [] : lot.order(among).slice(-1);
     if (among.length > 1) ties.push({ step: "exclude", among, chosen, by: lot.name, round: rounds.length });

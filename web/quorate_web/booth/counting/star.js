@@ -4,6 +4,9 @@
 import { fillSeats, groupByAmount, sortByAmount, sum } from "./seats.js";
 import { addUp, gradeTable } from "./totals.js";
 
+/** @typedef {import("./transfers.js").Round} Round */
+/** @typedef {import("./seats.js").Tie} Tie */
+
 /** @type {import("./count.js").Counter} */
 export function countStar(question, profile, lot) {
   const { choices, method, none_of_the_above, seats = 1 } = question;
@@ -17,13 +20,15 @@ export function countStar(question, profile, lot) {
     }
     return higher;
   };
-  const preferred = { name: "head-to-head", measure: (among) => headToHead(isOfficial && among.length > 2 ? [] : among) };
+  const preferred = { name: "head-to-head", measure: (/** @type {number[]} */ among) => headToHead(isOfficial && among.length > 2 ? [] : among) };
   const points = { name: "points", measure: () => counts };
   const fives = { name: "fives", measure: () => gradeTable(question, profile).map((row) => row[5]) };
 
+  /** @type {[number[], Round[], Tie[]]} */
   const [elected, rounds, ties] = [[], [], []];
   while (elected.length < Math.min(seats, choices.length)) {
     const left = [...choices.keys()].filter((choice) => !elected.includes(choice));
+    /** @type {Round} */
     const scores = { step: "score", of: -1, votes: counts.map((amount, choice) => (left.includes(choice) ? amount : 0n)), elected: [] };
     rounds.push(scores);
     if (isOfficial && choices.length <= seats && !none_of_the_above) {

@@ -55,6 +55,7 @@ function recount(question, result, choice, votes) {
   const profile = question.choices.map((_, each) => ({ answer: [each], weight: BigInt(result.counts[each]) + (each === choice ? votes : 0n) }));
   const majority = question.majority ?? (question.method === "motion" ? { more_than: "1/2" } : undefined);
   const base = BigInt(result.base ?? 0) + (majority?.of ? 0n : votes); // a named base has the withheld votes already
+  /** @type {Question} */
   const rules = { ...question, quorum: undefined, majority: majority && { ...majority, of: "entitled" }, ties: question.ties ?? "none" };
   const entitled = { voters: base, weight: base };
   return count(rules, profile, new Uint8Array(), { entitled, voted: entitled, invalid: 0n, withdrawn: [] });

@@ -13,7 +13,9 @@
 import { concat, fromBase64, fromHex } from "../formats/bytes.js";
 import "../vendor/nacl-fast.js";
 
-const { nacl } = /** @type {any} */ (globalThis);
+/** WebCrypto takes no view of shared memory, and the pages make none. @typedef {Uint8Array<ArrayBuffer>} Unshared */
+
+const { nacl } = globalThis;
 const KEY_BYTES = 32;
 /** RFC 8410. Keys are never given as JWK: one browser takes a JWK with another key's public half. */
 const PKCS8_PREFIX = {
@@ -45,7 +47,7 @@ export async function signingPublicKey(seed) {
 /** @param {Uint8Array} seed @param {Uint8Array} message @returns {Promise<Uint8Array>} */
 export async function sign(seed, message) {
   try {
-    return new Uint8Array(await crypto.subtle.sign("Ed25519", await importPrivateKey("Ed25519", seed, "sign"), message));
+    return new Uint8Array(await crypto.subtle.sign("Ed25519", await importPrivateKey("Ed25519", seed, "sign"), /** @type {Unshared} */ (message)));
   } catch {
     return nacl.sign.detached(message, nacl.sign.keyPair.fromSeed(seed).secretKey);
   }
@@ -72,8 +74,8 @@ async function runProbe() {
 
 /** @param {Uint8Array} key @param {Uint8Array} message @param {Uint8Array} signature */
 async function verifyNatively(key, message, signature) {
-  const imported = await crypto.subtle.importKey("raw", key, "Ed25519", false, ["verify"]);
-  return crypto.subtle.verify("Ed25519", imported, signature, message);
+  const imported = await crypto.subtle.importKey("raw", /** @type {Unshared} */ (key), "Ed25519", false, ["verify"]);
+  return crypto.subtle.verify("Ed25519", imported, /** @type {Unshared} */ (signature), /** @type {Unshared} */ (message));
 }
 
 /**
@@ -93,7 +95,7 @@ export async function createExchange(secret) {
   };
 }
 
-/** @param {CryptoKey} own @param {Uint8Array} point */
+/** @param {CryptoKey} own @param {Unshared} point */
 async function deriveBits(own, point) {
   const theirs = await crypto.subtle.importKey("raw", point, "X25519", false, []);
   return new Uint8Array(await crypto.subtle.deriveBits({ name: "X25519", public: theirs }, own, 8 * KEY_BYTES));

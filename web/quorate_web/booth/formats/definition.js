@@ -85,7 +85,7 @@ const fields = object(
  * bytes; times are microseconds since 1970, waits seconds. And besides: `e`, its hash; `printed`, E
  * as it stands on letters; `written`, its own bytes; `majority`, how many nodes that is.
  *
- * @typedef {ReturnType<typeof members> & {e: Uint8Array, printed: string, written: Uint8Array,
+ * @typedef {ReturnType<typeof fields> & {e: Uint8Array, printed: string, written: Uint8Array,
  *   majority: number}} Definition
  */
 

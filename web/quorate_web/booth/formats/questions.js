@@ -9,7 +9,7 @@ import { fieldError, flag, integer, list, matching, object, oneOf, table, text }
 /**
  * A question as it stands in a definition; see `quorate_counting.questions`.
  *
- * @typedef {ReturnType<typeof members>} Question
+ * @typedef {ReturnType<typeof fields>} Question
  */
 
 /** @type {Record<string, "choosing" | "ranking" | "scoring">} */
