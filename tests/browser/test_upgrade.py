@@ -75,7 +75,7 @@ def running(cluster, web, prefix=()):
 
 def announce(chromium, former, folder, site):
     """Announce the election with the released page's hash, and return its trustees."""
-    officer = User(folder, former.quorate)
+    officer = User(folder, former)
     ends = datetime.now(UTC).replace(microsecond=0) + timedelta(days=1)
     page = officer.run("page", "hash").stdout.split()[0]
     (folder / "board.toml").write_text(ELECTION.format(ends=ends.isoformat(), page=page))

@@ -112,7 +112,7 @@ def test_with_one_vote_each_no_weight_is_withheld(club):
 
 
 def test_a_released_client_lists_all_elections_and_votes_where_every_ballot_counts(club, former):
-    released = User(club.folder, former.quorate)
+    released = User(club.folder, former)
     assert {each["name"] for each in released.ask("election", "list")} == RULES.keys()
     vote_by_command(released, "every", "ben")
     assert count(club, "every") == [2, 3, 0]
@@ -129,4 +129,4 @@ def test_only_officers_are_warned_of_the_ballots_that_would_be_withheld(club):
 def test_a_meeting_made_during_the_upgrade_keeps_its_rule_and_its_released_readers(club, former):
     club.run("meeting", "add", "agm", "And the door?")
     assert [each["weighted"] for each in club.ask("meeting", "show", "agm")["votes"]] == [True] * 3
-    assert len(User(club.folder, former.quorate).ask("meeting", "show", "agm")["votes"]) == 3
+    assert len(User(club.folder, former).ask("meeting", "show", "agm")["votes"]) == 3

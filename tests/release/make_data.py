@@ -184,7 +184,7 @@ def keep(commit: str, use: Callable[[User], None], folder: Path) -> None:
         club.mkdir()
         founder = User(club, (*release.python, "-c", LONG_CERTIFICATES + release.main))
         founder.run("init", "cluster", "--nodes", "3", "--client-port", str(KEPT_PORT))
-        user = User(club, release.quorate)
+        user = User(club, release)
         with user.cluster():
             use(user)
         pack(club, folder / f"{commit}.tar.gz")

@@ -78,8 +78,14 @@ def today(tmp_path_factory):
 
 
 @pytest.mark.parametrize("commit", FORMER)
+def test_a_user_of_a_release_runs_its_code(tmp_path, programs, commit):
+    assert "--decimal-mark" in User(tmp_path).run("count", "--help").stdout
+    User(tmp_path, programs[commit]).run("count", "--decimal-mark=,", "--help", status=2)
+
+
+@pytest.mark.parametrize("commit", FORMER)
 def test_a_released_client_registers_a_voter_who_votes_once(today, programs, commit):
-    former, voter = User(today.folder, programs[commit].quorate), f"voter-{commit}"
+    former, voter = User(today.folder, programs[commit]), f"voter-{commit}"
     register(former, voter)
     ballot = ("--ballot", f"{voter}.ballot")
     assert (
@@ -96,7 +102,7 @@ def test_a_released_client_lists_elections_and_votes_beside_a_motion(today, prog
     with Client(today.folder / "cluster") as client:
         client.put_draft(f"fee-{commit}", motion)
         client.announce_election(f"fee-{commit}", motion)
-    former, voter = User(today.folder, programs[commit].quorate), f"mover-{commit}"
+    former, voter = User(today.folder, programs[commit]), f"mover-{commit}"
     register(former, voter)
     assert {"New chair", f"fee-{commit}"} <= {e["name"] for e in former.ask("election", "list")}
     assert former.ask("vote", "New chair", "Barbara", *login(voter))["outcome"] == "COUNTED"
@@ -105,7 +111,7 @@ def test_a_released_client_lists_elections_and_votes_beside_a_motion(today, prog
 def test_a_released_client_votes_with_a_new_code_and_a_renamed_voter_only_once(today, programs):
     (today.folder / "list.csv").write_text("Member number,Name\n1,Ann Lee\n2,Ann Lee\n")
     today.run("roll", "import", "list.csv", "--group", "staff", "--codes", "codes.csv")
-    former, vote = User(today.folder, programs[FORMAT_4].quorate), ("vote", "New chair", "Barbara")
+    former, vote = User(today.folder, programs[FORMAT_4]), ("vote", "New chair", "Barbara")
     first, second = (today.letter(name)["code"] for name in ("Ann Lee", "Ann Lee (2)"))
     former.run(*vote, "--as", "Ann Lee", "--code-from", "-", typed=first)
     today.run("roll", "edit", "Ann Lee", "--name", "Ann Roy", "--codes", "codes.csv")
@@ -163,7 +169,7 @@ def test_the_first_python_example_runs_with_either_library(today, programs):
 
 
 def test_the_first_client_with_a_wrong_key_is_refused(today, programs):
-    former = User(today.folder, programs[FIRST].quorate)
+    former = User(today.folder, programs[FIRST])
     shutil.copy(today.folder / "ada.pem", today.folder / "eve.pem")
     refused = former.run("vote", "New chair", "Barbara", *login("eve"), status=NOT_PERMITTED)
     assert "upgrade" not in refused.stderr
@@ -172,7 +178,7 @@ def test_the_first_client_with_a_wrong_key_is_refused(today, programs):
 def test_without_course_login_the_first_client_says_to_upgrade(today, programs, monkeypatch):
     monkeypatch.setenv("QUORATE_NODE_COURSE_LOGIN", "false")
     with LocalCluster(today.folder / "strict", nodes=1):
-        former = User(today.folder, programs[FIRST].quorate)
+        former = User(today.folder, programs[FIRST])
         vote = ("vote", "New chair", "Barbara", *login("ada"), "--cluster", "strict")
         assert "upgrade Quorate" in former.run(*vote, status=NOT_PERMITTED).stderr
 
@@ -197,7 +203,7 @@ def fields(value, path=""):
 )
 @pytest.mark.parametrize("commit", RELEASES)
 def test_json_keeps_its_fields_and_exit_statuses(today, programs, commit, command, status):
-    former, words = User(today.folder, programs[commit].quorate), shlex.split(command)
+    former, words = User(today.folder, programs[commit]), shlex.split(command)
     was, now = (fields(user.ask(*words, status=status)) for user in (former, today))
     assert was - now == set()
 

@@ -62,7 +62,7 @@ def cases(table):
 @pytest.fixture(scope="module")
 def released(tmp_path_factory):
     folder = tmp_path_factory.mktemp("programs")
-    return {commit: FormerProgram(folder / commit, commit).quorate for commit in RELEASES}
+    return {commit: FormerProgram(folder / commit, commit) for commit in RELEASES}
 
 
 def roll_after(*imports):

@@ -15,9 +15,9 @@ from typing import Any
 
 from support import programs
 from support.cluster import eventually
+from support.former_program import FormerProgram
 
 RELEASES = ("bf226af", "dc8bcef")
-INSTALLED = (programs.installed("quorate"),)
 TIMEOUT_S = 120
 REJECTED, NOT_PERMITTED = 3, 7
 
@@ -29,35 +29,25 @@ They are below the range of `support.cluster.free_ports`.
 
 
 class User:
-    """Somebody who types commands in `folder`. `program` is the command that starts `quorate`."""
+    """Somebody who types commands in `folder`, with today's program or a `former` one."""
 
-    def __init__(self, folder: Path, program: Sequence[str] = INSTALLED) -> None:
+    def __init__(self, folder: Path, former: FormerProgram | None = None) -> None:
         self.folder = folder
-        self._program = program
+        self._former = former
         self._environment = {k: v for k, v in os.environ.items() if k != "QUORATE_CLUSTER"}
+        self._environment |= former.environment if former else {}
 
     def at(self, subfolder: str) -> "User":
         """Return a user of the same program in a subfolder, which is made if it is missing."""
         (self.folder / subfolder).mkdir(exist_ok=True)
-        return User(self.folder / subfolder, self._program)
+        return User(self.folder / subfolder, self._former)
 
     def run(
         self, *words: str, status: int = 0, typed: str = ""
     ) -> subprocess.CompletedProcess[str]:
         """Run a command, and check its exit status."""
         given = {"cwd": self.folder, "env": self._environment}
-        if self._program == INSTALLED:
-            ended = programs.run("quorate", *words, stdin=typed, timeout_s=TIMEOUT_S, **given)
-        else:
-            ended = subprocess.run(
-                [*self._program, *words],
-                input=typed,
-                capture_output=True,
-                text=True,
-                timeout=TIMEOUT_S,
-                check=False,
-                **given,
-            )
+        ended = programs.run("quorate", *words, stdin=typed, timeout_s=TIMEOUT_S, **given)
         assert ended.returncode == status, f"{words}: {ended.stdout}{ended.stderr}"
         return ended
 
@@ -68,9 +58,10 @@ class User:
     @contextmanager
     def cluster(self, name: str = "cluster") -> Generator[None]:
         """Run the cluster in the folder `name` until the block ends."""
+        program = self._former.quorate if self._former else [programs.installed("quorate")]
         with (self.folder / "up.log").open("ab") as log:
             up = subprocess.Popen(
-                [*self._program, "up", name],
+                [*program, "up", name],
                 cwd=self.folder,
                 env=self._environment,
                 stdin=subprocess.DEVNULL,

@@ -100,7 +100,7 @@ def _set_command_line(words: list[str]) -> None:
 def _preload(program: str) -> Any:
     """Import the program, and return its main function."""
     [script] = set(entry_points(group="console_scripts", name=program))
-    if program == "quorate":  # it imports these only when it runs
+    if script.module == "quorate_cli.main":  # it imports these only when it runs
         import_module("quorate_cli.program")
         commands = import_module("quorate_cli.commands")
         for module in pkgutil.walk_packages(commands.__path__, f"{commands.__name__}."):

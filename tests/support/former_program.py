@@ -39,10 +39,12 @@ class FormerProgram:
         subprocess.run(["tar", "x", "-C", str(folder)], input=packed.stdout, check=True)
         settings = tomllib.loads((folder / "pyproject.toml").read_text())
         self.version: str = settings["project"]["version"]
-        _write_metadata(folder, self.version)
+        _write_metadata(folder, self.version, settings["project"]["scripts"])
         roots = settings["tool"]["hatch"]["build"]["dev-mode-dirs"]
         paths = [folder, *(folder / root for root in roots)]
         self._path = os.pathsep.join(map(str, paths))
+        self.environment = {"PYTHONPATH": self._path}
+        """With these variables, `support.programs` runs the earlier program."""
         self.prefix = ("env", f"PYTHONPATH={self._path}")
         """Before a command that begins with this Python: it then runs the earlier program."""
         self.python = (*self.prefix, sys.executable)
@@ -64,8 +66,10 @@ class FormerProgram:
         self.run("init", str(folder), f"--nodes={len(plan.nodes)}", *flags)
 
 
-def _write_metadata(folder: Path, version: str) -> None:
+def _write_metadata(folder: Path, version: str, scripts: dict[str, str]) -> None:
     """Lay the package's metadata beside it: without, it would say today's version."""
     metadata = folder / f"quorate-{version}.dist-info" / "METADATA"
     metadata.parent.mkdir()
     metadata.write_text(f"Metadata-Version: 2.1\nName: quorate\nVersion: {version}\n")
+    lines = ["[console_scripts]", *map(" = ".join, scripts.items())]
+    metadata.with_name("entry_points.txt").write_text("\n".join(lines))
