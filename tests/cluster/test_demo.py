@@ -7,6 +7,8 @@ import signal
 import subprocess
 import sys
 import threading
+from collections.abc import Generator
+from contextlib import contextmanager, suppress
 from pathlib import Path
 
 import pytest
@@ -24,16 +26,26 @@ VOTERS = 40
 KILLED = re.compile("killed the leader, (n[0-9]),")
 
 
-def demo(scratch: Path, *options: str, who: str = "--voters") -> subprocess.Popen[str]:
-    """Start it; its temporary folder is made in `scratch`."""
+@contextmanager
+def demo(scratch: Path, *options: str, who: str = "--voters") -> Generator[subprocess.Popen[str]]:
+    """Run it, with its temporary folder in `scratch`. A failure or timeout kills it all."""
     command = [*QUORATE, "demo", who, str(VOTERS), "--seed", "1", "--json", *options]
-    return subprocess.Popen(
+    with subprocess.Popen(
         command,
         stdout=subprocess.PIPE,
         stderr=subprocess.PIPE,
         text=True,
         env=os.environ | {"TMPDIR": str(scratch)},
-    )
+    ) as process:
+        try:
+            yield process
+            process.wait(TIMEOUT_S)
+        except BaseException:
+            process.kill()  # Popen's exit would wait for it without a limit
+            for pid in nodes_of(scratch):
+                with suppress(ProcessLookupError):
+                    os.kill(pid, signal.SIGKILL)
+            raise
 
 
 def nodes_of(scratch: Path) -> list[int]:

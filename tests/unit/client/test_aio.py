@@ -5,6 +5,7 @@ import socket
 import time
 from collections.abc import Iterator
 from datetime import UTC, datetime, timedelta
+from itertools import chain, repeat
 
 import pytest
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
@@ -24,6 +25,7 @@ from quorate_client import (
 )
 from quorate_client.api import voting
 from quorate_client.profile import Node
+from quorate_client.transport.retry_policy import RetryPolicy
 from quorate_proto.signing.login import login_message
 from quorate_proto.v1.auth_pb2 import AuthenticateRequest
 from quorate_proto.v1.ballot_pb2 import (
@@ -210,9 +212,14 @@ async def test_a_node_that_never_responds_is_a_definite_failure() -> None:
                 await client.cast_ballot("lunch", "soup", by=TOKEN)
 
 
-async def test_a_cluster_without_a_leader_is_a_definite_failure(cluster: FakeCluster) -> None:
+async def test_a_cluster_without_a_leader_is_a_definite_failure(
+    cluster: FakeCluster, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    # The deadline falls into the third backoff. An attempt that it cut short would be indefinite.
+    backoffs_s = chain([0.01, 0.01], repeat(600.0))
+    monkeypatch.setattr(RetryPolicy, "_backoff_s", lambda *_: next(backoffs_s))
     cluster.everywhere(*[Fault.NO_LEADER] * 100)
-    async with client_of(cluster, timeout_s=2.0) as client:
+    async with AsyncClient(cluster.profile, timeout_s=90, attempt_timeout_s=30) as client:
         with pytest.raises(NotDone, match="no leader"):
             await client.cast_ballot("lunch", "soup", by=TOKEN)
 
