@@ -1,7 +1,7 @@
-.PHONY: start bench deb demo docs reference screenshots pictures test test-all test-long test-compose simulate chaos lifecycle venv dev clean help
+.PHONY: start bench deb demo docs reference screenshots pictures test test-all test-long test-system test-deployment test-playbooks test-pythons test-compose simulate chaos lifecycle soak venv dev clean help
 
 help:  ## say what can be made
-	@grep -E '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 16
+	@grep -E '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 18
 
 .venv/ready: pyproject.toml requirements.lock scripts/make-venv
 	@PYTHON="$(PYTHON)" scripts/make-venv
@@ -16,12 +16,32 @@ deb: .venv/ready  ## build the servers' package in dist/; for another system: PY
 	@scripts/make-deb
 
 test: .venv/ready  ## lint, types, import contracts, generated code, tests: about 6 minutes on two cores
-	@.venv/bin/tox run-parallel --parallel-live  # the tests wait for nodes while types are looked at
+	@rm -f .tox/skipped
+	@.venv/bin/tox run-parallel --parallel-live; status=$$?; cat .tox/skipped 2>/dev/null; exit $$status
 
-test-all: test test-long  ## that, and all that takes longer: containers, more simulation and chaos, every Python
+test-all: test test-long  ## that, and the four targets below
 
-test-long: .venv/ready
-	@scripts/with-every-python .venv/bin/tox run-parallel --parallel 2 --parallel-live -e long,py3.14,py3.13,py3.12
+test-long: test-system test-deployment test-playbooks test-pythons
+
+# Chaos runs, containers and playbooks each have the machine to themselves, also under `make -j`.
+.NOTPARALLEL:
+LONG = .venv/bin/tox run -e long --
+CHAOS_RUNS = tests/chaos/test_chaos.py
+PLAYBOOKS = tests/cluster/test_operating.py
+
+test-system: .venv/ready  ## the long tests: real nodes, browsers, the simulator, the lifecycle; then chaos
+	@$(LONG) --numprocesses=4 --ignore=tests/compose --ignore=$(CHAOS_RUNS) --ignore=$(PLAYBOOKS); \
+		status=$$?; $(LONG) $(CHAOS_RUNS) && exit $$status
+
+test-deployment: .venv/ready  ## the cluster of docker-compose.yml, on a real Docker engine
+	@$(LONG) --numprocesses=2 tests/compose
+
+test-playbooks: .venv/ready  ## the operators' guides and playbooks, on machines made of namespaces
+	@$(LONG) $(PLAYBOOKS)
+
+test-pythons: .venv/ready  ## what must hold on every Python, on 3.12 to 3.14 where they are installed
+	@scripts/with-every-python .venv/bin/tox run-parallel --parallel 2 --parallel-live -e py3.14,py3.13,py3.12 \
+		--skip-missing-interpreters $(if $(QUORATE_NO_SKIPS),false,true)
 
 SIMULATE = $(if $(SEED),--seed $(SEED),--seeds $(or $(SEEDS),1000) $(if $(FIRST),--first $(FIRST)))
 SIMULATE += $(if $(NODES),--nodes $(NODES)) $(if $(MUTATION),--mutation $(MUTATION)) $(if $(TRACE),--trace)
@@ -43,7 +63,11 @@ lifecycle: .venv/ready  ## years in the life of an organisation, judged: SEEDS=2
 	@.venv/bin/python -m pip install -q --group test
 	@PYTHONPATH=tests .venv/bin/python -m lifecycle.run $(LIFECYCLE)
 
-test-compose: .venv/ready  ## the cluster of docker-compose.yml, on a real Docker engine
+soak: .venv/ready  ## the simulator, chaos, the lifecycle and the property tests on fresh seeds: MINUTES=10
+	@.venv/bin/python -m pip install -q --group test --group oracles
+	@PYTHONPATH=tests .venv/bin/python -m soak --minutes $(or $(MINUTES),10)
+
+test-compose: .venv/ready  ## all of tests/compose, in .venv and in one process
 	@.venv/bin/python -m pip install -q --group test
 	@.venv/bin/python -m pytest tests/compose
 

@@ -1,8 +1,7 @@
-"""Hypothesis profiles: `ci` unless HYPOTHESIS_PROFILE says `long` (then add `--timeout=0`).
+"""The suite's plugins, and the order of its tests in parallel workers (pytest-xdist).
 
-And who runs beside whom, where several workers do (pytest-xdist): the tests of a file stay
-together, since they share a cluster; so do all that share the cluster of containers. What takes
-long begins first.
+The tests of a file stay together, since they share a cluster; so do all that share the cluster of
+containers. What takes long begins first.
 """
 
 import gc
@@ -11,34 +10,21 @@ from collections.abc import Generator
 from pathlib import Path
 
 import pytest
-from hypothesis import settings
 from xdist.remote import Producer
 from xdist.scheduler import LoadFileScheduling
 from xdist.workermanage import WorkerController
 
+from support import seeds, skips
 from support.cluster import LocalCluster
 from support.signals import ignore_alone, ignored
 from support.single_raft_node import lone
 
 __all__ = ["lone"]  # a fixture
 
-settings.register_profile(
-    "ci",
-    derandomize=False,  # every run looks somewhere new; a failure prints how to repeat it
-    deadline=None,  # a slow machine is not a wrong one
-    max_examples=30,
-    stateful_step_count=40,
-    print_blob=True,
-)
-settings.register_profile(
-    "long",
-    settings.get_profile("ci"),
-    max_examples=5_000,
-    stateful_step_count=100,
-)
-settings.load_profile(os.environ.get("HYPOTHESIS_PROFILE", "ci"))
+seeds.load_profile()
 
 TESTS = Path(__file__).parent
+TOOLS = TESTS.parent / ".cache/tools/bin"  # of scripts/install-test-tools
 FAILURE_LINES = 60
 IGNORED = ignored()  # before anything is changed
 # Tests of real processes, which a busy machine can make late. Not chaos or the simulation: there, a
@@ -46,7 +32,6 @@ IGNORED = ignored()  # before anything is changed
 SECOND_TRY_FOLDERS = ("browser", "cluster", "compose", "conformance", "hostile", "release", "web")
 OWN_CONTAINERS = ("compose/test_readme", "compose/test_tour")
 LONGEST_FIRST = (
-    "cluster/test_operating",  # lasts half of the run
     "simulation",
     *OWN_CONTAINERS,  # in one process, before the shared cluster is up
     "compose",
@@ -56,7 +41,7 @@ LONGEST_FIRST = (
     "cluster",
     "hostile",  # takes every core by itself: not beside the simulation, chaos and the type checkers
     "web",
-    "browser",  # late: containers that come and go disturb its network
+    "browser",
     "property",
     "conformance",
     "unit",
@@ -81,10 +66,16 @@ def pytest_xdist_make_scheduler(config: pytest.Config, log: Producer) -> Togethe
     return Together(config, log)
 
 
+def pytest_addoption(pluginmanager: pytest.PytestPluginManager) -> None:
+    pluginmanager.register(seeds)
+    pluginmanager.register(skips)
+
+
 def pytest_configure(config: pytest.Config) -> None:
     """Let whatever the tests start react to signals, also under `nohup` and in the background."""
     told: dict[str, list[int]] = getattr(config, "workerinput", {})
     ignore_alone(told.get("ignored", IGNORED))
+    os.environ["PATH"] = f"{TOOLS}{os.pathsep}{os.environ['PATH']}"
     if "QUORATE_SECOND_TRY" in os.environ:
         config.pluginmanager.import_plugin("support.second_try")
 

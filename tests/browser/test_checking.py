@@ -199,8 +199,9 @@ def test_nodes_that_signed_for_a_ballot_and_for_a_board_without_it_are_named(boo
 LEFT_TO_AUDIT = "certificates.json"
 
 
+@pytest.mark.randomized
 def test_an_altered_copy_is_found_and_accuses_nobody(booth: Booth) -> None:
-    """A few of over a thousand alterations, and each time another few."""
+    """A few of over a thousand alterations, which the seed chooses."""
     files = archive.read(trust.record())
     _, book = audit(files)
     assert book is not None
@@ -256,6 +257,7 @@ def test_a_ballot_that_was_sealed_for_another_weight_is_no_trustees_fault(booth:
     assert (states(verdict)["layer-1"], verdict["evidence"]) == ("missing", None)
 
 
+@pytest.mark.randomized
 def test_whatever_bytes_come_there_is_a_verdict_or_an_error(booth: Booth) -> None:
     records = [bytearray(trust.record()) for _ in range(40)]
     for each in records:

@@ -26,7 +26,7 @@ def _library() -> str:
 
 def why_not() -> str:
     """Return why no clock can be bent here; empty if they can."""
-    return "" if _library() else "needs faketime"
+    return "" if _library() else "needs Debian's package faketime"
 
 
 class Clocks:

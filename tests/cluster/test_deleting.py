@@ -147,8 +147,8 @@ def test_every_question_about_a_plain_ballot_is_answered_deleted(
         with pytest.raises(grpc.RpcError, match="deleted: "):
             stub.BatchCastBallots(ballot_pb2.BatchCastBallotsRequest(ballots=[unaware]))
 
-    if why_not(RELEASED):
-        return
+    if reason := why_not(RELEASED):
+        pytest.skip(reason)
     released = FormerProgram(Path("released").absolute(), RELEASED).quorate
     for words, status in ((("vote", "--check", "--ballot", "ada.ballot"), 7), (repeat, 5)):
         ended = subprocess.run([*released, *words], capture_output=True, text=True, check=False)

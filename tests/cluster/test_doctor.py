@@ -181,7 +181,7 @@ def test_a_member_that_was_added_and_never_came_is_named_and_nobody_else(
     assert not found(cluster.folder)
 
 
-@pytest.mark.skipif(shutil.which("faketime") is None, reason="faketime is not installed")
+@pytest.mark.skipif(shutil.which("faketime") is None, reason="needs Debian's package faketime")
 def test_a_clock_that_goes_wrong_is_named_before_its_node_takes_no_ballots(
     cluster: LocalCluster,
 ) -> None:

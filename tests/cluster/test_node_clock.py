@@ -16,7 +16,7 @@ from support.cluster import LocalCluster, eventually, outcome_of
 
 pytestmark = [
     pytest.mark.cluster,
-    pytest.mark.skipif(shutil.which("faketime") is None, reason="faketime is not installed"),
+    pytest.mark.skipif(shutil.which("faketime") is None, reason="needs Debian's package faketime"),
 ]
 
 MAD = "n3"

@@ -16,7 +16,7 @@ pytestmark = needs_engine
 BRIDGES = Path("/proc/sys/net/bridge/bridge-nf-call-iptables")
 needs_filtered_bridges = pytest.mark.skipif(
     not BRIDGES.exists() or BRIDGES.read_text().strip() != "1",
-    reason="iptables does not see what bridges pass on here (br_netfilter)",
+    reason="needs br_netfilter",  # without it, iptables does not see what bridges pass on
 )
 
 

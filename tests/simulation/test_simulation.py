@@ -21,7 +21,7 @@ from simulation.run import JOBS_PER_PROCESS, in_processes, verdicts
 from simulation.scenario import Verdict, run_seed
 
 SEEDS = int(os.environ.get("QUORATE_SIM_SEEDS", "5"))
-"""Of `make test-all`. `make simulate` runs more."""
+"""Of `make test-system`. `make simulate` runs more."""
 A_FEW = 3
 WITH_OLD_PROGRAMS = (1, 14, 16)
 """Seeds whose three nodes begin with the older program."""

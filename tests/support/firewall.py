@@ -1,5 +1,6 @@
 """Whether this machine's iptables is there, and ours to change."""
 
+import os
 import subprocess
 
 import pytest
@@ -16,7 +17,9 @@ def usable() -> bool:
     return True
 
 
-needs_iptables = pytest.mark.skipif(not usable(), reason="needs root and iptables")
+needs_iptables = pytest.mark.skipif(
+    not usable(), reason="needs root" if os.geteuid() else "needs Debian's package iptables"
+)
 
 
 def lines_about(chain: str) -> list[str]:

@@ -111,7 +111,7 @@ def test_an_invalid_secret_file_is_neither_changed_nor_echoed(folder: Path) -> N
     assert files(folder)[0].read_bytes() == whole[0]
 
 
-@pytest.mark.skipif(os.geteuid() != 0, reason="only root has others' files")
+@pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
 def test_root_leaves_the_files_to_their_owner(folder: Path) -> None:
     for file in files(folder):
         os.chown(file, 12345, 12345)

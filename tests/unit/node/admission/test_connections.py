@@ -80,7 +80,7 @@ def test_a_connection_is_seen_under_the_name_that_grpc_gives_it_and_can_be_ended
         try:
             listener.bind((host, 0))
         except OSError:
-            pytest.skip("no IPv6 here")
+            pytest.skip("needs IPv6")
         listener.listen()
         port = listener.getsockname()[1]
         with socket.create_connection((host, port)) as caller:

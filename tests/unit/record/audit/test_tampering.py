@@ -68,8 +68,9 @@ def test_tampering_without_a_key_blames_nobody(kind: str) -> None:
 
 
 @pytest.mark.parametrize("kind", RECORDS)
+@pytest.mark.randomized
 def test_tampering_without_a_key_blames_nobody_in_new_ways(kind: str) -> None:
-    """Every run alters them otherwise. HYPOTHESIS_PROFILE=long makes it thousands of ways."""
+    """Every seed alters them otherwise. HYPOTHESIS_PROFILE=long makes it thousands of ways."""
     times = 3 * settings().max_examples
     assert_names_nobody(RECORDS[kind](), rng=random.randrange(2**32), times=times)  # noqa: S311
 
@@ -99,8 +100,9 @@ def test_a_changed_field_is_found_and_blames_nobody() -> None:
     assert assert_found(list(tampering.every_field(tiny(), rows=1))[::12]) > 50
 
 
+@pytest.mark.randomized
 def test_every_changed_field() -> None:
-    """A sixth of them, and every run another one."""
+    """A sixth of them, which the seed chooses."""
     sixth = random.randrange(6)  # noqa: S311 - not for keys
     assert assert_found(islice(tampering.every_field(tiny()), sixth, None, 6)) > 150
 

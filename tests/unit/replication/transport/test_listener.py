@@ -202,8 +202,9 @@ async def test_a_frame_cut_by_the_end_is_not_delivered(pair: Pair, tmp_path: Pat
     await close(again)
 
 
+@pytest.mark.randomized
 async def test_fuzzed_frames_of_a_member_cost_only_connections(pair: Pair, tmp_path: Path) -> None:
-    rng = random.Random()  # noqa: S311 - fuzz
+    rng = random.Random(random.getrandbits(64))  # noqa: S311 - fuzz
     for _ in range(20):
         stream = await greet_as("n2", tmp_path, pair[0].port)
         for _ in range(5):
