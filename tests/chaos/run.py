@@ -95,7 +95,7 @@ def _options() -> tuple[Options, Path, bool]:
     add("--kinds", default="", help="only these faults, comma-separated; `none` for none")
     add("--out", type=Path, default=DEFAULT_OUT, help=f"where the report goes ({DEFAULT_OUT})")
     add("--break", dest="broken", choices=sorted(BROKEN), help="break a promise: is it found?")
-    add("--light", action="store_true", help="an eighth of the load, as in CI")
+    add("--light", action="store_true", help="an eighth of the load, for a busy machine")
     add("--json", action="store_true", help="print the report as JSON")
     given = parser.parse_args()
     known = kinds_for(given.nodes)

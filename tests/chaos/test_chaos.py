@@ -1,7 +1,7 @@
 """A short chaos run on real nodes; and that a run with a broken promise is found out.
 
 QUORATE_CHAOS_SECONDS and QUORATE_CHAOS_SEED make it longer or another one; `make chaos` is the same
-program by hand, and without LIGHT=1 under the full load.
+program by hand.
 """
 
 import json
@@ -27,7 +27,7 @@ ALL_IS_WELL, PROMISE_BROKEN = 0, 1
 def chaos(folder: Path, *flags: str) -> tuple[int, str]:
     """Run a program of its own: it goes on in a network of its own where it can."""
     ran = subprocess.run(
-        [sys.executable, "-m", "chaos.run", "--light", "--out", str(folder), *flags],
+        [sys.executable, "-m", "chaos.run", "--out", str(folder), *flags],
         cwd=TESTS,
         stdout=subprocess.PIPE,
         stderr=subprocess.STDOUT,
@@ -58,6 +58,8 @@ def test_every_promise_is_kept_under_chaos(tmp_path: Path, seconds: float, kinds
     assert report["faults"]["done"], "nothing was broken"
     assert (tmp_path / "report.html").read_text().startswith("<!DOCTYPE html>")
     assert (tmp_path / "history.jsonl").stat().st_size > 0
+    if left_out := report["faults"]["left_out"]:
+        pytest.skip(f"some faults were left out: {'; '.join(sorted(set(left_out.values())))}")
 
 
 @pytest.mark.timeout(400)

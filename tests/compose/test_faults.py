@@ -1,17 +1,17 @@
 """An election goes on while containers are killed, paused, cut off, restarted and all stopped.
 
 The load is that of the chaos suite, from outside of the containers, through the published ports;
-its checker judges, except for its time limit: here service during a fault is awaited.
+its checker judges.
 """
 
 import asyncio
 import random
 from collections.abc import AsyncGenerator
 from contextlib import asynccontextmanager
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 
 from chaos.checker import check
-from chaos.load.workload import LIGHT, Workload
+from chaos.load.workload import Size, Workload
 from chaos.records import Fault, Run
 from compose.engine import docker, needs_engine, run
 from compose.project import TIMEOUT_S, Project
@@ -21,7 +21,7 @@ from support.cluster import eventually
 pytestmark = needs_engine
 
 SEED = 20261125
-LOAD = replace(LIGHT, casters=3, sealed=False)  # the faults take minutes
+LOAD = Size(voters=150, more_voters_per_s=2.0, casters=6, pause_s=0.1, readers_pause_s=0.3)
 CALM_S, FAULT_S = 0.5, 2.0  # how long each lasts at least; nothing is measured by them
 
 
@@ -88,9 +88,9 @@ class Nemesis:
                 )
                 await self._await_service()
                 await self._connect(name, alias=kind == "cut-off-leader")
-        leader = await asyncio.to_thread(project.leader)
-        async with self.fault("restart", leader):
-            await self._docker("restart", project.container(leader))
+        for name in project.names:
+            async with self.fault("restart", name):
+                await self._docker("restart", project.container(name))
         async with self.fault("stop-all", ", ".join(project.names), majority=False):
             await self._docker("stop", *map(project.container, project.names))
             await asyncio.to_thread(project.start_again)
@@ -127,6 +127,7 @@ async def test_no_promise_is_broken_whatever_happens_to_the_containers(project: 
         await load.wait_until_closed()
         finals = await load.finals()
         await load.read_again()
+        sealed = await load.sealed()
     history = Run(
         seed=SEED,
         nodes=tuple(project.names),
@@ -136,9 +137,11 @@ async def test_no_promise_is_broken_whatever_happens_to_the_containers(project: 
         ops=tuple(load.ops),
         finals=finals,
         began_us=load.began_us,
+        sealed=sealed,
     )
-    broken = [each for each in check(history).violations if each.rule != "service-not-back"]
-    assert not broken, "\n".join(f"{each.rule}: {each.what}" for each in broken)
+    verdict = check(history)
+    assert verdict.good, "\n".join(f"{each.rule}: {each.what}" for each in verdict.violations)
+    assert any(each.stage == "FINAL" and each.ballots for each in sealed), "no sealed result"
     assert not load.unexpected
     assert {fault.kind for fault in nemesis.faults} == {
         "kill-leader",
