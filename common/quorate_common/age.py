@@ -1,34 +1,32 @@
-"""File encryption in the age format, version 1, with X25519 keys (https://c2sp.org/age).
+"""File encryption in the age format with X25519 keys (https://c2sp.org/age), by pyrage.
 
-The `age` program reads what this module writes, and the other way round. Passphrases, plugins and
-ASCII armour are not supported. Everything here raises AgeError.
+Passphrases, plugins and ASCII armour are not supported. An unusable key or file raises AgeError.
+Errors of reading and writing, and Ctrl-C, reach the caller unchanged.
 """
 
-import base64
-import hmac
+import atexit
+import io
 import re
 import secrets
 from collections.abc import Callable, Iterator, Sequence
+from contextlib import closing
 from dataclasses import dataclass, field
-from itertools import count
+from queue import SimpleQueue
+from threading import Thread
 from typing import IO, Self
 
-from cryptography.exceptions import InvalidTag
+import pyrage
 from cryptography.hazmat.primitives.asymmetric.x25519 import X25519PrivateKey, X25519PublicKey
-from cryptography.hazmat.primitives.ciphers.aead import ChaCha20Poly1305
-from cryptography.hazmat.primitives.hashes import SHA256
-from cryptography.hazmat.primitives.kdf.hkdf import HKDF
 
 from quorate_common.files.parsing import ParseError, decode_text
 
 MAGIC = b"age-encryption.org/v1\n"
 CHUNK_BYTES = 64 << 10
 MAX_HEADER_BYTES = 64 << 10
-_KEY_BYTES, _FILE_KEY_BYTES, _NONCE_BYTES, _TAG_BYTES = 32, 16, 16, 16
-_X25519_LABEL = b"age-encryption.org/v1/X25519"
-_X25519_STANZA = re.compile(rb"^-> X25519 ([A-Za-z0-9+/]{43})\n([A-Za-z0-9+/]{43})$", re.MULTILINE)
-_MAC_LINE = re.compile(rb"--- ([A-Za-z0-9+/]{43})\n")
+_KEY_BYTES = 32
 _RECIPIENT, _IDENTITY = "age", "age-secret-key-"
+_HEADER_END = re.compile(rb"\n--- .{43}\n")
+_DAMAGED = "cut short or damaged"
 
 
 class AgeError(ValueError):
@@ -90,119 +88,126 @@ class Identity:
 
 
 class Encryptor:
-    """Encrypts a stream, and passes the result to `emit`. The result is complete after `finish`."""
+    """Encrypts a stream, and passes the result to `emit`. End it with `finish` or `close`."""
 
     def __init__(self, recipient: Recipient, emit: Callable[[bytes], object]) -> None:
-        file_key, nonce = secrets.token_bytes(_FILE_KEY_BYTES), secrets.token_bytes(_NONCE_BYTES)
+        recipients = [_checked(recipient)]
         self._emit = emit
-        self._cipher = ChaCha20Poly1305(_hkdf(file_key, nonce, b"payload"))
-        self._numbers = count()
-        self._pending = bytearray()
-        emit(_header(recipient, file_key) + nonce)
+        self._pipe = _Pipe(lambda pipe: pyrage.encrypt_io(pipe, pipe, recipients))
 
     def write(self, plaintext: bytes) -> int:
         """Take the next bytes, and return their number."""
-        self._pending += plaintext
-        while len(self._pending) > CHUNK_BYTES:  # a full chunk waits: it may be the last
-            self._seal(is_last=False)
+        for start in range(0, len(plaintext), CHUNK_BYTES):
+            self._emit(self._pipe.feed(plaintext[start : start + CHUNK_BYTES]))
         return len(plaintext)
 
     def finish(self) -> None:
-        """Emit the last chunk."""
-        self._seal(is_last=True)
+        """Emit the last chunk, which completes the result."""
+        with closing(self):
+            self._emit(self._pipe.feed(b""))
 
-    def _seal(self, *, is_last: bool) -> None:
-        nonce = _chunk_nonce(next(self._numbers), is_last=is_last)
-        self._emit(self._cipher.encrypt(nonce, bytes(self._pending[:CHUNK_BYTES]), None))
-        del self._pending[:CHUNK_BYTES]
+    def close(self) -> None:
+        """Stop without further output."""
+        self._pipe.close()
 
 
 def encrypt(recipient: Recipient, plaintext: bytes) -> bytes:
     """Return a whole encrypted file."""
-    parts: list[bytes] = []
-    encryptor = Encryptor(recipient, parts.append)
-    encryptor.write(plaintext)
-    encryptor.finish()
-    return b"".join(parts)
+    return pyrage.encrypt(plaintext, [_checked(recipient)])
 
 
 def decrypt(identity: Identity, file: IO[bytes]) -> Iterator[bytes]:
     """Yield a file's plaintext in chunks. It is complete only if the iteration ends normally."""
-    file_key = _read_header(identity, file)
-    cipher = ChaCha20Poly1305(_hkdf(file_key, file.read(_NONCE_BYTES), b"payload"))
-    sealed = file.read(CHUNK_BYTES + _TAG_BYTES)
-    for number in count():
-        following = file.read(CHUNK_BYTES + _TAG_BYTES)
-        try:
-            chunk = cipher.decrypt(_chunk_nonce(number, is_last=not following), sealed, None)
-        except InvalidTag:
-            raise _damaged() from None
-        if number and not chunk:
-            raise _damaged()
-        yield chunk
-        if not following:
-            return
-        sealed = following
-
-
-def _header(recipient: Recipient, file_key: bytes) -> bytes:
-    ephemeral = X25519PrivateKey.generate()
-    share = ephemeral.public_key().public_bytes_raw()
-    wrapper = _wrapper(ephemeral, recipient.key, share + recipient.key)
-    wrapped = wrapper.encrypt(bytes(12), file_key, None)
-    head = MAGIC + b"-> X25519 %s\n%s\n---" % (_base64(share), _base64(wrapped))
-    return b"%s %s\n" % (head, _header_mac(file_key, head))
-
-
-def _read_header(identity: Identity, file: IO[bytes]) -> bytes:
-    """Verify the header, and return the file key."""
-    head = file.read(len(MAGIC))
-    if head != MAGIC:
+    data = file.read(MAX_HEADER_BYTES)
+    if not data.startswith(MAGIC):
         raise AgeError("not encrypted with age")
-    while not (mac := _MAC_LINE.fullmatch(line := file.readline(MAX_HEADER_BYTES))):
-        head += line
-        if not line or len(head) > MAX_HEADER_BYTES:
-            raise _damaged()
-    private = X25519PrivateKey.from_private_bytes(identity.key)
-    for stanza in _X25519_STANZA.findall(head):
-        share, wrapped = (base64.b64decode(text + b"=") for text in stanza)
-        wrapper = _wrapper(private, share, share + identity.recipient.key)
+    if not _HEADER_END.search(data):
+        raise AgeError(_DAMAGED)
+    key = pyrage.x25519.Identity.from_str(_bech32(_IDENTITY, identity.key).upper())
+
+    def run(pipe: _Pipe) -> None:
         try:
-            file_key = wrapper.decrypt(bytes(12), wrapped, None)
-        except InvalidTag:
-            continue
-        if not hmac.compare_digest(mac[1], _header_mac(file_key, head + b"---")):
-            raise _damaged()
-        return file_key
-    raise AgeError("encrypted for another key")
+            pyrage.decrypt_io(pipe, pipe, [key])
+        except (pyrage.DecryptError, OSError) as error:  # OSError is damage after the header
+            is_for_another = str(error) == "No matching keys found"
+            raise AgeError("encrypted for another key" if is_for_another else _DAMAGED) from None
+
+    with closing(_Pipe(run)) as pipe:
+        while data:
+            yield pipe.feed(data)
+            data = file.read(CHUNK_BYTES)
+        yield pipe.feed(b"")
 
 
-def _wrapper(private: X25519PrivateKey, public: bytes, salt: bytes) -> ChaCha20Poly1305:
+def _checked(recipient: Recipient) -> pyrage.x25519.Recipient:
+    """Return a key for pyrage, which would panic at one of low order."""
     try:
-        shared = private.exchange(X25519PublicKey.from_public_bytes(public))
+        X25519PrivateKey.generate().exchange(X25519PublicKey.from_public_bytes(recipient.key))
     except ValueError:
         raise AgeError("the public key is of low order, and protects nothing") from None
-    return ChaCha20Poly1305(_hkdf(shared, salt, _X25519_LABEL))
+    return pyrage.x25519.Recipient.from_str(str(recipient))
 
 
-def _header_mac(file_key: bytes, head: bytes) -> bytes:
-    return _base64(hmac.digest(_hkdf(file_key, b"", b"header"), head, "sha256"))
+class _Pipe:
+    """Runs a stream function of pyrage in a thread, which works only while `feed` waits for it.
 
+    pyrage pulls its input, and our callers push theirs. It must not write to a real file either:
+    `encrypt_io` ignores an error or Ctrl-C in its last write, and reports success.
+    """
 
-def _hkdf(secret: bytes, salt: bytes, label: bytes) -> bytes:
-    return HKDF(SHA256(), _KEY_BYTES, salt, label).derive(secret)
+    def __init__(self, run: Callable[["_Pipe"], None]) -> None:
+        self._inputs: SimpleQueue[bytes] = SimpleQueue()
+        self._pauses: SimpleQueue[BaseException | None] = SimpleQueue()
+        self._input, self._output = io.BytesIO(), bytearray()
+        self._has_ended = False
+        self._thread = Thread(target=self._run, args=(run,), name="age", daemon=True)
+        self._thread.start()
+        atexit.register(self.close)  # any later, a thread that wakes in pyrage aborts the process
+        self._wait()
 
+    def feed(self, data: bytes) -> bytes:
+        """Return the output that is ready after `data`. Empty `data` ends the input."""
+        if self._has_ended:
+            raise AgeError("data after the end of the stream")
+        self._inputs.put(data)
+        self._wait()
+        output, self._output = self._output, bytearray()
+        return bytes(output)
 
-def _chunk_nonce(number: int, *, is_last: bool) -> bytes:
-    return number.to_bytes(11) + bytes([is_last])
+    def close(self) -> None:
+        """End the thread, and drop its output."""
+        self._inputs.put(b"")
+        self._thread.join()
+        atexit.unregister(self.close)
 
+    def _wait(self) -> None:
+        if (error := self._pauses.get()) is not None:
+            raise error
 
-def _base64(content: bytes) -> bytes:
-    return base64.b64encode(content).rstrip(b"=")
+    # The rest runs in the thread.
 
+    def _run(self, run: Callable[["_Pipe"], None]) -> None:
+        failure = None
+        try:
+            run(self)
+        except BaseException as error:  # noqa: BLE001 - `_wait` raises it
+            failure = error
+        self._has_ended = True
+        self._pauses.put(failure)
 
-def _damaged() -> AgeError:
-    return AgeError("cut short or damaged")
+    def read(self, size: int) -> bytes:
+        while not (data := self._input.read(size)) and not self._has_ended:
+            self._pauses.put(None)
+            following = self._inputs.get()
+            self._input, self._has_ended = io.BytesIO(following), not following
+        return data
+
+    def write(self, data: bytes) -> int:
+        self._output += data
+        return len(data)
+
+    def flush(self) -> None:
+        """Do nothing: `feed` takes the output."""
 
 
 # Keys are written in Bech32 (BIP 173): 52 characters of five bits, and a checksum of six.

@@ -144,6 +144,7 @@ class _Attempt:
     def abandon(self) -> None:
         """Close the archive without further output."""
         self._is_abandoned = True
+        self.encryptor.close()
         self.cluster.close()
         self.archive.close()
 

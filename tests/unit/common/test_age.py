@@ -1,8 +1,12 @@
 """Our age files and keys, against the `age` program and against damage."""
 
+import errno
 import io
 import shutil
 import subprocess
+import sys
+import threading
+from contextlib import closing
 
 import pytest
 
@@ -17,6 +21,19 @@ def decrypt(content, identity=IDENTITY):
     return b"".join(age.decrypt(identity, io.BytesIO(content)))
 
 
+def encrypt_stream(plaintext, emit):
+    with closing(age.Encryptor(IDENTITY.recipient, emit)) as encryptor:
+        for part in (plaintext[:7], b"", plaintext[7:]):
+            encryptor.write(part)
+        encryptor.finish()
+
+
+@pytest.fixture(autouse=True)
+def no_thread_is_left():
+    yield
+    assert "age" not in [thread.name for thread in threading.enumerate()]
+
+
 def run(*command, given=b""):
     return subprocess.run(command, input=given, capture_output=True, check=True).stdout
 
@@ -26,8 +43,10 @@ def run(*command, given=b""):
 def test_the_age_program_and_we_read_each_others_files_and_keys(tmp_path, size):
     plaintext, theirs = (bytes(range(256)) * 600)[:size], run("age-keygen")
     (tmp_path / "ours").write_bytes(IDENTITY.written)
-    ours = age.encrypt(IDENTITY.recipient, plaintext)
-    assert run("age", "-d", "-i", tmp_path / "ours", given=ours) == plaintext
+    streamed = bytearray()
+    encrypt_stream(plaintext, streamed.extend)
+    for ours in (age.encrypt(IDENTITY.recipient, plaintext), streamed):
+        assert run("age", "-d", "-i", tmp_path / "ours", given=ours) == plaintext
 
     identity = Identity.parse(theirs)
     assert Recipient.parse(run("age-keygen", "-y", given=theirs)) == identity.recipient
@@ -52,6 +71,61 @@ def test_whole_chunks_cannot_be_dropped_added_or_swapped():
     for chunks in ((one, two), (one, two, three, three), (two, one, three)):
         with pytest.raises(AgeError, match="damaged"):
             decrypt(b"".join((head, *chunks)))
+
+
+def test_a_program_exits_normally_in_the_middle_of_a_stream():
+    program = """
+import io
+from quorate_common import age
+key = age.Identity.generate()
+chunks = age.decrypt(key, io.BytesIO(age.encrypt(key.recipient, bytes(1 << 20))))
+print(any(chunks))
+"""
+    assert run(sys.executable, "-c", program) == b"True\n"
+
+
+@pytest.mark.parametrize("part", [b"-> other\n\n", b"--- "])
+def test_an_endless_header_is_not_read_to_its_end(part):
+    file = io.BytesIO(age.MAGIC + part * age.MAX_HEADER_BYTES)
+    with pytest.raises(AgeError, match="damaged"):
+        list(age.decrypt(IDENTITY, file))
+    assert file.tell() <= age.MAX_HEADER_BYTES
+
+
+def test_both_directions_stream_and_an_abandoned_stream_is_incomplete():
+    written = bytearray()
+    with closing(age.Encryptor(IDENTITY.recipient, written.extend)) as encryptor:
+        encryptor.write(bytes(20 * CHUNK_BYTES))
+        assert len(written) > 18 * CHUNK_BYTES
+    with pytest.raises(AgeError, match="after the end"):
+        encryptor.finish()
+    file = io.BytesIO(written)
+    chunks = age.decrypt(IDENTITY, file)
+    assert any(chunks)
+    assert file.tell() <= 3 * CHUNK_BYTES
+    with pytest.raises(AgeError, match="damaged"):
+        list(chunks)
+
+
+@pytest.mark.parametrize("size", [100, 3 * CHUNK_BYTES])
+@pytest.mark.parametrize("error", [OSError(errno.ENOSPC, "disk full"), KeyboardInterrupt()])
+def test_a_failed_write_or_read_reaches_the_caller_unchanged(error, size):
+    class Failing(io.BytesIO):
+        def write(self, data):
+            if self.tell() + len(data) > size:
+                raise error
+            return super().write(data)
+
+        def read(self, count):
+            if self.tell():
+                raise error
+            return super().read(count)
+
+    with pytest.raises(type(error)) as writing:
+        encrypt_stream(bytes(size), Failing().write)
+    with pytest.raises(type(error)) as reading:
+        list(age.decrypt(IDENTITY, Failing(age.encrypt(IDENTITY.recipient, bytes(size)))))
+    assert writing.value is reading.value is error
 
 
 def test_another_key_and_a_weak_key_are_refused():
