@@ -28,8 +28,10 @@ def against_appending(
 
 def against_following(raft: RaftCore, config: ClusterConfig, applied: Applied) -> Iterator[str]:
     """Say so if a member goes by a config that is neither in its log nor was ever committed."""
+    if not config.number:
+        return
     command = CONFIG_ENTRY + config.encode()
-    if not config.number or any(entry.command == command for entry in reversed(raft.log)):
+    if any(entry.command == command for entry in reversed(raft.log)):
         return
     if not any(entry == config for _, entry in applied.entries.values()):
         yield f"goes by config {config.number}, which was dropped from its log"

@@ -162,16 +162,16 @@ def _all_crash(injector: Injector, _: Restarts) -> list[Callable[[], None]]:
 @pytest.mark.long
 @pytest.mark.timeout(600)
 @pytest.mark.parametrize(
-    ("mutation", "kinds", "symptom"),
+    ("mutation", "kinds", "first", "symptom"),
     [
-        ("unknown-called-definite", nemesis.kinds, "definitely not done"),
-        ("append-truncates", _bad_network, "was to be dropped"),
-        ("wal-reset-at-start", _all_crash, "applied another entry"),
-        ("active-segment-kept", nemesis.kinds, "keeps ballots of"),
+        ("unknown-called-definite", nemesis.kinds, 4, "definitely not done"),
+        ("append-truncates", _bad_network, 1, "was to be dropped"),
+        ("wal-reset-at-start", _all_crash, 1, "applied another entry"),
+        ("active-segment-kept", nemesis.kinds, 1, "keeps ballots of"),
     ],
 )
-def test_a_missing_guard_is_found(monkeypatch, mutation, kinds, symptom) -> None:
+def test_a_missing_guard_is_found(monkeypatch, mutation, kinds, first, symptom) -> None:
     """Four, each under faults that expose it soon; `python -m simulation.mutations` tries all."""
     monkeypatch.setattr(nemesis, "kinds", kinds)
     monkeypatch.setattr(nemesis, "member_changes", always([]))
-    assert any(symptom in violation for violation in _violations(range(1, 21), mutation))
+    assert any(symptom in violation for violation in _violations(range(first, 21), mutation))
