@@ -30,7 +30,7 @@ CHAOS_RUNS = tests/chaos/test_chaos.py
 PLAYBOOKS = tests/cluster/test_operating.py
 
 test-system: .venv/ready  ## the long tests: real nodes, browsers, the simulator, the lifecycle; then chaos
-	@$(LONG) --numprocesses=4 --ignore=tests/compose --ignore=$(CHAOS_RUNS) --ignore=$(PLAYBOOKS); \
+	@$(LONG) --numprocesses=4 -m long --ignore=$(CHAOS_RUNS) --ignore=$(PLAYBOOKS); \
 		status=$$?; $(LONG) $(CHAOS_RUNS) && exit $$status
 
 test-deployment: .venv/ready  ## the cluster of docker-compose.yml, on a real Docker engine

@@ -30,10 +30,10 @@ IGNORED = ignored()  # before anything is changed
 # Tests of real processes, which a busy machine can make late. Not chaos or the simulation: there, a
 # run that does not end is a finding.
 SECOND_TRY_FOLDERS = ("browser", "cluster", "compose", "conformance", "hostile", "release", "web")
-OWN_CONTAINERS = ("compose/test_readme", "compose/test_tour")
+OWN_CONTAINERS = ("compose/test_tour", "compose/test_readme")
 LONGEST_FIRST = (
     "simulation",
-    *OWN_CONTAINERS,  # in one process, before the shared cluster is up
+    *OWN_CONTAINERS,  # before the shared cluster is up
     "compose",
     "chaos",
     "lifecycle",
@@ -49,7 +49,7 @@ LONGEST_FIRST = (
 
 
 class Together(LoadFileScheduling):
-    """A file to a worker, and those about containers to two; chaos runs share nothing."""
+    """A file to a worker, except for tests that share more, or nothing."""
 
     def _split_scope(self, nodeid: str) -> str:
         file: str = super()._split_scope(nodeid)
@@ -58,7 +58,7 @@ class Together(LoadFileScheduling):
         if file.startswith("tests/browser/") and "firefox" in nodeid.partition("[")[2]:
             return "firefox"  # they share its start
         if file.removeprefix("tests/").startswith(OWN_CONTAINERS):
-            return "compose, with clusters of their own"
+            return file
         return "compose" if file.startswith("tests/compose/") else file
 
 

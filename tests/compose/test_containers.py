@@ -84,6 +84,7 @@ def test_a_node_that_crashes_is_started_again(project: Project) -> None:
 
 
 @pytest.mark.usefixtures("variables")
+@pytest.mark.long  # so the system stage builds the image: alone, a build leaves a core idle
 def test_the_image_runs_without_any_volume() -> None:
     command = ("docker", "run", "--rm", "--entrypoint", "quorate", IMAGE, "compose", "--nodes", "5")
     assert run(*command).stdout == override(5, officers=False)
