@@ -38,7 +38,7 @@ def run(*command, given=b""):
     return subprocess.run(command, input=given, capture_output=True, check=True).stdout
 
 
-@pytest.mark.skipif(shutil.which("age") is None, reason="needs the program age")
+@pytest.mark.skipif(shutil.which("age") is None, reason="needs Debian's package age")
 @pytest.mark.parametrize("size", [0, 1, CHUNK_BYTES, CHUNK_BYTES + 1, 2 * CHUNK_BYTES])
 def test_the_age_program_and_we_read_each_others_files_and_keys(tmp_path, size):
     plaintext, theirs = (bytes(range(256)) * 600)[:size], run("age-keygen")

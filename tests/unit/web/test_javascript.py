@@ -13,7 +13,7 @@ TSC = shutil.which("tsc")
 UNTYPED = Path(__file__).with_name("untyped_javascript.txt")
 
 
-@pytest.mark.skipif(OXLINT is None, reason="needs oxlint: conda-forge's package, or npm's")
+@pytest.mark.skipif(OXLINT is None, reason="needs oxlint: conda-forge's package oxlint, or npm's")
 def test_the_linter_finds_nothing() -> None:
     command = [str(OXLINT), "--format=unix", "--deny-warnings", "web"]
     linted = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
