@@ -13,7 +13,7 @@ from support.pages import Council
 from support.pages.faults import DEATHS
 from support.pages.window import Window, next_page
 
-pytestmark = pytest.mark.cluster
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 _FOCUSED = """() => {
   const each = document.activeElement;
@@ -62,7 +62,6 @@ def told(page: Page) -> list[str]:
     return [words for words in page.locator("[role=status]").all_text_contents() if words]
 
 
-@pytest.mark.long
 def test_a_keyboard_is_enough_and_every_step_is_told(council: Council, window: Window) -> None:
     election = council.announce(close_by_hand=True)
     voter = council.someone()

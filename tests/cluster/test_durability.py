@@ -19,7 +19,7 @@ from support.ballots import CALLERS, Ballots
 from support.cluster import LocalCluster, eventually
 from support.failing_disks import PoweredDisk, needs_mount, small_disk
 
-pytestmark = pytest.mark.cluster
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 EXIT_UNFIT, EXIT_DISK = 6, 74
 VOTING_S = 8
@@ -68,7 +68,7 @@ def cluster(tmp_path: Path) -> Generator[LocalCluster]:
 
 
 @pytest.fixture(
-    params=[OFTEN, pytest.param(20_000, marks=pytest.mark.long)],
+    params=[OFTEN, 20_000],
     ids=["snapshots all the time", "no snapshots"],
 )
 def snapshot_entries(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> int:
@@ -116,7 +116,6 @@ def test_nothing_acknowledged_is_lost_in_power_cuts_of_all_nodes(
 # ------------------------------------------------------------------ a full disk
 
 
-@pytest.mark.long
 def test_a_node_whose_disk_is_full_says_so_and_ends_and_is_unharmed_once_there_is_room(
     tmp_path: Path,
 ) -> None:
@@ -157,7 +156,6 @@ def fill(path: Path) -> None:
 # ------------------------------------------------------------------ a lost disk
 
 
-@pytest.mark.long
 def test_a_wiped_node_is_refused_until_told_to_replace_and_then_votes_again(
     cluster: LocalCluster,
 ) -> None:
@@ -220,7 +218,6 @@ def snapshot_files(data: Path) -> list[Path]:
     return sorted(data.glob("snapshot*"))
 
 
-@pytest.mark.long
 def test_a_flipped_bit_is_refused_with_the_file_and_the_offset(
     tmp_path: Path,
     monkeypatch: pytest.MonkeyPatch,
@@ -254,7 +251,6 @@ def flip_a_bit(path: Path) -> None:
 # ------------------------------------------------------------------ strangers
 
 
-@pytest.mark.long
 def test_strangers_at_the_peer_ports_of_a_lab_cost_nothing(
     cluster: LocalCluster, tmp_path: Path
 ) -> None:

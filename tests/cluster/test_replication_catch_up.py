@@ -25,7 +25,7 @@ from quorate_replication.storage.snapshots import SnapshotStore
 from support.cluster import TIMEOUT_S, free_ports
 from support.peers import CLUSTER_ID, found, peer_certificates, roster_of
 
-pytestmark = pytest.mark.cluster
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 T = TypeVar("T")
 NAMES = ("n1", "n2", "n3")

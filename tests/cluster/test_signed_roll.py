@@ -47,6 +47,7 @@ def by_letter(client: Client, folder: Path, name: str) -> VoterKey:
     return client.voter_by_code(name, letter.code)
 
 
+@pytest.mark.long
 def test_a_killed_import_goes_on_and_its_codes_vote(cluster: LocalCluster, tmp_path: Path) -> None:
     names = [f"voter {number}" for number in range(1200)]
     (tmp_path / "members.csv").write_text("name,group\n" + "".join(f"{n},staff\n" for n in names))

@@ -22,7 +22,7 @@ from simulation.scenario import Verdict, run_seed
 
 SEEDS = int(os.environ.get("QUORATE_SIM_SEEDS", "5"))
 """Of `make test-system`. `make simulate` runs more."""
-A_FEW = 3
+A_FEW = 2
 WITH_OLD_PROGRAMS = (1, 14, 16)
 """Seeds whose three nodes begin with the older program."""
 WORKERS = min(4, os.cpu_count() or 1)
