@@ -81,7 +81,7 @@ def announce(chromium, former, folder, site):
     (folder / "board.toml").write_text(ELECTION.format(ends=ends.isoformat(), page=page))
     (folder / "members.csv").write_text("name,group\n" + "".join(f"{n},members\n" for n in VOTERS))
     officer.run("roll", "import", "members.csv", "--codes", "codes.csv")
-    links = json.loads(User(folder, former.python).run("-c", INVITE, site).stdout)
+    links = json.loads(subprocess.check_output([*former.python, "-c", INVITE, site], cwd=folder))
     trustees = [BrowserTrustee(chromium, link) for link in links.values()]
     for trustee in trustees:
         trustee.make_key()
