@@ -10,6 +10,7 @@ An archive keeps the modes of key files, which git would lose. Its secrets prote
 
 import json
 import shutil
+import subprocess
 import sys
 import tarfile
 import tempfile
@@ -182,8 +183,9 @@ def keep(commit: str, use: Callable[[User], None], folder: Path) -> None:
         release = FormerProgram(Path(scratch, "program"), commit)
         club = Path(scratch, "club")
         club.mkdir()
-        founder = User(club, (*release.python, "-c", LONG_CERTIFICATES + release.main))
-        founder.run("init", "cluster", "--nodes", "3", "--client-port", str(KEPT_PORT))
+        founder = (*release.python, "-c", LONG_CERTIFICATES + release.main)
+        init = ("init", "cluster", "--nodes", "3", "--client-port", str(KEPT_PORT))
+        subprocess.run([*founder, *init], cwd=club, check=True, stdout=subprocess.DEVNULL)
         user = User(club, release)
         with user.cluster():
             use(user)
