@@ -24,6 +24,7 @@ from typing import Any, TextIO
 
 NUMBER = struct.Struct("i")
 MAX_REQUEST_BYTES = 1 << 17
+_SYS_PIDFD_OPEN = 434
 _ARG_START = 45  # proc_pid_stat(5) has it as field 48; the first two are cut off
 
 
@@ -39,8 +40,8 @@ def serve(requests: socket.socket) -> dict[str, Any]:
                 continue
             message, descriptors, _, _ = socket.recv_fds(requests, MAX_REQUEST_BYTES, 4)
             if not message:
-                for pidfd in children:
-                    signal.pidfd_send_signal(pidfd, signal.SIGKILL)
+                for pid, _ in children.values():
+                    os.kill(pid, signal.SIGKILL)
                 sys.exit()
             pipe, *streams = descriptors
             if (pid := os.fork()) == 0:
@@ -49,9 +50,17 @@ def serve(requests: socket.socket) -> dict[str, Any]:
                     os.close(pidfd)
                     os.close(other_pipe)
                 return _become(json.loads(message), pipe, streams)
-            children[os.pidfd_open(pid)] = (pid, pipe)
+            children[_pidfd_open(pid)] = (pid, pipe)
             for stream in streams:
                 os.close(stream)
+
+
+def _pidfd_open(pid: int) -> int:
+    """Do as `os.pidfd_open`, which conda-forge's Pythons lack."""
+    pidfd = ctypes.CDLL(None, use_errno=True).syscall(_SYS_PIDFD_OPEN, pid, 0)
+    if pidfd < 0:
+        raise OSError(ctypes.get_errno(), "pidfd_open failed")
+    return pidfd
 
 
 def _report_exit(pid: int, pipe: int) -> None:
