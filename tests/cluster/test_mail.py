@@ -384,8 +384,8 @@ def test_fresh_codes_are_made_once_and_not_beside_another_election(officer, serv
     words = ("mail", "invite", "guests", "--fresh-codes", "--yes")
     assert "break the links of more guests" in officer.type(*words, exit_code=6)
     client.annul_election("more guests", reason="In the way")
-    for _ in range(2):
-        officer.type(*words)
+    assert "no code is replaced" not in officer.type(*words)
+    assert "no code is replaced now" in officer.type(*words)
     new = CodeList(Path("letters.csv")).get("Gus").code
     [mail] = server.to("gus@example.org")
     assert f"code={new}" in text_of(mail)

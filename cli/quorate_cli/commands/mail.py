@@ -313,6 +313,11 @@ def _send(  # noqa: PLR0913 - the options
     with settings.client() as client:
         plan = mailer.plan(client, request)
         _warn(mailer, plan)
+        if request.fresh_codes and not plan.renews_codes:
+            console.print_note(
+                "warning: this mailing has begun, so no code is replaced now; to replace the codes "
+                "and write to everybody once more, add --again"
+            )
         document: dict[str, object] = {
             "election": plan.audience.election.name,
             "kind": request.kind.value,
