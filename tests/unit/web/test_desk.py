@@ -11,6 +11,7 @@ from types import SimpleNamespace
 from typing import cast
 
 import pytest
+import time_machine
 from starlette.responses import Response
 from starlette.testclient import TestClient
 
@@ -741,6 +742,9 @@ def test_an_import_writes_codes_only_to_the_officers_folder(
     [printed] = tmp_path.glob("letters-*/letters.html")
     assert str(printed.parent) in told
     assert stat.S_IMODE(printed.parent.stat().st_mode) == 0o700
+    with time_machine.travel(0, tick=False):  # a double click
+        assert [desk.post("/letters", data=about).status_code for _ in range(2)] == [200, 200]
+    assert "Ada" in desk.get("/letters/print?folder=letters-19700101-000000-2").text
     assert "Ada" in desk.get("/roll.csv").text
     assert desk.post("/voter/strike", data={"name": "Ada"}).status_code == 422
     desk.post("/voter/strike", data={"name": "Ada", "sure": "yes"})

@@ -11,7 +11,7 @@ import secrets
 from collections.abc import Iterator
 from dataclasses import replace
 from datetime import UTC, datetime
-from itertools import islice
+from itertools import chain, count, islice
 from pathlib import Path
 from typing import NamedTuple
 from zoneinfo import ZoneInfo
@@ -58,7 +58,7 @@ REQUIRED = {
 }
 PAGES_FILE, TABLE_FILE = "letters.html", "merge.csv"
 _PARTS_PER_CHUNK = 1000
-_FOLDER = re.compile(r"letters-[0-9]{8}-[0-9]{6}")
+_FOLDER = re.compile(r"letters-[0-9]{8}-[0-9]{6}(-[0-9]{1,9})?")
 _LETTER_POLICY = "default-src 'none'; style-src 'unsafe-inline'; frame-ancestors 'none'"
 
 
@@ -121,7 +121,8 @@ async def write(ctx: DeskContext) -> Response:
         return await _form(ctx, filled, *(FieldError(name, REQUIRED[name]) for name in missing))
     try:
         done = await desk.run(lambda client: _prepare(client, desk, filled))
-        folder = None if desk.hosted else await asyncio.to_thread(_write, desk, done)
+        async with desk.state.codes_lock:
+            folder = None if desk.hosted else await asyncio.to_thread(_write, desk, done)
     except LocalError as failure:
         field = failure.field if isinstance(failure, SettingError) else "who"
         return await _form(ctx, filled, FieldError(field, describe_error(failure)))
@@ -174,7 +175,9 @@ def _prepare(client: Client, desk: DeskSite, filled: FormFields) -> Letters:
 
 def _write(desk: DeskSite, letters: Letters) -> Path:
     """Write the letters into a new folder, and return it."""
-    folder = desk.folder / f"letters-{datetime.now(UTC):%Y%m%d-%H%M%S}"
+    stem = f"letters-{datetime.now(UTC):%Y%m%d-%H%M%S}"
+    names = chain([stem], (f"{stem}-{serial}" for serial in count(2)))  # for a double click
+    folder = next(desk.folder / name for name in names if not (desk.folder / name).exists())
     write_folder(folder, {PAGES_FILE: letters.pages(), TABLE_FILE: letters.table()})
     return folder
 
