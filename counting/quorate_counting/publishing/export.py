@@ -14,6 +14,7 @@ import csv
 import io
 import json
 from collections.abc import Iterator, Sequence
+from functools import cache
 from itertools import permutations
 
 import jinja2
@@ -231,5 +232,10 @@ def page_environment() -> jinja2.Environment:
     return environment
 
 
+@cache
+def _page_template() -> jinja2.Template:
+    return page_environment().get_template("page.html")
+
+
 def _render(**variables: object) -> bytes:
-    return page_environment().get_template("page.html").render(variables).encode()
+    return _page_template().render(variables).encode()
