@@ -36,13 +36,12 @@ from quorate_client import (
     NotFound,
     PutRollBatchOutcome,
     QuorateError,
-    RollChange,
     RollChanged,
     Unknown,
 )
 from quorate_client.files.io import read_file_or_pipe, write_file
 from quorate_counting.display import quoted
-from quorate_office.roll.apply import RollUpdater, by_number, open_elections, risks_second_ballot
+from quorate_office.roll.apply import RollUpdater, open_elections, risks_second_ballot
 from quorate_office.roll.credentials import CodeList, Letter
 from quorate_office.roll.csv_import import ListOptions, read_member_list
 from quorate_office.roll.csv_table import COLUMNS, MAX_BYTES, roll_as_csv, voter_row
@@ -50,7 +49,6 @@ from quorate_office.roll.eligibility import Filter
 from quorate_office.roll.findings import summarize
 from quorate_office.roll.latecomers import find_latecomers
 from quorate_office.roll.plan import Plan, compare, find_respelled
-from quorate_proto.signing.roll import Remove
 from quorate_proto.v1.roll_pb2 import Voter
 
 PAGE = 1000
@@ -385,9 +383,8 @@ def remove(
         voters = [_voter_to_remove(client, name) for name in dict.fromkeys(names)]
         if missing := [voter.name for voter in voters if not voter.number]:
             raise Rejected("NUMBER_UNKNOWN", f"{missing[0]!r} is not on the signed roll")
-        changes = [RollChange(Remove(voter.number), voter.name) for voter in voters]
         with interrupt_hint(["roll", "export", *settings.flags()]):
-            done = _require_applied(client.change_roll(by_number(changes)))
+            done = _require_applied(RollUpdater(client, None).remove(voters))
     console.print_result(
         {"struck": [voter.name for voter in voters]},
         f"removed: {_count(done, 'voter')}",

@@ -24,7 +24,7 @@ from quorate_client import (
 )
 from quorate_client.api.roll import MAX_BATCH_CHANGES
 from quorate_common import sample_members
-from quorate_office.roll.cards import renew_cards
+from quorate_office.roll.cards import end_proxies, renew_cards
 from quorate_office.roll.credentials import CodeList, Letter
 from quorate_office.roll.csv_import import Entry
 from quorate_office.roll.plan import Plan
@@ -78,12 +78,22 @@ class RollUpdater:
                 *by_number(_changes(plan)),
                 *by_number(_reissues(plan)),
             ]
-            result = self.client.change_roll(others, progress=self.progress)
+            result = self._change(others)
             if result.outcome == PutRollBatchOutcome.DONE:
                 result = self._add(plan.new, cluster, len(others))
             if self.letters is not None or plan.renamed:
                 self.publish(names={entry.name: entry.display_name for _, entry in plan.renamed})
             return result
+
+    def remove(self, voters: Sequence[Voter]) -> RollChanged:
+        """Take voters off the roll, and end their proxies. Their ballots still count."""
+        return self._change(by_number(_removals(voters)))
+
+    def _change(self, changes: Sequence[RollChange]) -> RollChanged:
+        result = self.client.change_roll(changes, progress=self.progress)
+        applied = (change.act for change in changes[: result.done])
+        end_proxies(self.client, (act.number for act in applied if isinstance(act, Remove)))
+        return result
 
     def reissue(self, name: str, *, replaces: int = 0) -> RollChanged:
         """Give a voter a new code, which invalidates the old one. Raises NotFound.

@@ -1,4 +1,4 @@
-"""New keys for the voting cards of proxy holders, whose codes they derive from."""
+"""Keeps meetings' proxies in step with the roll, after a new code or a removal."""
 
 import logging
 from collections.abc import Iterable
@@ -29,3 +29,19 @@ def renew_cards(client: Client, letters: Iterable[Letter]) -> None:
                     client.give_proxy(meeting.name, proxy.member, proxy.holder, holder_code=code)
     except QuorateError as error:
         log.warning("if a voter with a new code holds proxies, enter them again: %s", error)
+
+
+def end_proxies(client: Client, removed: Iterable[int]) -> None:
+    """Revoke the proxies that these roll numbers gave or held.
+
+    They no longer count, but would stand in the way of others. A failure is only logged, since the
+    voters are removed.
+    """
+    numbers = set(removed)
+    try:
+        for meeting in unended_meetings(client) if numbers else ():
+            for proxy in client.get_meeting(meeting.name, numbers=True).proxies:
+                if numbers & {proxy.member, proxy.holder}:
+                    client.revoke_proxy(meeting.name, proxy.member)
+    except QuorateError as error:
+        log.warning("if a removed voter gave or held proxies, revoke them at the desk: %s", error)

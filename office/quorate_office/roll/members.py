@@ -39,7 +39,7 @@ from quorate_office.roll.matching import (
 )
 from quorate_office.roll.plan import DEFAULT_GROUP, Plan
 from quorate_proto.signing.confusables import name_key, tidy
-from quorate_proto.signing.roll import Change, Remove
+from quorate_proto.signing.roll import Change
 from quorate_proto.v1.roll_pb2 import Voter
 
 _PAGE_SIZE = 1000
@@ -195,7 +195,7 @@ def remove_member(client: Client, login: str) -> None:
     voter = client.get_voter(login)
     if not voter.number:
         raise RollRefused(RollChanged(PutRollBatchOutcome.NUMBER_UNKNOWN, 0))
-    _require_done(client.change_roll([RollChange(Remove(voter.number), voter.name)]))
+    _require_done(RollUpdater(client, None).remove([voter]))
 
 
 def reissue_code(client: Client, letters: CodeList, login: str, *, replaces: int = 0) -> Letter:
