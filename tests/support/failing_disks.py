@@ -26,7 +26,9 @@ def needs_mount() -> None:
     """Skip the test where nothing can be mounted."""
     missing = [tool for tool in _TOOLS if shutil.which(tool) is None]
     if os.geteuid() != 0 or missing:
-        pytest.skip(f"needs root and {', '.join(_TOOLS)}")
+        pytest.skip(
+            f"needs root and {', '.join(_TOOLS)}" + ": Debian's package e2fsprogs" * bool(missing)
+        )
 
 
 @contextmanager

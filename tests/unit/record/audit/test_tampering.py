@@ -100,10 +100,10 @@ def test_a_changed_field_is_found_and_blames_nobody() -> None:
     assert assert_found(list(tampering.every_field(tiny(), rows=1))[::12]) > 50
 
 
-@pytest.mark.randomized
-def test_every_changed_field() -> None:
-    """A sixth of them, which the seed chooses."""
-    sixth = random.randrange(6)  # noqa: S311 - not for keys
+@pytest.mark.parametrize(
+    "sixth", [0, *(pytest.param(n, marks=pytest.mark.long) for n in range(1, 6))]
+)
+def test_every_changed_field(sixth: int) -> None:
     assert assert_found(islice(tampering.every_field(tiny()), sixth, None, 6)) > 150
 
 
