@@ -1,0 +1,108 @@
+"""An officer's folder with its servers, and the command line, all in this process."""
+
+import io
+import json
+import shutil
+import socket
+import time
+from contextlib import ExitStack, chdir, redirect_stderr, redirect_stdout
+from functools import cache
+from unittest.mock import patch
+
+import httpx2
+
+from lifecycle import servers
+from lifecycle.site import Site
+from quorate_cli import app, program
+from quorate_client import Client
+
+WAIT_S = 30
+_REFUSING_STATUSES = {2, 3, 4, 6, 7, 8}
+
+
+class RefusedError(Exception):
+    """The product said no, in an orderly way."""
+
+
+def until(is_so, what):
+    """Wait for a condition. `what` describes it, or is a function that does."""
+    deadline = time.monotonic() + WAIT_S
+    while not is_so():
+        assert time.monotonic() < deadline, (
+            f"waited in vain until {what() if callable(what) else what}"
+        )
+        time.sleep(0.02)
+
+
+@cache
+def _parser():
+    """Build the commands once. That takes longer than most of them run."""
+    group = app.build()
+    group.commands = dict(group.commands)
+    return group
+
+
+def quorate(folder, *words):
+    """Run a command in a folder, and return its standard output. Raises RefusedError."""
+    words = [str(word) for word in words]
+    out, err = (io.TextIOWrapper(io.BytesIO(), "utf-8", write_through=True) for _ in range(2))
+    with (
+        chdir(folder),
+        redirect_stdout(out),
+        redirect_stderr(err),
+        patch("sys.stdin", io.StringIO()),
+        patch.object(program, "build", _parser),
+    ):
+        status = program.run(words)
+    printed, errors = (each.buffer.getvalue().decode() for each in (out, err))
+    report = f"`quorate {' '.join(words)}` ended with {status}: {printed}{errors}"
+    if status in _REFUSING_STATUSES:
+        raise RefusedError(report)
+    assert status == 0, report
+    return printed
+
+
+class Installation(ExitStack):
+    """An officer's `folder`, with the cluster in it. `public` has a voter's files of that."""
+
+    def __init__(self, folder):
+        super().__init__()
+        self.folder = folder
+        self.cluster = folder / "cluster"
+        self.public = folder.with_suffix(".public")
+
+    def start(self, *making):
+        """Make the cluster with `init` or `restore`, and run it."""
+        kinds = ("client", "officer", "peer", "metrics")
+        ports = [f"--{kind}-port={self._reserve_port()}" for kind in kinds]
+        quorate(self.folder.parent, *making, self.cluster, "--nodes=1", *ports)
+        self.public.mkdir()
+        shutil.copy(self.cluster / "ca.pem", self.public)
+        profile = (self.cluster / "cluster.toml").read_text()
+        (self.public / "cluster.toml").write_text(profile.partition("[officers")[0])
+        loop = self.enter_context(servers.event_loop())
+        self.enter_context(servers.node(loop, self.cluster / "nodes/n1/node.toml"))
+        self.client = self.enter_context(Client(self.cluster))
+        until(self.is_ready, "the node is ready")
+        self.site = Site(self.enter_context(servers.site(loop, self.public)), WAIT_S)
+        self.callback(self.site.close)
+        address, _, secret = self.enter_context(servers.desk(loop, self.folder)).partition("/#")
+        options = {"headers": {"Origin": address}, "follow_redirects": True, "timeout": WAIT_S}
+        self.browser = self.enter_context(httpx2.Client(base_url=address, **options))
+        self.browser.post("/open", data={"secret": secret}, follow_redirects=False)
+
+    def _reserve_port(self):
+        """Return a port that the node can listen on, and that no other story is given meanwhile."""
+        reserved = self.enter_context(socket.socket())
+        reserved.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        reserved.bind(("127.0.0.1", 0))
+        return reserved.getsockname()[1]
+
+    def is_ready(self):
+        return all(node.ready for node in self.client.cluster_status().nodes)
+
+    def run(self, *words):
+        return quorate(self.folder, *words)
+
+    def ask(self, *words):
+        return json.loads(self.run(*words, "--json"))

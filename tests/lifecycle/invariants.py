@@ -1,0 +1,165 @@
+"""What must hold after every step. `World` checks that a refusal changes nothing."""
+
+import io
+import json
+import zipfile
+from contextlib import suppress
+from pathlib import Path
+from urllib.parse import quote
+
+from lifecycle.results import check_every_form, check_text, words_of
+from quorate_common import age
+from quorate_operations.backups.keys import load_identity
+from quorate_proto.signing.encoding import to_base64
+from quorate_record.formats.definition import format_fingerprint
+
+
+class Invariants:
+    def __init__(self, world):
+        self._world = world
+        self._checked = set()
+
+    def check(self):
+        world = self._world
+        world.settle()
+        world.post.deliver()
+        self._the_roll_lists_the_members()
+        self._exactly_the_entitled_can_vote()
+        self._the_desk_lists_the_proxies()
+        for each in world.club.elections:
+            if each.has_result:
+                self._the_result_is_the_count_for_ever(each)
+            if each.is_sealed and not each.is_deleted:
+                self._the_record_passes_the_audit(each)
+        self._erased_names_are_nowhere()
+
+    def _is_new(self, *state):
+        """Return whether this installation is seen in such a state for the first time."""
+        key = (self._world.installation.folder, *state)
+        is_new = key not in self._checked
+        self._checked.add(key)
+        return is_new
+
+    def _the_roll_lists_the_members(self):
+        world, fields = self._world, ("display_name", "email", "member_number", "group", "weight")
+        roll = world.read_roll()
+        listed = {tuple(entry[field] for field in fields): entry for entry in roll}
+        lines = {each.line for each in world.club.members}
+        assert listed.keys() == lines, (
+            f"the roll has {listed.keys() - lines}, and lacks {lines - listed.keys()}"
+        )
+        assert len(roll) == len(lines), "somebody is on the roll twice"
+        world.entries |= {each.id: listed[each.line] for each in world.club.members}
+
+    def _exactly_the_entitled_can_vote(self):
+        """Try each code again whenever its owner's entry or ballots, or the open votes, change."""
+        world, club = self._world, self._world.club
+        people = {each.id: each for each in club.people}
+        for voter in world.post.voters.values():
+            person, entry = people.get(voter.owner), str(world.entries.get(voter.owner))
+            if person is None or person.code != voter.issue:
+                assert not self._is_new(voter, entry) or voter.offered() is None, (
+                    f"a former code of {person} still logs in"
+                )
+                continue
+            elections = {it.name: bool(it.uncast(person)) for it in club.open if not it.meeting}
+            if club.occasions and self._is_new(voter, entry, str(elections)):
+                offered, due = voter.offered(), set(filter(elections.get, elections))
+                assert offered is not None, f"the code of {person} does not log in"
+                assert offered == due, (
+                    f"{person} is offered a ballot in {offered}, and has one in {due}"
+                )
+            for vote in (each for each in club.open if each.meeting):
+                meeting, due = vote.meeting, [*vote.uncast(person)]
+                if self._is_new(
+                    voter, entry, vote, len(due), person in meeting.present, str(meeting.proxies)
+                ):
+                    ballots = len(voter.meeting_ballots(meeting))
+                    assert ballots == len(due), (
+                        f"{person} is offered {ballots} ballots in {vote}, and votes for {due}"
+                    )
+
+    def _the_desk_lists_the_proxies(self):
+        if meeting := self._world.club.meeting:
+            counting = sum(of is not by for of, (by, _) in meeting.entitled(None).items())
+            if self._is_new(meeting, due := (len(meeting.proxies), counting)):
+                page = self._world.installation.browser.get(f"/meeting/proxies?name={meeting.name}")
+                shown = tuple(map(words_of(page.text).split().count, ("Revoke", "Counts")))
+                assert shown == due, f"the proxies, and those that count, are {shown} and not {due}"
+
+    def _the_result_is_the_count_for_ever(self, election):
+        if self._is_new(election.id, election.is_deleted):
+            check_every_form(self._world, election)
+        served = self._world.installation.client.get_results(election.name)
+        if not self._is_new(
+            election.id,
+            election.is_deleted,
+            election.stage,
+            str(served),
+            str([(each.group, each.weight) for each in self._world.club.members]),
+        ):
+            return
+        now = json.loads(self._world.installation.site.get(f"/result.json?name={election.name}"))
+        now.pop("about_sealed", None)  # says whether it is final yet
+        first = election.announced.setdefault("json", now)
+        assert now == first, f"the published result of {election} has changed from {first} to {now}"
+
+    def _the_record_passes_the_audit(self, election):
+        world, here = self._world, self._world.installation
+        e = world.definition(election).e
+        record = here.site.get(f"/sealed/record?e={to_base64(e)}")
+        if not self._is_new(record, election.stage):
+            return
+        file = world.kept(election, f"{election.stage}.qrecord")
+        file.write_bytes(record)
+        report = here.ask("audit", file, f"--fingerprint={format_fingerprint(e)}")
+        assert report["good"], f"the record of {election} fails the audit: {report['findings']}"
+        for each in report["outcomes"] if election.has_result else ():
+            check_text(election, each["sentence"], "the audit", has_votes=False)
+
+    def _erased(self):
+        """Return the names and addresses that only erased people have had."""
+        details = {True: set(), False: {""}}
+        for each in self._world.club.people:
+            details[each.is_erased] |= {each.name, each.email, *each.former_details}
+        return frozenset(details[True] - details[False])
+
+    def _search(self, files):
+        spellings = {
+            form.encode()
+            for it in self._erased()
+            for form in (it, quote(it), json.dumps(it)[1:-1], it.replace("'", "&#39;"))
+        }
+        for name, content in files:
+            folded = content.lower()
+            for each in spellings:
+                assert each.lower() not in folded, f"the erased {each.decode()!r} is in {name}"
+
+    def _erased_names_are_nowhere(self):
+        if not (erased := self._erased()):
+            return
+        here = self._world.installation
+        self._search(_files_in(here.folder))
+        if self._is_new(erased):
+            meetings = {each.meeting.name for each in self._world.club.elections if each.meeting}
+            pages = ["/roll/former", "/log", *(f"/meeting/minutes?name={it}" for it in meetings)]
+            self._search(
+                (path, here.browser.get(path).raise_for_status().content) for path in pages
+            )
+
+    def check_backup(self, file):
+        if self._erased():
+            key = load_identity(self._world.installation.cluster / "backup.key")
+            with (
+                Path(file).open("rb") as encrypted,
+                zipfile.ZipFile(io.BytesIO(b"".join(age.decrypt(key, encrypted)))) as archive,
+            ):
+                self._search(
+                    (f"a new backup's {it}", archive.read(it)) for it in archive.namelist()
+                )
+
+
+def _files_in(folder):
+    for path in folder.rglob("*"):
+        with suppress(FileNotFoundError, IsADirectoryError):
+            yield path.relative_to(folder), path.read_bytes()

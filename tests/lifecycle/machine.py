@@ -1,0 +1,140 @@
+"""The state machine for Hypothesis, which generates a story and shrinks one that fails.
+
+A story takes seconds, where Hypothesis expects milliseconds. So:
+
+Rule 1. A seed is one story. Its draws come from `SeededProvider`. Hypothesis's own would begin with
+        trivial examples, turn off half of the rules, and change with its version.
+Rule 2. Shrinking only drops steps. A step that the failed story lacks is not taken.
+Rule 3. Steps whose verdict is known are played only when a new step follows them.
+"""
+
+import sys
+from contextlib import suppress
+from random import Random
+
+from hypothesis import HealthCheck, Phase, Verbosity, seed, settings
+from hypothesis import strategies as st
+from hypothesis.internal.conjecture.providers import AVAILABLE_PROVIDERS, PrimitiveProvider
+from hypothesis.stateful import RuleBasedStateMachine, initialize, rule, run_state_machine_as_test
+
+from lifecycle.steps import FREQUENCIES
+from lifecycle.story import Step, Story
+
+DRAWS = 42
+"""About 30 of these find something to do."""
+NAMES = st.sampled_from(
+    [step.__name__ for step, often in FREQUENCIES.items() for _ in range(often)]
+)
+NUMBERS = st.integers(0, 99_999)
+"""0 is no step, so that the simplest example is the empty story."""
+WIND_UP = Step("wind_up", 0)
+
+
+class ViolationError(AssertionError):
+    """A story has failed."""
+
+
+class Search:
+    """The verdicts on one seed's story and its shorter versions. `failure` is the shortest."""
+
+    def __init__(self):
+        self.verdicts = {}
+        self.story = self.failure = None
+
+    def admits(self, steps, step):
+        if self.failure is None:
+            return all(step.number != each.number for each in steps)  # names derive from it
+        rest = iter(self.failure.steps)
+        return all(each in rest for each in (*steps, step))
+
+    def judge(self, story, steps):
+        """Raise ViolationError if the last of these steps fails as the first failure did."""
+        if steps not in self.verdicts:
+            self.story = self.story or story
+            self.verdicts[steps] = story.play(steps[story.offered :])
+        failure = self.verdicts[steps]
+        if failure and failure.origin == (self.failure or failure).origin:
+            self.failure = failure
+            self.verdicts |= {failure.steps[:length]: None for length in range(len(failure.steps))}
+            self.verdicts[failure.steps] = failure
+            raise ViolationError
+        return not failure
+
+
+class Lifecycle(RuleBasedStateMachine):
+    def __init__(self, search):
+        super().__init__()
+        self._search, self._story, self._steps = search, Story(), ()
+        self._goes_on = True
+
+    @initialize(number=NUMBERS)
+    def found(self, number):
+        self.step("found", number)
+        self._goes_on = self._goes_on and bool(self._steps)
+
+    @rule(name=NAMES, number=NUMBERS)
+    def step(self, name, number):
+        if number:
+            self._take(Step(name, number))
+
+    def teardown(self):
+        try:
+            if self._steps and sys.exception() is None:
+                self._take(WIND_UP)
+        finally:
+            self._story.close()
+
+    def _take(self, step):
+        if self._goes_on and self._search.admits(self._steps, step):
+            self._steps += (step,)
+            self._goes_on = self._search.judge(self._story, self._steps)
+
+
+class SeededProvider(PrimitiveProvider):
+    """Draws evenly, with a generator for each range: Hypothesis's own draws do not shift ours."""
+
+    lifetime = "test_case"
+    seed = 0
+
+    def __init__(self, data):
+        super().__init__(data)
+        self._generators = {}
+
+    def draw_integer(self, min_value=None, max_value=None, **_):
+        if max_value not in self._generators:
+            self._generators[max_value] = Random(f"{self.seed} {max_value}")  # noqa: S311
+        return self._generators[max_value].randint(min_value, max_value)
+
+    def draw_boolean(self, p=0.5):
+        return p == 1
+
+    def _unused(self, *_, **__):
+        raise NotImplementedError("a story is made of integers")
+
+    draw_bytes = draw_float = draw_string = _unused
+
+
+AVAILABLE_PROVIDERS["lifecycle"] = SeededProvider
+
+
+def explore(number, *, shrink=True):
+    """Play a seed's story, and return the `Search`."""
+    search = Search()
+    SeededProvider.seed = number
+    chosen = settings(
+        backend="lifecycle",
+        database=None,
+        deadline=None,
+        max_examples=2,  # the first is the simplest
+        phases=[Phase.generate, *[Phase.shrink] * shrink],
+        report_multiple_bugs=False,
+        stateful_step_count=DRAWS,
+        suppress_health_check=list(HealthCheck),
+        verbosity=Verbosity.quiet,
+    )
+    with suppress(ViolationError):
+        run_state_machine_as_test(seed(number)(lambda: Lifecycle(search)), settings=chosen)
+    assert search.failure or search.story.taken[-1] == WIND_UP, (
+        "the story was not played to its end"
+    )
+    return search

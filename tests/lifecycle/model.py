@@ -1,0 +1,233 @@
+"""The oracle: people, their ballots, and the rules as the manual states them.
+
+It imports nothing of the product, and knows no login ids, roll numbers or keys.
+"""
+
+from collections import Counter
+from dataclasses import dataclass, field
+from datetime import datetime
+
+MOTION = ("Yes", "No", "Abstain")
+CANDIDATES = ("Oak", "Elm", "Fir")
+GROUPS = ("members", "youth")
+MIN_BALLOTS = 3
+MAX_NEW_CODES = 5
+MAX_PROXIES = 2
+
+
+@dataclass(eq=False)
+class Person:
+    """`code` stands for their valid code, and is None once they have left."""
+
+    id: str
+    name: str
+    email: str
+    number: str
+    group: str
+    weight: int
+    code: int | None = None
+    is_erased: bool = False
+    former_details: tuple[str, ...] = ()
+
+    @property
+    def line(self):
+        return self.name, self.email, self.number, self.group, self.weight
+
+    def __repr__(self):
+        return f"{self.name} (no. {self.number})"
+
+
+@dataclass(eq=False, repr=False)
+class Election:
+    """An election, or a meeting's vote.
+
+    `kind` is plain, secret or trustees. `stage` is open, closed, published, final or annulled.
+    `fixed` has, for each member whose vote was fixed at the opening, who casts it and its weight.
+    `ballots` has the choice and the weight of each acknowledged ballot, by member.
+    `announced` has the result as it was first published.
+    """
+
+    id: str
+    name: str
+    kind: str
+    choices: tuple[str, ...]
+    groups: tuple[str, ...]
+    weighted: bool
+    counts_every_ballot: bool
+    ends: datetime
+    meeting: "Meeting | None" = None
+    stage: str = "open"
+    is_deleted: bool = False
+    is_reminded: bool = False
+    new_codes: int = 0
+    fixed: dict | None = None
+    ballots: dict = field(default_factory=dict)
+    announced: dict = field(default_factory=dict)
+
+    def __repr__(self):
+        return self.id
+
+    @property
+    def is_sealed(self):
+        return self.kind != "plain"
+
+    @property
+    def has_result(self):
+        return self.stage in {"published", "final"}
+
+    def rights(self, person):
+        """Return the weight of each ballot that is this person's to cast, by member."""
+        if not person.code:
+            return {}
+        if self.fixed is None:
+            return {person: person.weight} if person.group in self.groups else {}
+        return {of: weight for of, (by, weight) in self.fixed.items() if by is person}
+
+    def uncast(self, person):
+        rights = self.rights(person) if self.stage == "open" else {}
+        return {of: weight for of, weight in rights.items() if of not in self.ballots}
+
+    @property
+    def can_open(self):
+        """A secret vote needs enough people, and of each weight if rare ones stay secret."""
+        if not self.is_sealed:
+            return self.fixed != {}
+        casters = {(by, weight if self.weighted else 1) for by, weight in self.fixed.values()}
+        if self.counts_every_ballot:
+            return len({by for by, _ in casters}) >= (MIN_BALLOTS if self.meeting else 1)
+        return min(Counter(weight for _, weight in casters).values(), default=0) >= MIN_BALLOTS
+
+    def count(self):
+        """Return the votes for each choice, and the votes that are withheld."""
+        cast = [
+            (choice, weight if self.weighted else 1) for choice, weight in self.ballots.values()
+        ]
+        sharing = Counter(weight for _, weight in cast)
+        least = MIN_BALLOTS if self.is_sealed and not self.counts_every_ballot else 0
+        votes = dict.fromkeys(self.choices, 0)
+        for choice, weight in cast:
+            votes[choice] += weight if sharing[weight] >= least else 0
+        return votes, sum(weight for _, weight in cast) - sum(votes.values())
+
+    def outcomes(self):
+        """Return the outcomes that may be announced: one, unless the lot decides."""
+        votes, withheld = self.count()
+        trials = (_decide(votes | {each: votes[each] + withheld}) for each in votes)
+        return _decide(votes) if all(each == _decide(votes) for each in trials) else {"No decision"}
+
+
+def _decide(votes):
+    if tuple(votes) == MOTION:
+        return {"Adopted" if votes["Yes"] > votes["No"] else "Rejected"}
+    return {each for each in votes if votes[each] == max(votes.values()) > 0} or {"Nobody"}
+
+
+@dataclass(eq=False, repr=False)
+class Meeting:
+    """`proxies` has the holder of each member's proxy."""
+
+    name: str
+    groups: tuple[str, ...]
+    weighted: bool
+    has_key: bool = True
+    present: set = field(default_factory=set)
+    proxies: dict = field(default_factory=dict)
+
+    def __repr__(self):
+        return self.name
+
+    def rights(self, person):
+        return bool(person.code) and person.group in self.groups
+
+    def involves(self, person):
+        return self.rights(person) or any(person in pair for pair in self.proxies.items())
+
+    def arrive(self, person):
+        if person not in self.present:
+            self.proxies.pop(person, None)
+        self.present.add(person)
+
+    def allows_proxy(self, member, holder):
+        holders = list(self.proxies.values())
+        is_chain = member in holders or holder in self.proxies
+        return not is_chain and member not in self.proxies and holders.count(holder) < MAX_PROXIES
+
+    def entitled(self, excluded):
+        here = {each: each for each in self.present}
+        casters = {of: by for of, by in self.proxies.items() if by in here} | here
+        return {
+            of: (by, of.weight)
+            for of, by in casters.items()
+            if self.rights(of) and self.rights(by) and excluded not in {of, by}
+        }
+
+
+@dataclass
+class Club:
+    """All that a backup holds, and a restore brings back."""
+
+    people: list = field(default_factory=list)
+    elections: list = field(default_factory=list)
+    meeting: Meeting | None = None
+    mailed: set = field(default_factory=set)
+
+    @property
+    def members(self):
+        return [each for each in self.people if each.code]
+
+    @property
+    def open(self):
+        return [each for each in self.elections if each.stage == "open"]
+
+    @property
+    def freezes(self):
+        return [each for each in self.open if each.is_sealed]
+
+    @property
+    def occasions(self):
+        """The elections and the meeting that people are invited to."""
+        return [each for each in self.open if not each.meeting] + [self.meeting] * bool(
+            self.meeting
+        )
+
+    def has_weights(self, groups):
+        return any(each.weight > 1 for each in self.members if each.group in groups)
+
+    def remove(self, person):
+        """Somebody who returns has no place in the meeting yet, and no second ballot."""
+        person.code = None
+        if meeting := self.meeting:
+            meeting.present.discard(person)
+            meeting.proxies = dict(pair for pair in meeting.proxies.items() if person not in pair)
+        for each in self.open:
+            if each.fixed:
+                each.fixed = {of: it for of, it in each.fixed.items() if it[0] is not person}
+
+    def allows_new_code(self, person):
+        return not any(
+            each.new_codes >= MAX_NEW_CODES or person in each.ballots.keys() & each.rights(person)
+            for each in self.freezes
+        )
+
+    def allows_erasure(self, person):
+        takes_part = any(each.rights(person) or person in each.ballots for each in self.open)
+        is_needed = self.freezes or (self.meeting and self.meeting.involves(person))
+        return not takes_part and not (person.code and is_needed)
+
+    def allows_deletion(self, election):
+        finished = {"annulled", "final" if election.is_sealed else "published"}
+        in_meeting = self.meeting is not None and election.meeting is self.meeting
+        return election.stage in finished and not in_meeting
+
+    def pass_time(self, now):
+        for each in self.open:
+            if each.ends <= now:
+                each.stage = "closed" if each.is_sealed else "published"
+
+    def restore(self, now):
+        """Continue from a backup. Later ballots are lost, so open sealed elections are annulled."""
+        for each in self.freezes:
+            each.stage = "annulled"
+        if self.meeting:
+            self.meeting.has_key = False
+        self.pass_time(now)

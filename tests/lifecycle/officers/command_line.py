@@ -1,0 +1,231 @@
+"""An officer at the command line."""
+
+import json
+import secrets
+import shutil
+
+from lifecycle.installation import quorate
+from lifecycle.model import MAX_PROXIES, MIN_BALLOTS, MOTION
+
+CODES = "--codes=letters.csv"
+TRUSTEES = ("first", "second")
+QUESTION = "What shall it be?"
+
+
+def _toml(**settings):
+    return "".join(f"{name} = {json.dumps(value)}\n" for name, value in settings.items())
+
+
+def _details(person):
+    options = ("email", "member-number", "group", "weight")
+    return [f"--{name}={value}" for name, value in zip(options, person.line[1:], strict=True)]
+
+
+class CommandLine:
+    def __init__(self, world):
+        self.world = world
+
+    def _type(self, *words, repeatable=True):
+        """Type a command. Its mishap is to be typed with a voter's files, which permit nothing."""
+        here = self.world.installation
+        return self.world.submit(
+            lambda: here.run(*words),
+            spoiled=lambda: here.run(f"--cluster={here.public}", *words),
+            repeatable=repeatable,
+        )
+
+    def _login(self, person):
+        return self.world.entry(person)["login_id"]
+
+    # Members
+
+    def import_list(self, file, _people, *, remove, replace_codes):
+        options = ["--remove-absent"] * remove + ["--replace-readdressed-codes"] * replace_codes
+        self._type("roll", "import", file, CODES, "--yes", "--new-people", *options)
+
+    def add(self, person, *, is_namesake):
+        self._type(
+            "roll", "add", person.name, CODES, *_details(person), *["--namesake"] * is_namesake
+        )
+
+    def edit(self, person, edited, *, replace_code):
+        self._type(
+            "roll", "edit", self._login(person), CODES, f"--name={edited.name}", *_details(edited)
+        )
+        if replace_code:
+            self.new_code(person)
+
+    def remove(self, person):
+        self._type("roll", "remove", self._login(person))
+
+    def new_code(self, person):
+        self._type("code", "reissue", self._login(person), CODES, repeatable=False)
+
+    def erase(self, person):
+        self._type("roll", "erase", self._login(person), CODES, "--yes")
+
+    # Mail
+
+    def mail(self, occasion, kind):
+        command = {"invitation": "invite", "reminder": "remind", "results": "results"}[kind]
+        self._type("mail", command, occasion.name, "--yes")
+
+    def resend(self, occasion, person):
+        self._type("mail", "resend", occasion.name, self._login(person), "--yes", repeatable=False)
+
+    def invite_with_fresh_codes(self, occasion):
+        self._type(
+            "mail", "invite", occasion.name, "--fresh-codes", "--again", "--yes", repeatable=False
+        )
+
+    def print_letters(self, occasion):
+        """Return the table and the pages of the letters for those whom mail misses."""
+        folder = self.world.installation.folder / f"letters-{secrets.token_hex(4)}"
+        self.world.installation.run(
+            "letters", "letters.csv", f"--election={occasion.name}", "--not-mailed", "-o", folder
+        )
+        return [(folder / name).read_text() for name in ("merge.csv", "letters.html")]
+
+    # Elections
+
+    def announce(self, election):
+        name, file = election.name, self.world.installation.folder / f"{election.name}.toml"
+        terms = {
+            "plain": {"sealed": False, "title": name},
+            "secret": {"key_holder": "officer"},
+            "trustees": dict.fromkeys(("wait_board", "wait_last", "complaints"), 0)
+            | {"trustees": TRUSTEES, "min_class": MIN_BALLOTS, "min_cast": MIN_BALLOTS},
+        }[election.kind]
+        if election.counts_every_ballot:
+            terms |= {"small": "accept", "min_class": 1}
+        question = (
+            {"method": "motion"} if election.choices == MOTION else {"choices": election.choices}
+        )
+        file.write_text(
+            _toml(name=name, groups=election.groups, weighted=election.weighted, **terms)
+            + f"close_by_hand = true\nends = {election.ends.isoformat()}\n[[questions]]\n"
+            + _toml(text=QUESTION, **question)
+        )
+        if election.kind == "plain":
+            self._type("election", "draft", file)
+        if election.kind == "trustees":
+            self._set_up_with_trustees(election, file)
+        self._type("election", "announce", file if election.is_sealed else name, "--yes")
+
+    def _set_up_with_trustees(self, election, file):
+        def everybody(command, paper, answer, *options):
+            for name in TRUSTEES:
+                home = self._trustee(election, name, command, file.with_suffix(paper), *options)
+                shutil.copy(home / f"{name}{answer}", file.with_name(f"{file.stem}-{name}{answer}"))
+
+        self.world.installation.run("election", "draft", file)
+        everybody("new", ".draft.json", ".keys.json")
+        self._type("election", "freeze", file, "--yes")
+        everybody("accept", ".definition.json", ".accept.json", "--yes")
+        self.world.installation.run("election", "collect", file)
+        everybody("check", ".accepts.json", ".checked.json")
+
+    def _trustee(self, election, name, command, *words):
+        """Run a trustee's command in their own folder, and return that."""
+        home = self.world.drawer / f"{election.name}-{name}"
+        if command == "new":
+            home.mkdir()
+            made = quorate(home, "trustee", "new", *words, f"--as={name}", "--json")
+            (home / "words").write_text(json.loads(made)["words"])
+        else:
+            quorate(home, "trustee", command, *words, "--words-from=words")
+        return home
+
+    def close(self, election):
+        self._type("election", "close", election.name, "--yes")
+
+    def extend(self, election, ends):
+        self._type("election", "extend", election.name, f"--end={ends.isoformat()}")
+
+    def open_ballots(self, election):
+        words, backup = (self.world.kept(election, each) for each in ("words", "key"))
+        options = [f"--words-from={words}"] * words.exists()
+        if election.name in self.world.lost_keys:
+            options += [f"--key={backup}", "--never-opened"]
+        self._type("election", "open", election.name, "--yes", *options)
+
+    def carry_to_trustees(self, election):
+        record, run = self.world.kept(election, "carried"), self.world.installation.run
+        for name in TRUSTEES:
+            record.unlink(missing_ok=True)
+            run("record", "fetch", election.name, "-o", record)
+            opening = self._trustee(election, name, "open", record, "--yes") / f"{name}.qopening"
+            self.world.submit(lambda file=opening: run("election", "hand-in", file))
+
+    def publish(self, election):
+        self._type("election", "publish", election.name)
+
+    def confirm(self, election):
+        self._type("election", "confirm", election.name, "--yes")
+
+    def annul(self, election):
+        self._type("election", "annul", election.name, "--reason=a mistake", "--yes")
+
+    def delete(self, election):
+        self._type("election", "delete", election.name, "--yes")
+
+    def resume(self, records):
+        self._type(
+            "election", "resume", *(f"--record={each}" for each in records), "--no-record", "--yes"
+        )
+
+    # Meetings
+
+    def create_meeting(self, meeting):
+        file = self.world.drawer / "meeting.toml"
+        file.write_text(
+            _toml(
+                name=meeting.name,
+                groups=meeting.groups,
+                weighted=meeting.weighted,
+                max_proxies=MAX_PROXIES,
+            )
+        )
+        self._type("meeting", "create", file)
+        self._type("meeting", "key", meeting.name)
+        self._type("meeting", "begin", meeting.name)
+
+    def check_in(self, meeting, people, *, present):
+        numbers = [each.number for each in people]
+        self._type("meeting", "check-in" if present else "check-out", meeting.name, *numbers)
+
+    def give_proxy(self, meeting, member, holder):
+        self._type("meeting", "proxy", meeting.name, member.number, f"--to={holder.number}")
+
+    def revoke_proxy(self, meeting, member):
+        self._type("meeting", "revoke-proxy", meeting.name, member.number)
+
+    def add_vote(self, vote, excluded):
+        options = [f"--candidate={each}" for each in vote.choices if vote.choices != MOTION]
+        options += ["--secret"] * vote.is_sealed + [
+            "--count-every-ballot"
+        ] * vote.counts_every_ballot
+        if vote.weighted != vote.meeting.weighted:
+            options.append("--weighted" if vote.weighted else "--one-vote-each")
+        if excluded:
+            options.append(f"--exclude={excluded.number}")
+        self._type(
+            "meeting",
+            "add",
+            vote.meeting.name,
+            vote.id,
+            *options,
+            f"--request-id={secrets.token_hex(16)}",
+        )
+
+    def open_vote(self, vote):
+        self._type("meeting", "open", vote.meeting.name, vote.name)
+
+    def repeat_vote(self, vote):
+        self._type("meeting", "repeat", vote.meeting.name, vote.name)
+
+    def close_vote(self, vote):
+        self._type("meeting", "close", vote.meeting.name, vote.name, "--yes")
+
+    def end_meeting(self, meeting):
+        self._type("meeting", "end", meeting.name, "--yes")

@@ -1,0 +1,270 @@
+"""An officer at the desk, who sends the forms that its pages offer, with their defaults.
+
+Trustees' files, sending one mail again and fresh codes for everybody are left to the command line.
+"""
+
+from lifecycle.installation import RefusedError, until
+from lifecycle.model import MAX_PROXIES, MOTION
+from lifecycle.officers.command_line import QUESTION, CommandLine
+from support.pages.scriptless_officer import DeskPage
+
+_REFUSALS = ("That was not done", "The import was interrupted")
+_BROWSER_INSISTS = ("/roll/begin", "/voter/reissue")
+"""Forms whose box to confirm only the browser checks."""
+
+
+def _tick(is_ticked):
+    return ["yes"] if is_ticked else []
+
+
+def _details(person):
+    fields = ("display_name", "email", "member_number", "group", "weight")
+    return dict(zip(fields, map(str, person.line), strict=True))
+
+
+def _question(election, text):
+    names = {} if election.choices == MOTION else {"q0.choices": "\n".join(election.choices)}
+    return {"q0.text": text, **names}
+
+
+class Desk(CommandLine):
+    @property
+    def _browser(self):
+        return self.world.installation.browser
+
+    def _show(self, response):
+        assert response.status_code < 500, f"{response.url.path}: {response.text}"
+        if response.headers["Content-Type"].startswith("text/html"):
+            self._html, self._page = response.text, DeskPage(response.text)
+            if response.is_error or any(each in self._html for each in _REFUSALS):
+                raise RefusedError(f"{response.url.path}: {self._text}")
+        return response
+
+    @property
+    def _text(self):
+        return " ".join(self._page.text.split())
+
+    def _open(self, path, **query):
+        self._show(self._browser.get(path, params=query))
+
+    def _forms(self, action, **hidden):
+        forms = (each for each in self._page.forms if each.action == action and each.buttons)
+        return [it for it in forms if all(it.fields.get(k) == [v] for k, v in hidden.items())]
+
+    def _send(self, action, given=(), *, if_asked=(), button=(), files=None, **hidden):
+        """Fill in a form and send it. Its mishap is that the box to confirm is not ticked."""
+        if not (forms := self._forms(action, **hidden)):
+            raise RefusedError(f"{action} is not offered: {self._text}")
+        optional = {"sure": "yes", **dict(if_asked)}
+        asked = {name: value for name, value in optional.items() if name in forms[0].offered}
+        data = forms[0].filled(asked | dict(given)) | dict(button)
+
+        def post(fields):
+            return self._browser.post(action, data=fields, files=files)
+
+        def unconfirmed():
+            self._show(post(data | {"sure": []}))
+
+        response = self.world.submit(
+            lambda: self._show(post(data)),
+            spoiled=unconfirmed if "sure" in asked and action not in _BROWSER_INSISTS else None,
+        )
+        return self._show(response) if self.world.mishap else response
+
+    def _await_mail(self, occasions, kind="invitation"):
+        for each in occasions:
+            query = {"election": each.name, "kind": kind}
+            until(
+                lambda it=query: 'id="sending"' not in self._browser.get("/mail", params=it).text,
+                "the mail is sent",
+            )
+
+    # Members
+
+    def import_list(self, file, people, *, remove, replace_codes):
+        self._show(
+            self._browser.post("/roll/upload", files={"file": (file.name, file.read_bytes())})
+        )
+        self._send("/roll/look", if_asked={"strike": _tick(remove)})
+        if self._forms("/roll/look", answers="yes"):
+            answers = {
+                f"line-{line}": f"is:{self._login(each)}" if self.world.knows(each) else "new"
+                for line, each in enumerate(people, 2)
+            }
+            self._send("/roll/look", if_asked=answers)
+        if self._forms("/roll/begin"):
+            with self.world.awaiting(
+                lambda: self._browser.get("/roll/progress/now").json()["over"]
+            ):
+                self._send(
+                    "/roll/begin",
+                    if_asked={"new-people": "yes", "replace-code": _tick(replace_codes)},
+                )
+            self._open("/roll/progress")
+        self._await_mail(self.world.club.occasions * replace_codes)
+
+    def add(self, person, *, is_namesake):
+        self._open("/voter/new")
+        if is_namesake:
+            with self.world.refusal():
+                self._send("/voter/save", _details(person))
+        self._send("/voter/save", _details(person), if_asked={"namesake": "yes"})
+
+    def edit(self, person, edited, *, replace_code):
+        self._open("/voter", name=self._login(person))
+        self._send("/voter/save", _details(edited), if_asked={"replace-code": _tick(replace_code)})
+        self._await_mail(self.world.club.occasions * replace_code)
+
+    def remove(self, person):
+        self._open("/voter", name=self._login(person))
+        self._send("/voter/strike")
+
+    def new_code(self, person):
+        self._open("/voter", name=self._login(person))
+        self._send("/voter/reissue")
+
+    def erase(self, person):
+        self._open("/voter/erase", name=self._login(person))
+        self._send("/voter/erase")
+
+    # Mail
+
+    def mail(self, occasion, kind):
+        self._open("/mail", election=occasion.name, kind=kind)
+        if self._forms("/mail/write"):
+            self._send("/mail/write", button={"do": "send"})
+        if 'id="sending"' in self._html or self.world.mishap:
+            self._await_mail([occasion], kind)
+
+    def print_letters(self, occasion):
+        self._open("/letters", election=occasion.name)
+        self._send("/letters")
+        [table] = [each for each in self._page.links.values() if each.startswith("/letters/table")]
+        return [self._browser.get(it).text for it in (table, table.replace("/table", "/print"))]
+
+    # Elections
+
+    def announce(self, election):
+        if election.kind == "trustees":
+            super().announce(election)
+            return
+        self._open("/draft/new", template="motion" if election.choices == MOTION else "person")
+        given = _question(election, QUESTION) | {
+            "title": election.name,
+            "name": election.name,
+            "ends": f"{election.ends:%Y-%m-%dT%H:%M}",
+            "sealed": "officer" if election.is_sealed else "no",
+            "weighted": _tick(election.weighted),
+            "q0.weighted": "" if election.weighted else "no",
+        }
+        rare = self._rare_weights(election)
+        self._send(
+            "/draft/write", given, if_asked=rare, button={"do": "save", "groups": election.groups}
+        )
+        if not election.is_sealed:
+            self._send("/draft/announce")
+            return
+        forms = self._forms("/secret/backup")
+        self._send("/secret/backup")
+        [words], [file] = forms[0].fields["suggested"], forms[0].fields["file"]
+        self.world.kept(election, "words").write_text(words)
+        self._open("/secret", file=file)
+        self._send("/secret/announce", {"passphrase": words})
+
+    def _rare_weights(self, election):
+        chosen = {"small": "accept" if election.counts_every_ballot else "withhold"}
+        return chosen if election.is_sealed and election.weighted else {}
+
+    def _manage(self, election, action, **given):
+        self._open("/election", name=election.name)
+        self._send(f"/election/{action}", given)
+
+    def close(self, election):
+        self._manage(election, "close")
+
+    def extend(self, election, ends):
+        self._manage(election, "extend", ends=f"{ends:%Y-%m-%dT%H:%M}")
+
+    def open_ballots(self, election):
+        words, backup = (self.world.kept(election, each) for each in ("words", "key"))
+        typed = {"passphrase": words.read_text() if words.exists() else ""}
+        self._open("/election", name=election.name)
+        if election.name in self.world.lost_keys:
+            self._send("/secret/restore", if_asked=typed, files={"backup": backup.read_bytes()})
+        self._send("/secret/open", if_asked=typed)
+
+    def publish(self, election):
+        self._manage(election, "publish")
+
+    def confirm(self, election):
+        self._manage(election, "confirm")
+
+    def annul(self, election):
+        self._manage(election, "annul", reason="a mistake")
+
+    def delete(self, election):
+        self._manage(election, "delete")
+
+    def resume(self, records):
+        files = {f"record-{at}": (it.name, it.read_bytes()) for at, it in enumerate(records)}
+        self._open("/restored")
+        self._send("/restored", {"no_record": "yes"}, files=files)
+
+    # Meetings
+
+    def create_meeting(self, meeting):
+        given = {"title": meeting.name, "max_proxies": str(MAX_PROXIES)}
+        rule = {"weighted": "yes" if meeting.weighted else "no"}
+        self._open("/meeting/settings")
+        self._send("/meeting/settings", given, if_asked=rule, button={"groups": meeting.groups})
+        self._send("/meeting/begin")
+        self._open("/meeting/secret", name=meeting.name)
+        self._send("/meeting/secret")
+
+    def check_in(self, meeting, people, *, present):
+        self._open("/meeting/door", name=meeting.name)
+        for each in people:
+            number = self.world.entry(each)["number"]
+            self._send("/meeting/check", button={"arrives" if present else "leaves": number})
+
+    def give_proxy(self, meeting, member, holder):
+        self._open("/meeting/proxies", name=meeting.name)
+        self._send("/meeting/proxy", {"member": member.number, "holder": holder.number})
+
+    def revoke_proxy(self, meeting, member):
+        self._open("/meeting/proxies", name=meeting.name)
+        self._send("/meeting/proxy/revoke", button={"member": self.world.entry(member)["number"]})
+
+    def add_vote(self, vote, excluded):
+        kind = "motion" if vote.choices == MOTION else "election"
+        self._open("/meeting/vote", name=vote.meeting.name, kind=kind)
+        given = _question(vote, vote.id) | {
+            "secret": _tick(vote.is_sealed),
+            "excluded": excluded.number if excluded else "",
+        }
+        asked = self._rare_weights(vote)
+        is_asked = (
+            not vote.meeting.weighted and "weighted" not in self._forms("/meeting/vote")[0].fields
+        )
+        if is_asked or vote.weighted != vote.meeting.weighted:
+            asked["weighted"] = "yes" if vote.weighted else "no"
+        self._send("/meeting/vote", given, if_asked=asked, button={"do": "save"})
+
+    def open_vote(self, vote):
+        self._open("/meeting", name=vote.meeting.name)
+        self._send("/meeting/open", vote=vote.name)
+
+    def repeat_vote(self, vote):
+        self._open("/meeting", name=vote.meeting.name)
+        self._send("/meeting/repeat", vote=vote.name)
+
+    def close_vote(self, vote):
+        self._open("/meeting", name=vote.meeting.name)
+        if vote.stage == "open":
+            self._send("/meeting/close")
+        if self._forms("/meeting/close"):  # a warning about withheld ballots
+            self._send("/meeting/close")
+
+    def end_meeting(self, meeting):
+        self._open("/meeting", name=meeting.name)
+        self._send("/meeting/end")

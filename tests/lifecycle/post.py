@@ -1,0 +1,82 @@
+"""Mail and letters on their way to people. Nobody learns a code in any other way."""
+
+import csv
+import io
+import re
+from email import message_from_bytes, policy
+from urllib.parse import parse_qsl, urlsplit
+
+from lifecycle.results import words_of
+from lifecycle.voters import Voter
+from support.mail_server import text_of
+
+
+class Post:
+    """`voters` has a browser for every code that ever reached somebody. A restore leaves them."""
+
+    def __init__(self, world, server):
+        self._world, self.server = world, server
+        self.voters = {}
+        self._closed = {""}
+
+    def close_mailbox(self, address):
+        self._closed.add(address)
+        self.server.script["RCPT", address] = [f"550 5.1.1 <{address}>: no such user"] * 1000
+
+    def reaches(self, person):
+        return person.email not in self._closed
+
+    def voter(self, person, occasion=None):
+        """Return the browser with a person's valid code, if they have it, and this invitation."""
+        own = (
+            it for it in self.voters.values() if (it.owner, it.issue) == (person.id, person.code)
+        )
+        return next((it for it in own if occasion is None or occasion.name in it.links), None)
+
+    def deliver(self):
+        """Hand each new mail to the member at that address whom it greets. Return both."""
+        club, delivered = self._world.club, []
+        while self.server.mails:
+            address, content = self.server.mails.pop(0)
+            mail = message_from_bytes(content, policy=policy.default)
+            text, subject = text_of(mail), str(mail["Subject"])
+            readers = [
+                it for it in club.members if it.email == address and f"Hello {it.name}," in text
+            ]
+            assert len(readers) == 1, f"no member reads {text.splitlines()[0]!r} at {address}"
+            [person] = readers
+            if link := re.search(r"https://\S+#\S+", text):
+                [occasion] = [each for each in club.occasions if each.name in subject]
+                self._hand_over(person, occasion, link[0], text, words_of(text_of(mail, "html")))
+                if "Reminder" not in subject:
+                    sent = occasion.name, person.code, address
+                    assert sent not in club.mailed, f"{person} is invited to {occasion} twice"
+                    club.mailed.add(sent)
+            delivered.append((person, mail))
+        return delivered
+
+    def deliver_letters(self, occasion, table, pages):
+        members = {(each.name, each.email): each for each in self._world.club.members}
+        for row in csv.DictReader(io.StringIO(table.removeprefix("\ufeff"))):
+            person = members.get((row["display_name"], row["email"]))
+            assert person, f"the letter for {row['display_name']} is for no member"
+            self._hand_over(person, occasion, row["link"], words_of(pages))
+
+    def _hand_over(self, person, occasion, link, *texts):
+        assert occasion.rights(person), f"{person} is invited to {occasion}, and may not vote"
+        parts = urlsplit(link)
+        said = dict(parse_qsl(f"{parts.query}&{parts.fragment}"))
+        if occasion is self._world.club.meeting:
+            leads_there = (parts.path, said.get("meeting")) == ("/", occasion.name)
+        elif occasion.is_sealed:  # the fingerprint names it, which `Voter` compares
+            leads_there = parts.path == "/booth/"
+        else:
+            leads_there = (parts.path, said.get("next")) == ("/", occasion.name)
+        assert leads_there, f"the link of {person} does not lead to {occasion}"
+        for text in texts:
+            printed = re.sub(r"https://\S+|[-\s]", "", text)
+            assert said["code"] in printed, f"{person} reads another code than their link has"
+        voter = self.voters.setdefault(said["code"], Voter(self._world, said["code"], person))
+        assert voter.owner == person.id, f"{person} is sent somebody else's code"
+        assert voter.issue == person.code, f"{person} is sent a code that was replaced"
+        voter.links[occasion.name] = said

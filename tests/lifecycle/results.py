@@ -1,0 +1,116 @@
+"""Reads a result in each of its forms, and compares it with the model's count."""
+
+import csv
+import html
+import io
+import json
+import re
+
+from support.mail_server import text_of
+
+_OUTCOME = re.compile(r"(Adopted|Rejected|No decision)\b|([A-Z]\w+) is elected")
+_HIDDEN = re.compile(r"<(head|style|script)\b.*?</\1>|<[^>]+>|[\u2068\u2069]", re.DOTALL)
+
+
+def words_of(page):
+    return " ".join(html.unescape(_HIDDEN.sub(" ", page)).split())
+
+
+def check_text(election, text, form, *, has_votes=True):
+    """Check the outcome that a text announces, and the number beside each choice."""
+    said, (votes, _) = {"".join(each) for each in _OUTCOME.findall(text)}, election.count()
+    expected = election.announced.get("outcome") or election.outcomes()
+    assert said in [{each} for each in expected], (
+        f"{form} announces {said} for {election}, and not {expected}: {text}"
+    )
+    election.announced["outcome"] = said
+    for yes, no in re.findall(r"(\d+) yes, (\d+) no", text):
+        assert [int(yes), int(no)] == [*votes.values()][:2], (
+            f"{form} counts {yes} to {no} in {election}, and not {votes}"
+        )
+    for choice in votes if has_votes else ():
+        shown = re.findall(rf"\b{choice} (?:elected )?(\d+)\b", text)
+        assert shown[:1] == [str(votes[choice])], (
+            f"{form} counts {shown} for {choice} in {election}, and not {votes}: {text}"
+        )
+
+
+def _check_json(election, text, form):
+    document = json.loads(text)
+    votes, [question] = election.count()[0], document["result"]["questions"]
+    counts = {each["choice"]: each["count"] for each in document["counts"]}
+    assert counts == votes, f"{form} counts {counts} in {election}, and not {votes}"
+    assert question["counts"] == [*votes.values()], f"{form} has another signed count"
+    assert bool(document.get("undecided")) == ("No decision" in election.outcomes()), (
+        f"{form} has `undecided` wrong"
+    )
+    for each in document.get("outcomes", ()):  # the simplest elections have none
+        check_text(election, each["sentence"], form, has_votes=False)
+    assert document["voted"] == len(election.ballots), f"{form} has {document['voted']} ballots"
+
+
+def _check_csv(election, text, form):
+    rows = csv.DictReader(io.StringIO(text))
+    check_text(
+        election, " ".join(f"{it['what']} {it['choice']} {it['amount']}" for it in rows), form
+    )
+
+
+def _check_page(election, page, form):
+    check_text(election, text := words_of(page), form)
+    for voted in re.findall(r"(\d+) of \d+ voters voted", text):
+        assert int(voted) == len(election.ballots), f"{form} has {voted} ballots in {election}"
+
+
+def check_every_form(world, election):
+    here, name = world.installation, election.name
+    readers = {"json": _check_json, "csv": _check_csv, "html": _check_page}
+    for form, check in (readers | {"table": _check_page}).items():
+        check(
+            election,
+            here.run("election", "result", name, f"--format={form}"),
+            f"the command's {form}",
+        )
+    _check_page(election, here.run("election", "certificate", name), "the command's certificate")
+    for form, check in readers.items():
+        check(election, here.site.get(f"/result.{form}?name={name}").decode(), f"the site's {form}")
+    for path in ("/result", "/certificate"):
+        _check_page(election, here.site.get(f"{path}?name={name}").decode(), f"the site's {path}")
+        _check_page(election, here.browser.get(f"{path}?name={name}").text, f"the desk's {path}")
+    if (
+        election.meeting
+        and election is [it for it in world.club.elections if it.meeting][-1]
+        and election.meeting is world.club.meeting
+    ):
+        page = here.browser.get(f"/meeting/projector?name={election.meeting.name}").text
+        _check_page(election, page, "the projector")
+
+
+def check_mail(world, election, delivered):
+    for _, mail in delivered:
+        for kind in ("plain", "html"):
+            check_text(
+                election, words_of(text_of(mail, kind)), "the result's mail", has_votes=False
+            )
+    due = {
+        it
+        for it in world.club.members
+        if it in election.ballots and it.group in election.groups and world.post.reaches(it)
+    }
+    missed = due - {person for person, _ in delivered}
+    assert not missed, f"{missed} get no mail with the result of {election}"
+
+
+def check_minutes(world, meeting, votes):
+    here = world.installation
+    here.run("meeting", "audit", meeting.name)
+    for page in (
+        here.run("meeting", "minutes", meeting.name),
+        here.browser.get(f"/meeting/minutes?name={meeting.name}").text,
+    ):
+        parts, text = re.split(r'(?=<li><bdi>|<h3 id="vote-)', page), words_of(page)
+        for vote in votes:
+            own = "".join(each for each in parts if f"<bdi>{vote.id}</bdi>" in each)
+            check_text(vote, words_of(own), "the minutes")
+        for each in filter(meeting.rights, {*meeting.present, *meeting.proxies}):
+            assert each.name in text, f"the minutes lack {each}"

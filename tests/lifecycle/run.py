@@ -1,0 +1,112 @@
+"""Play the stories of some seeds, or given steps. The first failure is shrunk, and ends the run."""
+
+import argparse
+import gc
+import os
+import sys
+import time
+from collections import deque
+from concurrent.futures import ProcessPoolExecutor
+from itertools import cycle, islice
+from multiprocessing import get_context
+
+from lifecycle.machine import explore
+from lifecycle.mutations import MUTATIONS, mutated
+from lifecycle.story import parse_steps, play
+
+
+def main():
+    parser = argparse.ArgumentParser(prog="lifecycle.run", description=__doc__)
+    parser.add_argument("--seeds", type=int, default=200, help="how many")
+    parser.add_argument("--first", type=int, default=1, help="the first seed")
+    parser.add_argument("--seed", type=int, help="only this one")
+    parser.add_argument(
+        "--steps", type=parse_steps, help="no seed, but these: 'found:7 announce:12'"
+    )
+    parser.add_argument(
+        "--seconds", type=float, default=float("inf"), help="stop after about so long"
+    )
+    parser.add_argument("--mutation", choices=MUTATIONS, help="put a known fault back")
+    parser.add_argument("--trace", action="store_true", help="print every story")
+    parser.add_argument("--jobs", type=int, default=len(os.sched_getaffinity(0)), help="processes")
+    options = parser.parse_args()
+    if options.seeds < 1:
+        parser.error("--seeds must be at least 1")
+    with mutated(options.mutation):
+        return _replay(options) if options.steps else _search(options)
+
+
+def _replay(options):
+    story = play(options.steps)
+    _print(
+        story.failure.report(options.mutation)
+        if story.failure
+        else "\n".join([*story.lines, "passed"])
+    )
+    return bool(story.failure)
+
+
+def _search(options):
+    seeds = (
+        range(options.first, options.first + options.seeds)
+        if options.seed is None
+        else [options.seed]
+    )
+    began, passed, steps = time.monotonic(), 0, 0
+    for seed, (taken, lines, failure) in _verdicts(seeds, options):
+        if failure:
+            _print(f"seed {seed} fails after {taken} steps: {failure.message}")
+            _print(
+                f"to replay: make lifecycle SEED={seed}"
+                + f" MUTATION={options.mutation}" * bool(options.mutation)
+            )
+            break
+        _print(*lines * options.trace, f"seed {seed}: {taken} steps")
+        passed, steps = passed + 1, steps + taken
+    if failure:
+        _print("shrinking, for five minutes at most ...")
+        shortest = explore(seed).failure
+        _print(
+            (shortest or failure).report(options.mutation),
+            *["It did not fail again."] * (not shortest),
+        )
+    took_s, failed = time.monotonic() - began, int(bool(failure))
+    _print(f"{passed} seeds with {steps} steps passed in {took_s:.0f} s, and {failed} failed")
+    return bool(failure)
+
+
+def _verdicts(seeds, options):
+    """Yield each seed with its verdict, in order. None begins once the time is over."""
+    deadline, running = time.monotonic() + options.seconds, deque()
+    context = get_context("spawn")
+    cores = context.SimpleQueue()
+    for core in islice(cycle(os.sched_getaffinity(0)), options.jobs):
+        cores.put(core)
+    with ProcessPoolExecutor(options.jobs, context, _keep_to_one_core, [cores]) as pool:
+        for seed in seeds:
+            running.append(pool.submit(_verdict, seed, options.mutation))
+            if len(running) > options.jobs:
+                yield running.popleft().result()
+            if time.monotonic() > deadline:
+                break
+        yield from (each.result() for each in running)
+
+
+def _keep_to_one_core(cores):
+    """The threads of a story take turns, and waking another core costs a third of their time."""
+    os.sched_setaffinity(0, {cores.get()})
+    gc.freeze()
+
+
+def _verdict(seed, mutation):
+    with mutated(mutation):
+        story = explore(seed, shrink=False).story
+    return seed, (len(story.taken), story.lines, story.failure)
+
+
+def _print(*lines):
+    print(*lines, sep="\n", flush=True)  # noqa: T201
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,117 @@
+"""The real node, voting site and desk on one event loop. gRPC wakes every loop for every call."""
+
+import asyncio
+import signal
+import socket
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
+from queue import SimpleQueue
+from unittest.mock import patch
+
+import uvicorn
+import uvloop
+
+from quorate_client.event_loop import silence_late_grpc_errors
+from quorate_node.config import load_config
+from quorate_node.process import serve
+from quorate_web.app import make_app
+from quorate_web.cluster import make_client
+from quorate_web.desk.__main__ import main as desk_main
+from quorate_web.settings import Settings
+
+_RAFT = {"heartbeat_s": 0.03, "election_timeout_min_s": 0.1, "election_timeout_max_s": 0.2}
+
+
+class _Loop(uvloop.Loop):
+    def add_signal_handler(self, number, callback, *_):
+        """Keep the node's handler, since only the main thread gets signals."""
+        if number == signal.SIGTERM:
+            self.terminate = callback
+
+    def submit(self, coroutine):
+        return asyncio.run_coroutine_threadsafe(coroutine, self)
+
+
+@contextmanager
+def event_loop():
+    loop, stop = _Loop(), asyncio.Event()
+
+    def run():
+        with asyncio.Runner(loop_factory=lambda: loop) as runner:
+            silence_late_grpc_errors(runner).run(stop.wait())
+
+    with ThreadPoolExecutor() as threads:
+        threads.submit(run)
+        try:
+            yield loop
+        finally:
+            loop.call_soon_threadsafe(stop.set)
+
+
+@contextmanager
+def _serving(loop, running, stoppers):
+    """Wait until a server has started, and put the function that stops it. Raise its errors."""
+    running.add_done_callback(stoppers.put)
+    stop = stoppers.get()
+    assert stop is not running, running.result()
+    try:
+        yield
+    finally:
+        loop.call_soon_threadsafe(stop)
+        running.result()
+
+
+@contextmanager
+def node(loop, settings):
+    stoppers, config = SimpleQueue(), load_config(settings, {"raft": _RAFT})
+    # A node tunes its process before it starts, and the collector once it listens.
+    own = {"prepare_process": lambda: None, "freeze_gc": lambda: stoppers.put(loop.terminate)}
+    with (
+        patch.multiple("quorate_node.process", **own),
+        _serving(loop, loop.submit(serve(config)), stoppers),
+    ):
+        yield
+
+
+def _server_class(loop, stoppers):
+    class Server(uvicorn.server.Server):
+        def run(self, sockets):
+            loop.submit(self.serve(sockets)).result()
+
+        async def main_loop(self):
+            stop = asyncio.Event()
+            stoppers.put(stop.set)
+            await stop.wait()
+
+    return Server
+
+
+@contextmanager
+def site(loop, cluster):
+    """Yield the voting site's address. It follows no feed, so no answer comes from a cache."""
+    stoppers, settings = SimpleQueue(), Settings(cluster=cluster)
+    listener = socket.create_server(("127.0.0.1", 0))
+
+    async def run():
+        async with make_client(settings) as client:
+            app = make_app(settings, client)
+            config = uvicorn.Config(
+                app, ws="none", lifespan="off", log_config=None, access_log=False
+            )
+            await _server_class(loop, stoppers)(config).serve([listener])
+
+    with listener, _serving(loop, loop.submit(run()), stoppers):
+        yield f"http://127.0.0.1:{listener.getsockname()[1]}"
+
+
+@contextmanager
+def desk(loop, folder):
+    """Yield the desk's link. It starts as `quorate desk` starts it."""
+    stoppers, link = SimpleQueue(), folder.with_suffix(".link")
+    arguments = [f"--cluster={folder / 'cluster'}", f"--folder={folder}", f"--link-file={link}"]
+    with (
+        patch("uvicorn.Server", _server_class(loop, stoppers)),
+        ThreadPoolExecutor() as threads,
+        _serving(loop, threads.submit(desk_main, [*arguments, "--no-browser"]), stoppers),
+    ):
+        yield link.read_text()

@@ -1,0 +1,53 @@
+"""HTTP to the voting site. All voters share one connection: a story makes a thousand requests."""
+
+from http.client import HTTPConnection
+from urllib.parse import urlencode, urlsplit
+
+
+class Site:
+    def __init__(self, address, timeout_s):
+        self._address = address
+        self._connection = HTTPConnection(urlsplit(address).netloc, timeout=timeout_s)
+
+    def close(self):
+        self._connection.close()
+
+    def get(self, path):
+        """Return a public page or file."""
+        response, body = self._send(path, None, {})
+        assert response.status == 200, f"{path} answers {response.status}"
+        return body
+
+    def request(self, path, form, cookies, headers):
+        """Get a page or post a form, keep cookies and follow redirects. Return status and text."""
+        cookie = "; ".join(f"{name}={value}" for name, value in cookies.items())
+        response, body = self._send(path, form, headers | {"Cookie": cookie})
+        for line in response.headers.get_all("Set-Cookie", ()):
+            name, _, cookies[name] = line.partition(";")[0].partition("=")
+            if "Max-Age=0" in line:
+                del cookies[name]
+        if response.status == 303:
+            return self.request(response.headers["Location"], None, cookies, headers)
+        assert response.status < 500, f"{path} answers {response.status}"
+        return response.status, body.decode()
+
+    def _send(self, path, form, headers):
+        if form is not None:
+            headers |= {
+                "Origin": self._address,
+                "Content-Type": "application/x-www-form-urlencoded",
+            }
+        request = (
+            "GET" if form is None else "POST",
+            path,
+            form and urlencode(form, doseq=True),
+            headers,
+        )
+        try:
+            self._connection.request(*request)
+            response = self._connection.getresponse()
+        except ConnectionError:  # the server closes an idle connection
+            self.close()
+            self._connection.request(*request)
+            response = self._connection.getresponse()
+        return response, response.read()

@@ -1,0 +1,37 @@
+"""What happens to an organisation, and how often.
+
+A step takes the `World` and its `Choices`. It acts through `world.officer` or as a voter, and
+changes the model to match. It raises NothingToDoError before it does anything, or not at all.
+"""
+
+from lifecycle.steps import elections, mail, meetings, members, recovery
+
+FREQUENCIES = {
+    members.import_list: 5,
+    members.add_member: 3,
+    members.edit_member: 3,
+    members.remove_member: 2,
+    members.new_code: 4,
+    members.erase: 3,
+    mail.close_mailbox: 1,
+    mail.remind: 1,
+    mail.resend: 1,
+    mail.fresh_codes: 1,
+    elections.announce: 5,
+    elections.vote: 2,
+    elections.extend: 1,
+    elections.close: 1,
+    elections.count: 6,
+    elections.confirm: 2,
+    elections.annul: 1,
+    elections.delete: 2,
+    elections.pass_time: 3,
+    meetings.call_meeting: 2,
+    meetings.come_and_go: 2,
+    meetings.proxy: 3,
+    meetings.put_to_vote: 5,
+    meetings.end_meeting: 2,
+    recovery.back_up: 1,
+    recovery.restore: 1,
+}
+STEPS = {each.__name__: each for each in (members.found, *FREQUENCIES, recovery.wind_up)}

@@ -1,0 +1,201 @@
+"""Elections from their announcement to their deletion, and the time between."""
+
+from datetime import timedelta
+
+from lifecycle.choices import NothingToDoError
+from lifecycle.installation import until
+from lifecycle.model import CANDIDATES, GROUPS, MIN_BALLOTS, MOTION, Election
+from lifecycle.officers.command_line import CommandLine
+from lifecycle.results import check_mail
+from lifecycle.steps.mail import invite
+
+MAX_OPEN = 3
+
+
+def groups(world, choose):
+    has_youth = any(each.group == GROUPS[1] for each in world.club.members)
+    return GROUPS if has_youth and choose.chance("all groups", 0.6) else GROUPS[:1]
+
+
+def draft(choose, kind, **terms):
+    every = kind != "plain" and terms["weighted"] and choose.chance("every ballot", 0.3)
+    title, choices = f"vote{choose.key:0>5}", choose.one("question", [MOTION, CANDIDATES])
+    return Election(
+        id=title, name=title, kind=kind, choices=choices, counts_every_ballot=every, **terms
+    )
+
+
+def describe(election):
+    way = "by weight" if election.weighted else "one vote each"
+    way += ", every ballot counts" * election.counts_every_ballot
+    return f"{election}: {election.kind}, for {' and '.join(election.groups)}, {way}"
+
+
+def _own(world, *stages):
+    """Return the elections outside meetings that are at one of these stages."""
+    return [
+        it
+        for it in world.club.elections
+        if it.stage in stages and not it.meeting and not it.is_deleted
+    ]
+
+
+def announce(world, choose):
+    club, voting = world.club, groups(world, choose)
+    if len(club.open) >= MAX_OPEN:
+        raise NothingToDoError
+    kind = (
+        "plain"
+        if choose.chance("plain", 0.4)
+        else "secret"
+        if choose.chance("secret", 0.7)
+        else "trustees"
+    )
+    ends = (world.now + timedelta(days=choose.one("days", [7, 30]))).replace(
+        hour=20, minute=0, second=0, microsecond=0
+    )
+    weighted = club.has_weights(voting) and choose.chance("weighted", 0.6)
+    election = draft(choose, kind, groups=voting, weighted=weighted, ends=ends)
+    if election.is_sealed:
+        election.fixed = {it: (it, it.weight) for it in club.members if it.group in voting}
+    world.say(describe(election))
+    if not world.attempt(world.officer.announce, election, allowed=election.can_open):
+        return
+    club.elections.append(election)
+    if kind == "secret":
+        backup = world.installation.browser.get("/secret/backup", params={"name": election.name})
+        world.kept(election, "key").write_bytes(backup.content)
+    invite(world, choose, election)
+    turn_out(world, choose, election, 0.35)
+
+
+def turn_out(world, choose, election, share):
+    """Let a share of all members try to vote, entitled or not. Some try in two tabs."""
+    cast = []
+    for person in world.club.members:
+        own, voter = choose.about(f"{election.id}/{person.id}"), world.post.voter(person)
+        if voter is None or not own.chance("votes", share):
+            continue
+        choice, other, _ = own.shuffled("choice", election.choices)
+        due, ballots = election.uncast(person), voter.fill_in(election, choice)
+        second_tab = voter.fill_in(election, other) if own.chance("twice", 0.15) else []
+        counted = sum(each() for each in ballots)
+        assert counted == len(due), (
+            f"{person} has {len(due)} ballots in {election}, and cast {counted}"
+        )
+        election.ballots |= {member: (choice, weight) for member, weight in due.items()}
+        cast += [f"{choice} x{weight}" for weight in due.values()]
+        if second_tab:
+            assert not any(each() for each in second_tab), f"{person} votes twice in {election}"
+            assert sum(each() for each in ballots) == counted, (
+                "a repeated ballot gets another answer"
+            )
+    world.say(f"ballots in {election}: {', '.join(sorted(cast)) or 'none'}")
+
+
+def vote(world, choose):
+    turn_out(world, choose, choose.one("which", world.club.open), 0.5)
+
+
+def extend(world, choose):
+    election = choose.one("which", _own(world, "open") or _own(world, "closed", "published"))
+    ends = max(election.ends, world.now).replace(
+        hour=20, minute=0, second=0, microsecond=0
+    ) + timedelta(days=100)
+    world.say(f"{election} until {ends:%F}")
+    if world.attempt(world.officer.extend, election, ends, allowed=election.stage == "open"):
+        election.ends = ends
+
+
+def close(world, choose):
+    _close(world, choose, choose.one("which", _own(world, "open")))
+
+
+def _close(world, choose, election):
+    """Close an election, while somebody still has a ballot on their screen."""
+    turn_out(world, choose, election, 1 if choose.chance("everybody", 0.2) else 0.25)
+    late = [it for it in world.club.members if election.uncast(it)][:1]
+    ballots = [
+        each for it in late for each in world.post.voter(it).fill_in(election, election.choices[0])
+    ]
+    if not election.meeting:
+        world.officer.close(election)
+    elif len(election.ballots) < MIN_BALLOTS:  # the desk may object, and a script is only warned
+        CommandLine(world).close_vote(election)
+    else:
+        world.officer.close_vote(election)
+    election.stage = "closed" if election.is_sealed and not election.meeting else "published"
+    assert not any(each() for each in ballots), f"{election} takes a ballot after its end"
+    world.settle()
+
+
+def count(world, choose):
+    election = choose.one(
+        "which", [it for it in world.club.elections if it.stage in {"open", "closed"}]
+    )
+    bring_to_result(world, choose, election)
+    if not election.meeting and choose.chance("mail the result", 0.4):
+        world.officer.mail(election, "results")
+        check_mail(world, election, world.post.deliver())
+
+
+def bring_to_result(world, choose, election):
+    if election.stage == "open":
+        _close(world, choose, election)
+    if election.stage == "closed":
+        if election.meeting:
+            world.officer.close_vote(election)
+        elif election.kind == "secret":
+            world.officer.open_ballots(election)
+        else:
+            if any(election.count()[0].values()):
+                world.officer.carry_to_trustees(election)
+            until(lambda: world.sealed_stage(election) == "COUNTED", f"{election} is counted")
+            world.officer.publish(election)
+        election.stage = "published"
+        world.settle()
+    world.say(
+        f"{election} should be {' or '.join(sorted(election.outcomes()))}, by {election.count()}"
+    )
+
+
+def confirm(world, choose):
+    sealed = [each for each in _own(world, "closed", "published") if each.is_sealed]
+    election = choose.one("which", sealed)
+    world.say(f"{election}")
+    if world.attempt(world.officer.confirm, election, allowed=election.stage == "published"):
+        election.stage = "final"
+
+
+def annul(world, choose):
+    election = choose.one("which", _own(world, "open", "closed", "final"))
+    world.say(f"{election}")
+    if world.attempt(world.officer.annul, election, allowed=election.stage != "final"):
+        election.stage = "annulled"
+        if not election.ballots and not election.is_sealed:
+            world.club.elections.remove(election)
+
+
+def delete(world, choose):
+    club = world.club
+    kept = [each for each in club.elections if not each.is_deleted]
+    finished = [
+        each for each in kept if club.allows_deletion(each) and choose.chance("careful", 0.8)
+    ]
+    election = choose.one("which", finished or kept)
+    world.say(f"{election}")
+    if world.attempt(world.officer.delete, election, allowed=club.allows_deletion(election)):
+        election.is_deleted = True
+
+
+def pass_time(world, choose):
+    left = (world.last_day - world.now).days
+    days = choose.one("days", [each for each in (10, 90, 360, 365) if each <= left])
+    world.say(f"{days} days")
+    world.clock.shift(timedelta(days=days))
+    world.club.pass_time(world.now)
+    until(world.installation.is_ready, "the node trusts its clock")
+    world.settle()
+    for each in world.club.elections:
+        if each.meeting and each.stage == "closed":
+            bring_to_result(world, choose, each)

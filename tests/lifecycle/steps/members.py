@@ -1,0 +1,231 @@
+"""People join, change and leave."""
+
+import csv
+from contextlib import nullcontext, suppress
+from copy import copy
+from itertools import product
+
+from lifecycle.choices import NothingToDoError
+from lifecycle.installation import RefusedError
+from lifecycle.model import GROUPS, Person
+from lifecycle.steps.mail import catch_up
+
+FOUNDERS, MIN_MEMBERS = 12, 8
+_GIVEN = (
+    *("Agnes", "Björn", "Chloé", "Dmitri", "Esther", "Farid", "Gudrun", "Hiroshi", "Imelda"),
+    *("Joaquín", "Kwame", "Ludmila", "Moritz", "Nasrin", "Oswald", "Priya", "Quentin", "Roswitha"),
+    *("Sipho", "Tabea", "Ulf", "Vivian", "Wojciech", "Xenia", "Yusuf", "Zoltan"),
+)
+_FAMILY = (
+    *("Abernathy", "Brückner", "Castellano", "Dubois", "Eriksen", "Fujimoto", "Grabowski"),
+    *("Haddad", "Ivanova", "Jablonsky", "Kowalczyk", "Lindqvist", "Mbeki", "Nakamura", "O'Rourke"),
+    *("Petrakis", "Quiroga", "Rasmussen", "Schäfer", "Thackeray", "Uzun", "Valdéz", "Whitfield"),
+    *("Xiong", "Yilmaz", "Zimmerli"),
+)
+
+
+def _name(choose, people, given=_GIVEN, family=_FAMILY):
+    taken = {name for each in people for name in (each.name, *each.former_details)}
+    pairs = product(choose.shuffled("given", given), choose.shuffled("family", family))
+    return next(name for name in map(" ".join, pairs) if name not in taken)
+
+
+def _address(choose):
+    return f"m{choose.key.replace('/', '.')}@members.test"
+
+
+def _weight(choose, weights):
+    return weights[choose.one("weight", range(len(weights)))]
+
+
+def _newcomer(choose, people, members, weights):
+    """Return a stranger, a namesake or somebody's partner, perhaps with a leaver's number."""
+    email = _address(choose) if choose.chance("has mail", 0.9) else ""
+    free = {str(each) for each in range(100, 200)} - {each.number for each in people}
+    group = GROUPS[choose.chance("young", 0.15)]
+    new = Person(
+        choose.key,
+        _name(choose, people),
+        email,
+        choose.one("number", free),
+        group,
+        _weight(choose, weights),
+    )
+    known = [each for each in people if not each.is_erased]
+    # A script refuses a name that one person gives up and another brings, in the same list.
+    names = {it.name for it in known} - {it.name for it in known if it.code and it not in members}
+    if known and choose.chance("partner", 0.2):
+        partner = choose.one("partner", known)
+        new.name, new.email = _name(choose, people, family=partner.name.split()[1:]), partner.email
+    elif names and choose.chance("namesake", 0.2):
+        new.name, new.email = choose.one("namesake", names), _address(choose)
+    # The same number with the same address or a like name is the same person, by the manual.
+    alike = {
+        it.number
+        for it in people
+        if it.email == new.email or set(it.name.split()) & set(new.name.split())
+    }
+    vacant = {each.number for each in people} - {each.number for each in members} - alike
+    if vacant and choose.chance("reused number"):
+        new.number = choose.one("vacant", vacant)
+    return new
+
+
+def _joiner(world, choose, people, members):
+    """Return a former member who returns, or a newcomer."""
+    numbers = {each.number for each in (*members, *world.club.members)}
+    former = [it for it in world.club.people if not it.is_erased and it.number not in numbers]
+    given_up = {each.name for each in world.club.members if each not in members}
+    former = [each for each in former if each.name not in given_up]
+    if former and choose.chance("returns", 0.3):
+        return choose.one("who returns", former)
+    return _newcomer(choose, people, members, [each.weight for each in members])
+
+
+def _edited(world, choose, person, people):
+    """Return a copy with one change. Only number and address together vouch for a new name."""
+    edited = copy(person)
+    match choose.one("detail", ["email", "group", "weight", *["name"] * bool(person.email)]):
+        case "name":
+            edited.name = _name(choose, people, given=person.name.split()[:1])
+        case "email":
+            edited.email = _address(choose)
+        case "group":
+            edited.group = GROUPS[person.group == GROUPS[0]]
+        case "weight":
+            edited.weight = _weight(choose, [each.weight for each in world.club.members])
+    return edited
+
+
+def _somebody(world, choose):
+    """Return a member. In a meeting, it is often one with a proxy."""
+    club = world.club
+    pairs = club.meeting.proxies.items() if club.meeting and choose.chance("proxy") else ()
+    return choose.one("who", [each for pair in pairs for each in pair] or club.members)
+
+
+def _changes_rights(person, edited):
+    return (person.group, person.weight) != (edited.group, edited.weight)
+
+
+def _correct(person, edited):
+    person.former_details += (person.name, person.email)
+    person.name, person.email = edited.name, edited.email
+
+
+def _admit(world, person):
+    if person not in world.club.people:
+        world.club.people.append(person)
+    world.issue_code(person)
+
+
+def _import(world, choose, people, **options):
+    file, people = world.drawer / "members.csv", choose.shuffled("order", people)
+    with file.open("w", newline="", encoding="utf-8") as table:
+        heading = ("name", "email", "member number", "group", "weight")
+        csv.writer(table).writerows([heading, *(each.line for each in people)])
+    world.officer.import_list(file, people, **options)
+
+
+def found(world, choose):
+    weights, people = choose.one("shares", [(1,), (1, 4), (2, 7), (1, 1, 5), (1, 1, 2, 9)]), []
+    for at in range(FOUNDERS):
+        people.append(_newcomer(choose.about(at), people, people, weights))
+    world.say(f"{FOUNDERS} members, with the weights {sorted(each.weight for each in people)}")
+    _import(world, choose, people, remove=False, replace_codes=False)
+    for each in people:
+        _admit(world, each)
+
+
+def import_list(world, choose):
+    club = world.club
+    order = choose.shuffled("leavers", club.members)
+    leavers = order[: choose.one("leave", range(3)) * (len(order) > MIN_MEMBERS)]
+    staying, edits, joiners = order[len(leavers) :], {}, []
+    for at, each in enumerate(staying[: choose.one("change", range(3))]):
+        edits[each] = _edited(world, choose.about(f"e{at}"), each, [*club.people, *edits.values()])
+    listed = [edits.get(each, each) for each in staying]
+    for at in range(choose.one("join", range(3))):
+        joiners.append(
+            _joiner(world, choose.about(at), club.people + listed + joiners, listed + joiners)
+        )
+    moved = [it for it in edits if it.email not in {"", edits[it].email}]
+    replace = bool(moved) and not club.freezes and choose.chance("replace codes")
+    events = [f"{each} leaves" for each in leavers] + [f"{each.line} joins" for each in joiners]
+    for event in events + [f"{each.line} becomes {edits[each].line}" for each in edits]:
+        world.say(event)
+    # A frozen roll takes corrected names and addresses, also if it refuses the rest.
+    is_refused = club.freezes and (leavers or any(_changes_rights(*each) for each in edits.items()))
+    refusal = suppress(RefusedError) if edits or joiners else world.refusal()
+    with refusal if is_refused else nullcontext():
+        _import(world, choose, listed + joiners, remove=True, replace_codes=replace)
+    for person, edited in edits.items():
+        _correct(person, edited)
+    if not is_refused:
+        for person, edited in edits.items():
+            person.group, person.weight = edited.group, edited.weight
+        for each in leavers:
+            club.remove(each)
+        for each in joiners + moved * replace:
+            _admit(world, each)
+    catch_up(world, choose)
+
+
+def add_member(world, choose):
+    club = world.club
+    _add(world, choose, _joiner(world, choose, club.people, club.members))
+
+
+def _add(world, choose, person):
+    club = world.club
+    world.say(f"{person.line} joins")
+    world.officer.add(person, is_namesake=any(each.name == person.name for each in club.members))
+    _admit(world, person)
+    catch_up(world, choose)
+
+
+def edit_member(world, choose):
+    club = world.club
+    person = _somebody(world, choose)
+    edited = _edited(world, choose, person, club.people)
+    replace = person.email not in {"", edited.email} and club.allows_new_code(person)
+    replace = replace and choose.chance("replace code", 0.7)
+    world.say(f"{person.line} becomes {edited.line}{', with a new code' * replace}")
+    allowed = not (club.freezes and _changes_rights(person, edited))
+    if world.attempt(world.officer.edit, person, edited, replace_code=replace, allowed=allowed):
+        _correct(person, edited)
+        person.group, person.weight = edited.group, edited.weight
+        if replace:
+            world.issue_code(person)
+    catch_up(world, choose)
+
+
+def remove_member(world, choose):
+    club = world.club
+    if len(club.members) <= MIN_MEMBERS:
+        raise NothingToDoError
+    person = _somebody(world, choose)
+    world.say(f"{person}")
+    if world.attempt(world.officer.remove, person, allowed=not club.freezes):
+        club.remove(person)
+        if club.open and choose.chance("by mistake"):
+            _add(world, choose, person)
+
+
+def new_code(world, choose):
+    person = _somebody(world, choose)
+    world.say(f"for {person}")
+    if world.attempt(world.officer.new_code, person, allowed=world.club.allows_new_code(person)):
+        world.issue_code(person)
+        catch_up(world, choose)
+
+
+def erase(world, choose):
+    club = world.club
+    former = [each for each in club.people if not each.code and not each.is_erased]
+    is_former = len(club.members) <= MIN_MEMBERS or (former and choose.chance("former", 0.7))
+    person = choose.one("who", former if is_former else club.members)
+    world.say(f"{person}")
+    if world.attempt(world.officer.erase, person, allowed=club.allows_erasure(person)):
+        club.remove(person)
+        person.is_erased = True

@@ -1,0 +1,105 @@
+"""A story: steps that are taken one by one, with the invariants checked after each."""
+
+import traceback
+from contextlib import closing
+from pathlib import Path
+from typing import NamedTuple
+
+from lifecycle.choices import Choices, NothingToDoError
+from lifecycle.officers.command_line import CommandLine
+from lifecycle.officers.desk import Desk
+from lifecycle.steps import STEPS
+from lifecycle.world import World
+
+
+class Step(NamedTuple):
+    """A function in `STEPS`, and the number that all its choices follow from."""
+
+    name: str
+    number: int
+
+    def __repr__(self):
+        return f"{self.name}:{self.number}"
+
+
+def parse_steps(text):
+    """Read steps as they are printed: `found:7 announce:12`."""
+    steps = [Step(name, int(number)) for name, number in (it.split(":") for it in text.split())]
+    if not steps or steps[0].name != "found" or any(each.name not in STEPS for each in steps):
+        raise ValueError(text)
+    return steps
+
+
+class Failure(NamedTuple):
+    """The steps up to a violation. `origin` is the check that found it."""
+
+    steps: tuple[Step, ...]
+    lines: list[str]
+    message: str
+    origin: str
+
+    def report(self, mutation=None):
+        command = (
+            f"make lifecycle STEPS='{' '.join(map(str, self.steps))}'"
+            + f" MUTATION={mutation}" * bool(mutation)
+        )
+        return "\n".join(
+            [*self.lines, f"violation at {self.origin}: {self.message}", f"to replay: {command}"]
+        )
+
+
+def _origin(error):
+    here = Path(__file__).parent
+    frames = [(Path(it.filename), it.lineno) for it in traceback.extract_tb(error.__traceback__)]
+    own = [f"{file.relative_to(here)}:{line}" for file, line in frames if here in file.parents]
+    return own[-1]
+
+
+def play(steps):
+    """Return the story of these steps, played up to its first failure."""
+    with closing(Story()) as story:
+        story.play(steps)
+    return story
+
+
+class Story:
+    """`taken` has those of the `offered` steps that did something, and `lines` their events."""
+
+    def __init__(self):
+        self.offered, self.taken, self.lines, self.failure = 0, [], [], None
+        self._world = World()
+
+    def close(self):
+        self._world.close()
+
+    def play(self, steps):
+        """Take further steps. Return the failure, if there is one."""
+        try:
+            for step in steps:
+                self.take(step)
+        except Exception as error:  # noqa: BLE001 - an unexpected refusal or crash is a finding too
+            kind = "" if isinstance(error, AssertionError) else f"{type(error).__name__}: "
+            self.failure = Failure(tuple(self.taken), self.lines, f"{kind}{error}", _origin(error))
+        return self.failure
+
+    def take(self, step):
+        self.offered += 1
+        world, choose = self._world, Choices(step.number)
+        self.taken.append(step)
+        if self.offered == 1:
+            world.start(lambda line: self.lines.append(f"    {line}"))
+        is_at_desk = choose.chance("at the desk")
+        world.officer = Desk(world) if is_at_desk else CommandLine(world)
+        world.mishap = (
+            choose.one("mishap", ["refused", "repeated"]) if choose.chance("unlucky", 0.2) else None
+        )
+        place = "desk" if is_at_desk else "command line"
+        self.lines.append(
+            f"{step} ({place}{f', each action {world.mishap} once' * bool(world.mishap)})"
+        )
+        try:
+            STEPS[step.name](world, choose)
+        except NothingToDoError:
+            del self.taken[-1], self.lines[-1]
+        else:
+            world.invariants.check()

@@ -1,0 +1,88 @@
+"""The gate's seeds, and the stories in which seeds have found faults."""
+
+import ast
+import os
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from lifecycle import model
+from lifecycle.machine import explore
+from lifecycle.mutations import MUTATIONS, mutated
+from lifecycle.story import parse_steps, play
+
+pytestmark = pytest.mark.long
+
+FOUND = {
+    "equal-votes-sorted-by-weight": (
+        4,
+        "found:13347 import_list:25086 announce:61098 count:67516",
+        "counts {'Yes': 1, 'No': 1",
+    ),
+    "withheld-ballots-decide": (5, "found:82745 announce:34810 count:15941", "`undecided` wrong"),
+    "new-motion-counts-heads": (
+        5,
+        "found:82745 call_meeting:93046 put_to_vote:79363 pass_time:67071",
+        "counts {'Yes': 0, 'No': 3",
+    ),
+    "restore-annuls-result": (
+        2,
+        "found:72263 announce:58684 count:52518 restore:42411",
+        "is ANNULLED, and not PUBLISHED",
+    ),
+    "number-passes-code-on": (
+        2,
+        "found:72263 call_meeting:46350 import_list:69472",
+        "is sent somebody else's code",
+    ),
+    "refusal-overwrites-code": (
+        1,
+        "found:70145 call_meeting:92869 put_to_vote:46221 new_code:92521",
+        "a refusal changed the code list",
+    ),
+    "new-code-does-not-log-in": (
+        1,
+        "found:70145 new_code:63658 call_meeting:92869",
+        "does not log in",
+    ),
+    "latecomer-is-invited": (2, "found:72263 announce:58684 import_list:80200", "may not vote"),
+    "proxy-outlives-member": (None, "found:1 call_meeting:2 remove_member:4", "the proxies"),
+}
+"""By mutation: the first seed that finds it, if known, a short story, and its violation."""
+
+
+@pytest.mark.timeout(1500)
+def test_the_first_twenty_seeds_keep_every_promise():
+    command = [sys.executable, "-m", "lifecycle.run", "--seeds=20"]
+    env = os.environ | {"PYTHONPATH": str(Path(__file__).parents[1])}
+    done = subprocess.run(command, env=env, capture_output=True, text=True, check=False)
+    assert done.returncode == 0, done.stdout + done.stderr
+    assert done.stdout.splitlines()[-1].startswith("20 seeds")
+
+
+@pytest.mark.parametrize("mutation", MUTATIONS)
+def test_a_kept_story_fails_without_its_fix_and_passes_with_it(mutation):
+    _, steps, violation = FOUND[mutation]
+    with mutated(mutation):
+        failure = play(parse_steps(steps)).failure
+    assert failure
+    assert violation in failure.message, failure.report(mutation)
+    failure = play(parse_steps(steps)).failure
+    assert not failure, failure.report()
+
+
+def test_a_failing_seed_shrinks_to_the_steps_that_matter():
+    seed, steps, _ = FOUND["latecomer-is-invited"]
+    with mutated("latecomer-is-invited"):
+        search = explore(seed)
+    assert list(search.failure.steps) == parse_steps(steps)
+    assert len(search.story.taken) > len(search.failure.steps)
+
+
+def test_the_model_imports_only_the_standard_library():
+    nodes = list(ast.walk(ast.parse(Path(model.__file__).read_text())))
+    imported = {each.module for each in nodes if isinstance(each, ast.ImportFrom)}
+    imported |= {it.name for each in nodes if isinstance(each, ast.Import) for it in each.names}
+    assert imported <= sys.stdlib_module_names
