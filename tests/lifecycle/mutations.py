@@ -25,8 +25,10 @@ MUTATIONS = {
         (
             "quorate_operations.recovery.sealed:SealedRestore.amend",
             "batch.commands.add(hold_election=hold)",
-            "_annul(batch, definition, registrar) if definition.title in self.held else "
-            "batch.commands.add(hold_election=hold)",
+            (
+                "_annul(batch, definition, registrar) if definition.title in self.held else "
+                "batch.commands.add(hold_election=hold)"
+            ),
         ),
     ],
     "number-passes-code-on": [
