@@ -37,5 +37,6 @@ async def ask_copy(
 def _in_doubt(ops: Sequence[Op], backup: Backup) -> Iterator[Op]:
     """Yield one cast of each ballot that had no answer when the backup began."""
     casts = {op.request_id: op for op in ops if op.kind == "cast" and op.start_s < backup.ended_s}
-    known = {op.request_id for op in ops if op.answered and op.end_s < backup.began_s}
+    answered = (op for op in ops if op.kind == "cast" and op.answered)  # a check may say "not yet"
+    known = {op.request_id for op in answered if op.end_s < backup.began_s}
     yield from (op for request_id, op in casts.items() if request_id not in known)
