@@ -20,8 +20,8 @@ from quorate_counting.publishing.export import sections, write_csv, write_page
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.sentences import CountWording
 from quorate_office.publishing import write_certificate
-from quorate_web.rendering import Renderer
-from quorate_web.settings import Settings
+from quorate_web.server.rendering import Renderer
+from quorate_web.server.settings import Settings
 from support.pages.accessibility import barriers
 from support.pages.pictures import save_picture
 from support.pages.window import DESKTOP, PHONE

@@ -18,8 +18,8 @@ from quorate_record.audit.audit import audit
 from quorate_record.evidence import verify_evidence
 from quorate_record.formats import archive, signed_messages
 from quorate_record.voters.ballot_file import BallotFile
-from quorate_web.middleware.rate_limit import Rate
-from quorate_web.views import login, sealed_api
+from quorate_web.server.middleware.rate_limit import Rate
+from quorate_web.site.views import login, sealed_api
 from support import fake_sealed, tampering, trust
 from support.booth import WITHOUT_CURVES
 from support.booth_voter import Visitor

@@ -8,11 +8,11 @@ import pytest
 from quorate_client import Client, Profile
 from quorate_office.accounts.model import EventKind
 from quorate_office.sealed.election_key import ElectionKey
-from quorate_web.cluster import ClusterClient
 from quorate_web.desk.hosted.app import make_hosted_desk
 from quorate_web.desk.request import DeskSite
-from quorate_web.rendering import Renderer
-from quorate_web.settings import Settings
+from quorate_web.server.cluster import ClusterClient
+from quorate_web.server.rendering import Renderer
+from quorate_web.server.settings import Settings
 from support.cluster import LocalCluster, eventually
 from support.passkeys import OFFICERS, DeskBrowser, signed_in_client
 from support.sealed.hall import Hall, enroll

@@ -11,7 +11,7 @@ from unittest.mock import patch
 
 import time_machine
 
-from quorate_web.middleware.rate_limit import Rate
+from quorate_web.server.middleware.rate_limit import Rate
 
 SPAN_DAYS = 770
 """A certificate lasts 825 days, and warnings begin 42 days before its end."""
@@ -33,11 +33,11 @@ _HURRIED = {
     "quorate_office.sealed.actions.POLL_INTERVAL_S": 0.02,
     "quorate_record.trustees.keystore.SCRYPT_COST": 2,
     "quorate_replication.raft.purge.DELAY_S": 0.02,
-    "quorate_web.batch_window.BUSY_CALLS_PER_S": 1e9,
+    "quorate_web.server.batch_window.BUSY_CALLS_PER_S": 1e9,
     "quorate_web.desk.secret_count.POLL_S": 0.02,
-    "quorate_web.live_meetings.POLL_S": 0,
-    "quorate_web.views.login.LOGINS_PER_NAME": Rate(1e9, 1e9),
-    "quorate_web.views.sealed_api.CACHE_S": 0,
+    "quorate_web.server.live_meetings.POLL_S": 0,
+    "quorate_web.site.views.login.LOGINS_PER_NAME": Rate(1e9, 1e9),
+    "quorate_web.site.views.sealed_api.CACHE_S": 0,
 }
 
 

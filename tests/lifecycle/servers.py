@@ -14,10 +14,10 @@ import uvloop
 from quorate_client.event_loop import silence_late_grpc_errors
 from quorate_node.config import load_config
 from quorate_node.process import serve
-from quorate_web.app import make_app
-from quorate_web.cluster import make_client
 from quorate_web.desk.__main__ import main as desk_main
-from quorate_web.settings import Settings
+from quorate_web.server.cluster import make_client
+from quorate_web.server.settings import Settings
+from quorate_web.site.app import make_app
 
 _RAFT = {"heartbeat_s": 0.03, "election_timeout_min_s": 0.1, "election_timeout_max_s": 0.2}
 

@@ -10,8 +10,8 @@ from starlette.routing import Route
 from starlette.testclient import TestClient
 
 from quorate_proto.signing.codes import make_code
-from quorate_web.app import make_app
-from quorate_web.settings import Settings
+from quorate_web.server.settings import Settings
+from quorate_web.site.app import make_app
 from support.fake_voter_cluster import StandIn
 
 HERE = "http://localhost"

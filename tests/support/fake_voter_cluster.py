@@ -28,7 +28,7 @@ from quorate_proto.v1.auth_pb2 import GetChallengeResponse
 from quorate_proto.v1.ballot_pb2 import Receipt
 from quorate_proto.v1.election_pb2 import Election, ElectionState, MyElection
 from quorate_proto.v1.record_pb2 import GetSealedElectionResponse
-from quorate_web.cluster import ClusterClient
+from quorate_web.server.cluster import ClusterClient
 
 ANSWERS: dict[str, Answer] = {"choosing": (1,), "ranking": ((1,), (0,)), "scoring": (1, 0, 1)}
 METHODS = ("plurality", "approval", "irv", "schulze", "score", "majority-judgment")

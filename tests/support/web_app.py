@@ -10,9 +10,9 @@ from threading import Event, Thread
 import uvicorn
 
 from quorate_client import Profile
-from quorate_web.app import make_app
-from quorate_web.cluster import ClusterClient
-from quorate_web.settings import Settings
+from quorate_web.server.cluster import ClusterClient
+from quorate_web.server.settings import Settings
+from quorate_web.site.app import make_app
 
 TIMEOUT_S = 3.0
 """For nodes: shorter than in life, so that tests can see them silent."""

@@ -9,8 +9,8 @@ import pytest
 
 from quorate_client import Client
 from quorate_office.meetings.votes import annul_vote, draft_of, motion
-from quorate_web.live_meetings import MAX_PHONES
-from quorate_web.session import decode_session, decode_value
+from quorate_web.server.live_meetings import MAX_PHONES
+from quorate_web.server.session import decode_session, decode_value
 from support.cluster import eventually
 from support.pages import CAST, Council
 from support.pages.council import KINDS

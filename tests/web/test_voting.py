@@ -8,7 +8,7 @@ import pytest
 from quorate_client import ActionOutcome
 from quorate_counting import Question
 from quorate_proto.signing.encoding import from_base64, to_base64
-from quorate_web.election_cache import MAX_AGE_S
+from quorate_web.server.election_cache import MAX_AGE_S
 from support.cluster import eventually
 from support.pages import CAST, CHECK, Council, Shown, Visitor
 

@@ -1,8 +1,8 @@
 """The voters' web server, a client of the whole cluster, and the officers' desk.
 
-`app.py` has the routes, `views/` the voters' pages, `middleware/` the CSRF check, rate limits and
-security headers, `i18n/` the localization, and `desk/` the officers' pages. `booth/` is the static
-page for sealed elections, whose files anybody can compare with a hash.
+`site/` has the voters' pages, `desk/` the officers', and `server/` what both share. `static/` has the
+scripts and styles that both serve. `booth/` and `trustee/` are the static pages for sealed
+elections, whose files anybody can compare with a hash.
 
 The server keeps no session state, so any web server of a site can answer any request.
 """

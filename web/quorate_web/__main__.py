@@ -15,9 +15,9 @@ if not LINUX:
 from quorate_client import LocalError, Profile
 from quorate_common.logs import make_formatter
 from quorate_common.process import prepare_process
-from quorate_web.server import TemporaryListenError, run
-from quorate_web.settings import Settings, load_settings
-from quorate_web.tls_reload import load_certificate
+from quorate_web.server.settings import Settings, load_settings
+from quorate_web.server.tls_reload import load_certificate
+from quorate_web.site.server import TemporaryListenError, run
 
 log = logging.getLogger(__name__)
 

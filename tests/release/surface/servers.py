@@ -11,8 +11,8 @@ from pydantic import BaseModel
 from starlette.routing import Mount
 
 from quorate_node.config import NodeConfig
-from quorate_web.app import _ROUTES
-from quorate_web.settings import Settings
+from quorate_web.server.settings import Settings
+from quorate_web.site.app import _ROUTES
 from release.surface.library import generated_modules
 from release.surface.snapshot import Items
 from support.cluster import LocalCluster

@@ -11,7 +11,7 @@ from quorate_office.organisation import Organisation
 from quorate_operations import workspace as module
 from quorate_operations.provision import plan_cluster, provision
 from quorate_operations.workspace import PORT_COUNT, Workspace, parse_public_url
-from quorate_web.settings import load_settings
+from quorate_web.server.settings import load_settings
 from support.cluster import free_ports
 
 

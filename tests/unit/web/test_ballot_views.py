@@ -9,9 +9,9 @@ from starlette.testclient import TestClient
 
 from quorate_client import CheckBallotOutcome, GetResultsOutcome, NotDone, QuorateError, Unknown
 from quorate_proto.signing.codes import make_code
-from quorate_web.app import make_app
-from quorate_web.middleware.rate_limit import LOGINS_PER_NAME
-from quorate_web.settings import Settings
+from quorate_web.server.middleware.rate_limit import LOGINS_PER_NAME
+from quorate_web.server.settings import Settings
+from quorate_web.site.app import make_app
 from support.fake_voter_cluster import StandIn
 
 HERE = "http://localhost"

@@ -3,8 +3,8 @@
 import asyncio
 from types import SimpleNamespace
 
-from quorate_web import batch_window
-from quorate_web.batch_window import BUSY_CALLS_PER_S, BatchWindow
+from quorate_web.server import batch_window
+from quorate_web.server.batch_window import BUSY_CALLS_PER_S, BatchWindow
 
 
 def waits(window):

@@ -14,9 +14,9 @@ import pytest
 from quorate_client import LocalError
 from quorate_office.mail_account import MailAccount
 from quorate_office.organisation import FILE_NAME, Organisation, store_logo
-from quorate_web import branding
-from quorate_web.app import make_app
-from quorate_web.settings import Settings
+from quorate_web.server.settings import Settings
+from quorate_web.site import branding
+from quorate_web.site.app import make_app
 from support.fake_voter_cluster import StandIn
 
 

@@ -45,8 +45,8 @@ from quorate_web.desk import auth, election_form, request, sealed
 from quorate_web.desk.app import make_desk
 from quorate_web.desk.auth import DeskSecret
 from quorate_web.desk.fields import FormError
-from quorate_web.session import Cookies, Session, written
-from quorate_web.settings import Settings
+from quorate_web.server.session import Cookies, Session, written
+from quorate_web.server.settings import Settings
 from support.cluster import eventually
 from support.fake_admin_cluster import OfficeStandIn
 from support.pages.election_form import shown

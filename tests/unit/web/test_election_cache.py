@@ -11,11 +11,11 @@ from starlette.testclient import TestClient
 from quorate_client import CastBallotOutcome, CheckBallotOutcome, Profile
 from quorate_proto.signing.codes import make_code
 from quorate_proto.v1.election_pb2 import ElectionState, WatchElectionsResponse
-from quorate_web import cluster as web_cluster
-from quorate_web.app import make_app
-from quorate_web.election_cache import ElectionCache
-from quorate_web.settings import Settings
-from quorate_web.views import sealed_api
+from quorate_web.server import cluster as web_cluster
+from quorate_web.server.election_cache import ElectionCache
+from quorate_web.server.settings import Settings
+from quorate_web.site.app import make_app
+from quorate_web.site.views import sealed_api
 from support.fake_voter_cluster import StandIn
 
 HERE = "http://localhost"

@@ -22,9 +22,9 @@ from quorate_office.roll.csv_table import parse_rows
 from quorate_office.roll.plan import compare
 from quorate_proto.v1.office_pb2 import Draft
 from quorate_proto.v1.roll_pb2 import Voter
-from quorate_web.i18n import Text
-from quorate_web.i18n.errors import ERROR_TEXTS, error_text, warning_texts
-from quorate_web.i18n.locales import Localizer
+from quorate_web.server.i18n import Text
+from quorate_web.server.i18n.errors import ERROR_TEXTS, error_text, warning_texts
+from quorate_web.server.i18n.locales import Localizer
 
 ROOT = Path(__file__).parents[3]
 CODED = {"Message", "local_error", "DefinitionError", "QuestionError", "Pitfall"}

@@ -19,7 +19,7 @@ from starlette.routing import Mount, Route
 from quorate_office.accounts.model import INVITATION_LIFETIME
 from quorate_web.desk.hosted import gate, passkeys, sessions, sign_in
 from quorate_web.desk.hosted.app import make_hosted_desk
-from quorate_web.middleware.rate_limit import Rate
+from quorate_web.server.middleware.rate_limit import Rate
 from support.fake_admin_cluster import OfficeStandIn
 from support.passkeys import OFFICERS, PRESENT, DeskBrowser, SoftPasskey, invite, signed_in_client
 

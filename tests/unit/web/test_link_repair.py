@@ -7,7 +7,7 @@ import pytest
 from quorate_office.roll.credentials import Letter
 from quorate_office.roll.links import personal_link
 from quorate_proto.signing.codes import make_code
-from quorate_web.middleware.links import repair_link
+from quorate_web.server.middleware.links import repair_link
 
 LETTER = Letter(7, "Jürgen O'Neill & Co? #1", "staff", 1, make_code(bytes(16)), "")
 

@@ -14,11 +14,11 @@ from starlette.testclient import TestClient
 from quorate_common.address import client_network
 from quorate_proto.signing.codes import make_code
 from quorate_proto.signing.encoding import to_base64
-from quorate_web import request
-from quorate_web.app import make_app
-from quorate_web.middleware.rate_limit import Rate
-from quorate_web.settings import Settings
-from quorate_web.views import login
+from quorate_web.server import request
+from quorate_web.server.middleware.rate_limit import Rate
+from quorate_web.server.settings import Settings
+from quorate_web.site.app import make_app
+from quorate_web.site.views import login
 from support.fake_voter_cluster import StandIn
 
 HERE = "http://localhost"

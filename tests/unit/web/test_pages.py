@@ -19,9 +19,9 @@ from quorate_client import (
 )
 from quorate_proto.signing.codes import make_code
 from quorate_proto.v1.election_pb2 import ElectionState
-from quorate_web.app import make_app
-from quorate_web.i18n import locales
-from quorate_web.settings import Settings
+from quorate_web.server.i18n import locales
+from quorate_web.server.settings import Settings
+from quorate_web.site.app import make_app
 from support.fake_voter_cluster import StandIn
 
 GREEK = ("Αλφα", "Βητα", "Γαμμα")

@@ -21,10 +21,11 @@ from cryptography.hazmat.primitives.asymmetric import ec, rsa
 
 from quorate_client.errors import LocalError
 from quorate_operations.pki.ca import CertificateAuthority, Identity
-from quorate_web import cluster, connections, server, tls_reload
 from quorate_web.__main__ import main
-from quorate_web.middleware import security
-from quorate_web.settings import load_settings
+from quorate_web.server import cluster, connections, tls_reload
+from quorate_web.server.middleware import security
+from quorate_web.server.settings import load_settings
+from quorate_web.site import server
 from support.cluster import TIMEOUT_S, free_ports
 
 GET = b"GET /about HTTP/1.1\r\nHost: localhost\r\n\r\n"

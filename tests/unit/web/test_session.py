@@ -9,8 +9,8 @@ from starlette.testclient import TestClient
 from quorate_client import CheckBallotOutcome, NotDone
 from quorate_proto.signing.codes import make_code
 from quorate_proto.v1.election_pb2 import ElectionState
-from quorate_web.app import make_app
-from quorate_web.settings import Settings
+from quorate_web.server.settings import Settings
+from quorate_web.site.app import make_app
 from support.fake_voter_cluster import StandIn
 from support.pages.parsing import Reader
 

@@ -7,7 +7,7 @@ import pytest
 
 from quorate_client.errors import LocalError
 from quorate_web.__main__ import main
-from quorate_web.settings import ServerLimits, load_settings
+from quorate_web.server.settings import ServerLimits, load_settings
 
 GUIDE = Path(__file__).parents[3] / "docs/operations/web-server.md"
 

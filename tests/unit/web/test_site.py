@@ -8,8 +8,8 @@ from starlette.testclient import TestClient
 
 from quorate_office.page_check import installed_manifest
 from quorate_record.formats.booth_manifest import PageFile, read_manifest
-from quorate_web.app import make_app
-from quorate_web.settings import Settings
+from quorate_web.server.settings import Settings
+from quorate_web.site.app import make_app
 from support.fake_voter_cluster import StandIn
 
 

@@ -8,8 +8,8 @@ import pytest
 from babel.messages.catalog import Catalog
 
 from quorate_office.i18n import LANGUAGES, read_catalogue
-from quorate_web.i18n.locales import Localizer
 from quorate_web.i18n.update import BOOTH, booth_files, booth_texts, source_texts, updated_catalogue
+from quorate_web.server.i18n.locales import Localizer
 
 TRANSLATED = LANGUAGES[1:]
 PLACEHOLDER = re.compile(r"%\(\w+\)s|\{\w*(?=[:}])|</?\w+>")

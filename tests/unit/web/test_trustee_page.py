@@ -7,7 +7,7 @@ from starlette.applications import Starlette
 from starlette.testclient import TestClient
 
 from quorate_record.formats.trustee_page import FILE_NAME, build, read_sources
-from quorate_web.views.trustee_page import ROUTES
+from quorate_web.site.views.trustee_page import ROUTES
 from support.pages.trustee import PACKAGE
 
 SOURCES = {

@@ -15,14 +15,14 @@ import uvicorn
 from quorate_client import Client, LocalError, Profile
 from quorate_client.files.io import write_file
 from quorate_common.browser import open_privately
-from quorate_web.cluster import TIMEOUT_S, ClusterClient
 from quorate_web.desk.app import make_desk
 from quorate_web.desk.auth import DeskSecret
 from quorate_web.desk.mail_state import sender_of
 from quorate_web.desk.relay_state import relaying
 from quorate_web.desk.request import DeskSite, local_zone
-from quorate_web.rendering import Renderer
-from quorate_web.settings import Settings
+from quorate_web.server.cluster import TIMEOUT_S, ClusterClient
+from quorate_web.server.rendering import Renderer
+from quorate_web.server.settings import Settings
 
 LOOPBACK = "127.0.0.1"
 

@@ -39,15 +39,15 @@ from quorate_web.desk import (
 )
 from quorate_web.desk.auth import AuthMiddleware, DeskSecret
 from quorate_web.desk.request import LOGIN_PATH, RESPONSE_PATH, DeskSite, answer, http_error
-from quorate_web.middleware.logs import AccessLogMiddleware, ErrorMiddleware
-from quorate_web.middleware.security import (
+from quorate_web.server.middleware.logs import AccessLogMiddleware, ErrorMiddleware
+from quorate_web.server.middleware.security import (
     BodyLimitMiddleware,
     CsrfMiddleware,
     SecurityHeadersMiddleware,
 )
-from quorate_web.static_files import StaticFilesApp
-from quorate_web.views import ballot, site
-from quorate_web.views.elections import result_file
+from quorate_web.server.static_files import StaticFilesApp
+from quorate_web.site.views import ballot, site
+from quorate_web.site.views.elections import result_file
 
 MAX_BODY_BYTES = 64 << 20
 """A list of 500,000 voters has 20 MiB, and a trustee's opening can be larger."""

@@ -18,7 +18,7 @@ from quorate_office.attachments import prepare_photo
 from quorate_office.election_toml import read_attachment, write_attachments
 from quorate_web.desk.fields import FieldError
 from quorate_web.desk.request import DeskContext, desk_page
-from quorate_web.i18n.errors import error_text
+from quorate_web.server.i18n.errors import error_text
 
 
 async def take_photos(ctx: DeskContext) -> list[FieldError]:

@@ -9,7 +9,7 @@ from quorate_client.api.audit_log import log_to_json, sealed_names, with_electio
 from quorate_proto.signing.encoding import to_base64, to_json
 from quorate_record.action_types import describe_action
 from quorate_web.desk.request import DeskContext, desk_page
-from quorate_web.i18n import Text
+from quorate_web.server.i18n import Text
 
 MAX_SHOWN = 500
 """The last ones; the file has all."""
@@ -29,7 +29,7 @@ async def log(ctx: DeskContext) -> Response:
     shown = [a for a in found.actions if not wanted or a.object.get("name") == wanted]
     rows = [AuditLogRow(action, _describe(action)) for action in reversed(shown[-MAX_SHOWN:])]
     return ctx.render_desk(
-        "log.html",
+        "settings/log.html",
         bad=sum(bool(action.error) for action in found.actions),
         count=len(found.actions),
         most=MAX_SHOWN,

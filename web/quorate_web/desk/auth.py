@@ -21,10 +21,10 @@ from starlette.types import ASGIApp, Receive, Scope, Send
 
 from quorate_common.system import LINUX
 from quorate_web.desk.request import LOGIN_PATH, DeskContext, desk_page
-from quorate_web.forms import form_value
-from quorate_web.i18n import lazy
-from quorate_web.middleware.rate_limit import Rate
-from quorate_web.request import rate_limited, redirect
+from quorate_web.server.forms import form_value
+from quorate_web.server.i18n import lazy
+from quorate_web.server.middleware.rate_limit import Rate
+from quorate_web.server.request import rate_limited, redirect
 
 _CONNECTIONS = Path("/proc/net/tcp")
 _UID_COLUMN = 7  # column

@@ -7,8 +7,8 @@ from quorate_counting.questions import Question
 from quorate_web.desk.election_form import questions_in, read_questions
 from quorate_web.desk.fields import FieldError, FormError, read_lines, read_paragraphs
 from quorate_web.desk.question_form import Fields, details_in, method_of, without_details
-from quorate_web.forms import FormFields, form_value, instructions
-from quorate_web.i18n import Text
+from quorate_web.server.forms import FormFields, form_value, instructions
+from quorate_web.server.i18n import Text
 
 
 class QuestionPreview(NamedTuple):

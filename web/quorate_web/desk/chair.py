@@ -42,9 +42,9 @@ from quorate_web.desk.meeting_request import (
 from quorate_web.desk.request import CountedVote, DeskContext, DeskError, confirmed, desk_page
 from quorate_web.desk.roll import all_members
 from quorate_web.desk.secret_count import continue_counts
-from quorate_web.forms import form_value
-from quorate_web.i18n import lazy
-from quorate_web.i18n.errors import error_text
+from quorate_web.server.forms import form_value
+from quorate_web.server.i18n import lazy
+from quorate_web.server.i18n.errors import error_text
 
 MAX_KEPT_RESULTS = 500
 _UNCONFIRMED = lazy("Tick the box to confirm. This cannot be undone.")

@@ -4,8 +4,8 @@ from starlette.responses import Response
 
 from quorate_web.desk.drafts import count_groups
 from quorate_web.desk.request import DeskContext, desk_page
-from quorate_web.forms import form_value
-from quorate_web.request import redirect
+from quorate_web.server.forms import form_value
+from quorate_web.server.request import redirect
 
 
 @desk_page
@@ -13,7 +13,7 @@ async def show(ctx: DeskContext) -> Response:
     """Show who may create elections, as a form."""
     allowed = await ctx.client.get_creators()
     return ctx.render_desk(
-        "creators.html",
+        "elections/creators.html",
         filled={"groups": list(allowed or ()), "everyone": ["yes" if allowed is None else ""]},
         groups=sorted({*await count_groups(ctx), *(allowed or ())}),
         is_saved=bool(ctx.query("saved")),

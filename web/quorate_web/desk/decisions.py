@@ -25,10 +25,10 @@ from quorate_web.desk.fields import FieldError, FormError
 from quorate_web.desk.request import ACTION_ERRORS, DeskContext, DeskError, confirmed, desk_page
 from quorate_web.desk.sealed import file_for
 from quorate_web.desk.status import find_election
-from quorate_web.forms import form_value
-from quorate_web.i18n import lazy
-from quorate_web.i18n.errors import error_text
-from quorate_web.request import redirect
+from quorate_web.server.forms import form_value
+from quorate_web.server.i18n import lazy
+from quorate_web.server.i18n.errors import error_text
+from quorate_web.server.request import redirect
 
 
 @desk_page

@@ -13,9 +13,9 @@ from quorate_record.action_types import MAX_RETENTION_S
 from quorate_web.desk.elections import ask_to_confirm
 from quorate_web.desk.fields import FieldError
 from quorate_web.desk.request import PAGE_SIZE, DeskContext, confirmed, desk_page
-from quorate_web.forms import form_value
-from quorate_web.i18n import lazy
-from quorate_web.request import redirect
+from quorate_web.server.forms import form_value
+from quorate_web.server.i18n import lazy
+from quorate_web.server.request import redirect
 
 DAY = timedelta(days=1)
 MAX_DAYS = MAX_RETENTION_S * SECOND // DAY
@@ -53,7 +53,7 @@ async def set_retention(ctx: DeskContext) -> Response:
         if not confirmed(ctx):
             elections = await ctx.client.list_elections(page_size=PAGE_SIZE)
             due = expiring_at_once(elections, period, await ctx.client.cluster_clock())
-            return ctx.render_desk("retention_review.html", days=int(days), due=due)
+            return ctx.render_desk("elections/retention_review.html", days=int(days), due=due)
     act = await ctx.client.set_retention(period, act_id=ctx.action_id)
     return ctx.after_action(act, lambda: redirect("/settings/retention", saved="yes"))
 
@@ -61,7 +61,7 @@ async def set_retention(ctx: DeskContext) -> Response:
 async def _form(ctx: DeskContext, errors: Sequence[FieldError] = ()) -> Response:
     period = await ctx.client.get_retention()
     return ctx.render_desk(
-        "retention.html",
+        "elections/retention.html",
         422 if errors else 200,
         days=period // DAY if period and not period % DAY else 0,
         errors=errors,

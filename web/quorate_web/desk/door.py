@@ -27,10 +27,10 @@ from quorate_web.desk.meeting_request import (
 )
 from quorate_web.desk.request import DeskContext, DeskError, describe_error, desk_page
 from quorate_web.desk.roll import paginate
-from quorate_web.forms import form_value
-from quorate_web.i18n import Text, lazy
-from quorate_web.middleware.security import PERMISSIONS
-from quorate_web.request import redirect
+from quorate_web.server.forms import form_value
+from quorate_web.server.i18n import Text, lazy
+from quorate_web.server.middleware.security import PERMISSIONS
+from quorate_web.server.request import redirect
 
 DOOR, PROXIES = "/meeting/door", "/meeting/proxies"
 MAX_SEARCH_CHARS = 1000

@@ -49,7 +49,7 @@ from quorate_web.desk.request import (
 )
 from quorate_web.desk.sealed import FILE_SUFFIX, load_setup, save_election
 from quorate_web.desk.status import find_election, read_status
-from quorate_web.forms import (
+from quorate_web.server.forms import (
     FormFields,
     carried,
     form_value,
@@ -57,8 +57,8 @@ from quorate_web.forms import (
     read_ballot,
     summarize_answer,
 )
-from quorate_web.i18n import lazy
-from quorate_web.request import redirect
+from quorate_web.server.i18n import lazy
+from quorate_web.server.request import redirect
 
 HASH_BYTES = 32
 MAX_COPIES = 50
@@ -72,7 +72,7 @@ _OTHER = lazy(
 async def templates(ctx: DeskContext) -> Response:
     """Offer the templates, and earlier elections to copy."""
     earlier = await list_elections(ctx)
-    return ctx.render_desk("templates.html", earlier=earlier[:MAX_COPIES])
+    return ctx.render_desk("elections/templates.html", earlier=earlier[:MAX_COPIES])
 
 
 @desk_page
@@ -125,7 +125,7 @@ async def count_groups(ctx: DeskContext) -> dict[str, int]:
 @desk_page
 async def preview(ctx: DeskContext) -> Response:
     """Return the ballot beside the form, as the form is filled in now. Nothing is stored."""
-    return ctx.render("desk/ballot_preview.html", preview=preview_ballot(ctx.filled))
+    return ctx.render("desk/elections/ballot_preview.html", preview=preview_ballot(ctx.filled))
 
 
 @desk_page
@@ -307,7 +307,7 @@ async def find_definition(ctx: DeskContext, name: str) -> tuple[Definition, str]
 async def _draft(ctx: DeskContext, found: Draft, status: int = 200) -> Response:
     definition, sizes = definition_of(found), await count_groups(ctx)
     return ctx.render_desk(
-        "draft.html",
+        "elections/draft.html",
         status,
         definition=definition,
         draft=found,
@@ -337,7 +337,7 @@ async def _form(
         sizes = {}
     chosen = groups_in(filled)
     return ctx.render_desk(
-        "election_form.html",
+        "elections/election_form.html",
         status,
         details_in=details_in,
         errors=errors,

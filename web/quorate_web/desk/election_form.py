@@ -39,9 +39,9 @@ from quorate_web.desk.question_form import (
     with_all_details,
 )
 from quorate_web.desk.request import written
-from quorate_web.forms import FormFields, form_value
-from quorate_web.i18n import Text, lazy
-from quorate_web.i18n.errors import error_text
+from quorate_web.server.forms import FormFields, form_value
+from quorate_web.server.i18n import Text, lazy
+from quorate_web.server.i18n.errors import error_text
 
 METHOD_NAMES: Mapping[str, Text] = {
     method.short_name: Text(method.summary) for method in METHODS.values()

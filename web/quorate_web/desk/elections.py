@@ -41,10 +41,10 @@ from quorate_web.desk.request import (
 )
 from quorate_web.desk.status import ElectionStatus, read_status
 from quorate_web.desk.turnout_chart import observe_turnout, turnout_chart
-from quorate_web.forms import form_value
-from quorate_web.i18n import Text, lazy
-from quorate_web.i18n.errors import error_text
-from quorate_web.request import redirect
+from quorate_web.server.forms import form_value
+from quorate_web.server.i18n import Text, lazy
+from quorate_web.server.i18n.errors import error_text
+from quorate_web.server.request import redirect
 
 MAX_REASON_BYTES = 500
 
@@ -71,7 +71,7 @@ async def _show(
     samples = observe_turnout(ctx.desk.folder, now) if found.state == "OPEN" else []
     relay = relay_of(ctx.desk, found.sealed) if found.next_step == "trustees" else None
     return ctx.render_desk(
-        "election.html",
+        "elections/election.html",
         status,
         chart=turnout_chart(samples, now) if samples else None,
         ends=written(from_microseconds(now.election.end_time.ToMicroseconds()), ctx.zone),

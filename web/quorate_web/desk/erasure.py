@@ -20,8 +20,8 @@ from quorate_web.desk.request import (
     roll_error,
 )
 from quorate_web.desk.roll import PAGE_SIZE, paginate
-from quorate_web.forms import form_value
-from quorate_web.i18n import lazy
+from quorate_web.server.forms import form_value
+from quorate_web.server.i18n import lazy
 
 _UNKNOWN = FieldError(
     "name", lazy("Nobody has this login name. Check its spelling. It may be erased already.")
@@ -45,7 +45,7 @@ async def _former(ctx: DeskContext, *errors: FieldError, typed: str = "") -> Res
 
     letters = sorted(await ctx.desk.run(removed), key=lambda each: each.display_name.casefold())
     return ctx.render_desk(
-        "roll/former.html",
+        "members/former.html",
         404 if errors else 200,
         errors=errors,
         page=paginate(ctx, letters),
@@ -111,4 +111,4 @@ def _render(ctx: DeskContext, erasure: Erasure, *, done: bool) -> Response:
     def short(path: Path | str) -> str:
         return str(Path(path).relative_to(folder) if folder in Path(path).parents else path)
 
-    return ctx.render_desk("roll/erase.html", done=done, erasure=erasure, short=short)
+    return ctx.render_desk("members/erase.html", done=done, erasure=erasure, short=short)

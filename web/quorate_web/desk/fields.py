@@ -4,7 +4,7 @@ import re
 from collections.abc import Mapping
 from typing import NamedTuple
 
-from quorate_web.i18n import Text, lazy
+from quorate_web.server.i18n import Text, lazy
 
 LABELS: Mapping[str, Text] = {
     "title": lazy("Title"),

@@ -14,8 +14,8 @@ from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_proto.v1.office_pb2 import RollFreeze
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
 from quorate_web.desk.sealed import unannounced_elections
-from quorate_web.forms import form_value
-from quorate_web.request import redirect
+from quorate_web.server.forms import form_value
+from quorate_web.server.request import redirect
 
 
 async def orphaned_freezes(ctx: DeskContext) -> list[RollFreeze]:

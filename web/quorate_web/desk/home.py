@@ -63,7 +63,7 @@ async def home(ctx: DeskContext) -> Response:
     except LocalError as error:
         settings_error = describe_error(error)
     return ctx.render_desk(
-        "home.html",
+        "elections/home.html",
         backups=backups,
         checklist=checklist,
         detailed=detailed,

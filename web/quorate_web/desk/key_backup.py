@@ -23,7 +23,7 @@ from quorate_record.meetings import MeetingTerms
 from quorate_record.trustees.keystore import KeyFile
 from quorate_web.desk.request import DeskContext, DeskError
 from quorate_web.desk.sealed import file_for
-from quorate_web.i18n import Text, lazy
+from quorate_web.server.i18n import Text, lazy
 
 RIGHT_PASSPHRASE = lazy("Your passphrase is right. Keep the paper and the backup safe.")
 

@@ -34,10 +34,10 @@ from quorate_web.desk.request import (
     desk_page,
     stated_rules,
 )
-from quorate_web.forms import form_value
-from quorate_web.i18n import lazy
-from quorate_web.i18n.errors import error_text
-from quorate_web.request import redirect
+from quorate_web.server.forms import form_value
+from quorate_web.server.i18n import lazy
+from quorate_web.server.i18n.errors import error_text
+from quorate_web.server.request import redirect
 
 _ENDED = lazy("The end has passed: nobody could vote.")
 _UNSAVED = FieldError("backup", lazy("Save the backup first."))
@@ -77,7 +77,7 @@ async def _show_draft(
     if ctx.query("saved") and not has_key:
         errors = [_UNSAVED]
     return ctx.render_desk(
-        "key_holder.html",
+        "elections/key_holder.html",
         status,
         definition=written.definition,
         errors=errors,
@@ -206,7 +206,7 @@ async def key_page(ctx: DeskContext) -> Response:
         except LocalError as error:
             errors = [FieldError("passphrase", describe_error(error))]
     return ctx.render_desk(
-        "election_key.html",
+        "elections/election_key.html",
         422 if errors else 200,
         errors=errors,
         has_passphrase=await asyncio.to_thread(file.has_passphrase),

@@ -48,9 +48,9 @@ from quorate_web.desk.request import (
     keep_recent,
 )
 from quorate_web.desk.roll import current_elections
-from quorate_web.forms import FormFields, form_value
-from quorate_web.i18n import lazy
-from quorate_web.i18n.errors import error_text
+from quorate_web.server.forms import FormFields, form_value
+from quorate_web.server.i18n import lazy
+from quorate_web.server.i18n.errors import error_text
 
 REQUIRED = {
     "organisation": lazy("Enter your organisation's name."),

@@ -31,10 +31,10 @@ from quorate_web.desk.mail_state import (
 )
 from quorate_web.desk.request import DeskContext, confirmed, describe_error, desk_page
 from quorate_web.desk.roll import CURRENT, PAGE_SIZE, paginate
-from quorate_web.forms import form_value
-from quorate_web.i18n import Text, lazy
-from quorate_web.i18n.errors import error_text
-from quorate_web.request import redirect
+from quorate_web.server.forms import form_value
+from quorate_web.server.i18n import Text, lazy
+from quorate_web.server.i18n.errors import error_text
+from quorate_web.server.request import redirect
 
 KINDS = (Kind.INVITATION, Kind.REMINDER, Kind.RESULTS)
 CATEGORIES: Mapping[str, frozenset[State]] = {

@@ -22,9 +22,9 @@ from quorate_office.organisation import Organisation, load_password, save_passwo
 from quorate_web.desk.fields import FieldError, FormError, read_number
 from quorate_web.desk.mail_state import mailer_for
 from quorate_web.desk.request import DeskContext, describe_error, desk_page
-from quorate_web.forms import FormFields, form_value
-from quorate_web.i18n import Text, lazy
-from quorate_web.request import redirect
+from quorate_web.server.forms import FormFields, form_value
+from quorate_web.server.i18n import Text, lazy
+from quorate_web.server.request import redirect
 
 OTHER = "other"
 _NO_PRESET = Provider("", "", "")

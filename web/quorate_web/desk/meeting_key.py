@@ -29,8 +29,8 @@ from quorate_web.desk.meeting_request import (
     show,
 )
 from quorate_web.desk.request import DeskContext, DeskError, confirmed, describe_error, desk_page
-from quorate_web.forms import form_value
-from quorate_web.i18n import lazy
+from quorate_web.server.forms import form_value
+from quorate_web.server.i18n import lazy
 
 PATH = "/meeting/secret"
 _UNSAVED = lazy("Save the backup first.")

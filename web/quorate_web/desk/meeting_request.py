@@ -23,10 +23,10 @@ from quorate_web.desk.request import (
     keep_recent,
 )
 from quorate_web.desk.roll import all_members
-from quorate_web.forms import form_value
-from quorate_web.i18n import Text, lazy
-from quorate_web.i18n.errors import error_text
-from quorate_web.request import Endpoint, redirect
+from quorate_web.server.forms import form_value
+from quorate_web.server.i18n import Text, lazy
+from quorate_web.server.i18n.errors import error_text
+from quorate_web.server.request import Endpoint, redirect
 
 CHANGED = lazy("Somebody has changed this since you saw it. Check it again.")
 _REFUSALS: Mapping[str, Text] = {each.name: text for each, text in ACTION_ERRORS.items()} | {
@@ -66,7 +66,7 @@ def show(
     """Respond with a page about a meeting, and with the notice that the address names."""
     notice = ctx.desk.state.meetings.notices.pop(ctx.query("notice"), None)
     return ctx.render_desk(
-        f"meeting/{template}", status, meeting=meeting, notice=notice, **variables
+        f"meetings/{template}", status, meeting=meeting, notice=notice, **variables
     )
 
 

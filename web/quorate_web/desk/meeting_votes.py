@@ -35,8 +35,8 @@ from quorate_web.desk.meeting_request import (
 from quorate_web.desk.meetings import WEIGHTED, check_length, read_weighted
 from quorate_web.desk.question_form import question_fields
 from quorate_web.desk.request import DeskContext, DeskError, confirmed, describe_error
-from quorate_web.forms import FormFields, form_value
-from quorate_web.i18n import lazy
+from quorate_web.server.forms import FormFields, form_value
+from quorate_web.server.i18n import lazy
 
 _CHANGED = lazy(
     "Somebody has changed this vote since you began. If you save again, yours takes its place."

@@ -44,10 +44,10 @@ from quorate_web.desk.request import (
     desk_page,
     written,
 )
-from quorate_web.forms import FormFields, form_value
-from quorate_web.i18n import lazy
-from quorate_web.i18n.errors import error_text
-from quorate_web.request import redirect
+from quorate_web.server.forms import FormFields, form_value
+from quorate_web.server.i18n import lazy
+from quorate_web.server.i18n.errors import error_text
+from quorate_web.server.request import redirect
 
 _ORDER = {MeetingState.OPEN: 0, MeetingState.PLANNED: 1, MeetingState.ENDED: 2}
 WEIGHTED = {True: "yes", False: "no", None: ""}
@@ -60,7 +60,7 @@ async def meetings(ctx: DeskContext) -> Response:
     """List the meetings, the running ones first."""
     found = [each async for each in ctx.client.list_meetings()]
     in_order = sorted(found, key=lambda each: (_ORDER[each.state], -each.starts_us))
-    return ctx.render_desk("meeting/list.html", meetings=in_order)
+    return ctx.render_desk("meetings/list.html", meetings=in_order)
 
 
 @desk_page
@@ -101,7 +101,7 @@ async def _form(
         return bool(matters) and weighting.can_store_rule(client)
 
     return ctx.render_desk(
-        "meeting/settings.html",
+        "meetings/settings.html",
         422 if errors else 200,
         asks_weighting=await ctx.desk.run(asks_weighting),
         errors=errors,

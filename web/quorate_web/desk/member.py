@@ -17,9 +17,9 @@ from quorate_web.desk.fields import FieldError, FormError, read_number
 from quorate_web.desk.new_codes import send_new_codes
 from quorate_web.desk.request import DeskContext, confirmed, describe_error, desk_page, roll_error
 from quorate_web.desk.roll import all_members, current_elections, frozen_until
-from quorate_web.forms import form_value
-from quorate_web.i18n import lazy
-from quorate_web.request import redirect
+from quorate_web.server.forms import form_value
+from quorate_web.server.i18n import lazy
+from quorate_web.server.request import redirect
 
 T = TypeVar("T")
 
@@ -47,7 +47,7 @@ async def _form(
     missed = {each.election.name for each in late}
     elections = [each for each in await current_elections(ctx) if each.name not in missed]
     return ctx.render_desk(
-        "roll/voter.html",
+        "members/voter.html",
         422 if ctx.filled else 200,
         asks_namesake=asks_namesake,
         elections=[e for e in elections if member and member.group in e.groups],
@@ -164,4 +164,4 @@ async def remove(ctx: DeskContext) -> Response:
         await ctx.desk.run(lambda client: members.remove_member(client, member.login_id))
     except RollRefused as refusal:
         return ctx.show_message(*roll_error(refusal.result), status=409)
-    return ctx.render_desk("roll/removed.html", member=member)
+    return ctx.render_desk("members/removed.html", member=member)

@@ -12,9 +12,9 @@ from quorate_office.mail_account import SettingError
 from quorate_office.organisation import MAX_NAME_CHARS, Organisation, store_logo
 from quorate_web.desk.fields import FieldError
 from quorate_web.desk.request import DeskContext, describe_error, desk_page
-from quorate_web.forms import FormFields, form_value
-from quorate_web.i18n import lazy
-from quorate_web.request import redirect
+from quorate_web.server.forms import FormFields, form_value
+from quorate_web.server.i18n import lazy
+from quorate_web.server.request import redirect
 
 _FIELDS = ("name", "contact", "time_zone", "language", "site", "colour")
 _AREAS = frozenset(
@@ -103,7 +103,7 @@ async def public_settings(ctx: DeskContext) -> Response:
 
 def _form(ctx: DeskContext, filled: FormFields, errors: Sequence[FieldError] = ()) -> Response:
     return ctx.render_desk(
-        "settings.html",
+        "settings/settings.html",
         422 if errors else 200,
         errors=errors,
         filled=filled,

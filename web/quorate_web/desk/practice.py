@@ -9,7 +9,7 @@ from starlette.responses import Response
 
 from quorate_office import practice
 from quorate_web.desk.request import DeskContext, desk_page
-from quorate_web.request import redirect
+from quorate_web.server.request import redirect
 
 
 @desk_page
@@ -24,7 +24,7 @@ async def confirm_end(ctx: DeskContext) -> Response:
     """Say what ending the practice removes, and ask first."""
     if not practice.is_running(ctx.desk.folder):
         return redirect("/")
-    return ctx.render_desk("practice.html")
+    return ctx.render_desk("elections/practice.html")
 
 
 @desk_page
@@ -39,4 +39,6 @@ async def going_public(ctx: DeskContext) -> Response:
     """Explain how members can reach the voting site from their own devices."""
     program = Path(sys.executable).with_name("quorate")  # `make start` does not put it on the PATH
     command = [program if program.exists() else program.name, "start", ctx.desk.settings.cluster]
-    return ctx.render_desk("going_public.html", start_command=shlex.join(map(str, command)))
+    return ctx.render_desk(
+        "elections/going_public.html", start_command=shlex.join(map(str, command))
+    )

@@ -18,7 +18,7 @@ from quorate_counting.questions import (
 from quorate_counting.registry import PLURALITY, CountingMethod, find_method
 from quorate_office.election_toml import Table, question_settings
 from quorate_web.desk.fields import FieldError, FormError, read_lines, read_number, read_paragraphs
-from quorate_web.i18n import lazy
+from quorate_web.server.i18n import lazy
 
 Fields = Mapping[str, str]
 """The fields of a question, or of a choice's details, without their prefix."""

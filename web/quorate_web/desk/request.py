@@ -50,12 +50,13 @@ from quorate_office.organisation import Organisation
 from quorate_office.roll.plan import Plan
 from quorate_proto.signing.actions import ID_BYTES
 from quorate_proto.v1.roll_pb2 import Voter
-from quorate_web.forms import FormFields, form_value
-from quorate_web.i18n import Text, lazy
-from quorate_web.i18n.errors import error_text
-from quorate_web.i18n.locales import to_zone
-from quorate_web.rendering import Renderer
-from quorate_web.request import (
+from quorate_web.server.forms import FormFields, form_value
+from quorate_web.server.i18n import Text, lazy
+from quorate_web.server.i18n.errors import error_text
+from quorate_web.server.i18n.locales import to_zone
+from quorate_web.server.messages import http_error_text
+from quorate_web.server.rendering import Renderer
+from quorate_web.server.request import (
     Endpoint,
     RequestContext,
     Site,
@@ -64,8 +65,7 @@ from quorate_web.request import (
     redirect,
     service_unavailable,
 )
-from quorate_web.settings import Language, Settings
-from quorate_web.views.messages import http_error_text
+from quorate_web.server.settings import Language, Settings
 
 T = TypeVar("T")
 

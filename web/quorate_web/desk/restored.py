@@ -11,9 +11,9 @@ from quorate_common.data_format import DataFormat
 from quorate_office.sealed import restored
 from quorate_web.desk.fields import FieldError
 from quorate_web.desk.request import DeskContext, action_error, confirmed, desk_page
-from quorate_web.forms import form_value
-from quorate_web.i18n import lazy
-from quorate_web.request import redirect
+from quorate_web.server.forms import form_value
+from quorate_web.server.i18n import lazy
+from quorate_web.server.request import redirect
 
 
 async def held_elections(ctx: DeskContext) -> list[str]:
@@ -53,4 +53,6 @@ async def _form(ctx: DeskContext, errors: Sequence[FieldError] = ()) -> Response
     if not (names := await held_elections(ctx)):
         return redirect("/")
     status = 422 if errors else 200
-    return ctx.render_desk("restored.html", status, names=names, errors=errors, filled=ctx.filled)
+    return ctx.render_desk(
+        "elections/restored.html", status, names=names, errors=errors, filled=ctx.filled
+    )

@@ -12,7 +12,7 @@ from quorate_counting.publishing.sections import sections
 from quorate_office.publishing import describe_sealed
 from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.desk.status import read_status
-from quorate_web.request import redirect
+from quorate_web.server.request import redirect
 
 
 @desk_page
@@ -23,7 +23,7 @@ async def result(ctx: DeskContext) -> Response:
     if publication is None:
         return redirect("/election", name=name)
     questions = sections(publication, ctx.gettext)
-    return ctx.render_desk("result.html", it=publication, name=name, questions=questions)
+    return ctx.render_desk("elections/result.html", it=publication, name=name, questions=questions)
 
 
 @desk_page
@@ -42,7 +42,7 @@ async def certificate(ctx: DeskContext) -> Response:
         ctx.gettext,
     )
     return ctx.render_desk(
-        "certificate.html",
+        "elections/certificate.html",
         it=words,
         max_length=MAX_ORGANISATION_LENGTH,
         name=name,

@@ -69,12 +69,12 @@ async def roll(ctx: DeskContext) -> Response:
     members = await all_members(ctx)
     wanted, group = ctx.query("q").strip(), ctx.query("group")
     if not (wanted or group) and all(each.group == practice.GROUP for each in members):
-        return ctx.render_desk("roll/upload.html", is_first=True, samples=members)
+        return ctx.render_desk("members/upload.html", is_first=True, samples=members)
     found = search_members(members, wanted, group=group)
     if ctx.query("email") == "none":
         found = [each for each in found if not each.email]
     return ctx.render_desk(
-        "roll/list.html",
+        "members/list.html",
         freezes=await orphaned_freezes(ctx),
         frozen_until=await frozen_until(ctx),
         groups=count_by_group(members),

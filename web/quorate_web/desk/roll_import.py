@@ -45,10 +45,10 @@ from quorate_web.desk.request import (
     roll_error,
 )
 from quorate_web.desk.roll import PAGE_SIZE, current_elections, frozen_until
-from quorate_web.forms import FormFields, form_value
-from quorate_web.i18n import Text, lazy
-from quorate_web.i18n.errors import error_text
-from quorate_web.request import redirect
+from quorate_web.server.forms import FormFields, form_value
+from quorate_web.server.i18n import Text, lazy
+from quorate_web.server.i18n.errors import error_text
+from quorate_web.server.request import redirect
 
 log = logging.getLogger(__name__)
 
@@ -88,7 +88,7 @@ async def upload_form(ctx: DeskContext) -> Response:
 
 
 def _ask_for_file(ctx: DeskContext, *errors: FieldError) -> Response:
-    return ctx.render_desk("roll/upload.html", 422 if errors else 200, errors=errors)
+    return ctx.render_desk("members/upload.html", 422 if errors else 200, errors=errors)
 
 
 @desk_page
@@ -132,7 +132,7 @@ async def _ask_for_columns(ctx: DeskContext, file: UploadedList, *errors: FieldE
     except EncodingError as error:
         readings = await asyncio.to_thread(_readings, file, error.line)
         if readings:
-            return ctx.render_desk("roll/encoding.html", 422, file=file.name, readings=readings)
+            return ctx.render_desk("members/encoding.html", 422, file=file.name, readings=readings)
         unknown = lazy("The letters in this file cannot be read. Save it as .xlsx.")
         return _ask_for_file(ctx, FieldError("file", unknown))
     except LocalError as error:
@@ -144,7 +144,7 @@ async def _ask_for_columns(ctx: DeskContext, file: UploadedList, *errors: FieldE
         if name := FIELDS.get(field):
             filled |= {name: list(titles[:1]), f"{name}-2": list(titles[1:2]) or [""]}
     return ctx.render_desk(
-        "roll/columns.html",
+        "members/columns.html",
         422 if errors else 200,
         errors=errors,
         file=file.name,
@@ -206,7 +206,7 @@ async def preview_import(ctx: DeskContext) -> Response:
     if doubtful and all(each.line in doubtful for each in plan.wrong):
         answers = _answers(filled)
         return ctx.render_desk(
-            "roll/doubts.html",
+            "members/doubts.html",
             doubts=plan.doubts[:MAX_SHOWN],
             is_conflict=any(each.entry.line in answers for each in plan.doubts),
         )
@@ -220,7 +220,7 @@ async def preview_import(ctx: DeskContext) -> Response:
         f for f in plan.findings if f not in asked_later and not (is_chosen and _code(f) in _CHOSEN)
     )
     return ctx.render_desk(
-        "roll/plan.html",
+        "members/plan.html",
         422 if plan.wrong else 200,
         concerned=concerned,
         count=count,
@@ -343,7 +343,7 @@ async def progress(ctx: DeskContext) -> Response:
     missed = {each.election.name for each in late if len(each.logins) == len(new)}
     elections = [each for each in elections if each.name not in missed]
     return ctx.render_desk(
-        "roll/progress.html",
+        "members/progress.html",
         is_voting=any(not practice.is_practice(each.groups) for each in elections),
         latecomers=late,
         letters=ctx.desk.letters,

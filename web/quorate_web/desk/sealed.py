@@ -66,10 +66,10 @@ from quorate_web.desk.request import (
     desk_page,
     stated_rules,
 )
-from quorate_web.forms import form_value
-from quorate_web.i18n import Text, lazy
-from quorate_web.i18n.errors import error_text
-from quorate_web.request import Upload, redirect
+from quorate_web.server.forms import form_value
+from quorate_web.server.i18n import Text, lazy
+from quorate_web.server.i18n.errors import error_text
+from quorate_web.server.request import Upload, redirect
 
 
 @desk_page
@@ -278,7 +278,7 @@ async def show_setup(
         not_exported = SigningNodes.of(definition, members).not_exported
     needed, command = _COMMANDS.get(step, ("", ""))
     return ctx.render_desk(
-        "sealed.html",
+        "elections/sealed.html",
         status,
         asked=step in _NEED_CONFIRMATION,
         button=BUTTONS.get(step),

@@ -22,7 +22,7 @@ from quorate_proto.v1.election_pb2 import Election
 from quorate_record.formats.booth_manifest import MANIFEST, PATH, hash_of
 from quorate_web.desk.mail_state import MailState, mail_state
 from quorate_web.desk.request import DeskContext
-from quorate_web.static_files import static_files
+from quorate_web.server.static_files import static_files
 
 NextStep = Literal[
     "resume",

@@ -9,9 +9,9 @@ from quorate_office.relay.officer import TrusteeRelay
 from quorate_web.desk.fields import FieldError
 from quorate_web.desk.request import DeskContext, DeskError, confirmed, describe_error, desk_page
 from quorate_web.desk.sealed import load_setup, show_setup
-from quorate_web.forms import form_value
-from quorate_web.i18n import lazy
-from quorate_web.request import redirect
+from quorate_web.server.forms import form_value
+from quorate_web.server.i18n import lazy
+from quorate_web.server.request import redirect
 
 
 @desk_page

@@ -33,7 +33,9 @@ class TurnoutRow(NamedTuple):
 async def turnout(ctx: DeskContext) -> Response:
     """Show the turnout of every open election."""
     clock = await ctx.client.cluster_clock()
-    return ctx.render_desk("turnout.html", clock=clock, rows=await _turnout_rows(ctx, clock))
+    return ctx.render_desk(
+        "elections/turnout.html", clock=clock, rows=await _turnout_rows(ctx, clock)
+    )
 
 
 @desk_page

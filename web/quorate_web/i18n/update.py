@@ -22,7 +22,7 @@ from jinja2.ext import babel_extract
 
 from quorate_office.i18n import CATALOGUE_FOLDER, LANGUAGES, SOURCE_LANGUAGE, read_catalogue
 from quorate_office.letters.wording import TEXTS as LETTER_TEXTS
-from quorate_web.i18n.locales import language_name
+from quorate_web.server.i18n.locales import language_name
 
 WEB = Path(__file__).parents[1]
 BOOTH = WEB / "booth"
@@ -59,7 +59,7 @@ msgstr ""
 def source_texts() -> Catalog:
     """Return every English text. Those of letters and the booth have their key as the context."""
     found = Catalog()
-    for file in (*WEB.rglob("*.py"), *OTHER_SOURCES, *(WEB / "templates").rglob("*.html")):
+    for file in (*WEB.rglob("*.py"), *OTHER_SOURCES, *WEB.glob("**/templates/**/*.html")):
         for forms in _extract(file):
             found.add(forms[0] if len(forms) == 1 else (forms[0], forms[1]))
     for text in shared_booth_texts():

@@ -11,7 +11,7 @@ from quorate_office.accounts.model import Accounts, Officer
 from quorate_office.accounts.store import AccountStore
 from quorate_web.desk.hosted.passkeys import RelyingParty
 from quorate_web.desk.hosted.sessions import Session, Sessions
-from quorate_web.request import RequestContext
+from quorate_web.server.request import RequestContext
 
 T = TypeVar("T")
 

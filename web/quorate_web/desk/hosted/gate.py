@@ -13,8 +13,8 @@ from quorate_common.logs import once_a_minute
 from quorate_web.desk.app import MAX_BODY_BYTES
 from quorate_web.desk.hosted.access import Access
 from quorate_web.desk.hosted.sign_in import PUBLIC_ROUTES, sign_in_page
-from quorate_web.middleware.security import BodyLimitMiddleware
-from quorate_web.static_files import static_files
+from quorate_web.server.middleware.security import BodyLimitMiddleware
+from quorate_web.server.static_files import static_files
 
 MAX_PUBLIC_BODY_BYTES = 32 << 10
 MAX_PUBLIC_POSTS = 32

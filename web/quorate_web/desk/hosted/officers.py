@@ -20,9 +20,9 @@ from quorate_web.desk.hosted.access import access_of, signed_in
 from quorate_web.desk.hosted.passkeys import REFUSED
 from quorate_web.desk.hosted.sign_in import json_text
 from quorate_web.desk.request import DeskContext, DeskError, describe_error, desk_page
-from quorate_web.forms import form_value
-from quorate_web.i18n import Text, lazy
-from quorate_web.request import redirect
+from quorate_web.server.forms import form_value
+from quorate_web.server.i18n import Text, lazy
+from quorate_web.server.request import redirect
 
 T = TypeVar("T")
 

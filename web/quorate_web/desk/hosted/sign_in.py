@@ -24,11 +24,11 @@ from quorate_office.accounts.store import AccountsUnavailableError
 from quorate_web.desk.hosted.access import access_of
 from quorate_web.desk.hosted.passkeys import UNKNOWN, passkey_id
 from quorate_web.desk.request import DeskContext, DeskError, describe_error
-from quorate_web.forms import form_value
-from quorate_web.i18n import Text, lazy
-from quorate_web.middleware.rate_limit import Rate
-from quorate_web.request import LOGIN_ERRORS, Endpoint, read_form
-from quorate_web.views.messages import http_error_text
+from quorate_web.server.forms import form_value
+from quorate_web.server.i18n import Text, lazy
+from quorate_web.server.messages import http_error_text
+from quorate_web.server.middleware.rate_limit import Rate
+from quorate_web.server.request import LOGIN_ERRORS, Endpoint, read_form
 
 _log = once_a_minute(__name__)
 

@@ -1,0 +1,24 @@
+"""Localization of the pages.
+
+English is the source text, in code and templates; `quorate_office.i18n` has the translations.
+`lazy` marks a text that is translated later, when it is rendered. `errors.py` words the errors of
+the lower layers, and `update.py` maintains the catalogues.
+"""
+
+from typing import NamedTuple
+
+
+class Text(NamedTuple):
+    """A translatable text with its values: numbers, datetimes, names, or other texts.
+
+    An `untranslated` text is English on every page, and is marked as such.
+    """
+
+    text: str
+    values: dict[str, object] = {}  # noqa: RUF012 - nobody changes it
+    untranslated: bool = False
+
+
+def lazy(text: str, **values: object) -> Text:
+    """Mark a text for translation when it is rendered."""
+    return Text(text, values)

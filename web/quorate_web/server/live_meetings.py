@@ -1,0 +1,302 @@
+"""The meetings that phones follow through this process, read once for all of them.
+
+Rule 1. A meeting is read again only when the nodes' feed reports a change. So the cost to the nodes
+        does not depend on the number of phones. Without a feed it is read every POLL_S.
+Rule 2. A change of attendance wakes only the phones of the members that it concerns.
+Rule 3. A meeting that the nodes have not confirmed for STALE_S is stale, and phones are told so.
+Rule 4. Every phone is woken each BEAT_S, so that it can tell silence from a dead connection.
+Rule 5. A member has at most MAX_PHONES streams. A further one ends the oldest.
+"""
+
+import asyncio
+import time
+from collections import defaultdict
+from collections.abc import Generator, Hashable, Iterable, Mapping
+from contextlib import contextmanager
+from dataclasses import dataclass, field
+
+from quorate_client import (
+    ElectionDetails,
+    GetResultsOutcome,
+    Meeting,
+    MeetingState,
+    MeetingSummary,
+    MeetingVote,
+    NotFound,
+    QuorateError,
+    SealedElection,
+    VoteState,
+)
+from quorate_counting.publishing.publication import Publication
+from quorate_office.publishing import read_publication
+from quorate_record.meetings import Proxy
+from quorate_web.server.attachments import AttachmentCache
+from quorate_web.server.cluster import ClusterClient
+
+TICK_S = 0.05
+POLL_S = 0.5
+STALE_S = 3.0
+BEAT_S = 3.0
+MAX_PHONES = 4
+MAX_MEETINGS = 16
+"""Beyond this, the meetings that no phone follows are forgotten."""
+_WITH_ELECTION = {VoteState.OPEN, VoteState.CLOSED, VoteState.PUBLISHED}
+
+
+@dataclass(frozen=True, slots=True)
+class Scene:
+    """What a meeting shows regardless of attendance. `rendered` keeps its pages, by viewer."""
+
+    election: ElectionDetails | None = None
+    statements: Mapping[str, str] = field(default_factory=dict)
+    publication: Publication | None = None
+    sealed: SealedElection | None = None
+    """Set with the publication of a secret vote."""
+    is_counting: bool = False
+    """The result is due at any moment."""
+    rendered: dict[Hashable, bytes] = field(default_factory=dict, compare=False)
+
+
+class Snapshot:
+    """A meeting at one moment, with its proxies indexed by roll number."""
+
+    def __init__(self, meeting: Meeting, scene: Scene) -> None:
+        self.meeting = meeting
+        self.scene = scene
+        self.holders = {proxy.member: proxy.holder for proxy in meeting.proxies}
+        self.holds = _by_holder(meeting.proxies)
+        self.weight_of = meeting.entitled.weight_of if meeting.entitled else lambda _: 1
+        self.voters = meeting.entitled.voters if meeting.entitled else {}
+        """For each number that may cast in the current vote, the member that it stands for."""
+        self.counted = frozenset(self.voters.values())
+        fixed = meeting.entitled.proxies if meeting.entitled else ()
+        self.cards = _by_holder(proxy for proxy in fixed if proxy.card in self.voters)
+        self.rendered: dict[Hashable, bytes] = {}
+
+    @property
+    def vote(self) -> MeetingVote | None:
+        """The vote that was opened last, once members can see it."""
+        current = self.meeting.current
+        is_hidden = current is None or current.state in {VoteState.PREPARED, VoteState.OPENING}
+        return None if is_hidden else current
+
+
+def _by_holder(proxies: Iterable[Proxy]) -> Mapping[int, list[Proxy]]:
+    held = defaultdict[int, list[Proxy]](list)
+    for proxy in proxies:
+        held[proxy.holder].append(proxy)
+    return dict(held)
+
+
+class Phone:
+    """One event stream's subscription."""
+
+    def __init__(self) -> None:
+        self.woken = asyncio.Event()
+        self.is_ended = False
+
+    def end(self) -> None:
+        """Ask the stream to finish."""
+        self.is_ended = True
+        self.woken.set()
+
+
+class LiveMeeting:
+    """One meeting, kept current while a phone follows it."""
+
+    snapshot: Snapshot
+    """Set once `read` has returned."""
+
+    def __init__(self, client: ClusterClient, attachments: AttachmentCache, name: str) -> None:
+        self._client = client
+        self._attachments = attachments
+        self._name = name
+        self._phones: dict[int, list[Phone]] = {}
+        self._tasks: list[asyncio.Task[None]] = []
+        self._reading: asyncio.Task[None] | None = None
+        self._versions: tuple[int | None, int] = (None, 0)
+        self._read_at = self._confirmed_at = float("-inf")
+        self._has_snapshot = False
+        self.phone_count = 0
+
+    @property
+    def is_stale(self) -> bool:
+        """Whether the snapshot may be out of date by more than a moment."""
+        return not self._is_current() and time.monotonic() - self._confirmed_at > STALE_S
+
+    async def read(self, *, cached: bool = True) -> Snapshot:
+        """Return the meeting. Raises NotFound, and what the client raises.
+
+        Without `cached`, the answer is newer than the call. Concurrent callers share their reads.
+        """
+        if cached and self._is_current():
+            return self.snapshot
+        if not cached and self._reading is not None:
+            await asyncio.shield(self._reading)  # it began too early
+        if self._reading is None:
+            self._reading = asyncio.create_task(self._refresh())
+            self._reading.add_done_callback(lambda task: task.cancelled() or task.exception())
+        await asyncio.shield(self._reading)
+        return self.snapshot
+
+    @contextmanager
+    def subscribe(self, number: int) -> Generator[Phone]:
+        """Follow the meeting for the member with this roll number."""
+        phone, own = Phone(), self._phones.setdefault(number, [])
+        own.append(phone)
+        for oldest in own[:-MAX_PHONES]:
+            oldest.end()
+        self.phone_count += 1
+        if not self._tasks:
+            self._tasks = [asyncio.create_task(each()) for each in (self._follow, self._beat)]
+        try:
+            yield phone
+        finally:
+            self.phone_count -= 1
+            own.remove(phone)
+            if not own:
+                del self._phones[number]
+            while self._tasks and not self._phones:
+                self._tasks.pop().cancel()
+
+    def end_streams(self) -> None:
+        """Make every phone connect again."""
+        for phones in self._phones.values():
+            for phone in phones:
+                phone.end()
+
+    def _is_current(self) -> bool:
+        now = self._client.feed_version, self._client.attendance_version
+        if not self._has_snapshot or now != self._versions:
+            return False
+        age_s = time.monotonic() - self._read_at
+        if self.snapshot.scene.is_counting:
+            return age_s < 2 * TICK_S
+        return now[0] is not None or age_s < POLL_S
+
+    async def _follow(self) -> None:
+        while True:
+            try:
+                await self.read()
+            except NotFound:  # deleted
+                self.end_streams()
+            except QuorateError:
+                await asyncio.sleep(POLL_S)
+            else:
+                self._confirmed_at = time.monotonic()
+            await asyncio.sleep(TICK_S)
+
+    async def _beat(self) -> None:
+        while True:
+            await asyncio.sleep(BEAT_S)
+            self._wake(self._phones)
+
+    def _wake(self, numbers: Iterable[int]) -> None:
+        for number in numbers:
+            for phone in self._phones.get(number, ()):
+                phone.woken.set()
+
+    async def _refresh(self) -> None:
+        began = time.monotonic()
+        versions = self._client.feed_version, self._client.attendance_version
+        before = self.snapshot if self._has_snapshot else None
+        try:
+            meeting = await self._client.get_meeting(self._name, numbers=True)
+            is_same = before is not None and _outline(before.meeting) == _outline(meeting)
+            is_unchanged = versions[0] is not None and versions[0] == self._versions[0]
+            if before and is_same and is_unchanged and not before.scene.is_counting:
+                scene = before.scene
+            else:
+                scene = await self._read_scene(meeting.current)
+        finally:
+            self._reading = None
+        if before and is_same and _is_alike(scene, before.scene):
+            self.snapshot = Snapshot(meeting, before.scene)
+            self._wake(meeting.present ^ before.meeting.present)
+            for proxy in set(meeting.proxies) ^ set(before.meeting.proxies):
+                self._wake((proxy.member, proxy.holder))
+        else:
+            self.snapshot = Snapshot(meeting, scene)
+            self._wake(self._phones)
+        self._versions, self._read_at, self._has_snapshot = versions, began, True
+        self._confirmed_at = time.monotonic()
+
+    async def _read_scene(self, vote: MeetingVote | None) -> Scene:
+        if vote is None or vote.state not in _WITH_ELECTION:
+            return Scene()
+        election = await self._client.get_election_details(vote.name)
+        if vote.state == VoteState.OPEN:
+            questions = election.definition.questions
+            return Scene(election, await self._attachments.statements(self._client, questions))
+        results = await self._client.get_results(vote.name)
+        if results.outcome == GetResultsOutcome.AVAILABLE:
+            e = vote.sealed
+            sealed = await self._client.get_sealed_election(vote.name, e=e) if e else None
+            publication = read_publication(vote.name, results, election, sealed=sealed)
+            return Scene(election, publication=publication, sealed=sealed)
+        due = {GetResultsOutcome.COUNTING, GetResultsOutcome.ELECTION_OPEN}
+        return Scene(election, is_counting=results.outcome in due)
+
+
+def _outline(meeting: Meeting) -> object:
+    """Return all of a meeting that a page shows, except for attendance."""
+    votes = [(each.name, each.state) for each in meeting.votes if each.state != VoteState.PREPARED]
+    current = meeting.current and (meeting.current.name, meeting.current.opened_us)
+    return meeting.terms, meeting.state, votes, current
+
+
+def _is_alike(one: Scene, other: Scene) -> bool:
+    """Return whether two scenes of one outline look the same. The election's turnout may differ."""
+    shown = [
+        (each.election and each.election.withdrawn, each.publication, each.is_counting)
+        for each in (one, other)
+    ]
+    return shown[0] == shown[1]
+
+
+class LiveMeetings:
+    """The meetings of one process, by name."""
+
+    def __init__(self) -> None:
+        self._meetings: dict[str, LiveMeeting] = {}
+        self._listed: tuple[int, list[MeetingSummary]] | None = None
+        self.is_closed = False
+
+    @property
+    def phone_count(self) -> int:
+        """The number of open event streams."""
+        return sum(each.phone_count for each in self._meetings.values())
+
+    async def get(
+        self, client: ClusterClient, attachments: AttachmentCache, name: str
+    ) -> LiveMeeting:
+        """Return a meeting with a current snapshot. Raises NotFound, and what the client raises."""
+        if name not in self._meetings:
+            if len(self._meetings) >= MAX_MEETINGS:
+                self._meetings = {
+                    key: each for key, each in self._meetings.items() if each.phone_count
+                }
+            self._meetings[name] = LiveMeeting(client, attachments, name)
+        live = self._meetings[name]
+        await live.read()
+        return live
+
+    async def unfinished(self, client: ClusterClient) -> list[MeetingSummary]:
+        """Return the meetings that have not ended. Nodes that fail or know none give none."""
+        version = client.feed_version
+        if self._listed is not None and self._listed[0] == version:
+            return self._listed[1]
+        try:
+            found = [
+                each for each in await client.list_meetings() if each.state != MeetingState.ENDED
+            ]
+        except QuorateError:
+            return []
+        self._listed = None if version is None else (version, found)
+        return found
+
+    def close(self) -> None:
+        """End all event streams, because the server stops."""
+        self.is_closed = True
+        for each in self._meetings.values():
+            each.end_streams()

@@ -1,0 +1,100 @@
+"""Messages for a voter whose ballot cannot be cast, or whose outcome is still unknown."""
+
+from datetime import UTC, datetime, timedelta
+
+from quorate_client import CastBallot, CastBallotOutcome, ElectionDetails, ElectionState
+from quorate_web.server.i18n import Text, lazy
+
+MessageTexts = tuple[Text, ...]
+"""A title, followed by paragraphs."""
+NOT_YOURS = lazy("You can't vote in this election: it is for others, or there is none of that name")
+VOTED = (
+    lazy("You have voted"),
+    lazy("You can vote only once. Nobody can change your ballot, not even you."),
+    lazy("Was it not you? Then somebody has your code: tell the election officers at once."),
+)
+UNKNOWN = (
+    lazy("We cannot tell yet whether your ballot counts"),
+    lazy(
+        "Press the button to find out. It casts your ballot if that is still needed. It can't"
+        " count twice."
+    ),
+)
+"""Also shown if this attempt did nothing, since an earlier one may have succeeded."""
+NO_RECEIPT = (
+    lazy("Your ballot was counted"),
+    lazy("You need not vote again. Only the receipt can't be shown now; try again in a moment."),
+)
+DELETED = (
+    lazy("The ballots of this election were deleted"),
+    lazy(
+        "They were deleted after the election ended, so no ballot can be looked up any more. "
+        "That changes no result."
+    ),
+)
+_NOT_OPEN = lazy("This election is not open yet")
+_CLOSED = lazy("This election is over")
+_ANNULLED = lazy("This election was annulled")
+_NOT_CAST = lazy("Your ballot was not cast, and does not count.")
+_REFUSALS = {
+    CastBallotOutcome.ALREADY_CAST: VOTED,
+    CastBallotOutcome.ELECTION_DELETED: DELETED,
+    CastBallotOutcome.ELECTION_CLOSED: (
+        _CLOSED,
+        lazy("Your ballot came after the end, and does not count."),
+    ),
+    CastBallotOutcome.ELECTION_NOT_OPEN: (_NOT_OPEN, _NOT_CAST),
+    CastBallotOutcome.GROUP_NOT_ALLOWED: (NOT_YOURS, _NOT_CAST),
+    CastBallotOutcome.NOT_ENTITLED: (NOT_YOURS, _NOT_CAST),
+    CastBallotOutcome.ELECTION_NOT_FOUND: (lazy("There is no such election"), _NOT_CAST),
+}
+_HTTP_ERRORS = {
+    404: lazy("There is no such page"),
+    405: lazy("There is no such page"),
+    408: lazy("The request timed out"),
+    413: lazy("The form is too large"),
+}
+
+
+def time_left_ms(now: ElectionDetails) -> int:
+    """Return how long voting stays open, by the cluster's clock; 0 if it is not open."""
+    if ElectionState(now.election.state) != ElectionState.OPEN:
+        return 0
+    left = now.election.end_time.ToDatetime(UTC) - (now.cluster_time or datetime.now(UTC))
+    return max(0, left // timedelta(milliseconds=1))
+
+
+def why_not_open(now: ElectionDetails) -> MessageTexts | None:
+    """Return why nobody can vote now, or None if voting is open."""
+    election = now.election
+    if election.HasField("delete_time"):
+        return DELETED
+    match ElectionState(election.state):
+        case ElectionState.OPEN if time_left_ms(now):
+            return None
+        case ElectionState.ANNOUNCED:
+            return _NOT_OPEN, lazy("It opens: %(when)s", when=election.open_time.ToDatetime(UTC))
+        case ElectionState.ANNULLED:
+            return annulled(election.annulled_because)
+        case _:
+            return _CLOSED, lazy("It ended: %(when)s", when=election.end_time.ToDatetime(UTC))
+
+
+def refusal(result: CastBallot) -> MessageTexts:
+    """Return the message for a ballot that the cluster refused."""
+    if result.outcome == CastBallotOutcome.ELECTION_ANNULLED:
+        return annulled(result.annulled_because)
+    return _REFUSALS.get(
+        result.outcome,
+        (lazy("Your ballot was refused"), _NOT_CAST, lazy("Please fill it in once more.")),
+    )
+
+
+def annulled(because: str) -> MessageTexts:
+    """Return the message for an annulled election."""
+    return _ANNULLED, lazy("An election officer gave this reason: %(reason)s", reason=because)
+
+
+def http_error_text(status: int) -> Text:
+    """Return the title of the page for an HTTP error status."""
+    return _HTTP_ERRORS.get(status, lazy("This request is not valid"))

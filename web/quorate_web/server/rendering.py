@@ -1,0 +1,206 @@
+"""Jinja rendering, with one environment for each language. All values are escaped."""
+
+import re
+from collections.abc import Iterator, Mapping, Sequence
+from datetime import UTC, datetime
+from functools import cache, lru_cache, partial
+from gettext import NullTranslations
+from pathlib import Path
+from typing import Any
+from zoneinfo import ZoneInfo
+
+import jinja2
+from jinja2.bccache import Bucket
+from jinja2.ext import Extension
+from jinja2.lexer import Token, TokenStream
+from markupsafe import Markup, escape
+
+from quorate_client.validation import from_microseconds
+from quorate_counting.publishing.export import TEMPLATES
+from quorate_counting.publishing.markup import FILTERS
+from quorate_counting.publishing.rules import describe_rules
+from quorate_counting.publishing.sentences import Translate, display_names
+from quorate_counting.questions import YES_NO_GRADES, Question
+from quorate_office.i18n import LANGUAGES
+from quorate_record.formats.definition import format_fingerprint
+from quorate_web.server.i18n import Text
+from quorate_web.server.i18n.errors import warning_texts
+from quorate_web.server.i18n.locales import LANGUAGE_NAMES, Localizer
+from quorate_web.server.settings import Language, Settings
+from quorate_web.server.static_files import add_versions
+
+MAX_CACHED_TEXTS = 128
+"""Times and descriptions, as formatted for a page: every voter sees the same few."""
+_PACKAGE = Path(__file__).parents[1]
+_CONSTANT_CALL = ["lparen", "string", "rparen"]
+
+
+class Renderer:
+    """Renders templates in each language. Messages show files in `hidden` folders by name only."""
+
+    def __init__(self, settings: Settings, hidden: Sequence[Path] = ()) -> None:
+        self.hidden = hidden
+        zone = ZoneInfo(settings.time_zone)
+        self.localizers: Mapping[Language, Localizer] = {
+            of: Localizer(of, zone) for of in LANGUAGES
+        }
+        self._environment = {
+            of: _environment(each, settings, hidden) for of, each in self.localizers.items()
+        }
+
+    def render(self, template: str, language: Language, variables: Mapping[str, object]) -> str:
+        """Render a template with these variables."""
+        return self._environment[language].get_template(template).render(variables)
+
+
+class _VersionedFiles(Extension):
+    """Adds its version to the address of each script and style, so that browsers can keep it."""
+
+    def preprocess(self, source: str, name: str | None, filename: str | None = None) -> str:
+        del name, filename
+        names: Any = self.environment.globals
+        return add_versions(source, names["site"].colour)
+
+
+class _CompiledTemplates(jinja2.BytecodeCache):
+    """Keeps compiled templates in memory, for the renderers that follow a change of settings."""
+
+    def __init__(self) -> None:
+        self._compiled: dict[str, bytes] = {}
+
+    def load_bytecode(self, bucket: Bucket) -> None:
+        bucket.bytecode_from_string(self._compiled.get(bucket.key, b""))
+
+    def dump_bytecode(self, bucket: Bucket) -> None:
+        self._compiled[bucket.key] = bucket.bytecode_to_string()
+
+
+@cache
+def _compiled_templates(catalogue: NullTranslations, colour: str) -> _CompiledTemplates:
+    """Return the cache for the settings that compiling depends on."""
+    del catalogue, colour
+    return _CompiledTemplates()
+
+
+class _ConstantTexts(Extension):
+    """Translates each `_("text")` without values when the template is compiled."""
+
+    def filter_stream(self, stream: TokenStream) -> Iterator[Token]:
+        names: Any = self.environment.globals
+        gettext = names["catalogue"].gettext
+        tokens, at = list(stream), 0
+        while at < len(tokens):
+            call = tokens[at : at + 4]
+            if call[0].test("name:_") and [each.type for each in call[1:]] == _CONSTANT_CALL:
+                _, opening, text, closing = call
+                yield from (opening, text._replace(value=gettext(text.value) % {}))
+                yield from (Token(text.lineno, "pipe", "|"), Token(text.lineno, "name", "safe"))
+                yield closing
+                at += len(call)
+            else:
+                yield call[0]
+                at += 1
+
+
+def _read_template(name: str) -> str | None:
+    """Read `desk/mail/write.html` from `desk/mail/templates/`. A bare name is the voting site's."""
+    package, _, file = name.rpartition("/")
+    path = _PACKAGE / (package or "site") / "templates" / file
+    return path.read_text("utf-8") if path.is_file() else None
+
+
+def _environment(
+    localizer: Localizer, settings: Settings, hidden: Sequence[Path]
+) -> jinja2.Environment:
+    environment = jinja2.Environment(
+        loader=jinja2.ChoiceLoader([jinja2.FunctionLoader(_read_template), TEMPLATES]),
+        autoescape=True,
+        auto_reload=False,
+        bytecode_cache=_compiled_templates(localizer.catalogue, settings.colour),
+        undefined=jinja2.StrictUndefined,
+        trim_blocks=True,
+        lstrip_blocks=True,
+        extensions=["jinja2.ext.i18n", _VersionedFiles, _ConstantTexts],
+    )
+    install_translations = environment.install_gettext_translations  # type: ignore[attr-defined] # the extension's
+    install_translations(localizer.catalogue, newstyle=True)
+    gettext = localizer.catalogue.gettext
+    filters: Any = environment.filters
+    names: Any = environment.globals
+    filters |= {
+        **FILTERS,
+        "brief": localizer.format_short,
+        "warning_texts": warning_texts,
+        "ballot_label": partial(_choice_label, gettext=gettext),
+        "ballot_grade": partial(_grade_label, gettext=gettext),
+        "ballot_rules": partial(_ballot_rules, gettext=gettext),
+        "mark_names": _mark_names,
+        "moment": lru_cache(MAX_CACHED_TEXTS)(localizer.format_timestamp),
+        "number": localizer.format_number,
+        "printed": format_fingerprint,
+        "localize": partial(_render_text, localizer, hidden=hidden),
+        "localize_with_times": partial(_render_text_with_times, localizer),
+        "time_element": lru_cache(MAX_CACHED_TEXTS)(partial(_time_element, localizer)),
+        "since": from_microseconds,
+        "span": localizer.format_duration,
+        "utc": _utc,
+    }
+    names |= {"language": localizer.language, "languages": LANGUAGE_NAMES, "site": settings}
+    names["catalogue"] = localizer.catalogue
+    return environment
+
+
+def _render_text(localizer: Localizer, message: Text, hidden: Sequence[Path] = ()) -> str:
+    """Translate a text. An untranslated one is marked as English for screen readers."""
+    text = localizer.render(message)
+    for folder in hidden:
+        text = re.sub(rf"(?<![\w/]){re.escape(str(folder))}/", "", text)
+    return (
+        Markup('<span lang="en" dir="auto">{}</span>').format(text)
+        if message.untranslated
+        else text
+    )
+
+
+def _time_element(localizer: Localizer, at: datetime) -> Markup:
+    """Mark up a time, so that times.js can show it in the voter's own zone."""
+    instant = at.astimezone(UTC).isoformat(timespec="seconds")
+    return Markup('<time datetime="{}">{}</time>').format(instant, localizer.format_timestamp(at))
+
+
+def _render_text_with_times(localizer: Localizer, message: Text) -> Markup:
+    """Translate a text, with a `time` element for each time in it."""
+    text = escape(_render_text(localizer, message))
+    times = (value for value in message.values.values() if isinstance(value, datetime))
+    for written, at in {localizer.format_timestamp(at): at for at in times}.items():
+        text = text.replace(written, _time_element(localizer, at))
+    return text
+
+
+def _choice_label(name: str, question: Question, gettext: Translate) -> str:
+    """Translate a choice's name if it is a built-in one."""
+    return display_names(question, gettext)[question.choices.index(name)]
+
+
+def _grade_label(name: str, question: Question, gettext: Translate) -> str:
+    return gettext(name) if question.grades == YES_NO_GRADES else name
+
+
+def _ballot_rules(question: Question, gettext: Translate) -> list[str]:
+    """Word a question's rules. Weights are mentioned only where the question sets them."""
+    names = display_names(question, gettext)
+    return describe_rules(question, weighted=bool(question.weighted), gettext=gettext, names=names)
+
+
+def _mark_names(text: str) -> Markup:
+    """Keep the names in a message (see `isolated`) from a browser's translator."""
+    return (
+        escape(text)
+        .replace("\u2068", Markup('<bdi translate="no">'))
+        .replace("\u2069", Markup("</bdi>"))
+    )
+
+
+def _utc(at: datetime) -> datetime:
+    """Mark a naive datetime from protobuf as UTC."""
+    return at.replace(tzinfo=UTC)

@@ -1,0 +1,373 @@
+"""The request context of the voters' pages, and the wrapper that turns views into endpoints."""
+
+import logging
+from collections.abc import Awaitable, Callable, Mapping
+from dataclasses import dataclass, field
+from functools import lru_cache, wraps
+from typing import NamedTuple, cast
+from urllib.parse import quote, urlencode, urlsplit
+
+from starlette.exceptions import HTTPException
+from starlette.requests import Request
+from starlette.responses import HTMLResponse, RedirectResponse, Response
+
+from quorate_client import InvalidRequest, NotFound, QuorateError, Unauthenticated
+from quorate_common.address import client_network
+from quorate_web.server.attachments import AttachmentCache
+from quorate_web.server.cluster import ClusterClient
+from quorate_web.server.election_cache import ElectionCache
+from quorate_web.server.forms import FormFields, carried, form_value
+from quorate_web.server.i18n import Text, lazy
+from quorate_web.server.i18n.locales import negotiate_language
+from quorate_web.server.live_meetings import LiveMeetings
+from quorate_web.server.middleware.rate_limit import Rate, RateLimiter
+from quorate_web.server.middleware.security import MAX_BODY_BYTES, cors_headers
+from quorate_web.server.rendering import Renderer
+from quorate_web.server.session import (
+    LEFT_COOKIE,
+    Cookies,
+    Handover,
+    Session,
+    decode_session,
+    owner_tag,
+    written,
+)
+from quorate_web.server.settings import Language, Settings
+
+
+@dataclass(frozen=True, slots=True)
+class Site:
+    """The state that all requests share: settings, cluster client, renderer and rate limiter."""
+
+    settings: Settings
+    client: ClusterClient
+    renderer: Renderer
+    rate_limiter: RateLimiter = field(default_factory=RateLimiter)
+    attachments: AttachmentCache = field(default_factory=AttachmentCache, kw_only=True)
+    elections: ElectionCache = field(default_factory=ElectionCache, kw_only=True)
+    meetings: LiveMeetings = field(default_factory=LiveMeetings, kw_only=True)
+
+    def read_session(self, cookies: Mapping[str, str]) -> Session | None:
+        """Return the session in the cookies, if any."""
+        return decode_session(Cookies(self.settings).get_personal(cookies, "quorate"))
+
+
+log = logging.getLogger(__name__)
+
+_SECRET_FIELDS = {"challenge", "code", "lookup", "session", "signature"}
+_client_network = lru_cache(4096)(client_network)
+_YEAR_S = 31_536_000
+BYTES_PER_TOKEN = 8 << 10
+"""Each this many bytes of a form cost one more rate-limit token. Most ballots are shorter."""
+MAX_FIELDS = 20_000  # 100 questions with 200 choices each
+LOGIN_ERRORS = {
+    "nameless": lazy(
+        "This code was not found. If you have a newer message or letter, use the code from it. "
+        "An older letter also needs your name, as it is printed there."
+    ),
+    "often": lazy("Too many tries. Please wait a minute, and try again; nothing is lost."),
+    "refused": lazy(
+        "This name and this code do not match. Compare both with your letter, or try the code "
+        "without a name."
+    ),
+    "silent": lazy(
+        "The voting service does not answer. Nothing is lost; please try again in a moment."
+    ),
+    "slip": lazy(
+        "There is a typo in this code. Compare each of its 26 letters and digits with your letter."
+    ),
+}
+"""Login errors. The page carries them too, so that its script can show them."""
+_ENDED = lazy("Your login has ended. Log in once more: your ballot is kept, and not cast yet.")
+_ENDED_SENT = lazy(
+    "Your login has ended. Log in once more: your ballot is kept, and you see whether it is cast."
+)
+"""For a ballot that was perhaps sent before."""
+_ELSEWHERE = lazy(
+    "You are now at another address of this voting site. Log in again: your ballot is kept."
+)
+_OUTDATED = lazy(
+    "That page was out of date, so its form was not accepted. Somebody has logged in or out in "
+    "this browser since it was opened. To continue, log in with your own code."
+)
+_REPEATED = lazy("For your safety a login form works only once. Enter your code again.")
+
+
+class RequestContext:
+    """One request with its session, language and form. `filled` is empty for a GET."""
+
+    def __init__(self, request: Request, filled: FormFields) -> None:
+        self.request = request
+        self.filled = filled
+        self.site = cast("Site", request.app.state.site)
+        self.cookies = Cookies(self.site.settings)
+        self.session = self._logged_in = self.site.read_session(request.cookies)
+        self.handover = Handover(self.cookies, request.cookies)
+        self._query = dict(request.query_params) if request.scope["query_string"] else {}
+        self.chosen = self.query("language")[:5]
+        chosen = self.chosen or request.cookies.get("language", "")[:5]
+        accepted = request.headers.get("accept-language", "")[:200]
+        self.language: Language = negotiate_language(chosen, accepted, self.site.settings.language)
+
+    @property
+    def client(self) -> ClusterClient:
+        """The cluster client."""
+        return self.site.client
+
+    @property
+    def _path(self) -> str:
+        return quote("/" + self.request.scope["path"].lstrip("/\\"))  # "//x.org/" is elsewhere
+
+    def query(self, name: str) -> str:
+        """Return a query parameter, or ""."""
+        return self._query.get(name, "")
+
+    def render(
+        self,
+        template: str,
+        status: int = 200,
+        *,
+        session: Session | None = None,
+        **variables: object,
+    ) -> Response:
+        """Respond with a template. Pass `session` if this response logs a voter in."""
+        query = {name: value for name, value in self._query.items() if name != "language"}
+        voter = session or self.session
+        posted = {
+            name: values for name, values in self.filled.items() if name not in _SECRET_FIELDS
+        }
+        common = {
+            "asked_for": query,
+            "is_form": self.request.method == "POST",
+            "owner": owner_tag(voter.voter) if voter else "",
+            "path": self._path,
+            "posted": posted,
+            "session": voter,
+            "shown": self.handover.now_ms,
+        }
+        page = self.site.renderer.render(template, self.language, common | variables)
+        response = self.html_response(page, status)
+        if session is not None:
+            self.store_session(response, session)
+        if "code" in self.filled:
+            self.handover.mark_used(response, form_value(self.filled, "shown"))
+        return response
+
+    def html_response(self, page: str, status: int) -> Response:
+        """Respond with rendered HTML, and store a newly chosen language in a cookie."""
+        response = HTMLResponse(page, status)
+        if self.chosen:
+            response.set_cookie(
+                "language", self.language, max_age=_YEAR_S, samesite="strict", httponly=True
+            )
+        return response
+
+    def store_session(self, response: Response, session: Session) -> None:
+        """Set the session cookie."""
+        self.cookies.set_json(response, "quorate", written(session), until=session.ends)
+        if self._logged_in is None or self._logged_in.voter != session.voter:
+            self.handover.record(response, session.voter)
+            response.delete_cookie(LEFT_COOKIE, httponly=True, samesite="strict")
+
+    def is_form_of(self, session: Session) -> bool:
+        """Return whether the form may be used under this login."""
+        return form_value(self.filled, "owner") in {"", owner_tag(session.voter)}
+
+    def refuse_earlier_form(self) -> Response | None:
+        """Answer a form that an earlier user of the browser has left behind; None for any other."""
+        shown, session = form_value(self.filled, "shown"), self.session
+        if "signature" in self.filled:
+            return None
+        if "code" in self.filled:
+            is_in = session is not None and session.voter == form_value(self.filled, "name")
+            return (
+                self._reset_login(_REPEATED)
+                if self.handover.was_used(shown) and not is_in
+                else None
+            )
+        is_owner = session is not None and form_value(self.filled, "owner") == owner_tag(
+            session.voter
+        )
+        if self.handover.came_after(shown) and not is_owner:
+            return self._reset_login(_OUTDATED)
+        if session is None or self.is_form_of(session):
+            return None
+        # The form is newer than this login: it comes from a web server with cookies of its own.
+        return self.require_login() if shown else self.refuse_ballot(session)
+
+    def refuse_ballot(self, session: Session) -> Response:
+        """Answer a voter who has logged in on a page that carried another voter's ballot."""
+        return self.render(
+            "message.html",
+            409,
+            session=session,
+            title=lazy("That ballot belongs to another voter"),
+            texts=[lazy("It was not cast in your name. Open your own ballot to vote.")],
+            again=None,
+            is_form=False,
+            path="/elections",
+        )
+
+    def _reset_login(self, reason: Text) -> Response:
+        """Answer with an empty login form that repeats nothing of what was sent."""
+        self.filled = {}
+        return self.show_login(409, error=reason)
+
+    def show_message(
+        self,
+        title: Text,
+        *texts: Text,
+        status: int = 200,
+        again: FormFields | None = None,
+        action: str = "",
+    ) -> Response:
+        """Respond with a message page that offers a next step.
+
+        `again` holds the fields that its retry button posts, to `action` or else to the same
+        address. If it is empty, the button reloads the page.
+        """
+        return self.render(
+            "message.html", status, title=title, texts=texts, again=again, action=action
+        )
+
+    def show_login(self, status: int = 200, *, error: Text | None = None) -> Response:
+        """Respond with the login form, which carries any filled-in ballot along."""
+        self.session = None
+        return self.render(
+            "login.html",
+            status,
+            carried=carried(self.filled) if "election" in self.filled else {},
+            error=error,
+            errors=LOGIN_ERRORS,
+            meeting=self.query("meeting") or form_value(self.filled, "meeting"),
+            name=form_value(self.filled, "name"),
+            next=self.query("next") or form_value(self.filled, "next"),
+            is_form=bool(self.filled),
+            path=self._path if self.filled else "/",
+        )
+
+    def require_login(self) -> Response:
+        """Ask a voter without a valid session to log in."""
+        if "election" not in self.filled:
+            return redirect("/", next=self.query("name"))
+        origin, host = (self.request.headers.get(name, "") for name in ("origin", "host"))
+        if origin in self.site.settings.urls and urlsplit(origin).netloc != host:
+            return self.show_login(403, error=_ELSEWHERE)
+        return self.show_login(403, error=_ENDED_SENT if "id" in self.filled else _ENDED)
+
+    def allows(self, rate: Rate, who: str = "", cost: float = 1) -> bool:
+        """Apply a rate limit to `who`, or else to the client's address."""
+        client = self.request.client
+        address = _client_network(client.host[:100]) if client else ""
+        return self.site.rate_limiter.allow(rate, who or address, cost)
+
+
+Page = Callable[[RequestContext], Awaitable[Response]]
+Endpoint = Callable[[Request], Awaitable[Response]]
+
+
+def page(function: Page) -> Endpoint:
+    """Make an endpoint of a view: apply rate limits, and render the cluster's errors as pages."""
+
+    @wraps(function)
+    async def endpoint(request: Request) -> Response:
+        size = _body_size(request)
+        ctx = RequestContext(request, {})
+        allowed = ctx.allows(ctx.site.settings.limits.requests, cost=1 + size / BYTES_PER_TOKEN)
+        if not allowed and size > BYTES_PER_TOKEN:
+            return rate_limited(ctx)  # do not read a large body
+        ctx.filled, _ = await read_form(request, max_files=0)
+        if (refusal := ctx.refuse_earlier_form()) is not None:
+            return refusal
+        if not allowed:
+            return rate_limited(ctx)
+        try:
+            return await function(ctx)
+        except Unauthenticated:
+            return ctx.require_login()
+        except NotFound:
+            return ctx.show_message(lazy("There is no such election"), status=404)
+        except InvalidRequest:
+            raise HTTPException(400) from None
+        except QuorateError as error:
+            log.warning("a request to the cluster failed: %s", error)
+            return service_unavailable(ctx)
+
+    return endpoint
+
+
+def cross_origin(endpoint: Endpoint) -> Endpoint:
+    """Let scripts of our other web servers read every answer of an endpoint (CORS)."""
+
+    @wraps(endpoint)
+    async def readable(request: Request) -> Response:
+        response = await endpoint(request)
+        response.headers.update(cors_headers(request, request.app.state.site.settings.urls))
+        return response
+
+    return readable
+
+
+def redirect(path: str, **asked: str) -> Response:
+    """Redirect to one of our pages with 303. Empty query parameters are left out."""
+    query = urlencode({name: value for name, value in asked.items() if value})
+    return RedirectResponse(quote(path) + (f"?{query}" if query else ""), 303)
+
+
+def rate_limited(ctx: RequestContext) -> Response:
+    """Respond with 429, keeping what was filled in."""
+    if "code" in ctx.filled:
+        response = ctx.show_login(429, error=LOGIN_ERRORS["often"])
+    else:
+        response = ctx.show_message(
+            lazy("Too many tries"),
+            lazy("Please wait a minute, and try again. Nothing is lost."),
+            status=429,
+            again=ctx.filled,
+        )
+    response.headers["Retry-After"] = "60"
+    return response
+
+
+def service_unavailable(ctx: RequestContext) -> Response:
+    """Respond with 503 while no node answers. The form can be sent again.
+
+    The page does not claim that nothing was done, since the same form may have been sent before.
+    """
+    if "code" in ctx.filled:
+        return ctx.show_login(503, error=LOGIN_ERRORS["silent"])
+    return ctx.show_message(
+        lazy("The voting service does not answer"),
+        lazy("Nothing that you typed is lost. Please try again in a moment."),
+        status=503,
+        again=ctx.filled,
+    )
+
+
+def _body_size(request: Request) -> int:
+    """Return the declared size of the body, or the maximum if none is declared."""
+    if request.method != "POST":
+        return 0
+    length = request.headers.get("content-length", "")
+    return int(length) if length.isdecimal() else MAX_BODY_BYTES
+
+
+class Upload(NamedTuple):
+    """A file that was sent with a form."""
+
+    name: str
+    content: bytes
+
+
+async def read_form(request: Request, max_files: int) -> tuple[FormFields, Mapping[str, Upload]]:
+    """Return a form's fields in their order, and its files. A GET has neither."""
+    filled: dict[str, list[str]] = {}
+    files: dict[str, Upload] = {}
+    if request.method == "POST":
+        form = await request.form(max_files=max_files, max_fields=MAX_FIELDS)
+        for name, value in form.multi_items():
+            if isinstance(value, str):
+                filled.setdefault(name, []).append(value)
+            else:
+                files[name] = Upload(value.filename or "", await value.read())
+    return filled, files

@@ -1,0 +1,183 @@
+"""Voter sessions: the login token, kept in an HttpOnly, SameSite cookie.
+
+The server stores nothing. The token is valid at every web server and on every node, across
+restarts.
+
+When one voter hands a browser over to the next, nothing of theirs can be sent again. Old tabs and
+the browser's history still hold forms, so each form says whose it is and how old.
+
+Rule 1. A ballot form names its voter (`owner`), and is never used under another login.
+Rule 2. Each form has the time at which it was `shown`. The cookie `handover` has the time of the
+        last log-out or change of voter. An older form is discarded, unless its owner is logged in.
+Rule 3. A login form that carried a code and was answered with a page stays in the history. The
+        cookie `used` lists these forms, and they are not accepted a second time.
+Rule 4. A script that leaves a dead web server cannot ask it to log out. It sets the cookie `left`,
+        which voids the login and the receipt on that host.
+
+Forms without these fields are accepted: programs and older web servers send them.
+"""
+
+import json
+import re
+import time
+from collections.abc import Mapping
+from dataclasses import dataclass
+from datetime import UTC, datetime
+from hashlib import sha256
+from typing import Any
+
+from starlette.responses import Response
+
+from quorate_client.api.voting import Login
+from quorate_proto.signing.encoding import from_base64, to_base64
+from quorate_web.server.settings import Settings
+
+LEFT_COOKIE = "left"
+"""A cookie that scripts set to void all others: see rule 4."""
+MAX_COOKIE_CHARS = 3000  # browsers keep 4096 bytes
+
+
+@dataclass(frozen=True, slots=True)
+class Session:
+    """A voter who has logged in. `voter` is their login id."""
+
+    voter: str
+    token: bytes
+    ends: datetime
+    shown_as: str = ""
+    """The display name, if it differs from the login id. It serves only to greet the voter."""
+
+    @classmethod
+    def of(cls, voter: str, login: Login, display_name: str = "") -> "Session":
+        """Return the session for a new login."""
+        return cls(voter, login.token, login.ends, "" if display_name == voter else display_name)
+
+    @property
+    def display_name(self) -> str:
+        """The voter's name as people should see it."""
+        return self.shown_as or self.voter
+
+
+def encode_value(value: object) -> str:
+    """Return a JSON value as the text of a cookie."""
+    return to_base64(json.dumps(value, separators=(",", ":")).encode())
+
+
+def decode_value(encoded: str) -> object:
+    """Return the JSON value in a cookie's text, or None if it is malformed."""
+    if not 0 < len(encoded) <= MAX_COOKIE_CHARS:
+        return None
+    try:
+        value = json.loads(from_base64(encoded))
+        json.dumps(value, ensure_ascii=False).encode()  # JSON can hold a lone surrogate
+    except (ValueError, RecursionError):
+        return None
+    return value
+
+
+class Cookies:
+    """Reads and writes the site's cookies.
+
+    With TLS their names have the prefix `__Host-` or `__Secure-`, so browsers refuse them from
+    other origins (RFC 6265bis, 4.1.3).
+    """
+
+    def __init__(self, settings: Settings) -> None:
+        domain = settings.cookie_domain or None
+        secure = settings.certificate is not None or settings.behind_proxy
+        prefix = "__Secure-" if domain else "__Host-"
+        self._prefix = prefix if secure else ""
+        self._scope: Mapping[str, Any] = {"domain": domain, "secure": secure, "samesite": "strict"}
+
+    def full_name(self, name: str) -> str:
+        """Return a cookie's name as the browser has it."""
+        return self._prefix + name
+
+    def set_plain(self, response: Response, name: str, value: str) -> None:
+        """Set a cookie that is not secret and that scripts can read."""
+        response.set_cookie(self._prefix + name, value, **self._scope)
+
+    def set_json(
+        self, response: Response, name: str, value: object, *, until: datetime | None = None
+    ) -> None:
+        """Set a cookie to a JSON value. Without `until` it lasts until the browser closes."""
+        response.set_cookie(
+            self._prefix + name, encode_value(value), expires=until, httponly=True, **self._scope
+        )
+
+    def get_json(self, cookies: Mapping[str, str], name: str) -> object:
+        """Return a cookie's value, or None if it is missing or malformed."""
+        return decode_value(cookies.get(self._prefix + name, ""))
+
+    def get_personal(self, cookies: Mapping[str, str], name: str) -> object:
+        """Return a voter's cookie, or None if it is missing or the voter has left this host."""
+        return None if LEFT_COOKIE in cookies else self.get_json(cookies, name)
+
+    def delete(self, response: Response, name: str) -> None:
+        """Delete a cookie."""
+        response.delete_cookie(self._prefix + name, httponly=True, **self._scope)
+
+
+def decode_session(value: object) -> Session | None:
+    """Return the session in a cookie, or None if it is malformed or expired."""
+    match value:
+        case [str() as voter, str() as token, int() as ends]:
+            return decode_session([voter, token, ends, ""])
+        case [str() as voter, str() as token, int() as ends, str() as shown_as]:
+            try:
+                end = datetime.fromtimestamp(ends, UTC)
+                session = Session(voter, from_base64(token), end, shown_as)
+            except (ValueError, OverflowError, OSError):
+                return None
+            return session if session.ends > datetime.now(UTC) else None
+        case _:
+            return None
+
+
+def written(session: Session) -> list[object]:
+    """Return a session as the cookie value that `decode_session` reads."""
+    value = [session.voter, to_base64(session.token), int(session.ends.timestamp())]
+    return [*value, session.shown_as] if session.shown_as else value
+
+
+_TIME_MS = re.compile(r"[0-9]{1,15}")
+MAX_USED_FORMS = 50
+
+
+def owner_tag(voter: str) -> str:
+    """Return the tag that identifies a voter in forms."""
+    return sha256(voter.encode()).hexdigest()[:32]
+
+
+class Handover:
+    """One request's view of the browser's last change of user. `now_ms` stamps new forms."""
+
+    def __init__(self, cookies: Cookies, sent: Mapping[str, str]) -> None:
+        self._cookies = cookies
+        last = sent.get(cookies.full_name("handover"), "")
+        self._last_ms = int(last) if _TIME_MS.fullmatch(last) else 0
+        self._receipt = cookies.get_json(sent, "ballot")
+        used = cookies.get_json(sent, "used")
+        self._used = used.split() if isinstance(used, str) else []
+        self.now_ms = max(time.time_ns() // 1_000_000, self._last_ms + 1)  # servers' clocks differ
+
+    def came_after(self, shown: str) -> bool:
+        """Return whether the browser changed hands after a form was shown."""
+        return _TIME_MS.fullmatch(shown) is not None and int(shown) < self._last_ms
+
+    def record(self, response: Response, voter: str | None = None) -> None:
+        """Note that the browser passes to a voter, or to nobody. Drop anybody else's receipt."""
+        self._cookies.set_plain(response, "handover", str(self.now_ms))
+        if not (isinstance(self._receipt, list) and self._receipt[-1:] == [voter]):
+            self._cookies.delete(response, "ballot")
+
+    def was_used(self, shown: str) -> bool:
+        """Return whether this login form was sent before."""
+        return shown in self._used
+
+    def mark_used(self, response: Response, shown: str) -> None:
+        """Note that a login form was sent."""
+        if _TIME_MS.fullmatch(shown):
+            self._cookies.set_json(
+                response, "used", " ".join([*self._used, shown][-MAX_USED_FORMS:])
+            )

@@ -1,0 +1,97 @@
+"""The voters' ASGI application: its routes and middleware."""
+
+from collections.abc import Callable, Collection
+
+from starlette.applications import Starlette
+from starlette.exceptions import HTTPException
+from starlette.middleware import Middleware
+from starlette.requests import Request
+from starlette.responses import Response
+from starlette.routing import Mount, Route
+
+from quorate_web.server import messages
+from quorate_web.server.cluster import ClusterClient, Readiness
+from quorate_web.server.middleware.links import LinkRepairMiddleware
+from quorate_web.server.middleware.logs import AccessLogMiddleware, ErrorMiddleware
+from quorate_web.server.middleware.security import (
+    BodyLimitMiddleware,
+    CsrfMiddleware,
+    SecurityHeadersMiddleware,
+)
+from quorate_web.server.rendering import Renderer
+from quorate_web.server.request import RequestContext, Site, cross_origin
+from quorate_web.server.settings import Settings
+from quorate_web.server.static_files import StaticFilesApp
+from quorate_web.site.views import attachments, ballot, elections, login, meeting, site
+from quorate_web.site.views.relay import RelayMiddleware
+from quorate_web.site.views.sealed_api import ROUTES as SEALED
+from quorate_web.site.views.sealed_api import RecordCache
+from quorate_web.site.views.small_print import small_print_page
+from quorate_web.site.views.trustee_page import ROUTES as TRUSTEE_PAGE
+
+_ROUTES = [
+    Route("/", login.login_form),
+    Route("/challenge", login.challenge, methods=["POST"]),
+    Route("/login", login.log_in, methods=["POST"]),
+    Route("/welcome", login.welcome),
+    Route("/logout", login.log_out, methods=["POST"]),
+    Route("/elections", elections.my_elections),
+    Route("/ballot", ballot.ballot, methods=["GET", "POST"]),
+    Route("/review", ballot.check_ballot, methods=["POST"]),
+    Route("/cast", ballot.cast, methods=["POST"]),
+    Route("/attachments/{digest}", cross_origin(attachments.attachment)),
+    Route("/time-left", ballot.time_left),
+    Route("/receipt", ballot.receipt),
+    Route("/receipt.ballot", ballot.receipt_file),
+    Route("/check", ballot.check_form),
+    Route("/check", ballot.check, methods=["POST"]),
+    Route("/result", elections.result),
+    Route("/result.{form:str}", elections.result_file),
+    Route("/certificate", elections.site_certificate),
+    *meeting.ROUTES,
+    Mount("/sealed", routes=SEALED),
+    *TRUSTEE_PAGE,
+    Route("/about", site.about_page),
+    Route("/small-print", small_print_page),
+    Route("/alive", site.alive),
+    Route("/ready", site.ready),
+    Route("/looks/colours.css", site.colours),
+    Route("/looks/logo", site.logo),
+    Mount("/looks", StaticFilesApp()),
+    Mount("/booth", StaticFilesApp()),
+]
+
+
+def make_app(
+    settings: Settings,
+    client: ClusterClient,
+    certificate_names: Callable[[], Collection[str]] = tuple,
+) -> Starlette:
+    """Return the application. `certificate_names` returns the host names of its certificate."""
+    site_urls = settings.urls
+    plain = settings.certificate is None and not settings.behind_proxy
+    app = Starlette(
+        routes=_ROUTES,
+        middleware=[
+            Middleware(AccessLogMiddleware),
+            Middleware(SecurityHeadersMiddleware, site_urls, secure=not plain),
+            Middleware(RelayMiddleware),
+            Middleware(
+                CsrfMiddleware, site_urls, loopback_only=plain, certificate_names=certificate_names
+            ),
+            Middleware(LinkRepairMiddleware),
+            Middleware(BodyLimitMiddleware),
+            Middleware(ErrorMiddleware),
+        ],
+        exception_handlers={HTTPException: _http_error},
+    )
+    app.state.site = Site(settings, client, Renderer(settings))
+    app.state.records = RecordCache(client)
+    app.state.readiness = Readiness(client)
+    return app
+
+
+async def _http_error(request: Request, error: Exception) -> Response:
+    """Render an HTTP error as a page."""
+    status = error.status_code if isinstance(error, HTTPException) else 500
+    return RequestContext(request, {}).show_message(messages.http_error_text(status), status=status)

@@ -1,0 +1,238 @@
+"""A voter's list of elections, and the public result as a page, a certificate or a file."""
+
+from collections.abc import AsyncIterable
+from contextlib import suppress
+from datetime import UTC, datetime
+from typing import NamedTuple
+
+from starlette.responses import Response
+
+from quorate_client import (
+    ElectionDetails,
+    ElectionState,
+    GetResultsOutcome,
+    MeetingSummary,
+    NotFound,
+    Results,
+    SealedElection,
+)
+from quorate_client.validation import from_microseconds
+from quorate_counting.publishing.certificate import certificate
+from quorate_counting.publishing.export import write_csv, write_json, write_page
+from quorate_counting.publishing.publication import Publication
+from quorate_counting.publishing.sections import sections
+from quorate_counting.publishing.sentences import Translate, untranslated
+from quorate_office.publishing import describe_sealed, read_publication
+from quorate_proto.signing.encoding import to_base64
+from quorate_proto.v1.election_pb2 import MyElection
+from quorate_web.server.i18n import Text, lazy
+from quorate_web.server.messages import MessageTexts, annulled
+from quorate_web.server.request import RequestContext, page, redirect
+from quorate_web.server.session import Session
+from quorate_web.server.settings import Settings
+
+PAGE_SIZE = 1000
+
+
+class ElectionRow(NamedTuple):
+    """One election in a voter's list."""
+
+    name: str
+    title: str
+    state: str
+    voted: bool
+    is_sealed: bool
+    is_deleted: bool
+    opens: datetime
+    ends: datetime
+
+
+@page
+async def my_elections(ctx: RequestContext) -> Response:
+    """Show the voter's elections, the most urgent first."""
+    if ctx.session is None:
+        return redirect("/")
+    token = ctx.session.token
+    listed = [mine async for mine in list_mine(ctx, token)]
+    meetings = list[MeetingSummary]()
+    for each in await ctx.site.meetings.unfinished(ctx.client):
+        with suppress(NotFound):  # just deleted
+            if (await ctx.client.my_meeting(each.name, token)).is_member:
+                meetings.append(each)
+    running = {each.name for each in meetings}  # their votes are on their own pages
+    excluded = [election_row(mine) for mine in listed if mine.excluded]
+    rows = [election_row(m) for m in listed if m.election.meeting not in running and not m.excluded]
+    now = sorted((each for each in rows if each.state == "OPEN"), key=lambda each: each.ends)
+    coming = sorted(
+        (each for each in rows if each.state == "ANNOUNCED"), key=lambda each: each.opens
+    )
+    over = [each for each in rows if each.state not in {"OPEN", "ANNOUNCED"}]
+    over.sort(key=lambda each: each.ends, reverse=True)
+    return ctx.render(
+        "elections.html", now=now, coming=coming, over=over, excluded=excluded, meetings=meetings
+    )
+
+
+def list_mine(ctx: RequestContext, token: bytes) -> AsyncIterable[MyElection]:
+    """Return a voter's elections. Of a deleted one, nobody knows whether they have voted."""
+    return ctx.client.list_my_elections(by=token, page_size=PAGE_SIZE, include_deleted=True)
+
+
+async def find_my_election(ctx: RequestContext, session: Session, name: str) -> MyElection | None:
+    """Return an election; None if it is not for this voter."""
+    async for mine in list_mine(ctx, session.token):
+        if mine.election.name == name:
+            return mine
+    return None
+
+
+def election_row(mine: MyElection) -> ElectionRow:
+    """Return what a list shows of an election."""
+    election = mine.election
+    return ElectionRow(
+        election.name,
+        election.title or election.name,
+        ElectionState(election.state).name,
+        mine.voted,
+        bool(election.sealed),
+        election.HasField("delete_time"),
+        election.open_time.ToDatetime(UTC),
+        election.end_time.ToDatetime(UTC),
+    )
+
+
+_FILES = {
+    "csv": (write_csv, "text/csv"),
+    "html": (write_page, "text/html"),
+    "json": (write_json, "application/json"),
+}
+
+
+@page
+async def result(ctx: RequestContext) -> Response:
+    """Show a result, or say when to look again."""
+    name = ctx.query("name")
+    results = await ctx.client.get_results(name)
+    if results.outcome != GetResultsOutcome.AVAILABLE:
+        return await _show_pending(ctx, name, results)
+    translate = ctx.site.renderer.localizers[ctx.language].catalogue.gettext
+    now = await _details(ctx, name, results)
+    sealed = await _sealed(ctx, name, now)
+    publication = _read(name, results, now, sealed, translate)
+    return ctx.render(
+        "result.html",
+        it=publication,
+        questions=sections(publication, translate),
+        e=to_base64(now.election.sealed) if now else "",
+        election=now and now.election,
+        restored=sealed and sealed.response.restored,
+    )
+
+
+@page
+async def site_certificate(ctx: RequestContext) -> Response:
+    """Show a result's certificate, in the name of the site's organisation if that is set."""
+    organisation = ctx.site.settings.organisation
+    is_set = organisation != Settings.model_fields["organisation"].default
+    name = ctx.query("name")
+    results = await ctx.client.get_results(name)
+    if results.outcome != GetResultsOutcome.AVAILABLE:
+        return await _show_pending(ctx, name, results)
+    localizer = ctx.site.renderer.localizers[ctx.language]
+    translate = localizer.catalogue.gettext
+    words = certificate(
+        await _publication(ctx, name, results, translate),
+        organisation if is_set else "",
+        lambda microseconds: localizer.format_timestamp(from_microseconds(microseconds)),
+        translate,
+    )
+    return ctx.render("certificate.html", it=words, name=name)
+
+
+@page
+async def result_file(ctx: RequestContext) -> Response:
+    """Hand a result out as a file: the same bytes as from `quorate election result`."""
+    name, form = ctx.query("name"), ctx.request.path_params["form"]
+    results = await ctx.client.get_results(name)
+    if results.outcome != GetResultsOutcome.AVAILABLE or form not in _FILES:
+        return redirect("/result", name=name)
+    write, kind = _FILES[form]
+    content = write(await _publication(ctx, name, results, untranslated))
+    headers = {"Content-Disposition": f'attachment; filename="result.{form}"'}
+    return Response(content, media_type=kind, headers=headers)
+
+
+async def _details(ctx: RequestContext, name: str, results: Results) -> ElectionDetails | None:
+    return await ctx.client.get_election_details(name) if results.result else None
+
+
+async def _sealed(
+    ctx: RequestContext, name: str, now: ElectionDetails | None
+) -> SealedElection | None:
+    e = now.election.sealed if now else b""
+    return await ctx.client.get_sealed_election(name, e=e) if e else None
+
+
+async def _publication(
+    ctx: RequestContext, name: str, results: Results, translate: Translate
+) -> Publication:
+    now = await _details(ctx, name, results)
+    return _read(name, results, now, await _sealed(ctx, name, now), translate)
+
+
+def _read(
+    name: str,
+    results: Results,
+    now: ElectionDetails | None,
+    sealed: SealedElection | None,
+    translate: Translate,
+) -> Publication:
+    about_sealed = describe_sealed(sealed, translate) if sealed else ()
+    return read_publication(name, results, now, about_sealed, sealed=sealed)
+
+
+async def _show_pending(ctx: RequestContext, name: str, results: Results) -> Response:
+    texts: MessageTexts
+    match results.outcome:
+        case GetResultsOutcome.ELECTION_OPEN:
+            election = await ctx.client.get_election(name)
+            until = election.end_time.ToDatetime(UTC)
+            texts = (
+                lazy("This election is still open"),
+                lazy("Nobody knows a result before the end: %(when)s", when=until),
+            )
+        case GetResultsOutcome.COUNTING:
+            texts = (lazy("The ballots are being counted"), lazy("Check again in a minute."))
+        case GetResultsOutcome.NOT_PUBLISHED:
+            texts = (
+                lazy("The result is not published yet"),
+                lazy("The ballots are counted. An election officer will publish the result."),
+            )
+        case GetResultsOutcome.BEING_OPENED:
+            texts = (
+                lazy("The ballots are still sealed"),
+                lazy("The trustees open them, one after the other."),
+                await _next_step(ctx, name),
+            )
+        case GetResultsOutcome.ELECTION_ANNULLED:
+            texts = annulled(results.annulled_because)
+        case _:
+            return ctx.show_message(lazy("There is no such election"), status=404)
+    return ctx.show_message(*texts)
+
+
+async def _next_step(ctx: RequestContext, name: str) -> Text:
+    """Return what a sealed election waits for."""
+    election = await ctx.client.get_sealed_election(name)
+    if election.is_on_hold or election.is_uncountable:
+        return lazy("The count is on hold, because the servers were restored from a backup.")
+    response = election.response
+    if not response.waits_for:
+        return lazy("The servers are processing them. Check again in a minute.")
+    who = response.waits_for
+    begins, until = from_microseconds(response.may_open_us), from_microseconds(response.overdue_us)
+    if begins > datetime.now(UTC):
+        return lazy(
+            "Next is %(who)s, from %(begins)s until %(until)s.", who=who, begins=begins, until=until
+        )
+    return lazy("Next is %(who)s, until %(until)s.", who=who, until=until)

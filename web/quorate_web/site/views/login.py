@@ -1,0 +1,167 @@
+"""Login with the code from a letter. An older letter also needs the name.
+
+With JavaScript the code stays in the browser, which signs a challenge. Without it the code is sent
+here, turned into a key, and discarded once the key has signed.
+"""
+
+import re
+from contextlib import suppress
+from urllib.parse import urlencode
+
+from starlette.responses import JSONResponse, Response
+
+from quorate_client import QuorateError, Unauthenticated
+from quorate_client.api.voting import Challenge
+from quorate_proto.signing.codes import LOOKUP_BYTES, derive_lookup, read_code
+from quorate_proto.signing.confusables import MAX_NAME_BYTES, code_spellings
+from quorate_proto.signing.encoding import from_base64, to_base64
+from quorate_web.server.forms import FormFields, form_value
+from quorate_web.server.i18n import lazy
+from quorate_web.server.middleware.rate_limit import LOGINS_PER_NAME
+from quorate_web.server.request import (
+    LOGIN_ERRORS,
+    RequestContext,
+    cross_origin,
+    page,
+    rate_limited,
+    redirect,
+)
+from quorate_web.server.session import Session
+from quorate_web.site.views.ballot import review
+
+_TARGETS = ("next", "meeting")
+"""The fields that name the election or the meeting that a voter came for."""
+_STORAGE_COOKIE = "storage"
+_STORAGE_KEY = re.compile(r"[A-Za-z0-9_-]{42}[AEIMQUYcgkosw048]")  # 32 bytes in base64url
+_NO_COOKIES = lazy(
+    "Your code is right, but your browser blocks cookies. This site needs a cookie to "
+    "keep you logged in. Allow cookies for this site, or use another browser, and log in again."
+)
+
+
+@page
+async def login_form(ctx: RequestContext) -> Response:
+    """Show the login form. A letter's link fills it from the URL fragment, which no server sees."""
+    return ctx.show_login()
+
+
+@cross_origin
+@page
+async def challenge(ctx: RequestContext) -> Response:
+    """Return the challenge that the voter's browser must sign.
+
+    If the code's lookup key finds the voter, the answer has their login id and display name.
+    """
+    name = form_value(ctx.filled, "name").strip()
+    if not allow_login_attempt(ctx, name):
+        return rate_limited(ctx)
+    issued, found = await ctx.client.get_challenge_by_code(name, _lookup_key(ctx.filled))
+    cluster = found.cluster or (await ctx.client.get_roll_head()).cluster
+    names = {"name": found.voter_name, "display_name": found.display_name}
+    return JSONResponse(
+        {
+            "authority": to_base64(issued.authority or b""),
+            "challenge": to_base64(issued.challenge),
+            "cluster": to_base64(cluster),
+            **(names if found.voter_name else {}),
+        }
+    )
+
+
+@cross_origin
+@page
+async def log_in(ctx: RequestContext) -> Response:
+    """Log a voter in, and continue where they were."""
+    filled = ctx.filled
+    name = form_value(filled, "name").strip()
+    if not allow_login_attempt(ctx, name):
+        return rate_limited(ctx)
+    try:
+        session = await _login(ctx, name, filled)
+    except Unauthenticated:
+        return ctx.show_login(403, error=LOGIN_ERRORS["refused" if name else "nameless"])
+    except ValueError:
+        return ctx.show_login(422, error=LOGIN_ERRORS["slip"])
+    except QuorateError:
+        return ctx.show_login(503, error=LOGIN_ERRORS["silent"])
+    if not ctx.is_form_of(session):
+        return ctx.refuse_ballot(session)
+    if form_value(filled, "election"):
+        return await review(ctx, session)
+    response = redirect("/welcome", **{name: form_value(filled, name) for name in _TARGETS})
+    ctx.store_session(response, session)
+    if _STORAGE_KEY.fullmatch(key := form_value(filled, "storage_key")):
+        ctx.cookies.set_json(response, _STORAGE_COOKIE, key, until=session.ends)
+    return response
+
+
+def storage_key(ctx: RequestContext) -> str:
+    """Return the key under which the browser keeps the voter's code while this login lasts."""
+    key = ctx.cookies.get_personal(ctx.request.cookies, _STORAGE_COOKIE)
+    return key if ctx.session and isinstance(key, str) and _STORAGE_KEY.fullmatch(key) else ""
+
+
+def extend_login(ctx: RequestContext, response: Response, session: Session) -> None:
+    """Replace the voter's session with one that lasts longer."""
+    ctx.store_session(response, session)
+    if key := storage_key(ctx):
+        ctx.cookies.set_json(response, _STORAGE_COOKIE, key, until=session.ends)
+
+
+@page
+async def welcome(ctx: RequestContext) -> Response:
+    """Continue after a login, or report that the browser has not kept the cookie."""
+    following, meeting = map(ctx.query, _TARGETS)
+    if ctx.session is not None and meeting:
+        return redirect("/meeting", name=meeting)
+    if ctx.session is not None:
+        return redirect("/ballot", name=following) if following else redirect("/elections")
+    if ctx.query("again"):
+        return ctx.show_login(403, error=_NO_COOKIES)
+    # After a form from another site, browsers withhold SameSite cookies until a page here asks.
+    again = {"again": "1", "next": following} | ({"meeting": meeting} if meeting else {})
+    response = ctx.render(
+        "message.html", title=lazy("One moment …"), texts=(), again={}, asked_for=again
+    )
+    response.headers["Refresh"] = f"0; url=/welcome?{urlencode(again)}"
+    return response
+
+
+def allow_login_attempt(ctx: RequestContext, name: str) -> bool:
+    """Count a login attempt against the rate limits of its address, and of its name or code."""
+    logins = len(code_spellings(name[:MAX_NAME_BYTES])) if "code" in ctx.filled else 1
+    if not ctx.allows(ctx.site.settings.limits.logins, cost=logins):
+        return False
+    voter = name or _lookup_key(ctx.filled).hex()
+    return not voter or ctx.allows(LOGINS_PER_NAME, voter)
+
+
+def _lookup_key(filled: FormFields) -> bytes:
+    """Return the lookup key that a script has sent, or that of the code; empty if malformed."""
+    with suppress(ValueError):
+        if "code" in filled:
+            return derive_lookup(read_code(form_value(filled, "code")))
+        if len(lookup := from_base64(form_value(filled, "lookup"))) == LOOKUP_BYTES:
+            return lookup
+    return b""
+
+
+async def _login(ctx: RequestContext, name: str, filled: FormFields) -> Session:
+    """Return the new session. Raises ValueError for a malformed code, and the client's errors."""
+    if signature := form_value(filled, "signature"):
+        authority = from_base64(form_value(filled, "authority"))
+        issued = Challenge(authority or None, from_base64(form_value(filled, "challenge")))
+        login = await ctx.client.log_in_signed(name, issued, from_base64(signature))
+        return Session.of(name, login, form_value(filled, "display_name")[:MAX_NAME_BYTES])
+    key, login = await ctx.client.log_in_by_code(name, form_value(filled, "code") or "-")
+    return Session.of(key.name, login, key.display_name)
+
+
+@page
+async def log_out(ctx: RequestContext) -> Response:
+    """Delete the session cookie."""
+    response = redirect("/")
+    ctx.cookies.delete(response, "quorate")
+    ctx.cookies.delete(response, _STORAGE_COOKIE)
+    ctx.handover.record(response)
+    return response

@@ -1,0 +1,419 @@
+"""A member's page of a meeting: its event stream, checking in, and casting.
+
+Rule 1. The page is complete without scripts. The stream sends the same markup, rendered once for
+        all members of the same language and standing.
+Rule 2. The stream hands the login to the page's script, which sends it as the field `session`. So
+        any web server can take over under any host name, and a page acts only for its own member.
+Rule 3. A ballot's request id derives from its form's id and its answers. A repeated ballot counts
+        once, and a changed one is never reported as counted in place of the first.
+Rule 4. There is no review page, so a form without an answer is refused. A blank must be chosen.
+Rule 5. An annulled vote can open again with other words. A form counts only for its own opening.
+"""
+
+import json
+import re
+from base64 import b64encode
+from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
+from dataclasses import replace
+from functools import wraps
+from hashlib import sha256
+
+from starlette.exceptions import HTTPException
+from starlette.responses import JSONResponse, Response, StreamingResponse
+from starlette.routing import Route
+
+from quorate_client import (
+    CastBallotOutcome,
+    CheckInOutcome,
+    MeetingState,
+    NotDone,
+    NotFound,
+    QuorateError,
+    Unauthenticated,
+    Unknown,
+    VoteState,
+    new_request_id,
+)
+from quorate_client.files.ballot_file import SavedBallot, encode_ballot
+from quorate_counting.answers import Answer
+from quorate_counting.paper import complete
+from quorate_counting.publishing.sections import sections
+from quorate_office.letters.render import qr_svg
+from quorate_office.meetings.attendance import door_code
+from quorate_office.meetings.weighting import describe_weighting
+from quorate_office.publishing import describe_irregularities
+from quorate_proto.signing.encoding import to_base64
+from quorate_record.meetings import card_name
+from quorate_web.server import messages
+from quorate_web.server.forms import AnswerError, form_value, lay_out
+from quorate_web.server.i18n import Text, lazy
+from quorate_web.server.live_meetings import LiveMeeting, Snapshot
+from quorate_web.server.request import Endpoint, RequestContext, cross_origin, page, redirect
+from quorate_web.server.session import Session, decode_session, decode_value, encode_value, written
+from quorate_web.site.meeting_member import Member, Standing
+from quorate_web.site.views.ballot import ID_BYTES, form_id, read_answers
+from quorate_web.site.views.login import extend_login, storage_key
+
+_ROLL_NUMBER = re.compile(r"[0-9]{1,16}")
+_EVENTS_PATH = "/meeting/events"
+_BEAT = b"event: beat\ndata: {}\n\n"
+_STALE = b"event: stale\ndata: {}\n\n"
+_NOT_A_MEMBER = lazy("This meeting is for other members")
+_NO_ANSWER = lazy("Choose your answer first.")
+_ALSO_BLANK = lazy("You gave an answer and also chose blank. Remove one of them.")
+_CAST_TEXTS = {
+    "COUNTED": lazy("The ballot is counted."),
+    "ALREADY_CAST": lazy(
+        "A ballot was cast already, perhaps on another device. Only that one counts."
+    ),
+    "ELECTION_CLOSED": lazy("The vote was closed before this ballot arrived. It does not count."),
+    "ELECTION_ANNULLED": lazy("This vote was annulled."),
+    "ELECTION_DELETED": messages.DELETED[0],
+    "NOT_ENTITLED": lazy("This ballot is not yours to cast in this vote. It does not count."),
+}
+_REOPENED = lazy("The vote was opened anew, so this ballot does not count. Read it and vote again.")
+_REFUSED = lazy("The ballot was refused, and does not count. Tell the chair.")
+_CHECK_IN_TEXTS = {
+    CheckInOutcome.AT_DOOR_ONLY: lazy("Check in and out at the door."),
+    CheckInOutcome.MEETING_ENDED: lazy("The meeting has ended"),
+    CheckInOutcome.MEETING_NOT_OPEN: lazy("The meeting has not begun"),
+    CheckInOutcome.NOT_A_MEMBER: _NOT_A_MEMBER,
+}
+
+_View = Callable[[RequestContext, Session], Awaitable[Response]]
+
+
+def _member_view(view: _View) -> Endpoint:
+    """Make an endpoint of a view that needs a login, from the field `session` or the cookie."""
+
+    @wraps(view)
+    async def with_session(ctx: RequestContext) -> Response:
+        sent = form_value(ctx.filled, "session")
+        session = decode_session(decode_value(sent)) if sent else ctx.session
+        try:
+            if session is not None and ctx.is_form_of(session):
+                return await view(ctx, session)
+        except Unauthenticated:
+            pass
+        except NotFound:
+            return ctx.show_message(lazy("There is no such meeting"), status=404)
+        if ctx.request.scope["path"] == _EVENTS_PATH or _wants_json(ctx):
+            return JSONResponse({"outcome": "INVALID_TOKEN"}, 403)
+        return redirect("/", meeting=_name(ctx))
+
+    return cross_origin(page(with_session))
+
+
+def _name(ctx: RequestContext) -> str:
+    return form_value(ctx.filled, "meeting") or ctx.query("name")
+
+
+def _roll_number(text: str) -> int:
+    if not _ROLL_NUMBER.fullmatch(text):
+        raise HTTPException(400)
+    return int(text)
+
+
+def _wants_json(ctx: RequestContext) -> bool:
+    return ctx.request.headers.get("accept", "").startswith("application/json")
+
+
+async def _find_member(ctx: RequestContext, session: Session) -> tuple[LiveMeeting, Member]:
+    """Return the meeting, and the member. The snapshot shows all that the member has done."""
+    live = await ctx.site.meetings.get(ctx.client, ctx.site.attachments, _name(ctx))
+    snapshot = live.snapshot
+    member = Member(await ctx.client.my_meeting(_name(ctx), session.token), snapshot)
+    if member.is_ahead_of(live.snapshot):
+        await live.read(cached=False)
+    return live, member
+
+
+def _extended(session: Session, member: Member) -> Session:
+    """Return the session with the token that lasts for the evening, if there is one."""
+    mine = member.mine
+    if not mine.token or mine.token_ends is None:
+        return session
+    return replace(session, token=mine.token, ends=mine.token_ends)
+
+
+def _variables(ctx: RequestContext, snapshot: Snapshot, standing: Standing) -> dict[str, object]:
+    """Return what `meeting_now.html` needs."""
+    scene, vote = snapshot.scene, snapshot.vote
+    election = scene.election if standing.ballots else None
+    questions = election.definition.questions if election else ()
+    papers = lay_out(election.definition, standing.seed, election.withdrawn) if election else []
+    gettext = ctx.site.renderer.localizers[ctx.language].catalogue.gettext
+    return {
+        "meeting": snapshot.meeting,
+        "vote": vote,
+        "e": to_base64(vote.sealed) if vote else "",
+        "standing": standing,
+        "is_weighted": any(map(election.definition.is_weighted, questions)) if election else False,
+        "counted_by": describe_weighting(snapshot.meeting, vote, gettext) if vote else "",
+        "papers": papers,
+        "opening": election.election.definition_hash.hex() if election else "",
+        "irregularities": [*describe_irregularities(scene.sealed, gettext)] if scene.sealed else [],
+        "statements": scene.statements,
+        "results": sections(scene.publication, gettext) if scene.publication else (),
+    }
+
+
+# --------------------------------------------------------------------------- the page
+
+
+@_member_view
+async def meeting_page(ctx: RequestContext, session: Session) -> Response:
+    """Show the meeting as it is now."""
+    return await _show(ctx, session)
+
+
+async def _show(
+    ctx: RequestContext,
+    session: Session,
+    status: int = 200,
+    *,
+    notice: Text | None = None,
+    errors: Sequence[AnswerError] = (),
+) -> Response:
+    live, member = await _find_member(ctx, session)
+    if not member.mine.is_member:
+        return ctx.show_message(_NOT_A_MEMBER, status=403)
+    response = ctx.render(
+        "meeting.html",
+        status,
+        session=None,
+        asked_for={"name": _name(ctx)},
+        errors=errors,
+        filled=ctx.filled,
+        form_id=new_request_id().hex(),
+        is_form=False,
+        notice=notice,
+        path="/meeting",
+        receipt=_last_receipt(ctx, session),
+        **_variables(ctx, live.snapshot, member.standing(live.snapshot)),
+    )
+    if ctx.session == session:
+        extend_login(ctx, response, _extended(session, member))
+    return response
+
+
+@page
+async def door_code_image(ctx: RequestContext) -> Response:
+    """Return a roll number as the QR code that the door scans. It is no credential."""
+    svg = qr_svg(door_code(_roll_number(ctx.query("number"))))
+    svg = svg.replace("<svg ", '<svg xmlns="http://www.w3.org/2000/svg" ', 1)
+    return Response(svg, media_type="image/svg+xml")
+
+
+def _last_receipt(ctx: RequestContext, session: Session) -> dict[str, str] | None:
+    """Return the receipt of the last ballot that this member cast without scripts."""
+    match ctx.cookies.get_personal(ctx.request.cookies, "ballot"):
+        case [str() as election, str() as ballot, str() as voter, owner] if owner == session.voter:
+            return {"election": election, "ballot": ballot, "voter": voter}
+        case _:
+            return None
+
+
+# --------------------------------------------------------------------------- the stream
+
+
+@_member_view
+async def events(ctx: RequestContext, session: Session) -> Response:
+    """Send the meeting's changes as server-sent events."""
+    meetings = ctx.site.meetings
+    if meetings.phone_count >= ctx.site.settings.limits.connections // 2:
+        return JSONResponse({"outcome": "SERVER_FULL"}, 503)  # the other half is for ballots
+    live, member = await _find_member(ctx, session)
+    if not member.mine.is_member:
+        return JSONResponse({"outcome": "NOT_A_MEMBER"}, 403)
+    return StreamingResponse(
+        _stream(ctx, _extended(session, member), live, member),
+        media_type="text/event-stream",
+        headers={"X-Accel-Buffering": "no"},  # for nginx
+    )
+
+
+async def _stream(
+    ctx: RequestContext, session: Session, live: LiveMeeting, member: Member
+) -> AsyncIterator[bytes]:
+    is_own_cookie = ctx.session is not None and ctx.session.voter == session.voter
+    hello = _event(
+        "hello",
+        number=member.mine.number,
+        session=encode_value(written(session)),
+        storage_key=storage_key(ctx) if is_own_cookie else "",
+        voter=member.mine.name,
+    )
+    sent = set[bytes]()
+    with live.subscribe(member.mine.number) as phone:
+        while not phone.is_ended and not ctx.site.meetings.is_closed:
+            phone.woken.clear()
+            snapshot = live.snapshot
+            if member.lacks_names(snapshot):
+                try:
+                    member.update(await ctx.client.my_meeting(_name(ctx), session.token), snapshot)
+                except QuorateError:
+                    return
+            if live.is_stale:
+                news, sent = [_STALE], set()
+            else:
+                now = _view_event(ctx, snapshot, member), _status_event(ctx, snapshot)
+                news, sent = [each for each in now if each not in sent], set(now)
+            yield hello + (b"".join(news) or _BEAT)
+            hello = b""
+            await phone.woken.wait()
+
+
+def _event(name: str, **data: object) -> bytes:
+    return f"event: {name}\ndata: {json.dumps(data, separators=(',', ':'))}\n\n".encode()
+
+
+def _view_event(ctx: RequestContext, snapshot: Snapshot, member: Member) -> bytes:
+    standing, vote, rendered = member.standing(snapshot), snapshot.vote, snapshot.scene.rendered
+    key = ctx.language, standing
+    if key not in rendered:
+        variables = _variables(ctx, snapshot, standing)
+        rendered[key] = _event(
+            "view",
+            ballots=[{"card": each.card, "voted": each.voted} for each in standing.ballots],
+            e=variables["e"],
+            html=ctx.site.renderer.render("meeting_now.html", ctx.language, variables),
+            present=standing.present,
+            secret=vote is not None and vote.draft.secret,
+            state=_state(snapshot),
+            vote=vote.name if vote else "",
+        )
+    return rendered[key]
+
+
+def _state(snapshot: Snapshot) -> str:
+    if snapshot.meeting.state == MeetingState.ENDED:
+        return "ended"
+    if snapshot.scene.publication is not None:
+        return "result"
+    if snapshot.vote is None or snapshot.vote.state == VoteState.ANNULLED:
+        return "waiting"
+    return "open" if snapshot.vote.state == VoteState.OPEN else "counting"
+
+
+def _status_event(ctx: RequestContext, snapshot: Snapshot) -> bytes:
+    if ctx.language not in snapshot.rendered:
+        variables = {"meeting": snapshot.meeting}
+        html = ctx.site.renderer.render("meeting_quorum.html", ctx.language, variables)
+        snapshot.rendered[ctx.language] = _event("status", html=html)
+    return snapshot.rendered[ctx.language]
+
+
+# --------------------------------------------------------------------------- the forms
+
+
+@_member_view
+async def attendance(ctx: RequestContext, session: Session) -> Response:
+    """Check the member in or out."""
+    present = form_value(ctx.filled, "present")
+    if present not in {"0", "1"}:
+        raise HTTPException(400)
+    outcome = (await ctx.client.check_in(_name(ctx), session.token, present=present == "1")).outcome
+    if outcome == CheckInOutcome.INVALID_TOKEN:
+        raise Unauthenticated("the login has ended")
+    if outcome == CheckInOutcome.DONE:
+        done = JSONResponse({"outcome": outcome.name, "message": ""})
+        return done if _wants_json(ctx) else redirect("/meeting", name=_name(ctx))
+    text = _CHECK_IN_TEXTS.get(outcome, lazy("That did not work. Ask at the door."))
+    return await _refuse(ctx, session, outcome.name, text)
+
+
+async def _refuse(ctx: RequestContext, session: Session, outcome: str, text: Text) -> Response:
+    if _wants_json(ctx):
+        return JSONResponse({"outcome": outcome, "message": _localize(ctx, text)})
+    return await _show(ctx, session, 409, notice=text)
+
+
+def _localize(ctx: RequestContext, text: Text) -> str:
+    return ctx.site.renderer.localizers[ctx.language].render(text)
+
+
+@_member_view
+async def cast(ctx: RequestContext, session: Session) -> Response:
+    """Cast the member's own ballot, or one for a member whom they represent."""
+    name, card = form_value(ctx.filled, "vote"), _roll_number(form_value(ctx.filled, "card"))
+    if (paper := form_id(ctx)) is None:
+        raise HTTPException(400)
+    try:
+        if not await _is_same_opening(ctx, name):
+            return await _refuse(ctx, session, "QUESTION_CHANGED", _REOPENED)
+        vote, errors = await _read_vote(ctx, name)
+        if errors and _wants_json(ctx):
+            return await _refuse(ctx, session, "INVALID_ANSWER", errors[0].message)
+        if errors:
+            return await _show(ctx, session, 422, errors=errors)
+        ballot_id = sha256(paper + json.dumps([name, card, vote]).encode()).digest()[:ID_BYTES]
+        result = await ctx.client.cast_vote(
+            name, vote, by=session.token, card=card, request_id=ballot_id
+        )
+    except NotFound:  # annulled before its first ballot
+        return await _refuse(ctx, session, "ELECTION_NOT_FOUND", _CAST_TEXTS["ELECTION_ANNULLED"])
+    except (NotDone, Unknown):
+        again = {field: values for field, values in ctx.filled.items() if field != "session"}
+        return ctx.show_message(*messages.UNKNOWN, status=503, again=again, action="/meeting/cast")
+    if result.outcome == CastBallotOutcome.INVALID_TOKEN:
+        raise Unauthenticated("the login has ended")
+    if result.outcome != CastBallotOutcome.COUNTED:
+        outcome = result.outcome.name
+        return await _refuse(ctx, session, outcome, _CAST_TEXTS.get(outcome, _REFUSED))
+    voter = card_name(card) if card else session.voter
+    saved = SavedBallot(name, voter, ballot_id)
+    return _confirm(
+        ctx, session, replace(saved, cluster_time=result.receipt.cluster_time.ToJsonString())
+    )
+
+
+async def _is_same_opening(ctx: RequestContext, name: str) -> bool:
+    """Return whether the form shows the vote as it is now. No refusal rests on the cache."""
+    if not (shown := form_value(ctx.filled, "opening")):
+        return True
+    for read in (ctx.site.elections.get, ctx.site.elections.read):
+        if (await read(ctx.client, name)).election.definition_hash.hex() == shown:
+            return True
+    return False
+
+
+async def _read_vote(ctx: RequestContext, name: str) -> tuple[list[Answer], list[AnswerError]]:
+    """Return the form's answers as they are cast, or else their errors."""
+    now, answers, errors = await read_answers(ctx, name)
+    invalid = {error.question for error in errors}
+    errors += [
+        AnswerError(number, _ALSO_BLANK if answer else _NO_ANSWER)
+        for number, answer in enumerate(answers)
+        if number not in invalid and bool(answer) == ("" in ctx.filled.get(f"q{number}", ()))
+    ]
+    if errors:
+        return [], errors
+    pairs = zip(now.definition.questions, answers, strict=True)
+    return [complete(each, answer, now.withdrawn.get(each.id, ())) for each, answer in pairs], []
+
+
+def _confirm(ctx: RequestContext, session: Session, saved: SavedBallot) -> Response:
+    if _wants_json(ctx):
+        return JSONResponse(
+            {
+                "outcome": "COUNTED",
+                "message": _localize(ctx, _CAST_TEXTS["COUNTED"]),
+                "ballot": saved.ballot_id.hex(),
+                "voter": saved.voter,
+                "file": b64encode(encode_ballot(saved)).decode(),
+            }
+        )
+    response = redirect("/meeting", name=_name(ctx))
+    receipt = [saved.election, saved.ballot_id.hex(), saved.voter, session.voter]
+    ctx.cookies.set_json(response, "ballot", receipt, until=session.ends)
+    return response
+
+
+ROUTES = [
+    Route("/meeting", meeting_page),
+    Route("/meeting/door-code", door_code_image),
+    Route(_EVENTS_PATH, events, methods=["GET", "POST"]),
+    Route("/meeting/attendance", attendance, methods=["POST"]),
+    Route("/meeting/cast", cast, methods=["POST"]),
+]

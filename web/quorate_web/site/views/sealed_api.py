@@ -1,0 +1,360 @@
+"""The JSON API below `/sealed`, which the booth uses for sealed elections, and its record cache.
+
+Rule 1. The booth trusts none of these responses: it verifies the signatures itself.
+Rule 2. No code, vote or seed ever arrives here. Ballots are sealed and signed.
+Rule 3. The booth needs no cookie. So any web server of the site can answer any step, two tabs
+        cannot mix up their voters. A login to the plain pages only spares typing the code.
+Rule 4. The record is downloaded whole, so the server does not learn which ballot a voter looks for.
+Rule 5. The nodes are asked for an election's stage once in CACHE_S, and when their feed reports a
+        change; for its record only when that has changed. So ten thousand open pages cost the nodes
+        as much as one. Every ballot is relayed, whatever the cached stage says.
+Rule 6. The latest record of each election is kept in a temporary folder. The least recently used
+        election is evicted first. Requests for elections that do not exist evict nothing.
+        A record is also removed, without any request, soon after the nodes have deleted it.
+"""
+
+import asyncio
+import shutil
+import tempfile
+import time
+import weakref
+from collections import OrderedDict
+from collections.abc import Awaitable, Callable
+from contextlib import suppress
+from functools import partial
+from pathlib import Path
+from typing import Generic, TypeVar
+
+from starlette.exceptions import HTTPException
+from starlette.responses import FileResponse, JSONResponse, Response
+from starlette.routing import Route
+
+from quorate_client import Envelope, QuorateError, SealedElection, Unauthenticated, Untrusted
+from quorate_client.api.voting import Challenge
+from quorate_proto.signing.ed25519 import SIGNATURE_BYTES
+from quorate_proto.signing.encoding import from_base64, to_base64
+from quorate_proto.v1.sealed_pb2 import CastSealedBallotResponse
+from quorate_web.server import messages
+from quorate_web.server.cluster import ClusterClient
+from quorate_web.server.forms import form_value
+from quorate_web.server.request import RequestContext, cross_origin, page, rate_limited, redirect
+from quorate_web.site.views import login as views_login
+from quorate_web.site.views.elections import list_mine
+from quorate_web.site.views.login import allow_login_attempt
+
+CACHE_S = 5.0
+MAX_CACHED_ELECTIONS = 20
+A = TypeVar("A")
+
+
+class CachedValue(Generic[A]):
+    """A value that is at most CACHE_S old, and newer than the feed's last change."""
+
+    def __init__(self, client: ClusterClient, ask: Callable[[], Awaitable[A]]) -> None:
+        self._client = client
+        self._ask = ask
+        self._entry: tuple[float, A] | None = None
+        self._feed_version: int | None = None
+        self._lock = asyncio.Lock()
+
+    async def get(self) -> A:
+        """Return the value. Raises what `ask` raises."""
+        async with self._lock:
+            version = self._client.feed_version
+            is_void = version != self._feed_version
+            if is_void or self._entry is None or self._entry[0] < time.monotonic():
+                answer = await self._ask()
+                self._entry = time.monotonic() + CACHE_S, answer
+                self._feed_version = version
+            return self._entry[1]
+
+
+class CachedElection:
+    """One election's cached state, record digest and record file."""
+
+    def __init__(self, client: ClusterClient, e: bytes, folder: Callable[[], Path]) -> None:
+        self.election: CachedValue[SealedElection] = CachedValue(
+            client, partial(client.get_sealed_election, "", e=e)
+        )
+        self.digest = CachedValue(client, partial(client.get_record_digest, e))
+        self._clock_offset = CachedValue(client, partial(_clock_offset, client))
+        self._fetch = partial(client.fetch_record, e)
+        self._folder = folder
+        self._file: Path | None = None
+        self._lock = asyncio.Lock()
+
+    async def cluster_time(self) -> float:
+        """Return the cluster's time, in seconds since 1970."""
+        return await self._clock_offset.get() + time.monotonic()
+
+    async def record(self) -> Path:
+        """Return the file with the current record."""
+        async with self._lock:
+            file = self._folder() / f"{(await self.digest.get()).hex()}.qrecord"
+            if file != self._file:
+                await self._fetch(file)
+                self.delete_record()
+                self._file = file
+            return file
+
+    async def is_deleted(self) -> bool:
+        """Return whether the nodes have deleted the record, and remove the cached file if so."""
+        if not (await self.election.get()).is_deleted:
+            return False
+        async with self._lock:
+            self.delete_record()
+        return True
+
+    @property
+    def has_record(self) -> bool:
+        """Whether a record file is cached."""
+        return self._file is not None
+
+    def delete_record(self) -> None:
+        """Delete the cached record file. Downloads in progress continue."""
+        if self._file is not None:
+            self._file.unlink(missing_ok=True)
+            self._file = None
+
+
+async def _clock_offset(client: ClusterClient) -> float:
+    return (await client.cluster_clock()).timestamp() - time.monotonic()
+
+
+class RecordCache:
+    """The most recently used elections, by election hash."""
+
+    def __init__(self, client: ClusterClient) -> None:
+        self._client = client
+        self._elections: OrderedDict[bytes, CachedElection] = OrderedDict()
+        self._loading: dict[bytes, CachedElection] = {}  # all phones of a meeting ask at once
+        self._temp_folder: Path | None = None
+
+    async def get(self, e: bytes) -> CachedElection:
+        """Return an election by its hash. Raises NotFound, and what the client raises."""
+        cached = self._elections.get(e)
+        if cached is None:
+            new = self._loading.setdefault(e, CachedElection(self._client, e, self._folder))
+            try:
+                await new.election.get()
+            finally:
+                self._loading.pop(e, None)
+            cached = self._elections.setdefault(e, new)
+            if len(self._elections) > MAX_CACHED_ELECTIONS:
+                self._elections.popitem(last=False)[1].delete_record()
+        if e in self._elections:
+            self._elections.move_to_end(e)
+        return cached
+
+    async def remove_deleted(self) -> None:
+        """Remove the cached records that the nodes have deleted, until cancelled."""
+        checked: int | None = None
+        while True:
+            await asyncio.sleep(CACHE_S)
+            if (version := self._client.feed_version) in (None, checked):
+                continue
+            with suppress(QuorateError):
+                for cached in [each for each in self._elections.values() if each.has_record]:
+                    await cached.is_deleted()
+                checked = version
+
+    def _folder(self) -> Path:
+        if self._temp_folder is None:
+            self._temp_folder = Path(tempfile.mkdtemp(prefix="quorate-web-"))
+            weakref.finalize(self, shutil.rmtree, self._temp_folder, ignore_errors=True)
+        return self._temp_folder
+
+
+E_BYTES = 32
+
+
+async def find_election(ctx: RequestContext, encoded: str) -> CachedElection:
+    """Return the election that a page asks for, by its hash."""
+    try:
+        records: RecordCache = ctx.request.app.state.records
+        return await records.get(decode_field(encoded, E_BYTES))
+    except Untrusted:  # a node sent an invalid or different definition
+        raise HTTPException(502) from None
+
+
+def decode_field(encoded: str, length: int | None = None) -> bytes:
+    """Decode a base64 field. Responds with 400 if it is malformed or has the wrong length."""
+    try:
+        found = from_base64(encoded)
+    except ValueError:
+        raise HTTPException(400) from None
+    if length is not None and len(found) != length:
+        raise HTTPException(400)
+    return found
+
+
+KEY_BYTES = 32
+MAX_VOTER_NUMBER = 2**53
+
+
+@page
+async def cast(ctx: RequestContext) -> Response:
+    """Relay a ballot to the nodes, and return each node's answer for the booth to evaluate."""
+    filled, number = ctx.filled, form_value(ctx.filled, "number")
+    if (
+        not number.isascii()
+        or not number.isdecimal()
+        or not 0 < int(number[:20]) < MAX_VOTER_NUMBER
+    ):
+        raise HTTPException(400)
+    election = await (await find_election(ctx, form_value(filled, "election"))).election.get()
+    ballot = Envelope(
+        definition=election.definition,
+        number=int(number),
+        key=decode_field(form_value(filled, "key"), KEY_BYTES),
+        ballot=decode_field(form_value(filled, "ballot")),
+        signature=decode_field(form_value(filled, "signature"), SIGNATURE_BYTES),
+    )
+    answers = await ctx.client.relay_sealed(ballot)
+    return JSONResponse(
+        {"answers": [_answer_json(node, answer) for node, answer in sorted(answers.items())]}
+    )
+
+
+def _answer_json(node: str, answer: CastSealedBallotResponse) -> dict[str, object]:
+    return {
+        "annulled_because": answer.annulled_because,
+        "ballot": to_base64(answer.ballot),
+        "node": node,
+        "outcome": answer.outcome,
+        "receipt": to_base64(answer.receipt),
+        "signature": to_base64(answer.signature),
+    }
+
+
+@page
+async def site(ctx: RequestContext) -> Response:
+    """Return the organisation's settings, since the booth's files are the same for every site."""
+    settings = ctx.site.settings
+    return JSONResponse(
+        {
+            "colour": settings.colour,
+            "contact": settings.contact,
+            "entrances": settings.urls,
+            "language": ctx.language,
+            "logo": settings.logo is not None,
+            "organisation": settings.organisation,
+            "storage_key": views_login.storage_key(ctx),
+            "time_zone": settings.time_zone,
+            "voter": "" if ctx.session is None else ctx.session.voter,
+        }
+    )
+
+
+@page
+async def mine(ctx: RequestContext) -> Response:
+    """Return the entry of the voter in the cookie, for booths of earlier versions."""
+    if ctx.session is None:
+        return redirect("/")
+    return JSONResponse(await roll_entry(ctx, ctx.session.token))
+
+
+async def roll_entry(ctx: RequestContext, token: bytes) -> dict[str, object]:
+    """Return a voter's roll entry and sealed elections."""
+    entry = await ctx.client.get_my_entry(by=token)
+    elections = [
+        {
+            "e": to_base64(each.election.sealed),
+            "excluded": each.excluded,
+            "name": each.election.name,
+            "title": each.election.title or each.election.name,
+            "voted": each.voted,
+        }
+        async for each in list_mine(ctx, token)
+        if each.election.sealed
+    ]
+    return {
+        "elections": elections,
+        "group": entry.group,
+        "key": to_base64(entry.ballot_key),
+        "number": entry.number,
+        "weight": entry.weight,
+    }
+
+
+@page
+async def election(ctx: RequestContext) -> Response:
+    """Return an election by its hash, with all signatures that it needs."""
+    response = (await (await find_election(ctx, ctx.query("e"))).election.get()).response
+    return JSONResponse(
+        {
+            "announcement": to_base64(response.announcement),
+            "definition": to_base64(response.definition),
+        }
+    )
+
+
+_CHALLENGE_BYTES = 32
+
+
+@page
+async def log_in(ctx: RequestContext) -> Response:
+    """Return the entry of the voter who has signed a challenge; null if the signature is wrong."""
+    filled = ctx.filled
+    name = form_value(filled, "name").strip()
+    if not allow_login_attempt(ctx, name):
+        return rate_limited(ctx)
+    challenge = Challenge(
+        decode_field(form_value(filled, "authority")) or None,
+        decode_field(form_value(filled, "challenge"), _CHALLENGE_BYTES),
+    )
+    signature = decode_field(form_value(filled, "signature"), SIGNATURE_BYTES)
+    try:
+        login = await ctx.client.log_in_signed(name, challenge, signature)
+    except (Unauthenticated, ValueError):
+        return JSONResponse({"entry": None})
+    return JSONResponse({"entry": await roll_entry(ctx, login.token)})
+
+
+@page
+async def now(ctx: RequestContext) -> Response:
+    """Return an election's stage and record hash. Times are milliseconds since 1970."""
+    cached = await find_election(ctx, ctx.query("e"))
+    election = await cached.election.get()
+    response, is_deleted = election.response, await cached.is_deleted()
+    return JSONResponse(
+        {
+            "annulled_because": response.annulled_because,
+            "complaints_until": response.complaints_until_us // 1000,
+            "ends": response.ends_us // 1000,
+            "may_open": response.may_open_us // 1000,
+            "opens": election.definition.opens_us // 1000,
+            "record": "" if is_deleted else (await cached.digest.get()).hex(),
+            "stage": "DELETED" if is_deleted else election.stage.name,
+            "time": int(await cached.cluster_time() * 1000),
+            "waits_for": response.waits_for,
+            "withdrawn": dict(election.withdrawn),
+        }
+    )
+
+
+@page
+async def record(ctx: RequestContext) -> Response:
+    """Return the whole record, as it is now."""
+    if not ctx.allows(ctx.site.settings.limits.records):
+        return rate_limited(ctx)
+    cached = await find_election(ctx, ctx.query("e"))
+    if await cached.is_deleted():
+        return ctx.show_message(*messages.DELETED, status=410)
+    return FileResponse(await cached.record(), media_type="application/octet-stream")
+
+
+ROUTES = [
+    Route(path, cross_origin(endpoint), methods=[method])
+    for method, path, endpoint in (
+        ("GET", "/site", site),
+        ("POST", "/challenge", views_login.challenge),
+        ("POST", "/login", log_in),
+        ("POST", "/logout", views_login.log_out),
+        ("GET", "/mine", mine),
+        ("GET", "/election", election),
+        ("POST", "/cast", cast),
+        ("GET", "/now", now),
+        ("GET", "/record", record),
+    )
+]

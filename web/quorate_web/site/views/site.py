@@ -1,0 +1,50 @@
+"""The site's fixed content: colour, logo and about page; and the health checks."""
+
+from starlette.requests import Request
+from starlette.responses import FileResponse, PlainTextResponse, Response
+from starlette.staticfiles import NotModifiedResponse
+
+from quorate_web.server.middleware.security import cors_headers
+from quorate_web.server.request import RequestContext, page
+from quorate_web.server.settings import LOGO_TYPES
+from quorate_web.server.static_files import REVALIDATE, colour_styles
+
+
+def revalidated(request: Request, response: Response) -> Response:
+    """Return a response that has an ETag, or 304 if the browser has that version."""
+    response.headers["Cache-Control"] = REVALIDATE
+    is_unchanged = request.headers.get("if-none-match", "") == response.headers["etag"]
+    return NotModifiedResponse(response.headers) if is_unchanged else response
+
+
+@page
+async def about_page(ctx: RequestContext) -> Response:
+    """Explain how voting works, and whom voters must trust."""
+    return ctx.render("about.html")
+
+
+async def alive(_request: Request) -> Response:
+    """Report to a load balancer that this server runs, whether or not a node answers."""
+    return PlainTextResponse("alive\n")
+
+
+async def ready(request: Request) -> Response:
+    """Report to another page or a load balancer whether ballots can be cast here now."""
+    headers = cors_headers(request, request.app.state.site.settings.urls)
+    if await request.app.state.readiness.is_ready():
+        return PlainTextResponse("ready\n", headers=headers)
+    return PlainTextResponse("no node answers\n", 503, headers)
+
+
+async def colours(request: Request) -> Response:
+    """Return the organisation's colour as a style sheet."""
+    return colour_styles(request.app.state.site.settings.colour).respond(request)
+
+
+async def logo(request: Request) -> Response:
+    """Return the organisation's logo."""
+    file = request.app.state.site.settings.logo
+    if file is None or not file.is_file():
+        return PlainTextResponse("There is none.\n", 404)
+    kind = LOGO_TYPES[file.suffix.lower()]
+    return revalidated(request, FileResponse(file, media_type=kind, stat_result=file.stat()))
