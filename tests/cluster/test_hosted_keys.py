@@ -9,7 +9,7 @@ from quorate_client import Client, Profile
 from quorate_office.accounts.model import EventKind
 from quorate_office.sealed.election_key import ElectionKey
 from quorate_web.desk.hosted.app import make_hosted_desk
-from quorate_web.desk.request import DeskSite
+from quorate_web.desk.state import DeskSite
 from quorate_web.server.cluster import ClusterClient
 from quorate_web.server.rendering import Renderer
 from quorate_web.server.settings import Settings

@@ -20,7 +20,7 @@ from quorate_proto.signing.codes import format_code
 from quorate_record.crypto.trustee_keys import derive_keys
 from quorate_record.trustees.files import PublicKeys
 from quorate_web.desk.app import ROUTES
-from quorate_web.desk.request import DeskSite
+from quorate_web.desk.state import DeskSite
 from quorate_web.server.cluster import ClusterClient
 from quorate_web.server.rendering import Renderer
 from quorate_web.server.settings import Settings

@@ -35,7 +35,7 @@ from quorate_proto.v1.record_pb2 import SEALED_STAGE_OPENING, GetSealedElectionR
 from quorate_proto.v1.roll_pb2 import Voter
 from quorate_record.formats import archive
 from quorate_record.formats.definition import Definition as SealedDefinition
-from quorate_web.desk.request import DeskSite
+from quorate_web.desk.state import DeskSite
 from quorate_web.server.cluster import ClusterClient
 from quorate_web.server.rendering import Renderer
 from quorate_web.server.settings import Settings

@@ -19,7 +19,7 @@ from quorate_web.desk.app import make_desk
 from quorate_web.desk.auth import DeskSecret
 from quorate_web.desk.mail_state import sender_of
 from quorate_web.desk.relay_state import relaying
-from quorate_web.desk.request import DeskSite, local_zone
+from quorate_web.desk.state import DeskSite, local_zone
 from quorate_web.server.cluster import TIMEOUT_S, ClusterClient
 from quorate_web.server.rendering import Renderer
 from quorate_web.server.settings import Settings

@@ -38,7 +38,8 @@ from quorate_web.desk import (
     turnout,
 )
 from quorate_web.desk.auth import AuthMiddleware, DeskSecret
-from quorate_web.desk.request import LOGIN_PATH, RESPONSE_PATH, DeskSite, answer, http_error
+from quorate_web.desk.request import LOGIN_PATH, RESPONSE_PATH, answer, http_error
+from quorate_web.desk.state import DeskSite
 from quorate_web.server.middleware.logs import AccessLogMiddleware, ErrorMiddleware
 from quorate_web.server.middleware.security import (
     BodyLimitMiddleware,

@@ -39,9 +39,11 @@ from quorate_web.desk.meeting_request import (
     read_meeting,
     show,
 )
-from quorate_web.desk.request import CountedVote, DeskContext, DeskError, confirmed, desk_page
+from quorate_web.desk.refusals import DeskError
+from quorate_web.desk.request import DeskContext, confirmed, desk_page
 from quorate_web.desk.roll import all_members
 from quorate_web.desk.secret_count import continue_counts
+from quorate_web.desk.state import CountedVote
 from quorate_web.server.forms import form_value
 from quorate_web.server.i18n import lazy
 from quorate_web.server.i18n.errors import error_text

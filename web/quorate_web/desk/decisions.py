@@ -19,10 +19,10 @@ from quorate_office.runoff import plan_runoff
 from quorate_proto.signing.actions import ID_BYTES
 from quorate_proto.signing.encoding import digest, to_json
 from quorate_web.desk.drafts import check_end
-from quorate_web.desk.election_form import moment_of
 from quorate_web.desk.elections import ask_to_confirm, show_error
-from quorate_web.desk.fields import FieldError, FormError
-from quorate_web.desk.request import ACTION_ERRORS, DeskContext, DeskError, confirmed, desk_page
+from quorate_web.desk.fields import FieldError, FormError, moment_of
+from quorate_web.desk.refusals import ACTION_ERRORS, DeskError
+from quorate_web.desk.request import DeskContext, confirmed, desk_page
 from quorate_web.desk.sealed import file_for
 from quorate_web.desk.status import find_election
 from quorate_web.server.forms import form_value

@@ -12,7 +12,8 @@ from quorate_office.deleting import expiring_at_once
 from quorate_record.action_types import MAX_RETENTION_S
 from quorate_web.desk.elections import ask_to_confirm
 from quorate_web.desk.fields import FieldError
-from quorate_web.desk.request import PAGE_SIZE, DeskContext, confirmed, desk_page
+from quorate_web.desk.paging import PAGE_SIZE
+from quorate_web.desk.request import DeskContext, confirmed, desk_page
 from quorate_web.server.forms import form_value
 from quorate_web.server.i18n import lazy
 from quorate_web.server.request import redirect

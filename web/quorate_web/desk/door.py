@@ -25,8 +25,9 @@ from quorate_web.desk.meeting_request import (
     refusal_text,
     show,
 )
-from quorate_web.desk.request import DeskContext, DeskError, describe_error, desk_page
-from quorate_web.desk.roll import paginate
+from quorate_web.desk.paging import paginate
+from quorate_web.desk.refusals import DeskError, describe_error
+from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.server.forms import form_value
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.middleware.security import PERMISSIONS

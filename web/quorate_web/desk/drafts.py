@@ -37,17 +37,12 @@ from quorate_web.desk.election_form import (
 from quorate_web.desk.fields import LABELS, FieldError, FormError
 from quorate_web.desk.home import list_elections
 from quorate_web.desk.organisation import zone_options
+from quorate_web.desk.paging import PAGE_SIZE
 from quorate_web.desk.question_form import details_in
-from quorate_web.desk.request import (
-    ACTION_ERRORS,
-    PAGE_SIZE,
-    DeskContext,
-    action_error,
-    confirmed,
-    desk_page,
-    stated_rules,
-)
+from quorate_web.desk.refusals import ACTION_ERRORS, action_error
+from quorate_web.desk.request import DeskContext, confirmed, desk_page
 from quorate_web.desk.sealed import FILE_SUFFIX, load_setup, save_election
+from quorate_web.desk.stated_rules import stated_rules
 from quorate_web.desk.status import find_election, read_status
 from quorate_web.server.forms import (
     FormFields,

@@ -7,7 +7,7 @@ written without their zone, which has a field of its own. `question_form.py` con
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
-from datetime import UTC, datetime, timedelta
+from datetime import datetime, timedelta
 from itertools import count
 from typing import cast
 from zoneinfo import ZoneInfo
@@ -15,7 +15,7 @@ from zoneinfo import ZoneInfo
 from quorate_client import SealedTerms, WrittenElection
 from quorate_client.validation import format_duration, from_microseconds
 from quorate_common.messages import message_of
-from quorate_counting.definition import MAX_QUESTIONS, MAX_TIME_US, Definition
+from quorate_counting.definition import MAX_QUESTIONS, Definition
 from quorate_counting.questions import Question
 from quorate_counting.registry import METHODS
 from quorate_office.election_toml import (
@@ -27,7 +27,15 @@ from quorate_office.election_toml import (
     read_sealed_terms,
 )
 from quorate_record.formats.definition import OFFICER, SMALL_CLASS_POLICIES
-from quorate_web.desk.fields import FieldError, FormError, read_lines, read_number, read_paragraphs
+from quorate_web.desk.fields import (
+    FieldError,
+    FormError,
+    moment_of,
+    read_lines,
+    read_number,
+    read_paragraphs,
+    written,
+)
 from quorate_web.desk.question_form import (
     details_in,
     field_at,
@@ -38,7 +46,6 @@ from quorate_web.desk.question_form import (
     shown_fields,
     with_all_details,
 )
-from quorate_web.desk.request import written
 from quorate_web.server.forms import FormFields, form_value
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.i18n.errors import error_text
@@ -323,23 +330,6 @@ def _question_tables(filled: FormFields) -> list[Table]:
             table["id"] = next(f"q{n}" for n in count(number) if f"q{n}" not in taken)
             taken.add(table["id"])
     return tables
-
-
-def moment_of(field: str, text: str, zone: str) -> str:
-    """Return a time in ISO 8601. Raises FormError, also for a time that daylight saving skips."""
-    try:
-        there = datetime.fromisoformat(text).replace(tzinfo=ZoneInfo(zone))
-        shown = there.astimezone(UTC).astimezone(there.tzinfo)
-    except (KeyError, ValueError, OSError, OverflowError):
-        invalid = lazy("Enter a date, a time, and a time zone such as Europe/Berlin.")
-        raise FormError(FieldError(field, invalid)) from None
-    if shown.replace(tzinfo=None) != there.replace(tzinfo=None):
-        raise FormError(
-            FieldError(field, lazy("This time does not exist, because the clocks change then."))
-        )
-    if not from_microseconds(0) <= there <= from_microseconds(MAX_TIME_US):
-        raise FormError(FieldError(field, lazy("That time is too far away.")))
-    return there.isoformat()
 
 
 def _field(filled: FormFields, place: Sequence[str | int]) -> str:

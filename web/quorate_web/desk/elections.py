@@ -28,17 +28,12 @@ from quorate_office.runoff import default_name
 from quorate_office.sealed import actions
 from quorate_office.sealed.actions import ActionRequest
 from quorate_office.sealed.election_key import ElectionKey, retire_key
-from quorate_web.desk.election_form import moment_of, usual_end
-from quorate_web.desk.fields import FormError
+from quorate_web.desk.election_form import usual_end
+from quorate_web.desk.fields import FormError, moment_of, written
 from quorate_web.desk.mail_state import site_for
+from quorate_web.desk.refusals import DeskError
 from quorate_web.desk.relay_state import progress_of, relay_of, trustee_page_hash
-from quorate_web.desk.request import (
-    DeskContext,
-    DeskError,
-    confirmed,
-    desk_page,
-    written,
-)
+from quorate_web.desk.request import DeskContext, confirmed, desk_page
 from quorate_web.desk.status import ElectionStatus, read_status
 from quorate_web.desk.turnout_chart import observe_turnout, turnout_chart
 from quorate_web.server.forms import form_value

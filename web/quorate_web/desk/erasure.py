@@ -9,17 +9,10 @@ from quorate_office.erasure import Eraser, Erasure, ErasureIncomplete, ErasureRe
 from quorate_office.roll.credentials import CodeList, Letter
 from quorate_office.roll.members import RollRefused
 from quorate_web.desk.fields import FieldError
-from quorate_web.desk.request import (
-    DeskContext,
-    DeskSite,
-    DeskState,
-    OfficerState,
-    confirmed,
-    describe_error,
-    desk_page,
-    roll_error,
-)
-from quorate_web.desk.roll import PAGE_SIZE, paginate
+from quorate_web.desk.paging import PAGE_SIZE, paginate
+from quorate_web.desk.refusals import describe_error, roll_error
+from quorate_web.desk.request import DeskContext, confirmed, desk_page
+from quorate_web.desk.state import DeskSite, DeskState, OfficerState
 from quorate_web.server.forms import form_value
 from quorate_web.server.i18n import lazy
 

@@ -1,10 +1,15 @@
-"""The fields of the election form: their labels, their errors, and readers for their values."""
+"""The fields of the desk's forms: their labels, their errors, and readers for their values."""
 
 import re
 from collections.abc import Mapping
+from datetime import UTC, datetime
 from typing import NamedTuple
+from zoneinfo import ZoneInfo
 
+from quorate_client.validation import from_microseconds
+from quorate_counting.definition import MAX_TIME_US
 from quorate_web.server.i18n import Text, lazy
+from quorate_web.server.i18n.locales import to_zone
 
 LABELS: Mapping[str, Text] = {
     "title": lazy("Title"),
@@ -98,3 +103,25 @@ def read_number(field: str, text: str) -> int:
     if not (text.isascii() and text.isdecimal() and len(text) <= _MAX_DIGITS):
         raise FormError(FieldError(field, lazy("Enter a whole number.")))
     return int(text)
+
+
+def moment_of(field: str, text: str, zone: str) -> str:
+    """Return a time in ISO 8601. Raises FormError, also for a time that daylight saving skips."""
+    try:
+        there = datetime.fromisoformat(text).replace(tzinfo=ZoneInfo(zone))
+        shown = there.astimezone(UTC).astimezone(there.tzinfo)
+    except (KeyError, ValueError, OSError, OverflowError):
+        invalid = lazy("Enter a date, a time, and a time zone such as Europe/Berlin.")
+        raise FormError(FieldError(field, invalid)) from None
+    if shown.replace(tzinfo=None) != there.replace(tzinfo=None):
+        raise FormError(
+            FieldError(field, lazy("This time does not exist, because the clocks change then."))
+        )
+    if not from_microseconds(0) <= there <= from_microseconds(MAX_TIME_US):
+        raise FormError(FieldError(field, lazy("That time is too far away.")))
+    return there.isoformat()
+
+
+def written(moment: datetime, zone: str) -> str:
+    """Format a time for a form field. The zone has a field of its own."""
+    return to_zone(moment, ZoneInfo(zone)).strftime("%Y-%m-%dT%H:%M")

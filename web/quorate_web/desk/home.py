@@ -19,7 +19,9 @@ from quorate_office.backup_status import BackupStatus
 from quorate_office.organisation import Organisation
 from quorate_proto.v1.election_pb2 import Election
 from quorate_web.desk.freezes import orphaned_freezes
-from quorate_web.desk.request import PAGE_SIZE, DeskContext, describe_error, desk_page
+from quorate_web.desk.paging import PAGE_SIZE
+from quorate_web.desk.refusals import describe_error
+from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.desk.restored import held_elections
 from quorate_web.desk.sealed import unannounced_elections
 from quorate_web.desk.status import ElectionStatus, read_status

@@ -21,7 +21,8 @@ from quorate_office.sealed.election_key import ElectionKey, KeyMaker
 from quorate_proto.signing.encoding import to_base64
 from quorate_record.meetings import MeetingTerms
 from quorate_record.trustees.keystore import KeyFile
-from quorate_web.desk.request import DeskContext, DeskError
+from quorate_web.desk.refusals import DeskError
+from quorate_web.desk.request import DeskContext
 from quorate_web.desk.sealed import file_for
 from quorate_web.server.i18n import Text, lazy
 

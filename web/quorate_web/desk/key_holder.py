@@ -26,14 +26,9 @@ from quorate_web.desk.election_form import fields_of
 from quorate_web.desk.elections import show_error
 from quorate_web.desk.fields import FieldError
 from quorate_web.desk.key_backup import RIGHT_PASSPHRASE, backup_refusal, send_backup
-from quorate_web.desk.request import (
-    DeskContext,
-    DeskError,
-    confirmed,
-    describe_error,
-    desk_page,
-    stated_rules,
-)
+from quorate_web.desk.refusals import DeskError, describe_error
+from quorate_web.desk.request import DeskContext, confirmed, desk_page
+from quorate_web.desk.stated_rules import stated_rules
 from quorate_web.server.forms import form_value
 from quorate_web.server.i18n import lazy
 from quorate_web.server.i18n.errors import error_text

@@ -39,15 +39,10 @@ from quorate_office.roll.credentials import CodeList
 from quorate_proto.signing.confusables import spellings
 from quorate_web.desk.fields import FieldError
 from quorate_web.desk.mail_state import site_for, subject_of
-from quorate_web.desk.request import (
-    DeskContext,
-    DeskError,
-    DeskSite,
-    describe_error,
-    desk_page,
-    keep_recent,
-)
-from quorate_web.desk.roll import current_elections
+from quorate_web.desk.paging import current_elections
+from quorate_web.desk.refusals import DeskError, describe_error
+from quorate_web.desk.request import DeskContext, desk_page
+from quorate_web.desk.state import DeskSite, keep_recent
 from quorate_web.server.forms import FormFields, form_value
 from quorate_web.server.i18n import lazy
 from quorate_web.server.i18n.errors import error_text

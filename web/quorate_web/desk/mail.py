@@ -19,8 +19,7 @@ from quorate_office.mail.background import Run
 from quorate_office.mail_account import SettingError
 from quorate_proto.signing.confusables import name_key
 from quorate_proto.v1.election_pb2 import Election
-from quorate_web.desk.election_form import moment_of
-from quorate_web.desk.fields import FieldError, FormError, read_paragraphs
+from quorate_web.desk.fields import FieldError, FormError, moment_of, read_paragraphs
 from quorate_web.desk.mail_state import (
     SAMPLE_SITE,
     mail_state,
@@ -29,8 +28,9 @@ from quorate_web.desk.mail_state import (
     site_for,
     subject_of,
 )
-from quorate_web.desk.request import DeskContext, confirmed, describe_error, desk_page
-from quorate_web.desk.roll import CURRENT, PAGE_SIZE, paginate
+from quorate_web.desk.paging import CURRENT, PAGE_SIZE, paginate
+from quorate_web.desk.refusals import describe_error
+from quorate_web.desk.request import DeskContext, confirmed, desk_page
 from quorate_web.server.forms import form_value
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.i18n.errors import error_text

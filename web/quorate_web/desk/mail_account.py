@@ -21,7 +21,8 @@ from quorate_office.mail_account import (
 from quorate_office.organisation import Organisation, load_password, save_password
 from quorate_web.desk.fields import FieldError, FormError, read_number
 from quorate_web.desk.mail_state import mailer_for
-from quorate_web.desk.request import DeskContext, describe_error, desk_page
+from quorate_web.desk.refusals import describe_error
+from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.server.forms import FormFields, form_value
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.request import redirect

@@ -14,7 +14,8 @@ from quorate_office.mail import Batch, Kind, Mailer, State
 from quorate_office.mail.background import BackgroundSender
 from quorate_office.organisation import Organisation
 from quorate_proto.v1.election_pb2 import Election
-from quorate_web.desk.request import DeskContext, DeskSite
+from quorate_web.desk.request import DeskContext
+from quorate_web.desk.state import DeskSite
 
 SAMPLE_SITE = "https://vote.example.org"
 """Stands in previews until the voting site has an address."""

@@ -28,7 +28,8 @@ from quorate_web.desk.meeting_request import (
     read_meeting,
     show,
 )
-from quorate_web.desk.request import DeskContext, DeskError, confirmed, describe_error, desk_page
+from quorate_web.desk.refusals import DeskError, describe_error
+from quorate_web.desk.request import DeskContext, confirmed, desk_page
 from quorate_web.server.forms import form_value
 from quorate_web.server.i18n import lazy
 

@@ -14,15 +14,10 @@ from quorate_client import LocalError, Meeting
 from quorate_office.meetings.attendance import members_of
 from quorate_office.meetings.refusals import MeetingRefused
 from quorate_office.roll.members import Member
-from quorate_web.desk.request import (
-    ACTION_ERRORS,
-    DeskContext,
-    Notice,
-    describe_error,
-    desk_page,
-    keep_recent,
-)
+from quorate_web.desk.refusals import ACTION_ERRORS, describe_error
+from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.desk.roll import all_members
+from quorate_web.desk.state import Notice, keep_recent
 from quorate_web.server.forms import form_value
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.i18n.errors import error_text

@@ -34,7 +34,8 @@ from quorate_web.desk.meeting_request import (
 )
 from quorate_web.desk.meetings import WEIGHTED, check_length, read_weighted
 from quorate_web.desk.question_form import question_fields
-from quorate_web.desk.request import DeskContext, DeskError, confirmed, describe_error
+from quorate_web.desk.refusals import DeskError, describe_error
+from quorate_web.desk.request import DeskContext, confirmed
 from quorate_web.server.forms import FormFields, form_value
 from quorate_web.server.i18n import lazy
 

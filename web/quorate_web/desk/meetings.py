@@ -25,8 +25,15 @@ from quorate_office.roll.credentials import CodeList
 from quorate_office.weighting import count_weights
 from quorate_record.meetings import ID_BYTES, MAX_PROXIES_HELD, MeetingTerms
 from quorate_web.desk.drafts import count_groups
-from quorate_web.desk.election_form import groups_in, moment_of, names_for
-from quorate_web.desk.fields import FieldError, FormError, read_number, read_paragraphs
+from quorate_web.desk.election_form import groups_in, names_for
+from quorate_web.desk.fields import (
+    FieldError,
+    FormError,
+    moment_of,
+    read_number,
+    read_paragraphs,
+    written,
+)
 from quorate_web.desk.meeting_request import (
     after_saving,
     back_to,
@@ -35,15 +42,10 @@ from quorate_web.desk.meeting_request import (
     read_meeting,
     refusal_text,
 )
+from quorate_web.desk.paging import PAGE_SIZE
 from quorate_web.desk.question_form import rule_fields, rule_table
-from quorate_web.desk.request import (
-    PAGE_SIZE,
-    DeskContext,
-    DeskError,
-    confirmed,
-    desk_page,
-    written,
-)
+from quorate_web.desk.refusals import DeskError
+from quorate_web.desk.request import DeskContext, confirmed, desk_page
 from quorate_web.server.forms import FormFields, form_value
 from quorate_web.server.i18n import lazy
 from quorate_web.server.i18n.errors import error_text

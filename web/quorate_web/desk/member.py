@@ -15,8 +15,10 @@ from quorate_office.roll.members import Member, MemberError, RollRefused
 from quorate_office.roll.plan import DEFAULT_GROUP, leaves_address
 from quorate_web.desk.fields import FieldError, FormError, read_number
 from quorate_web.desk.new_codes import send_new_codes
-from quorate_web.desk.request import DeskContext, confirmed, describe_error, desk_page, roll_error
-from quorate_web.desk.roll import all_members, current_elections, frozen_until
+from quorate_web.desk.paging import current_elections
+from quorate_web.desk.refusals import describe_error, roll_error
+from quorate_web.desk.request import DeskContext, confirmed, desk_page
+from quorate_web.desk.roll import all_members, frozen_until
 from quorate_web.server.forms import form_value
 from quorate_web.server.i18n import lazy
 from quorate_web.server.request import redirect

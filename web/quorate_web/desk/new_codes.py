@@ -7,8 +7,8 @@ from quorate_client import Client, QuorateError
 from quorate_office.mail import Kind, Request
 from quorate_office.roll.cards import unended_meetings
 from quorate_web.desk.mail_state import mailer_for, sender_of
-from quorate_web.desk.request import DeskSite
-from quorate_web.desk.roll import CURRENT, PAGE_SIZE
+from quorate_web.desk.paging import CURRENT, PAGE_SIZE
+from quorate_web.desk.state import DeskSite
 
 log = logging.getLogger(__name__)
 

@@ -11,7 +11,8 @@ from quorate_office.colour import USUAL_COLOUR
 from quorate_office.mail_account import SettingError
 from quorate_office.organisation import MAX_NAME_CHARS, Organisation, store_logo
 from quorate_web.desk.fields import FieldError
-from quorate_web.desk.request import DeskContext, describe_error, desk_page
+from quorate_web.desk.refusals import describe_error
+from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.server.forms import FormFields, form_value
 from quorate_web.server.i18n import lazy
 from quorate_web.server.request import redirect

@@ -11,7 +11,7 @@ from quorate_office.page_check import installed_trustee_page
 from quorate_office.relay.officer import POLL_S, Progress, TrusteeRelay
 from quorate_proto.signing.encoding import digest
 from quorate_web.desk.mail_state import mailer_for
-from quorate_web.desk.request import DeskSite
+from quorate_web.desk.state import DeskSite
 
 _CLOSE_TIMEOUT_S = 5
 

@@ -10,7 +10,8 @@ from quorate_client import ActionOutcome
 from quorate_common.data_format import DataFormat
 from quorate_office.sealed import restored
 from quorate_web.desk.fields import FieldError
-from quorate_web.desk.request import DeskContext, action_error, confirmed, desk_page
+from quorate_web.desk.refusals import action_error
+from quorate_web.desk.request import DeskContext, confirmed, desk_page
 from quorate_web.server.forms import form_value
 from quorate_web.server.i18n import lazy
 from quorate_web.server.request import redirect

@@ -1,55 +1,27 @@
 """Desk views of the whole roll: the list of members, and its export."""
 
 import asyncio
-from collections.abc import Sequence
 from datetime import datetime
-from typing import Generic, NamedTuple, TypeVar
 
 from starlette.responses import Response
 
-from quorate_client import ElectionState
 from quorate_office import practice
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.csv_table import roll_as_csv
 from quorate_office.roll.members import Member, count_by_group, list_members, search_members
-from quorate_proto.v1.election_pb2 import Election
 from quorate_web.desk.freezes import orphaned_freezes
+from quorate_web.desk.paging import (
+    CURRENT,
+    PAGE_SIZE,
+    paginate,
+)
 from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.desk.sealed import planned_ends
-
-T = TypeVar("T")
-
-PAGE_SIZE = 1000
-"""Rows in one call to the cluster."""
-ROWS_SHOWN = 50
-CURRENT = frozenset({ElectionState.OPEN, ElectionState.ANNOUNCED})
-
-
-class TablePage(NamedTuple, Generic[T]):
-    """One page of a table. `number` counts from 1, and `total` is the rows of all pages."""
-
-    rows: Sequence[T]
-    number: int
-    last: int
-    total: int
-
-
-def paginate(ctx: DeskContext, rows: Sequence[T]) -> TablePage[T]:
-    """Return the page that the query asks for, or the nearest one."""
-    asked, last = ctx.query("page")[:9], max(1, -(-len(rows) // ROWS_SHOWN))
-    number = min(max(1, int(asked) if asked.isdecimal() else 1), last)
-    start = (number - 1) * ROWS_SHOWN
-    return TablePage(rows[start : start + ROWS_SHOWN], number, last, len(rows))
 
 
 async def all_members(ctx: DeskContext) -> list[Member]:
     """Return everybody on the roll, with the addresses in the officer's folder."""
     return await ctx.desk.run(lambda client: list_members(client, CodeList(ctx.desk.letters)))
-
-
-async def current_elections(ctx: DeskContext) -> list[Election]:
-    """Return the elections that are open or will open."""
-    return [e async for e in ctx.client.list_elections(page_size=PAGE_SIZE) if e.state in CURRENT]
 
 
 async def frozen_until(ctx: DeskContext) -> datetime | None:

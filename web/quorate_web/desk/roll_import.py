@@ -35,16 +35,11 @@ from quorate_office.roll.plan import DEFAULT_GROUP, Plan, compare
 from quorate_proto.v1.roll_pb2 import Voter
 from quorate_web.desk.fields import FieldError
 from quorate_web.desk.new_codes import send_new_codes
-from quorate_web.desk.request import (
-    DeskContext,
-    DeskSite,
-    RollImport,
-    UploadedList,
-    describe_error,
-    desk_page,
-    roll_error,
-)
-from quorate_web.desk.roll import PAGE_SIZE, current_elections, frozen_until
+from quorate_web.desk.paging import PAGE_SIZE, current_elections
+from quorate_web.desk.refusals import describe_error, roll_error
+from quorate_web.desk.request import DeskContext, desk_page
+from quorate_web.desk.roll import frozen_until
+from quorate_web.desk.state import DeskSite, RollImport, UploadedList
 from quorate_web.server.forms import FormFields, form_value
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.i18n.errors import error_text

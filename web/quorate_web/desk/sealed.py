@@ -56,16 +56,10 @@ from quorate_record.trustees.files import MAX_BYTES, Accepted, Checked, PublicKe
 from quorate_web.desk.election_form import SEALED_NUMBERS, WAITS
 from quorate_web.desk.fields import FieldError
 from quorate_web.desk.mail_state import site_for
+from quorate_web.desk.refusals import ACTION_ERRORS, NO_FILE, DeskError
 from quorate_web.desk.relay_state import progress_of, trustee_page_hash
-from quorate_web.desk.request import (
-    ACTION_ERRORS,
-    NO_FILE,
-    DeskContext,
-    DeskError,
-    confirmed,
-    desk_page,
-    stated_rules,
-)
+from quorate_web.desk.request import DeskContext, confirmed, desk_page
+from quorate_web.desk.stated_rules import stated_rules
 from quorate_web.server.forms import form_value
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.i18n.errors import error_text

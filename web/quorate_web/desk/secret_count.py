@@ -13,7 +13,7 @@ from quorate_client.acting import acting_for, acting_officer
 from quorate_office.meetings import secret
 from quorate_office.meetings.refusals import MeetingRefused
 from quorate_web.desk.meeting_request import refusal_text
-from quorate_web.desk.request import DeskSite, SecretCount
+from quorate_web.desk.state import DeskSite, SecretCount
 
 POLL_S = 0.2
 RETRY_S = 2.0

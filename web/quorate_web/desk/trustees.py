@@ -7,7 +7,8 @@ from quorate_office.letters.mailing import parse_root_url
 from quorate_office.mail_account import parse_email
 from quorate_office.relay.officer import TrusteeRelay
 from quorate_web.desk.fields import FieldError
-from quorate_web.desk.request import DeskContext, DeskError, confirmed, describe_error, desk_page
+from quorate_web.desk.refusals import DeskError, describe_error
+from quorate_web.desk.request import DeskContext, confirmed, desk_page
 from quorate_web.desk.sealed import load_setup, show_setup
 from quorate_web.server.forms import form_value
 from quorate_web.server.i18n import lazy

@@ -12,7 +12,9 @@ from starlette.responses import JSONResponse, Response
 from quorate_client import ElectionState, QuorateError
 from quorate_client.validation import from_microseconds
 from quorate_proto.v1.election_pb2 import Turnout
-from quorate_web.desk.request import PAGE_SIZE, DeskContext, DeskSite, desk_page
+from quorate_web.desk.paging import PAGE_SIZE
+from quorate_web.desk.request import DeskContext, desk_page
+from quorate_web.desk.state import DeskSite
 from quorate_web.desk.turnout_chart import observe_turnout
 
 MAX_TURNOUT_ROWS = 100

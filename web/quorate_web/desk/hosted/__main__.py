@@ -24,7 +24,7 @@ from quorate_web.desk.__main__ import load_officer_profile
 from quorate_web.desk.hosted.app import make_hosted_desk
 from quorate_web.desk.mail_state import sender_of
 from quorate_web.desk.relay_state import relaying
-from quorate_web.desk.request import DeskSite
+from quorate_web.desk.state import DeskSite
 from quorate_web.server.cluster import ClusterClient, reload_profile
 from quorate_web.server.rendering import Renderer
 from quorate_web.server.settings import ServerLimits, Settings, is_loopback

@@ -17,7 +17,8 @@ from quorate_web.desk.hosted.access import Access
 from quorate_web.desk.hosted.gate import SessionMiddleware
 from quorate_web.desk.hosted.passkeys import RelyingParty
 from quorate_web.desk.hosted.sessions import Sessions
-from quorate_web.desk.request import DeskSite, http_error
+from quorate_web.desk.request import http_error
+from quorate_web.desk.state import DeskSite
 from quorate_web.server.middleware.logs import AccessLogMiddleware, ErrorMiddleware
 from quorate_web.server.middleware.security import CsrfMiddleware, SecurityHeadersMiddleware
 

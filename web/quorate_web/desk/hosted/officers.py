@@ -19,7 +19,8 @@ from quorate_web.desk.fields import FieldError
 from quorate_web.desk.hosted.access import access_of, signed_in
 from quorate_web.desk.hosted.passkeys import REFUSED
 from quorate_web.desk.hosted.sign_in import json_text
-from quorate_web.desk.request import DeskContext, DeskError, describe_error, desk_page
+from quorate_web.desk.refusals import DeskError, describe_error
+from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.server.forms import form_value
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.request import redirect

@@ -20,7 +20,7 @@ from webauthn.helpers import structs
 
 from quorate_office.accounts.address import host_of
 from quorate_office.accounts.model import Accounts, Officer, Passkey
-from quorate_web.desk.request import DeskError
+from quorate_web.desk.refusals import DeskError
 from quorate_web.server.i18n import lazy
 
 CHALLENGE_S = 600

@@ -23,7 +23,8 @@ from quorate_office.accounts.names import MAX_NAME_CHARS
 from quorate_office.accounts.store import AccountsUnavailableError
 from quorate_web.desk.hosted.access import access_of
 from quorate_web.desk.hosted.passkeys import UNKNOWN, passkey_id
-from quorate_web.desk.request import DeskContext, DeskError, describe_error
+from quorate_web.desk.refusals import DeskError, describe_error
+from quorate_web.desk.request import DeskContext
 from quorate_web.server.forms import form_value
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.messages import http_error_text

@@ -1,0 +1,157 @@
+"""The desk's wording of refused actions and of errors."""
+
+from collections.abc import Mapping
+
+from quorate_client import (
+    ActionOutcome,
+    ActionResult,
+    LocalError,
+    PutRollBatchOutcome,
+    QuorateError,
+    RollChanged,
+)
+from quorate_common.messages import message_of
+from quorate_web.server.i18n import Text, lazy
+from quorate_web.server.i18n.errors import error_text
+
+UNKNOWN = (
+    lazy("We cannot tell yet whether it was done"),
+    lazy(
+        "Press the button to find out. It completes the action if that is still needed. It "
+        "can't be done twice."
+    ),
+)
+_REFUSED = lazy("That was not done")
+NO_FILE = lazy("Choose a file first.")
+ACTION_ERRORS: Mapping[ActionOutcome, Text] = {
+    ActionOutcome.ID_TAKEN: lazy(
+        "This form was already sent with different content. Open it again."
+    ),
+    ActionOutcome.LOG_FULL: lazy(
+        "The audit log is full, so officers cannot make any more changes."
+    ),
+    ActionOutcome.ELECTION_NOT_FOUND: lazy("There is no such election."),
+    ActionOutcome.ELECTION_ANNULLED: lazy("The election is annulled."),
+    ActionOutcome.ELECTION_CLOSED: lazy("The election is over."),
+    ActionOutcome.ELECTION_OPEN: lazy("The ballots are being counted. Try again in a moment."),
+    ActionOutcome.NOT_BY_HAND: lazy(
+        "This election's rules do not allow that. It happens automatically at the end."
+    ),
+    ActionOutcome.NAME_TAKEN: lazy("There is an election of that name already."),
+    ActionOutcome.DRAFT_NOT_FOUND: lazy("There is no such draft any more."),
+    ActionOutcome.DRAFT_CHANGED: lazy(
+        "Somebody has changed the draft since you saw it. Check it again."
+    ),
+    ActionOutcome.TOO_MANY_DRAFTS: lazy(
+        "There are 100 drafts, which is the limit. Announce or discard some."
+    ),
+    ActionOutcome.END_TIME_INVALID: lazy("The end is too far away."),
+    ActionOutcome.END_TIME_PASSED: lazy("The end has passed: nobody could vote."),
+    ActionOutcome.END_TIME_NOT_LATER: lazy("The end can only be moved to a later time."),
+    ActionOutcome.TOO_MANY_EXTENSIONS: lazy("The end was moved as often as is allowed."),
+    ActionOutcome.VOTER_NOT_FOUND: lazy("There is no such voter on the roll."),
+    ActionOutcome.VOTER_IN_ELECTION: lazy("This person cannot be erased yet"),
+    ActionOutcome.ON_SIGNED_ROLL: lazy("The list of members has just changed. Try again."),
+    ActionOutcome.TOO_MANY_ELECTIONS: lazy("The limit on the number of elections is reached."),
+    ActionOutcome.TOO_MUCH_TEXT: lazy("The limit on the total text of all elections is reached."),
+    ActionOutcome.ROLL_DIFFERS: lazy("The roll has changed meanwhile. Do it again."),
+    ActionOutcome.ACT_REFUSED: lazy("That is against the rules of sealed elections."),
+    ActionOutcome.QUESTION_NOT_FOUND: lazy("The election has no such question."),
+    ActionOutcome.NOT_A_CANDIDATE: lazy("No candidate on the ballot has this name."),
+    ActionOutcome.ALREADY_WITHDRAWN: lazy("The candidate has already withdrawn."),
+    ActionOutcome.NOT_TIED: lazy("The motion is not tied, so the chair has no casting vote."),
+    ActionOutcome.CASTING_VOTE_GIVEN: lazy("The casting vote has already been given."),
+    ActionOutcome.ELECTION_DELETED: lazy(
+        "The ballots are deleted, so this cannot change any more."
+    ),
+    ActionOutcome.NOT_FINAL: lazy("Confirm the result first."),
+    ActionOutcome.AWAITS_CASTING_VOTE: lazy("A motion is tied. Record the casting vote first."),
+    ActionOutcome.MEETING_NOT_ENDED: lazy("End the meeting first."),
+    ActionOutcome.RESULT_TOO_LARGE: lazy("The result is too large to be kept without the ballots."),
+    ActionOutcome.ANOTHER_VOTE_OPEN: lazy("Another vote is open. Close it first."),
+    ActionOutcome.ATTENDANCE_DIFFERS: lazy("The list of members has just changed. Try again."),
+    ActionOutcome.CARD_INVALID: lazy("The list of members has just changed. Try again."),
+    ActionOutcome.MEETING_ENDED: lazy("The meeting has ended."),
+    ActionOutcome.MEETING_FULL: lazy(
+        "This meeting has reached its limit of votes, proxies or check-ins."
+    ),
+    ActionOutcome.MEETING_IN_USE: lazy(
+        "This cannot change any more, because members have checked in or given proxies."
+    ),
+    ActionOutcome.MEETING_NOT_FOUND: lazy("This meeting has been deleted."),
+    ActionOutcome.MEETING_NOT_OPEN: lazy("Begin the meeting first."),
+    ActionOutcome.NOBODY_ENTITLED: lazy("Nobody who may vote is present. Check members in first."),
+    ActionOutcome.NOT_A_MEMBER: lazy("This person is in none of the meeting's groups."),
+    ActionOutcome.PROXY_CHAIN: lazy("Nobody can both give a proxy and hold one."),
+    ActionOutcome.PROXY_EXISTS: lazy("This member has given a proxy already. Revoke it first."),
+    ActionOutcome.PROXY_LIMIT: lazy("This member holds as many proxies as the meeting allows."),
+    ActionOutcome.PROXY_NOT_FOUND: lazy("This proxy has ended already."),
+    ActionOutcome.VOTE_OPENED: lazy("This vote has been opened, so it cannot change any more."),
+}
+RETRYABLE = frozenset({ActionOutcome.ELECTION_OPEN})
+"""Outcomes that may change in a moment: here, a result that is still being counted."""
+ROLL_ERRORS: Mapping[PutRollBatchOutcome, Text] = {
+    PutRollBatchOutcome.CLUSTER_DIFFERS: lazy("That was signed for another installation."),
+    PutRollBatchOutcome.SEQ_TAKEN: lazy("Somebody else is changing the roll. Try again."),
+    PutRollBatchOutcome.SIGNATURE_INVALID: lazy("Your certificate does not allow this."),
+    PutRollBatchOutcome.ACT_INVALID: lazy(
+        "This program's version does not match the servers'. Update both."
+    ),
+    PutRollBatchOutcome.GROUP_INVALID: lazy("A group's name is too long, or not allowed."),
+    PutRollBatchOutcome.WEIGHT_INVALID: lazy("A weight is a whole number from 1 to 1,000,000."),
+    PutRollBatchOutcome.NUMBER_TAKEN: lazy("That number has been used before. Try again."),
+    PutRollBatchOutcome.NUMBER_UNKNOWN: lazy("There is no such voter on the signed roll."),
+    PutRollBatchOutcome.NAME_INVALID: lazy("The name is too long, or not allowed."),
+    PutRollBatchOutcome.NAME_TAKEN: lazy("There is a voter of that name already."),
+    PutRollBatchOutcome.KEYS_ARE_HERS: lazy(
+        "This voter has made their own keys, and nobody else can replace them."
+    ),
+    PutRollBatchOutcome.VERSION_WRONG: lazy(
+        "The voter's keys were changed in the meantime. Try again."
+    ),
+    PutRollBatchOutcome.PUBLIC_KEY_INVALID: lazy("That key is not valid."),
+    PutRollBatchOutcome.KEY_TAKEN: lazy(
+        "That key has been on the roll before. Each key can be used only once."
+    ),
+    PutRollBatchOutcome.ROLL_FULL: lazy("The roll is full."),
+    PutRollBatchOutcome.ROLL_FROZEN: lazy("The roll is frozen for a sealed election."),
+    PutRollBatchOutcome.HAS_CAST: lazy(
+        "This voter has voted in a sealed election. Their keys cannot change until it is over."
+    ),
+}
+
+
+class DeskError(LocalError):
+    """An error with a translatable message."""
+
+    def __init__(self, message: Text) -> None:
+        super().__init__(message.text % message.values)
+        self.message = message
+
+
+def describe_error(error: QuorateError) -> Text:
+    """Return the desk's wording of an error."""
+    return error.message if isinstance(error, DeskError) else error_text(message_of(error))
+
+
+def action_error(act: ActionResult) -> tuple[Text, ...]:
+    """Return why an action was refused: a title, followed by paragraphs."""
+    words = ACTION_ERRORS.get(act.outcome, error_text(act.outcome.name))
+    texts = [_REFUSED, words]
+    if act.annulled_because:
+        texts.append(Text(act.annulled_because))
+    if act.refused_because:
+        texts.append(error_text(act.refused_because))
+    return tuple(texts)
+
+
+def roll_error(result: RollChanged) -> tuple[Text, ...]:
+    """Return why the roll was not changed, or not as a whole."""
+    texts = [_REFUSED, ROLL_ERRORS.get(result.outcome, error_text(result.outcome.name))]
+    if result.refused is not None:
+        texts.append(lazy("This concerns the voter %(name)s", name=result.refused.name))
+    if result.refused_because:
+        texts.append(error_text(result.refused_because))
+    if result.done:
+        texts.append(lazy("Changes made before this one: %(count)s", count=result.done))
+    return tuple(texts)

@@ -1,0 +1,217 @@
+"""The state that the desk's requests share."""
+
+import asyncio
+from collections import defaultdict
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from pathlib import Path
+from typing import NamedTuple, TypeVar
+from zoneinfo import ZoneInfo
+
+from babel.localtime import LOCALTZ
+
+from quorate_client import (
+    Client,
+    SealedElection,
+)
+from quorate_common.system import LINUX
+from quorate_counting.publishing.publication import Publication
+from quorate_office.mail.background import BackgroundSender
+from quorate_office.organisation import Organisation
+from quorate_office.roll.plan import Plan
+from quorate_proto.v1.roll_pb2 import Voter
+from quorate_web.server.forms import FormFields
+from quorate_web.server.i18n import Text
+from quorate_web.server.rendering import Renderer
+from quorate_web.server.request import (
+    Site,
+)
+from quorate_web.server.settings import Language, Settings
+
+T = TypeVar("T")
+CODES_FILE = "letters.csv"
+MAX_RESPONSES = 30
+_ZONES = "/zoneinfo/"
+
+
+class StoredResponse(NamedTuple):
+    """The response to a form, rendered in every language, with its HTTP status."""
+
+    pages: Mapping[Language, str]
+    status: int
+
+
+class UploadedList(NamedTuple):
+    """An uploaded voter list, with the form that came with it."""
+
+    name: str
+    content: bytes
+    filled: FormFields
+
+
+@dataclass(slots=True)
+class RollImport:
+    """A previewed import and its progress.
+
+    `total` and `done` count changes of the roll. `messages` has the outcome once it has ended.
+    `recoded` are those whom the officer chose for new codes. `resends`: these are being mailed.
+    """
+
+    id: str
+    plan: Plan
+    strike: bool
+    total: int
+    done: int = 0
+    messages: tuple[Text, ...] = ()
+    task: asyncio.Task[None] | None = None
+    risks_second_ballot: bool = False
+    without_code: Sequence[Voter] = ()
+    recoded: Sequence[Voter] = ()
+    resends: bool = False
+
+
+class Notice(NamedTuple):
+    """The outcome of an action, for the page that follows: a title, and paragraphs."""
+
+    tone: str
+    texts: Sequence[Text]
+
+
+@dataclass(slots=True)
+class SecretCount:
+    """The count of a meeting's secret vote. `waits_for` and `name` are as in its `Progress`."""
+
+    task: asyncio.Task[None] | None = None
+    waits_for: str = ""
+    name: str = ""
+    problem: Text | None = None
+
+
+class CountedVote(NamedTuple):
+    """The result of a meeting's vote, and its sealed election if it was secret."""
+
+    publication: Publication
+    sealed: SealedElection | None
+
+
+@dataclass(slots=True)
+class LiveMeetings:
+    """What the pages of meetings keep between requests. All of it can be read again."""
+
+    notices: dict[str, Notice] = field(default_factory=dict[str, Notice])
+    secret_counts: dict[str, SecretCount] = field(default_factory=dict[str, SecretCount])
+    closed_by: dict[str, str] = field(default_factory=dict[str, str])
+    results: dict[tuple[str, int], CountedVote] = field(
+        default_factory=dict[tuple[str, int], CountedVote]
+    )
+    member_names: dict[int, str] = field(default_factory=dict[int, str])
+
+
+@dataclass(slots=True)
+class OfficerState:
+    """One officer's unfinished work. `letter_forms` has the forms of letters to download."""
+
+    roll: RollImport | None = None
+    uploaded: UploadedList | None = None
+    responses: dict[str, StoredResponse] = field(default_factory=dict[str, StoredResponse])
+    letter_forms: dict[str, FormFields] = field(default_factory=dict[str, FormFields])
+
+
+@dataclass(slots=True)
+class DeskState:
+    """The desk's in-memory state. The local desk's one officer has the empty name."""
+
+    officers: defaultdict[str, OfficerState] = field(
+        default_factory=lambda: defaultdict(OfficerState)
+    )
+    sender: BackgroundSender | None = None
+    codes_lock: asyncio.Lock = field(default_factory=asyncio.Lock)
+    meetings: LiveMeetings = field(default_factory=LiveMeetings)
+
+
+def keep_recent(recent: dict[str, T], key: str, value: T) -> None:
+    """Store a value for a later request, and evict the oldest beyond MAX_RESPONSES."""
+    recent[key] = value
+    if len(recent) > MAX_RESPONSES:
+        del recent[next(iter(recent))]
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class DeskSite(Site):
+    """The site of one officer, or of several who share a hosted desk.
+
+    `folder` holds letters and sealed elections' files. `connect` makes a synchronous client with
+    the officer's certificate, for work in a thread.
+    """
+
+    folder: Path
+    connect: Callable[[], Client]
+    served_site: str = ""
+    """The address of the voting site that `quorate start` runs beside this desk, if any."""
+    hosted: bool = False
+    """Whether the desk runs on a server, so that its officers have nothing but a browser."""
+    state: DeskState = field(default_factory=DeskState)
+    organisation: Organisation = field(default_factory=Organisation)
+
+    def with_current_organisation(self) -> "DeskSite":
+        """Return the desk with the name, logo and time zone that its folder has now.
+
+        Raises LocalError.
+        """
+        organisation = Organisation.load(self.folder)
+        hidden = self._server_folders()
+        if (organisation, hidden) == (self.organisation, self.renderer.hidden):
+            return self
+        shown = {
+            "organisation": organisation.name or Settings.model_fields["organisation"].default,
+            "contact": organisation.contact,
+            "logo": self.folder / organisation.logo if organisation.logo else None,
+            "time_zone": organisation.time_zone or self.fallback_zone,
+        }
+        settings = self.settings.model_copy(update=shown)
+        renderer = Renderer(settings, hidden)
+        return replace(self, organisation=organisation, settings=settings, renderer=renderer)
+
+    def _server_folders(self) -> tuple[Path, ...]:
+        """Return the folders whose paths mean nothing to a hosted desk's officers."""
+        folders = (self.settings.cluster, self.folder) if self.hosted else ()
+        return tuple(path for each in folders for path in (each.absolute(), each) if path.name)
+
+    @property
+    def fallback_zone(self) -> str:
+        """The time zone while the organisation has none. A server's own is never the officers'."""
+        return "UTC" if self.hosted else local_zone()
+
+    def read_session(self, cookies: Mapping[str, str]) -> None:
+        """Ignore voter sessions. Cookies have no port, so a local voting site's arrives too."""
+
+    @property
+    def letters(self) -> Path:
+        """The file with the voters' codes."""
+        return self.folder / CODES_FILE
+
+    async def run(self, work: Callable[[Client], T]) -> T:
+        """Run `work` with a client in a thread, and return its result."""
+
+        def done() -> T:
+            with self.connect() as client:
+                return work(client)
+
+        return await asyncio.to_thread(done)
+
+    async def run_with_codes(self, work: Callable[[Client], T]) -> T:
+        """Like `run`, for work that changes the code list. Such work runs one at a time."""
+        async with self.state.codes_lock:
+            return await self.run(work)
+
+
+def local_zone() -> str:
+    """Return the name of this machine's time zone; UTC if it has none."""
+    _, found, name = str(Path("/etc/localtime").resolve()).partition(_ZONES)
+    if not LINUX:  # Babel knows where Windows and macOS keep it
+        found = name = str(LOCALTZ)
+    try:
+        ZoneInfo(name)
+    except (KeyError, ValueError, OSError):
+        return "UTC"
+    return name if found else "UTC"
