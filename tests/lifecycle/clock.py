@@ -34,7 +34,7 @@ _HURRIED = {
     "quorate_record.trustees.keystore.SCRYPT_COST": 2,
     "quorate_replication.raft.purge.DELAY_S": 0.02,
     "quorate_web.server.batch_window.BUSY_CALLS_PER_S": 1e9,
-    "quorate_web.desk.secret_count.POLL_S": 0.02,
+    "quorate_web.desk.meetings.secret_count.POLL_S": 0.02,
     "quorate_web.server.live_meetings.POLL_S": 0,
     "quorate_web.site.views.login.LOGINS_PER_NAME": Rate(1e9, 1e9),
     "quorate_web.site.views.sealed_api.CACHE_S": 0,

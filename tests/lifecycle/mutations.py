@@ -19,7 +19,11 @@ MUTATIONS = {
     ],
     "new-motion-counts-heads": [
         ("quorate_office.meetings.weighting:weigh", "rule = rule_of(meeting)", "rule = None"),
-        ("quorate_web.desk.meeting_votes:_new_fields", "weighting.rule_of(meeting)", "False"),
+        (
+            "quorate_web.desk.meetings.meeting_votes:_new_fields",
+            "weighting.rule_of(meeting)",
+            "False",
+        ),
     ],
     "restore-annuls-result": [
         (

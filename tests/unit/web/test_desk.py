@@ -41,9 +41,10 @@ from quorate_record import evidence
 from quorate_record.evidence import LayerEvidence
 from quorate_record.trustees.decrypt import AuditedRecord
 from quorate_record.trustees.key_recovery import offer_takeover
-from quorate_web.desk import auth, election_form, request, sealed
+from quorate_web.desk import auth, request
 from quorate_web.desk.app import make_desk
 from quorate_web.desk.auth import DeskSecret
+from quorate_web.desk.elections import election_form, sealed
 from quorate_web.desk.fields import FormError
 from quorate_web.server.session import Cookies, Session, written
 from quorate_web.server.settings import Settings

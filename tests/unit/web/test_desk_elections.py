@@ -16,11 +16,11 @@ from quorate_office.mail_account import MailAccount
 from quorate_office.organisation import Organisation
 from quorate_proto.v1.election_pb2 import Election, ElectionState
 from quorate_proto.v1.roll_pb2 import Voter
-from quorate_web.desk import home, turnout, turnout_chart
 from quorate_web.desk.app import make_desk
 from quorate_web.desk.auth import DeskSecret
-from quorate_web.desk.election_form import QUESTION_TEMPLATES, fields_of, read_form
-from quorate_web.desk.turnout_chart import observe_turnout
+from quorate_web.desk.elections import home, turnout, turnout_chart
+from quorate_web.desk.elections.election_form import QUESTION_TEMPLATES, fields_of, read_form
+from quorate_web.desk.elections.turnout_chart import observe_turnout
 from support.cluster import eventually
 from support.fake_admin_cluster import OfficeStandIn
 from support.pages.election_form import shown

@@ -17,8 +17,8 @@ from quorate_client.files.io import write_file
 from quorate_common.browser import open_privately
 from quorate_web.desk.app import make_desk
 from quorate_web.desk.auth import DeskSecret
-from quorate_web.desk.mail_state import sender_of
-from quorate_web.desk.relay_state import relaying
+from quorate_web.desk.elections.relay_state import relaying
+from quorate_web.desk.mail.mail_state import sender_of
 from quorate_web.desk.state import DeskSite, local_zone
 from quorate_web.server.cluster import TIMEOUT_S, ClusterClient
 from quorate_web.server.rendering import Renderer

@@ -19,11 +19,11 @@ from quorate_common.process import prepare_process
 from quorate_office.accounts.address import check_apart, host_of, parse_origin, parse_public_url
 from quorate_office.accounts.store import AccountStore
 from quorate_office.organisation import Organisation
-from quorate_web.desk import turnout
 from quorate_web.desk.__main__ import load_officer_profile
+from quorate_web.desk.elections import turnout
+from quorate_web.desk.elections.relay_state import relaying
 from quorate_web.desk.hosted.app import make_hosted_desk
-from quorate_web.desk.mail_state import sender_of
-from quorate_web.desk.relay_state import relaying
+from quorate_web.desk.mail.mail_state import sender_of
 from quorate_web.desk.state import DeskSite
 from quorate_web.server.cluster import ClusterClient, reload_profile
 from quorate_web.server.rendering import Renderer

@@ -1,0 +1,72 @@
+"""Desk views that delete ballots: those of one election, or all after a retention period."""
+
+import re
+from collections.abc import Sequence
+from datetime import timedelta
+
+from starlette.responses import Response
+
+from quorate_client import ActionOutcome
+from quorate_client.api.deletion import SECOND
+from quorate_office.deleting import expiring_at_once
+from quorate_record.action_types import MAX_RETENTION_S
+from quorate_web.desk.elections.elections import ask_to_confirm
+from quorate_web.desk.fields import FieldError
+from quorate_web.desk.paging import PAGE_SIZE
+from quorate_web.desk.request import DeskContext, confirmed, desk_page
+from quorate_web.server.forms import form_value
+from quorate_web.server.i18n import lazy
+from quorate_web.server.request import redirect
+
+DAY = timedelta(days=1)
+MAX_DAYS = MAX_RETENTION_S * SECOND // DAY
+_DAYS = re.compile(r"[0-9]{1,5}")
+
+
+@desk_page
+async def delete(ctx: DeskContext) -> Response:
+    """Delete a finished election's ballots."""
+    if not confirmed(ctx):
+        return await ask_to_confirm(ctx)
+    name = form_value(ctx.filled, "name")
+    act = await ctx.client.delete_election(name, act_id=ctx.action_id)
+    if act.outcome == ActionOutcome.ELECTION_DELETED:
+        return redirect("/election", name=name)
+    return ctx.after_action(act, lambda: redirect("/election", name=name))
+
+
+@desk_page
+async def retention(ctx: DeskContext) -> Response:
+    """Show the retention period as a form."""
+    return await _form(ctx)
+
+
+@desk_page
+async def set_retention(ctx: DeskContext) -> Response:
+    """Switch the period off, or show what a new one deletes and set it once that is confirmed."""
+    period = None
+    if not form_value(ctx.filled, "off"):
+        days = form_value(ctx.filled, "days").strip()
+        if not _DAYS.fullmatch(days) or not 1 <= int(days) <= MAX_DAYS:
+            error = lazy("Enter a number of days from 1 to %(most)s.", most=MAX_DAYS)
+            return await _form(ctx, [FieldError("days", error)])
+        period = int(days) * DAY
+        if not confirmed(ctx):
+            elections = await ctx.client.list_elections(page_size=PAGE_SIZE)
+            due = expiring_at_once(elections, period, await ctx.client.cluster_clock())
+            return ctx.render_desk("elections/retention_review.html", days=int(days), due=due)
+    act = await ctx.client.set_retention(period, act_id=ctx.action_id)
+    return ctx.after_action(act, lambda: redirect("/settings/retention", saved="yes"))
+
+
+async def _form(ctx: DeskContext, errors: Sequence[FieldError] = ()) -> Response:
+    period = await ctx.client.get_retention()
+    return ctx.render_desk(
+        "elections/retention.html",
+        422 if errors else 200,
+        days=period // DAY if period and not period % DAY else 0,
+        errors=errors,
+        filled=ctx.filled,
+        is_saved=bool(ctx.query("saved")),
+        seconds=period // SECOND if period else 0,
+    )

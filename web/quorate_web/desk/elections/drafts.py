@@ -1,0 +1,400 @@
+"""Desk views for drafts: edit, preview, announce and discard.
+
+The preview uses the voters' own templates. It can be filled in and reviewed, and casts nothing.
+"""
+
+from collections import Counter
+from collections.abc import Sequence
+from dataclasses import replace
+from pathlib import Path
+from types import SimpleNamespace
+from urllib.parse import urlencode
+
+from starlette.responses import Response
+
+from quorate_client import ActionOutcome, LocalError, NotFound, QuorateError, WrittenElection
+from quorate_counting.definition import Definition
+from quorate_counting.questions import attachments_of
+from quorate_office import practice
+from quorate_office.election_toml import Table, read_attachment, write_attachments
+from quorate_office.runoff import questions_to_repeat, sealed_terms
+from quorate_proto.signing.encoding import digest, from_base64, from_json, to_base64, to_json
+from quorate_proto.v1.election_pb2 import Election
+from quorate_proto.v1.office_pb2 import Draft
+from quorate_web.desk.elections.attachments import find_attachments, long_statements, take_photos
+from quorate_web.desk.elections.ballot_preview import preview_ballot
+from quorate_web.desk.elections.election_form import (
+    METHOD_FIELDS,
+    METHOD_NAMES,
+    apply_command,
+    fields_of,
+    groups_in,
+    names_for,
+    new_election,
+    questions_in,
+    read_form,
+)
+from quorate_web.desk.elections.home import list_elections
+from quorate_web.desk.elections.question_form import details_in
+from quorate_web.desk.elections.sealed import FILE_SUFFIX, load_setup, save_election
+from quorate_web.desk.elections.stated_rules import stated_rules
+from quorate_web.desk.elections.status import find_election, read_status
+from quorate_web.desk.fields import LABELS, FieldError, FormError
+from quorate_web.desk.paging import PAGE_SIZE
+from quorate_web.desk.refusals import ACTION_ERRORS, action_error
+from quorate_web.desk.request import DeskContext, confirmed, desk_page
+from quorate_web.desk.settings.organisation import zone_options
+from quorate_web.server.forms import (
+    FormFields,
+    carried,
+    form_value,
+    lay_out,
+    read_ballot,
+    summarize_answer,
+)
+from quorate_web.server.i18n import lazy
+from quorate_web.server.request import redirect
+
+HASH_BYTES = 32
+MAX_COPIES = 50
+_OTHER = lazy(
+    "There is a draft of that name already: you have saved it before, or somebody has changed it."
+    " Look at it first. If you save now, yours takes its place."
+)
+
+
+@desk_page
+async def templates(ctx: DeskContext) -> Response:
+    """Offer the templates, and earlier elections to copy."""
+    earlier = await list_elections(ctx)
+    return ctx.render_desk("elections/templates.html", earlier=earlier[:MAX_COPIES])
+
+
+@desk_page
+async def new(ctx: DeskContext) -> Response:
+    """Show the form for a new election: from a template, or as a copy with new dates."""
+    clock = await ctx.client.cluster_clock()
+    filled = new_election(ctx.query("template"), clock, ctx.zone)
+    if original := ctx.query("copy"):
+        read = _fields_of_repeat if ctx.query("repeat") else _fields_of_election
+        copied = await read(ctx, original)
+        filled = {**copied, "name": [""], "opens": [""], "ends": filled["ends"], "small": [""]}
+    else:
+        filled = {**filled, "groups": list(await count_groups(ctx))}
+        if practice.is_practice(filled["groups"]):  # a frozen roll would keep the samples on it
+            filled = {**filled, "sealed": ["no"]}
+    return await _form(ctx, filled)
+
+
+async def _fields_of_election(ctx: DeskContext, name: str) -> FormFields:
+    now, terms = await ctx.client.get_election_details(name), None
+    if e := now.election.sealed:
+        terms = sealed_terms((await ctx.client.get_sealed_election(name, e=e)).definition)
+    statements = await long_statements(ctx, now.definition)
+    return fields_of(name, now.definition, ctx.zone, terms, statements)
+
+
+async def _fields_of_repeat(ctx: DeskContext, name: str) -> FormFields:
+    """Return the undecided questions. The officer chooses again what happens to rare weights."""
+    first = await read_status(ctx, name)
+    if first.sealed is None or first.publication is None or not first.publication.undecided:
+        return await _fields_of_election(ctx, name)
+    definition = replace(
+        first.details.definition,
+        title=ctx.gettext("Repeat: %(title)s") % {"title": name},
+        questions=questions_to_repeat(first.publication),
+    )
+    statements = await long_statements(ctx, definition)
+    terms = sealed_terms(first.sealed.definition)
+    return {**fields_of(name, definition, ctx.zone, terms, statements), "small": [""]}
+
+
+async def count_groups(ctx: DeskContext) -> dict[str, int]:
+    """Return the size of each group, by name. Sample members count only if there are no others."""
+    sizes = Counter([each.group async for each in ctx.client.list_voters(page_size=PAGE_SIZE)])
+    if len(sizes) > 1:
+        del sizes[practice.GROUP]
+    return dict(sorted(sizes.items()))
+
+
+@desk_page
+async def preview(ctx: DeskContext) -> Response:
+    """Return the ballot beside the form, as the form is filled in now. Nothing is stored."""
+    return ctx.render("desk/elections/ballot_preview.html", preview=preview_ballot(ctx.filled))
+
+
+@desk_page
+async def edit(ctx: DeskContext) -> Response:
+    """Show a draft as a form."""
+    found = await ctx.client.get_draft(ctx.query("name"))
+    definition = definition_of(found)
+    statements = await long_statements(ctx, definition)
+    filled = fields_of(found.name, definition, ctx.zone, statements=statements)
+    return await _form(ctx, {**filled, "replaces": [to_base64(found.definition_hash)]})
+
+
+@desk_page
+async def edit_sealed(ctx: DeskContext) -> Response:
+    """Show a sealed election's file as a form."""
+    file = ctx.query("file")
+    _, written = load_setup(ctx.desk.folder, file)
+    write_attachments(ctx.desk.folder, written.attachments)  # the form names them by hash
+    statements = await long_statements(ctx, written.definition)
+    filled = fields_of(written.name, written.definition, ctx.zone, written.sealed, statements)
+    return await _form(ctx, {**filled, "file": [file]})
+
+
+@desk_page
+async def write(ctx: DeskContext) -> Response:
+    """Handle the form: add or remove a question, or save the draft."""
+    if errors := await take_photos(ctx):
+        return await _form(ctx, ctx.filled, 422, errors=errors)
+    filled, command = ctx.filled, form_value(ctx.filled, "do")
+    if command != "save":
+        filled, focus = apply_command(filled, command)
+        return await _form(ctx, filled, focus=focus)
+    try:
+        wanted, table = read_form(await _named(ctx, filled))
+        await check_end(ctx, wanted)
+    except FormError as invalid:
+        return await _form(ctx, filled, 422, errors=invalid.errors)
+    if wanted.sealed is not None:
+        named = set(attachments_of(wanted.definition.questions)) - wanted.attachments.keys()
+        write_attachments(ctx.desk.folder, await find_attachments(ctx, named))
+        return await _save_sealed(ctx, wanted, table)
+    return await _save_draft(ctx, wanted)
+
+
+async def _named(ctx: DeskContext, filled: FormFields) -> FormFields:
+    """Return the form with a short name. Unless one was entered, it comes from the title."""
+    if form_value(filled, "name").strip():
+        return filled
+    title = form_value(filled, "title").strip()
+    if not title:
+        raise FormError(FieldError("title", lazy("Fill in this field.")))
+    taken = {each.name async for each in ctx.client.list_elections(page_size=PAGE_SIZE)}
+    return {**filled, "name": [next(name for name in names_for(title) if name not in taken)]}
+
+
+async def _save_draft(ctx: DeskContext, wanted: WrittenElection) -> Response:
+    """Save the draft, unless that would replace one that the officer has not seen."""
+    name, mine = wanted.name, to_base64(digest(to_json(wanted.definition.as_json())))
+    there = await _hash_of(ctx, name)
+    if there != mine and there in {"", form_value(ctx.filled, "replaces")}:
+        for each in attachments_of(wanted.definition.questions):
+            if content := wanted.attachments.get(each) or read_attachment(ctx.desk.folder, each):
+                await ctx.client.put_attachment(content)
+        replaced = from_base64(there)
+        act = await ctx.client.put_draft(name, wanted.definition, replaces=replaced)
+        if act.outcome not in {ActionOutcome.DONE, ActionOutcome.DRAFT_CHANGED}:
+            return await _form(
+                ctx, ctx.filled, 409, errors=[FieldError("name", action_error(act)[1])]
+            )
+        there = await _hash_of(ctx, name)  # matches after a double submission too
+    if there == mine:
+        return redirect("/draft", name=name)
+    field = "name" if form_value(ctx.filled, "name").strip() else "title"
+    seen, other = {**ctx.filled, "replaces": [there]}, f"/draft?{urlencode({'name': name})}"
+    return await _form(ctx, seen, 409, errors=[FieldError(field, _OTHER)], other=other)
+
+
+async def _hash_of(ctx: DeskContext, name: str) -> str:
+    """Return the hash of the draft of a name, as forms have it; "" if there is none."""
+    try:
+        return to_base64((await ctx.client.get_draft(name)).definition_hash)
+    except NotFound:
+        return ""
+
+
+async def _save_sealed(ctx: DeskContext, wanted: WrittenElection, table: Table) -> Response:
+    """Write a sealed election into the officer's folder, where the trustees' files go too."""
+    if await find_election(ctx, wanted.name) is not None:
+        taken = FieldError("title", ACTION_ERRORS[ActionOutcome.NAME_TAKEN])
+        return await _form(ctx, ctx.filled, 409, errors=[taken])
+    try:
+        file = save_election(
+            ctx.desk.folder, wanted.name, table, file=form_value(ctx.filled, "file")
+        )
+    except FileExistsError as error:
+        return await _show_conflict(ctx, error.args[0])
+    return redirect("/sealed", file=file.name)
+
+
+async def _show_conflict(ctx: DeskContext, there: Path) -> Response:
+    """Report that the file exists. If it is a draft, the next submission replaces it."""
+    try:
+        is_draft = load_setup(ctx.desk.folder, there.name)[0].definition() is None
+    except LocalError:
+        is_draft = False
+    if not is_draft:
+        error = lazy(
+            "This name is taken by the file %(file)s. Choose another one.", file=str(there)
+        )
+        return await _form(ctx, ctx.filled, 409, errors=[FieldError("title", error)])
+    file = there.name
+    seen, other = {**ctx.filled, "file": [file]}, f"/sealed?{urlencode({'file': file})}"
+    return await _form(ctx, seen, 409, errors=[FieldError("title", _OTHER)], other=other)
+
+
+async def check_end(ctx: DeskContext, wanted: WrittenElection) -> None:
+    """Raise FormError if the end has passed, by the cluster's clock."""
+    clock = await ctx.client.cluster_clock()
+    if wanted.definition.ends_us <= clock.timestamp() * 1_000_000:
+        raise FormError(FieldError("ends", lazy("The end has passed: nobody could vote.")))
+
+
+@desk_page
+async def draft(ctx: DeskContext) -> Response:
+    """Show a draft with its warnings."""
+    found = await ctx.client.get_draft(ctx.query("name"))
+    return await _draft(ctx, found)
+
+
+@desk_page
+async def announce(ctx: DeskContext) -> Response:
+    """Announce exactly the definition that the officer has seen."""
+    name = form_value(ctx.filled, "name")
+    if not confirmed(ctx):
+        return await _draft(ctx, await ctx.client.get_draft(name), 422)
+    seen = _seen_hash(ctx.filled)
+    act = await ctx.client.announce_election(name, seen, act_id=ctx.action_id)
+    return ctx.after_action(act, lambda: redirect("/election", name=name))
+
+
+@desk_page
+async def discard(ctx: DeskContext) -> Response:
+    """Delete a draft."""
+    name, seen = form_value(ctx.filled, "name"), _seen_hash(ctx.filled)
+    act = await ctx.client.drop_draft(name, replaces=seen, act_id=ctx.action_id)
+    return ctx.after_action(act, lambda: redirect("/"))
+
+
+def _seen_hash(filled: FormFields) -> bytes:
+    """Return the hash of the draft that the officer saw, or zeros if the field is malformed."""
+    try:
+        seen = from_base64(form_value(filled, "hash"))
+    except ValueError:
+        seen = b""
+    return seen if len(seen) == HASH_BYTES else bytes(HASH_BYTES)
+
+
+def definition_of(found: Draft) -> Definition:
+    """Return a draft's definition."""
+    return Definition.from_json(from_json(found.definition))
+
+
+async def find_definition(ctx: DeskContext, name: str) -> tuple[Definition, str]:
+    """Return the definition of a file, draft or election, and the address of its desk page.
+
+    Raises NotFound or LocalError.
+    """
+    if name.endswith(FILE_SUFFIX):
+        _, written = load_setup(ctx.desk.folder, name)
+        write_attachments(ctx.desk.folder, written.attachments)  # no node has them yet
+        return written.definition, f"/sealed?{urlencode({'file': name})}"
+    query = urlencode({"name": name})
+    try:
+        return definition_of(await ctx.client.get_draft(name)), f"/draft?{query}"
+    except NotFound:
+        return (await ctx.client.get_election_details(name)).definition, f"/election?{query}"
+
+
+async def _draft(ctx: DeskContext, found: Draft, status: int = 200) -> Response:
+    definition, sizes = definition_of(found), await count_groups(ctx)
+    return ctx.render_desk(
+        "elections/draft.html",
+        status,
+        definition=definition,
+        draft=found,
+        hash=to_base64(found.definition_hash),
+        preview=preview_ballot(fields_of(found.name, definition, ctx.zone)),
+        rules=stated_rules(ctx, definition),
+        unsure=status != 200,  # noqa: PLR2004 - HTTP
+        voters=sum(sizes.get(group, 0) for group in definition.groups),
+    )
+
+
+async def _form(
+    ctx: DeskContext,
+    filled: FormFields,
+    status: int = 200,
+    *,
+    errors: Sequence[FieldError] = (),
+    **hints: str,
+) -> Response:
+    """Show the form.
+
+    `hints` may have `other`, the page of a draft that it would replace, and `focus`, a field.
+    """
+    try:
+        sizes = await count_groups(ctx)
+    except QuorateError:  # the form must not be lost
+        sizes = {}
+    chosen = groups_in(filled)
+    return ctx.render_desk(
+        "elections/election_form.html",
+        status,
+        details_in=details_in,
+        errors=errors,
+        filled={**filled, "groups": chosen or [""]},
+        groups=sizes | {group: sizes.get(group) for group in chosen},
+        labels=LABELS,
+        method_fields=METHOD_FIELDS,
+        methods=METHOD_NAMES,
+        preview=preview_ballot(filled),
+        questions=questions_in(filled),
+        zones=zone_options(form_value(filled, "zone")),
+        **hints,
+    )
+
+
+@desk_page
+async def ballot(ctx: DeskContext) -> Response:
+    """Preview the ballot."""
+    return await _show_preview(ctx, form_value(ctx.filled, "election") or ctx.query("name"))
+
+
+async def _show_preview(ctx: DeskContext, name: str, status: int = 200) -> Response:
+    definition, page = await find_definition(ctx, name)
+    election = Election(name=name)
+    election.end_time.FromMicroseconds(definition.ends_us)
+    _, errors = read_ballot(definition.questions, ctx.filled) if status != 200 else ((), [])  # noqa: PLR2004
+    return ctx.render(
+        "ballot.html",
+        status,
+        asked=lay_out(definition, name),
+        statements=await long_statements(ctx, definition),
+        filled=ctx.filled,
+        errors=errors,
+        id="",
+        name=name,
+        now=SimpleNamespace(definition=definition, election=election),
+        preview=page,
+        voted=False,
+    )
+
+
+@desk_page
+async def review(ctx: DeskContext) -> Response:
+    """Preview the review page."""
+    name = form_value(ctx.filled, "election")
+    definition, page = await find_definition(ctx, name)
+    answers, errors = read_ballot(definition.questions, ctx.filled)
+    if errors:
+        return await _show_preview(ctx, name, 422)
+    return ctx.render(
+        "review.html",
+        answers=list(map(summarize_answer, definition.questions, answers)),
+        carried=carried(ctx.filled),
+        definition=definition,
+        entrances=(),
+        preview=page,
+    )
+
+
+@desk_page
+async def cast_preview(ctx: DeskContext) -> Response:
+    """End the preview."""
+    return ctx.show_message(
+        lazy("That was a preview: nothing was cast"), lazy("A voter would now see their receipt.")
+    )

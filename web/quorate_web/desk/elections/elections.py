@@ -1,0 +1,256 @@
+"""Desk views for an announced election: its page, and the officers' actions."""
+
+import asyncio
+from collections.abc import Awaitable, Callable
+from pathlib import Path
+from typing import NamedTuple
+
+from starlette.responses import JSONResponse, Response
+
+from quorate_client import (
+    ActionOutcome,
+    ActionResult,
+    ElectionDetails,
+    GetResultsOutcome,
+    LocalError,
+    SealedElection,
+)
+from quorate_client.validation import from_microseconds, parse_time
+from quorate_counting.decision import runoff_candidates, runoff_question
+from quorate_counting.publishing.percentages import percentage
+from quorate_counting.publishing.publication import Publication
+from quorate_counting.publishing.rules import describe_withdrawal
+from quorate_counting.publishing.sections import sections
+from quorate_counting.questions import Question
+from quorate_counting.result import QuorumCheck
+from quorate_office.meetings.guards import objection_to_closing
+from quorate_office.runoff import default_name
+from quorate_office.sealed import actions
+from quorate_office.sealed.actions import ActionRequest
+from quorate_office.sealed.election_key import ElectionKey, retire_key
+from quorate_web.desk.elections.election_form import usual_end
+from quorate_web.desk.elections.relay_state import progress_of, relay_of, trustee_page_hash
+from quorate_web.desk.elections.status import ElectionStatus, read_status
+from quorate_web.desk.elections.turnout_chart import observe_turnout, turnout_chart
+from quorate_web.desk.fields import FormError, moment_of, written
+from quorate_web.desk.mail.mail_state import site_for
+from quorate_web.desk.refusals import DeskError
+from quorate_web.desk.request import DeskContext, confirmed, desk_page
+from quorate_web.server.forms import form_value
+from quorate_web.server.i18n import Text, lazy
+from quorate_web.server.i18n.errors import error_text
+from quorate_web.server.request import redirect
+
+MAX_REASON_BYTES = 500
+
+
+@desk_page
+async def election(ctx: DeskContext) -> Response:
+    """Show an election's state."""
+    return await _show(ctx, ctx.query("name"))
+
+
+@desk_page
+async def counted(ctx: DeskContext) -> Response:
+    """Report to the "Counting" page whether to reload."""
+    results = await ctx.client.get_results(ctx.query("name"))
+    over = results.outcome != GetResultsOutcome.COUNTING
+    return JSONResponse({"over": over, "texts": {}, "values": {}})
+
+
+async def _show(
+    ctx: DeskContext, name: str, status: int = 200, *, error: Text | None = None
+) -> Response:
+    found = await read_status(ctx, name)
+    now, publication, turnout = found.details, found.publication, found.details.election.turnout
+    samples = observe_turnout(ctx.desk.folder, now) if found.state == "OPEN" else []
+    relay = relay_of(ctx.desk, found.sealed) if found.next_step == "trustees" else None
+    return ctx.render_desk(
+        "elections/election.html",
+        status,
+        chart=turnout_chart(samples, now) if samples else None,
+        ends=written(from_microseconds(now.election.end_time.ToMicroseconds()), ctx.zone),
+        error=error,
+        filled=ctx.filled,
+        it=found,
+        key=await asyncio.to_thread(_key_state, ctx.desk.folder, found),
+        outcomes=sections(publication, ctx.gettext) if publication else [],
+        has_mail_account=ctx.desk.organisation.mail.is_set_up,
+        progress=await progress_of(ctx.desk, relay),
+        setup_file=relay.setup.file.name if relay else "",
+        trustee_page_hash=trustee_page_hash,
+        quorums=_quorums(now),
+        runoff=await _runoff(ctx, publication) if publication and found.needs_runoff else None,
+        share=percentage(turnout.voted, turnout.eligible, gettext=ctx.gettext),
+        standing=_standing(ctx, now),
+        voting_site=site_for(ctx.desk, ctx.desk.organisation, now.election.groups).rstrip("/"),
+        zone=form_value(ctx.filled, "zone") or ctx.zone,
+    )
+
+
+class KeyState(NamedTuple):
+    """What the page must ask for, to use the key that the officer holds."""
+
+    is_missing: bool = False
+    has_passphrase: bool = True
+    is_copy: bool = False
+
+
+def _key_state(folder: Path, status: ElectionStatus) -> KeyState | None:
+    """Return the state of the officer's key, while the election needs it."""
+    sealed = status.sealed
+    if sealed is None or not status.is_held:
+        return None
+    is_due = bool(sealed.response.waits_for)
+    if not is_due and "extend" not in status.allowed:
+        return None
+    key = ElectionKey.find(folder, sealed.definition.election_id)
+    try:
+        file = key.read()
+    except LocalError:
+        return KeyState(is_missing=True)
+    if not is_due:  # the page refreshes itself, and testing a passphrase is slow
+        return KeyState()
+    return KeyState(has_passphrase=file.has_passphrase(), is_copy=key.is_copy)
+
+
+async def show_error(ctx: DeskContext, error: Text) -> Response:
+    """Show the election that a form names, with the form's error."""
+    return await _show(ctx, form_value(ctx.filled, "name"), 422, error=error)
+
+
+def _quorums(now: ElectionDetails) -> dict[QuorumCheck, list[int]]:
+    """Return the turnout against each quorum, with the numbers of the questions that have it."""
+    checks, sharing = now.quorums, dict[QuorumCheck, list[int]]()
+    for number, question in enumerate(now.definition.questions, 1):
+        if question.id in checks:
+            sharing.setdefault(checks[question.id], []).append(number)
+    return sharing
+
+
+def _standing(
+    ctx: DeskContext, now: ElectionDetails
+) -> list[tuple[Question, dict[str, str], list[str]]]:
+    """Return each question with who can withdraw, by their value in the form, and the effects."""
+    if not (now.election.definition_hash or now.election.sealed):  # created by a voter
+        return []
+    found = list[tuple[Question, dict[str, str], list[str]]]()
+    for number, question in enumerate(now.definition.questions):
+        gone = now.withdrawn.get(question.id, ())
+        if left := [choice for choice in question.candidates if choice not in gone]:
+            names = {f"{number}.{at}": question.choices[at] for at in left}
+            found.append((question, names, describe_withdrawal(question, ctx.gettext)))
+    return found
+
+
+class RunoffOffer(NamedTuple):
+    """The suggested name and end of a run-off."""
+
+    name: str
+    ends: str
+    most_votes_win: bool
+
+
+async def _runoff(ctx: DeskContext, first: Publication) -> RunoffOffer:
+    questions = (runoff_question(*each) for each in first.counted if runoff_candidates(*each))
+    return RunoffOffer(
+        default_name(first.name),
+        usual_end(await ctx.client.cluster_clock(), ctx.zone),
+        all(each.counting_method.most_votes_win for each in questions),
+    )
+
+
+@desk_page
+async def extend(ctx: DeskContext) -> Response:
+    """Extend the election."""
+    filled = ctx.filled
+    try:
+        text = moment_of("ends", form_value(filled, "ends"), form_value(filled, "zone"))
+    except FormError as invalid:
+        return await show_error(ctx, invalid.errors[0].message)
+    ends = parse_time(text)
+    return await _submit(
+        ctx,
+        lambda name: ctx.client.extend_as_officer(name, end_time=ends, act_id=ctx.action_id),
+        lambda sealed: actions.extension(sealed.definition.e, ends),
+    )
+
+
+@desk_page
+async def close(ctx: DeskContext) -> Response:
+    """Close the election now."""
+    if not confirmed(ctx):
+        return await ask_to_confirm(ctx)
+    closing = form_value(ctx.filled, "name")
+    if (await ctx.client.get_election(closing)).meeting and (
+        objection := await ctx.desk.run(lambda client: objection_to_closing(client, closing))
+    ):
+        return await show_error(ctx, error_text(objection))
+    return await _submit(ctx, lambda name: ctx.client.close_election(name, act_id=ctx.action_id))
+
+
+@desk_page
+async def annul(ctx: DeskContext) -> Response:
+    """Annul the election with a reason. One without ballots is deleted."""
+    reason = form_value(ctx.filled, "reason").strip()
+    if not 0 < len(reason.encode()) <= MAX_REASON_BYTES:
+        error = lazy("Enter a reason in one or two sentences. Voters will see it.")
+        return await show_error(ctx, error)
+    if not confirmed(ctx):
+        return await ask_to_confirm(ctx)
+    return await _submit(
+        ctx,
+        lambda name: ctx.client.annul_election(name, reason=reason, act_id=ctx.action_id),
+        lambda sealed: actions.annulment(sealed.definition.e, reason),
+    )
+
+
+@desk_page
+async def publish(ctx: DeskContext) -> Response:
+    """Publish the result."""
+    return await _submit(
+        ctx,
+        lambda name: ctx.client.publish_results(name, act_id=ctx.action_id),
+        actions.publication,
+    )
+
+
+@desk_page
+async def confirm(ctx: DeskContext) -> Response:
+    """Confirm a sealed election's outcome as final."""
+    if not confirmed(ctx):
+        return await ask_to_confirm(ctx)
+    return await _submit(ctx, _not_sealed, actions.confirmation)
+
+
+async def _submit(
+    ctx: DeskContext,
+    plain: Callable[[str], Awaitable[ActionResult]],
+    sealed: Callable[[SealedElection], ActionRequest] | None = None,
+) -> Response:
+    """Submit the plain or the sealed form of an action, and show the election afterwards."""
+    name = form_value(ctx.filled, "name")
+    e = (await ctx.client.get_election(name)).sealed
+    if e and sealed is not None:
+        found = await ctx.client.get_sealed_election(name, e=e)
+        what, fields = sealed(found)
+        act = await ctx.client.submit_action_once(what, fields)
+        if what in {"confirm", "annul"} and act.outcome == ActionOutcome.DONE:
+            retire_key(ctx.desk.folder, found.definition)
+    else:
+        act = await plain(name)
+    if act.outcome == ActionOutcome.DONE and ctx.request.url.path == "/election/annul" and not e:
+        return ctx.show_message(
+            lazy("%(name)s is annulled", name=name),
+            lazy("Nobody had voted, so the election was deleted. You can use its name again."),
+        )
+    return ctx.after_action(act, lambda: redirect("/election", name=name))
+
+
+async def _not_sealed(name: str) -> ActionResult:
+    raise DeskError(lazy("%(name)s is not sealed, so nothing has to be confirmed.", name=name))
+
+
+async def ask_to_confirm(ctx: DeskContext) -> Response:
+    """Show the election again, because the confirmation box is not ticked."""
+    return await show_error(ctx, lazy("Tick the box to confirm. This cannot be undone."))

@@ -1,0 +1,511 @@
+"""Desk views for sealed elections: setup, the trustees' openings, and stuck openings.
+
+The files are in the officer's folder, laid out as the command line has them. The nodes validate
+everything that is uploaded.
+"""
+
+import asyncio
+import re
+import tempfile
+from collections.abc import Collection, Mapping, Sequence
+from contextlib import suppress
+from datetime import datetime
+from pathlib import Path
+
+import tomli_w
+from starlette.responses import Response
+
+from quorate_client import (
+    ActionOutcome,
+    ActionResult,
+    Client,
+    LocalError,
+    NotFound,
+    SealedElection,
+    WrittenElection,
+)
+from quorate_client.files.io import read_file, read_toml, write_file
+from quorate_client.sealed.files import read_record
+from quorate_client.validation import from_microseconds
+from quorate_common.messages import message_of
+from quorate_office.election_toml import SEALED_FIELDS as SEALED_MEMBERS
+from quorate_office.election_toml import Table, read_election_file
+from quorate_office.page_check import installed_manifest
+from quorate_office.relay.officer import TrusteeRelay
+from quorate_office.sealed import actions
+from quorate_office.sealed.actions import (
+    Opening,
+    await_signatures,
+    continuation,
+    define,
+    draft_warnings,
+    freeze,
+    hash_of_evidence,
+    opening_extension,
+    read_loss,
+    read_trustee_file,
+)
+from quorate_office.sealed.key_holder import abandon
+from quorate_office.sealed.setup_folder import SetupFolder, SetupStatus, Step, setup_status
+from quorate_office.sealed.signers import SigningNodes
+from quorate_proto.signing.encoding import digest
+from quorate_record.formats.archive import SUFFIX
+from quorate_record.formats.booth_manifest import hash_of
+from quorate_record.formats.definition import Definition
+from quorate_record.trustees.files import MAX_BYTES, Accepted, Checked, PublicKeys
+from quorate_web.desk.elections.election_form import SEALED_NUMBERS, WAITS
+from quorate_web.desk.elections.relay_state import progress_of, trustee_page_hash
+from quorate_web.desk.elections.stated_rules import stated_rules
+from quorate_web.desk.fields import FieldError
+from quorate_web.desk.mail.mail_state import site_for
+from quorate_web.desk.refusals import ACTION_ERRORS, NO_FILE, DeskError
+from quorate_web.desk.request import DeskContext, confirmed, desk_page
+from quorate_web.server.forms import form_value
+from quorate_web.server.i18n import Text, lazy
+from quorate_web.server.i18n.errors import error_text
+from quorate_web.server.request import Upload, redirect
+
+
+@desk_page
+async def record(ctx: DeskContext) -> Response:
+    """Download the current record, if a majority of the nodes has the same."""
+    election = await find_sealed(ctx, ctx.query("name"))
+    e = election.definition.e
+    with tempfile.TemporaryDirectory(prefix="quorate-") as folder:
+        path = Path(folder) / f"record{SUFFIX}"
+        await ctx.client.fetch_record(e, path)
+        alike = await ctx.client.compare_record(e, path)
+        if alike < election.definition.majority:
+            return ctx.show_message(
+                lazy("The servers do not have the same record yet"),
+                lazy("Trustees could not use it yet. Try again in a minute."),
+                status=503,
+            )
+        content = await asyncio.to_thread(read_record, path)
+    headers = {"Content-Disposition": f'attachment; filename="record{SUFFIX}"'}
+    return Response(content, media_type="application/octet-stream", headers=headers)
+
+
+@desk_page
+async def upload_opening(ctx: DeskContext) -> Response:
+    """Submit a trustee's opening, or a trustee's statement that they still have their key."""
+    name, sent = form_value(ctx.filled, "name"), required_file(ctx, "opened")
+    try:
+        taken = await asyncio.to_thread(read_trustee_file, sent.content)
+    except ValueError:
+        raise DeskError(
+            lazy("This is not a file that a trustee makes after voting ends.")
+        ) from None
+    if isinstance(taken, Opening):
+        await ctx.client.put_opening(taken.e, taken.files)
+    else:
+        await ctx.client.put_note("here", taken.payload)
+    return redirect("/election", name=name)
+
+
+@desk_page
+async def approve_page(ctx: DeskContext) -> Response:
+    """Sign the hash of this version's voting page."""
+    definition = (await find_sealed(ctx, form_value(ctx.filled, "name"))).definition
+    page = hash_of(await asyncio.to_thread(installed_manifest))
+    act = await ctx.desk.run(lambda client: actions.approve_page(client, definition, page))
+    title = lazy("The voting page's fingerprint is published")
+    return ctx.after_action(
+        act or ActionResult(ActionOutcome.DONE), lambda: ctx.show_message(title, Text(page.hex()))
+    )
+
+
+MAX_FILES = 100
+FILE_SUFFIX = ".toml"
+MAX_NAME_CHARS = 60
+_RESERVED_NAMES = {"cluster", "organisation", "web"}
+"""Of settings files that may share the folder."""
+_ONLY_IN_FILES = set(SEALED_MEMBERS) - {"sealed", "key_holder", "trustees", *SEALED_NUMBERS, *WAITS}
+
+
+def file_for(folder: Path, name: str) -> Path:
+    """Return the path of a new election's file."""
+    stem = _safe_name(name)
+    return folder / f"{stem}{'-election' if stem.lower() in _RESERVED_NAMES else ''}{FILE_SUFFIX}"
+
+
+def save_election(folder: Path, name: str, table: Table, *, file: str = "") -> Path:
+    """Write an election's file, and return its path.
+
+    `file` names an existing file to update; settings that the form lacks are kept. For a new
+    election, raises FileExistsError if a file of its name has different content.
+    """
+    written = tomli_w.dumps(table).encode()
+    if file:
+        setup, former = load_setup(folder, file)
+        before = read_toml(setup.file)
+        unasked = _ONLY_IN_FILES - {"small"} if former.definition.uses_weights else _ONLY_IN_FILES
+        if "key_holder" in before and "key_holder" in table:
+            unasked = unasked | {"opening_days", *WAITS}
+        kept = {term: before[term] for term in unasked if term in before}
+        path, written = setup.file, tomli_w.dumps(kept | table).encode()
+    else:
+        path = file_for(folder, name)
+        if path.exists() and read_file(path) != written:
+            raise FileExistsError(path)
+    write_file(path, written)
+    return path
+
+
+def unannounced_elections(folder: Path, announced: Collection[str]) -> Sequence[tuple[str, str]]:
+    """Return the file and the name of each sealed election that is not announced yet."""
+    found = list[tuple[str, str]]()
+    for path in sorted(folder.glob(f"*{FILE_SUFFIX}"))[:MAX_FILES]:
+        try:
+            written = read_election_file(path)
+        except LocalError:
+            continue  # not an election file, or being edited
+        if written.sealed is not None and written.name not in announced:
+            found.append((path.name, written.name))
+    return found
+
+
+def planned_ends(folder: Path, announced: Collection[str]) -> list[datetime]:
+    """Return the ends of the elections that have frozen the roll, and are not announced yet."""
+    ends = list[datetime]()
+    for file, _ in unannounced_elections(folder, announced):
+        with suppress(LocalError):  # the election's own page reports it
+            if (definition := SetupFolder(folder / file).definition()) is not None:
+                ends.append(from_microseconds(definition.ends_us))
+    return ends
+
+
+def load_setup(folder: Path, file: str) -> tuple[SetupFolder, WrittenElection]:
+    """Return the setup directory and the election of a file. Raises LocalError."""
+    if Path(file).name != file or not file.endswith(FILE_SUFFIX):
+        raise DeskError(lazy("There is no file %(file)s.", file=file))
+    written = read_election_file(folder / file)
+    if written.sealed is None:
+        raise DeskError(lazy("The ballots of %(file)s are not sealed.", file=file))
+    return SetupFolder(folder / file), written
+
+
+def save_trustee_file(folder: Path, name: str, content: bytes, *, hosted: bool = False) -> Path:
+    """Save a trustee's file. Raises LocalError if it is not one.
+
+    Nobody can tidy a `hosted` desk's folder. There the content decides the file's name, so that
+    names never clash, and a trustee's new keys replace their earlier ones.
+    """
+    for kind, ending in ((PublicKeys, "keys"), (Accepted, "accept"), (Checked, "checked")):
+        try:
+            sent = kind.read(content)
+        except ValueError:
+            continue
+        path = folder / f"{_safe_name(Path(name).name.partition('.')[0])}.{ending}.json"
+        if hosted:
+            about = content
+            if isinstance(sent, PublicKeys):
+                about = sent.election_id + sent.trustee.name.encode()
+            path = folder / f"trustee-{digest(about).hex()[:16]}.{ending}.json"
+        elif path.exists() and read_file(path, limit=MAX_BYTES) != content:
+            raise DeskError(
+                lazy("%(file)s already exists, with different content.", file=str(path))
+            )
+        write_file(path, content)
+        return path
+    raise DeskError(lazy("This is not a file that a trustee makes before an election."))
+
+
+def _safe_name(name: str) -> str:
+    """Return a file name that every file system accepts."""
+    return re.sub(r"[^\w-]+", "-", name).strip("-")[:MAX_NAME_CHARS] or "sealed"
+
+
+STEP_TEXTS: Mapping[Step, Text] = {
+    Step.DRAFT: lazy("Invite the trustees"),
+    Step.KEYS: lazy("Waiting for the trustees' keys."),
+    Step.FREEZE: lazy("All trustees' keys are here. Next, freeze the roll."),
+    Step.THAW: lazy("The end passed before the election was announced. Unfreeze the roll."),
+    Step.ACCEPT: lazy("The roll is frozen. Waiting for the trustees to accept."),
+    Step.COLLECT: lazy("All trustees have accepted. Next, combine their signatures."),
+    Step.CHECK: lazy("Waiting for the trustees to check what all have accepted."),
+    Step.ANNOUNCE: lazy("All trustees have checked. The election can be announced."),
+}
+BUTTONS: Mapping[Step, Text] = {
+    Step.DRAFT: lazy("Make the draft"),
+    Step.FREEZE: lazy("Freeze the roll"),
+    Step.THAW: lazy("Unfreeze the roll"),
+    Step.COLLECT: lazy("Combine the signatures"),
+    Step.ANNOUNCE: lazy("Announce it"),
+}
+"""The button for each of the officer's steps."""
+_NEED_CONFIRMATION = {Step.FREEZE, Step.THAW, Step.ANNOUNCE}
+_COMMANDS = {
+    Step.KEYS: ("draft", "quorate trustee new"),
+    Step.ACCEPT: ("definition", "quorate trustee accept"),
+    Step.CHECK: ("accepts", "quorate trustee check"),
+}
+"""For each of the trustees' steps: the file that they need, and their command."""
+
+
+@desk_page
+async def sealed(ctx: DeskContext) -> Response:
+    """Show the setup's progress."""
+    return await show_setup(ctx, ctx.query("file"))
+
+
+async def show_setup(
+    ctx: DeskContext, file: str, status: int = 200, *, errors: Sequence[FieldError] = ()
+) -> Response:
+    """Show the setup's page, with the errors of the trustees' addresses."""
+    setup, written = load_setup(ctx.desk.folder, file)
+    if written.sealed is not None and written.sealed.key_holder:
+        return redirect("/secret", file=file)
+    definition = setup.definition()
+    if definition is not None and await _is_announced(ctx, definition):
+        return redirect("/election", name=definition.title)
+    clock = await ctx.client.cluster_clock()
+    step, missing = await asyncio.to_thread(_status, setup, written, clock)
+    if step == Step.FREEZE:
+        definition = await ctx.desk.run(lambda client: define(client, setup, written))
+    warnings: Sequence[str] = ()
+    if step in {Step.DRAFT, Step.KEYS, Step.FREEZE}:
+        warnings = await ctx.desk.run(lambda client: draft_warnings(client, written))
+    not_exported: tuple[str, ...] = ()
+    if step == Step.ANNOUNCE and definition is not None:
+        members = (await ctx.client.cluster_status()).nodes
+        not_exported = SigningNodes.of(definition, members).not_exported
+    needed, command = _COMMANDS.get(step, ("", ""))
+    return ctx.render_desk(
+        "elections/sealed.html",
+        status,
+        asked=step in _NEED_CONFIRMATION,
+        button=BUTTONS.get(step),
+        command=f"{command} {_file(setup, needed).name}" if needed else "",
+        definition=definition,
+        errors=errors,
+        file=file,
+        filled=ctx.filled,
+        has_mail_account=ctx.desk.organisation.mail.is_set_up,
+        progress=await progress_of(ctx.desk, TrusteeRelay(setup.file)),
+        site_url=site_for(ctx.desk, ctx.desk.organisation, ()),
+        folder=ctx.desk.folder,
+        missing=missing,
+        needed=needed,
+        not_exported=not_exported,
+        rules=stated_rules(ctx, written.definition),
+        step=step.name,
+        trustee_page_hash=trustee_page_hash,
+        unsure=status != 200 and not errors,  # noqa: PLR2004 - HTTP
+        warnings=list(map(error_text, warnings)),
+        words=STEP_TEXTS[step],
+        written=written,
+    )
+
+
+def _status(setup: SetupFolder, written: WrittenElection, now: datetime) -> SetupStatus:
+    """Return the setup's progress. A draft of an earlier version of the file does not count."""
+    draft, terms = setup.draft(), written.sealed
+    wanted = None if terms is None else (written.name, terms.trustees)
+    if draft and not setup.definition() and (draft.title, draft.trustees) != wanted:
+        return SetupStatus(Step.DRAFT, [])
+    return setup_status(setup, now)
+
+
+async def _is_announced(ctx: DeskContext, definition: Definition) -> bool:
+    try:
+        return (await ctx.client.get_election(definition.title)).sealed == definition.e
+    except NotFound:
+        return False
+
+
+@desk_page
+async def download_for_trustees(ctx: DeskContext) -> Response:
+    """Download the file that the trustees need."""
+    setup, _ = load_setup(ctx.desk.folder, ctx.query("file"))
+    path = _file(setup, ctx.query("what"))
+    headers = {"Content-Disposition": f'attachment; filename="{path.name}"'}
+    content = read_file(path, limit=MAX_BYTES)
+    return Response(content, media_type="application/octet-stream", headers=headers)
+
+
+def _file(setup: SetupFolder, what: str) -> Path:
+    files = {
+        "draft": setup.draft_file,
+        "definition": setup.definition_file,
+        "accepts": setup.accepts_file,
+    }
+    if what not in files or not files[what].exists():
+        raise DeskError(lazy("That file is not there yet."))
+    return files[what]
+
+
+@desk_page
+async def upload_trustee_file(ctx: DeskContext) -> Response:
+    """Save a trustee's file in the officer's folder."""
+    sent = required_file(ctx, "sent")
+    save_trustee_file(ctx.desk.folder, sent.name, sent.content, hosted=ctx.desk.hosted)
+    return redirect("/sealed", file=form_value(ctx.filled, "file"))
+
+
+@desk_page
+async def next_step(ctx: DeskContext) -> Response:
+    """Run the officer's next step. If it is already done, show the step after it."""
+    file = form_value(ctx.filled, "file")
+    setup, written = load_setup(ctx.desk.folder, file)
+    clock = await ctx.client.cluster_clock()
+    step, _ = await asyncio.to_thread(_status, setup, written, clock)
+    if step.name != form_value(ctx.filled, "step") or step not in BUTTONS:
+        return redirect("/sealed", file=file)
+    if step in _NEED_CONFIRMATION and not confirmed(ctx):
+        return await show_setup(ctx, file, 422)
+
+    act = await ctx.desk.run(lambda client: _run_step(client, step, setup, written))
+    return ctx.after_action(act, lambda: redirect("/sealed", file=file))
+
+
+@desk_page
+async def discard(ctx: DeskContext) -> Response:
+    """Give up an election that is not announced: unfreeze the roll, and end the trustees' links."""
+    _check_confirmed(ctx)
+    setup, _ = load_setup(ctx.desk.folder, form_value(ctx.filled, "file"))
+
+    def run(client: Client) -> ActionResult:
+        act = abandon(client, setup)
+        if act.outcome == ActionOutcome.DONE:
+            TrusteeRelay(setup.file).discard(client)
+            setup.file.unlink(missing_ok=True)
+        return act
+
+    return ctx.after_action(await ctx.desk.run(run), lambda: redirect("/"))
+
+
+def _run_step(
+    client: Client, step: Step, setup: SetupFolder, written: WrittenElection
+) -> ActionResult:
+    done = ActionResult(ActionOutcome.DONE)
+    draft, definition = setup.draft(), setup.definition()
+    match step:
+        case Step.DRAFT if written.sealed is not None:
+            _refuse_taken(client, written.name)
+            setup.write_draft(written.name, written.sealed.trustees)
+        case Step.FREEZE:
+            definition = define(client, setup, written)
+            definition, act = freeze(client, setup, written, definition)
+            if act.outcome != ActionOutcome.DONE:
+                return act
+            setup.put(setup.definition_file, definition.written)
+        case Step.THAW if draft is not None:
+            act = client.unfreeze_roll(draft.election_id)
+            if act.outcome != ActionOutcome.DONE:
+                return act
+            setup.clear()
+        case Step.COLLECT if definition is not None:
+            setup.put_accepts(definition, setup.accepts(definition))
+        case Step.ANNOUNCE if definition is not None:
+            found = setup.accepts(definition)
+            act = client.announce_sealed(definition, found, setup.checked(definition, found))
+            if act.outcome == ActionOutcome.DONE:
+                await_signatures(client, definition)
+            return act
+        case _:
+            pass
+    return done
+
+
+def _refuse_taken(client: Client, name: str) -> None:
+    try:
+        client.get_election(name)
+    except NotFound:
+        return
+    raise DeskError(ACTION_ERRORS[ActionOutcome.NAME_TAKEN])
+
+
+MAX_DAYS = 1000
+
+
+@desk_page
+async def extend_opening(ctx: DeskContext) -> Response:
+    """Give the trustees more days."""
+    election, days = (
+        await find_sealed(ctx, form_value(ctx.filled, "name")),
+        form_value(ctx.filled, "days").strip(),
+    )
+    if not (days.isascii() and days.isdecimal() and 0 < int(days[:9]) <= MAX_DAYS):
+        raise DeskError(
+            lazy("Enter a whole number from %(least)s to %(most)s.", least=1, most=MAX_DAYS)
+        )
+    act = await ctx.client.submit_action_once(*opening_extension(election.definition.e, int(days)))
+    return ctx.after_action(act, lambda: redirect("/election", name=form_value(ctx.filled, "name")))
+
+
+@desk_page
+async def declare_key_lost(ctx: DeskContext) -> Response:
+    """Declare a trustee's key lost, so that another trustee can open instead."""
+    election = await find_sealed(ctx, form_value(ctx.filled, "name"))
+    _check_confirmed(ctx)
+    file = required_file(ctx, "takes")
+    try:
+        takes, owner, opener = read_loss(election.definition, file.content)
+    except ValueError:
+        raise DeskError(lazy("This is not a file from a trustee who will open instead.")) from None
+    if owner != form_value(ctx.filled, "owner"):
+        raise DeskError(lazy("This file is about the key of %(name)s.", name=owner))
+    act = await ctx.client.submit_action("lost", takes.payload, act_id=takes.action_id)
+    return ctx.after_action(
+        act,
+        lambda: ctx.show_message(
+            lazy("The key of %(name)s is declared lost", name=owner),
+            lazy(
+                "%(name)s opens the ballots instead, once other trustees have given their shares.",
+                name=opener,
+            ),
+            lazy(
+                "Those who help save the record, and type: "
+                "quorate trustee give-share "
+                "record.qrecord"
+            ),
+        ),
+    )
+
+
+@desk_page
+async def override_evidence(ctx: DeskContext) -> Response:
+    """Let the opening continue despite evidence. The record names the officer."""
+    election, file = (
+        await find_sealed(ctx, form_value(ctx.filled, "name")),
+        ctx.files.get("evidence"),
+    )
+    _check_confirmed(ctx)
+    definition = election.definition
+    try:
+        known = [hash_of_evidence(file.content)] if file is not None and file.content else []
+    except ValueError:
+        raise DeskError(lazy("This file does not contain evidence.")) from None
+    with tempfile.TemporaryDirectory(prefix="quorate-") as folder:
+        path = Path(folder) / f"record{SUFFIX}"
+        await ctx.client.fetch_record(definition.e, path)
+        record = await asyncio.to_thread(read_record, path)
+    try:
+        it = await asyncio.to_thread(continuation, definition, record, known)
+    except ValueError as error:
+        return ctx.show_message(
+            lazy("That can't be done"), error_text(message_of(error)), status=422
+        )
+    act = await ctx.client.submit_action_once(*it.act)
+    return ctx.after_action(act, lambda: redirect("/election", name=form_value(ctx.filled, "name")))
+
+
+async def find_sealed(ctx: DeskContext, name: str) -> SealedElection:
+    """Return the sealed election of that name. Raises NotFound."""
+    if not (e := (await ctx.client.get_election(name)).sealed):
+        raise NotFound(name)
+    return await ctx.client.get_sealed_election(name, e=e)
+
+
+def _check_confirmed(ctx: DeskContext) -> None:
+    if not confirmed(ctx):
+        raise DeskError(lazy("Tick the box to confirm. This cannot be undone."))
+
+
+def required_file(ctx: DeskContext, field: str) -> Upload:
+    """Return the file that was uploaded in a field. Raises DeskError if there is none."""
+    sent = ctx.files.get(field)
+    if sent is None or not sent.content:
+        raise DeskError(NO_FILE)
+    return sent

@@ -1,0 +1,202 @@
+"""An announced election's state, and the one step that its officers take next."""
+
+from dataclasses import dataclass
+from typing import Literal
+
+from quorate_client import (
+    ElectionDetails,
+    ElectionState,
+    GetResultsOutcome,
+    NotFound,
+    SealedElection,
+    SealedStage,
+)
+from quorate_counting.decision import awaits_casting_vote
+from quorate_counting.publishing.publication import Publication
+from quorate_counting.questions import Question
+from quorate_office.publishing import read_publication
+from quorate_office.runoff import default_name, needs_runoff
+from quorate_office.sealed.actions import signed_pages
+from quorate_proto.signing.encoding import to_base64
+from quorate_proto.v1.election_pb2 import Election
+from quorate_record.formats.booth_manifest import MANIFEST, PATH, hash_of
+from quorate_web.desk.mail.mail_state import MailState, mail_state
+from quorate_web.desk.request import DeskContext
+from quorate_web.server.static_files import static_files
+
+NextStep = Literal[
+    "resume",
+    "uncountable",
+    "signatures",
+    "invite",
+    "wait",
+    "follow",
+    "counting",
+    "open",
+    "trustees",
+    "publish",
+    "casting-vote",
+    "confirm",
+    "runoff",
+    "certificate",
+    "none",
+]
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ElectionStatus:
+    """What the desk knows about an election.
+
+    Attributes:
+        state: the name of an `ElectionState`, or COUNTING.
+        publication: the result, once it is published.
+        has_runoff: whether its run-off has been announced.
+        has_page_changed: whether the signed page hash is not that of this version's booth.
+    """
+
+    details: ElectionDetails
+    sealed: SealedElection | None
+    state: str
+    publication: Publication | None
+    mail: MailState
+    has_runoff: bool
+    has_page_changed: bool = False
+
+    @property
+    def stage(self) -> str:
+        """The name of a sealed election's stage, or an empty string."""
+        return self.sealed.stage.name if self.sealed else ""
+
+    @property
+    def is_invited(self) -> bool:
+        """Whether the invitations are out. Without any mail, a ballot shows that letters are."""
+        election = self.details.election
+        if election.meeting:  # it needs none
+            return True
+        return self.mail.invited or (not self.mail.batches and election.turnout.voted > 0)
+
+    @property
+    def is_deleted(self) -> bool:
+        """Whether its ballots are deleted."""
+        return self.details.election.HasField("delete_time")
+
+    @property
+    def is_held(self) -> bool:
+        """Whether it is a secret ballot whose key the officer holds."""
+        return self.sealed is not None and bool(self.sealed.definition.key_holder)
+
+    @property
+    def tied(self) -> list[Question]:
+        """The motions that wait for the chair's casting vote."""
+        if self.publication is None or self.stage == SealedStage.FINAL.name:
+            return []
+        return [each[0] for each in self.publication.counted if awaits_casting_vote(*each)]
+
+    @property
+    def needs_runoff(self) -> bool:
+        """Whether the result calls for a run-off. That of a meeting's vote is the chair's."""
+        if self.details.election.meeting:
+            return False
+        return self.publication is not None and needs_runoff(self.publication)
+
+    @property
+    def allowed(self) -> set[str]:
+        """The actions that the state allows."""
+        if self.sealed is not None and self.sealed.is_on_hold:
+            return set()
+        if self.is_deleted:
+            return self._allowed_by_state & {"publish"}
+        is_finished = self.details.election.HasField("finish_time")
+        return self._allowed_by_state | ({"delete"} if is_finished else set())
+
+    @property
+    def _allowed_by_state(self) -> set[str]:
+        definition, sealed = self.details.definition, self.sealed is not None
+        match self.state:
+            case "ANNOUNCED":
+                return {"extend", "annul"}
+            case "OPEN":
+                by_hand = definition.close_by_hand
+                return {"extend", "annul", *(["close"] if by_hand else [])}
+            case "CLOSED":
+                by_hand = self.stage == "COUNTED" if sealed else definition.publish_by_hand
+                return {"annul", *(["publish"] if by_hand else [])}
+            case "COUNTING":
+                return {"annul"}
+            case "PUBLISHED":
+                return set() if self.stage == "FINAL" else {"annul"}
+            case _:
+                return set()
+
+    @property
+    def next_step(self) -> NextStep:
+        """The most urgent step."""
+        is_running = self.state in {"ANNOUNCED", "OPEN"}
+        applies: dict[NextStep, bool] = {
+            "none": self.state == "ANNULLED",
+            "resume": self.sealed is not None and self.sealed.is_on_hold,
+            "uncountable": self.sealed is not None and self.sealed.is_uncountable,
+            "signatures": self.stage == "ANNOUNCED",
+            "invite": is_running and not self.is_invited,
+            "wait": self.state == "ANNOUNCED",
+            "follow": is_running,
+            "open": self.is_held and self.stage in {"OPENING", "COUNTED"},
+            "trustees": self.stage == "OPENING",
+            "publish": "publish" in self.allowed,
+            "counting": self.publication is None,
+            "casting-vote": bool(self.tied),
+            "confirm": self.stage == "PROVISIONAL",
+            "runoff": self.needs_runoff and not self.has_runoff,
+        }
+        return next((step for step in applies if applies[step]), "certificate")
+
+
+async def read_status(ctx: DeskContext, name: str) -> ElectionStatus:
+    """Return an election's status. Raises NotFound."""
+    details = await ctx.client.get_election_details(name, as_officer=True)
+    election, sealed = details.election, None
+    if election.sealed:
+        sealed = await ctx.client.get_sealed_election(name, e=election.sealed)
+    state, publication = await _state(ctx, details, sealed)
+    wants_runoff = publication is not None and needs_runoff(publication)
+    return ElectionStatus(
+        details=details,
+        sealed=sealed,
+        state=state,
+        publication=publication,
+        mail=await mail_state(ctx, election),
+        has_page_changed=state in {"ANNOUNCED", "OPEN"} and await _has_page_changed(ctx, sealed),
+        has_runoff=wants_runoff and await find_election(ctx, default_name(name)) is not None,
+    )
+
+
+async def _has_page_changed(ctx: DeskContext, sealed: SealedElection | None) -> bool:
+    # This reads the whole audit log, so a page's refreshes in the background leave it out.
+    if sealed is None or ctx.request.headers.get("sec-fetch-mode", "navigate") != "navigate":
+        return False
+    signed = await ctx.desk.run(lambda client: signed_pages(client, sealed.definition))
+    served = hash_of(static_files()[f"/{PATH}{MANIFEST}"].content)
+    return signed[-1] not in {"", to_base64(served)}
+
+
+async def _state(
+    ctx: DeskContext, details: ElectionDetails, sealed: SealedElection | None
+) -> tuple[str, Publication | None]:
+    """Return the state's name, or COUNTING; once published, the result."""
+    name, state = details.election.name, ElectionState(details.election.state)
+    if state not in {ElectionState.CLOSED, ElectionState.PUBLISHED}:
+        return state.name, None
+    if sealed is not None and state == ElectionState.CLOSED:  # its stage says more
+        return state.name, None
+    results = await ctx.client.get_results(name)
+    if results.outcome != GetResultsOutcome.AVAILABLE:
+        return "COUNTING" if results.outcome == GetResultsOutcome.COUNTING else state.name, None
+    return "PUBLISHED", read_publication(name, results, details, sealed=sealed)
+
+
+async def find_election(ctx: DeskContext, name: str) -> Election | None:
+    """Return the election of that name, if there is one."""
+    try:
+        return await ctx.client.get_election(name)
+    except NotFound:
+        return None

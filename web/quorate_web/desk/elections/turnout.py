@@ -1,0 +1,93 @@
+"""The turnout of all open elections: its page, and the task that samples it for the charts."""
+
+import asyncio
+from collections.abc import AsyncGenerator, Sequence
+from contextlib import asynccontextmanager, suppress
+from datetime import datetime
+from typing import NamedTuple
+
+from starlette.applications import Starlette
+from starlette.responses import JSONResponse, Response
+
+from quorate_client import ElectionState, QuorateError
+from quorate_client.validation import from_microseconds
+from quorate_proto.v1.election_pb2 import Turnout
+from quorate_web.desk.elections.turnout_chart import observe_turnout
+from quorate_web.desk.paging import PAGE_SIZE
+from quorate_web.desk.request import DeskContext, desk_page
+from quorate_web.desk.state import DeskSite
+
+MAX_TURNOUT_ROWS = 100
+SAMPLE_EVERY_S = 300
+
+
+class TurnoutRow(NamedTuple):
+    """An election's turnout. `left_s` is the time to its end, by the cluster's clock."""
+
+    name: str
+    title: str
+    ends: datetime
+    left_s: int
+    turnout: Turnout
+
+
+@desk_page
+async def turnout(ctx: DeskContext) -> Response:
+    """Show the turnout of every open election."""
+    clock = await ctx.client.cluster_clock()
+    return ctx.render_desk(
+        "elections/turnout.html", clock=clock, rows=await _turnout_rows(ctx, clock)
+    )
+
+
+@desk_page
+async def turnout_now(ctx: DeskContext) -> Response:
+    """Return the turnout as JSON."""
+    clock = await ctx.client.cluster_clock()
+    rows = await _turnout_rows(ctx, clock)
+    localizer = ctx.site.renderer.localizers[ctx.language]
+    texts = {"clock": localizer.format_timestamp(clock)}
+    for number, row in enumerate(rows):
+        texts[f"voted-{number}"] = localizer.format_number(row.turnout.voted)
+        texts[f"eligible-{number}"] = localizer.format_number(row.turnout.eligible)
+        texts[f"left-{number}"] = localizer.format_duration(row.left_s)
+    values = {f"bar-{number}": row.turnout.voted for number, row in enumerate(rows)}
+    seen = [row.name for row in rows]
+    over = ctx.request.query_params.getlist("name") != seen
+    return JSONResponse({"over": over, "texts": texts, "values": values})
+
+
+async def _turnout_rows(ctx: DeskContext, clock: datetime) -> Sequence[TurnoutRow]:
+    found = list[TurnoutRow]()
+    async for election in ctx.client.list_elections(page_size=PAGE_SIZE):
+        if election.state == ElectionState.OPEN and len(found) < MAX_TURNOUT_ROWS:
+            now = await ctx.client.get_election_details(election.name, as_officer=True)
+            ends = from_microseconds(now.election.end_time.ToMicroseconds())
+            left_s = max(0, int((ends - clock).total_seconds()))
+            title = now.definition.title
+            found.append(TurnoutRow(election.name, title, ends, left_s, now.election.turnout))
+    return sorted(found, key=lambda row: (row.ends, row.name))
+
+
+@asynccontextmanager
+async def sampling(app: Starlette) -> AsyncGenerator[None]:
+    """Sample the turnout while the desk runs, so that charts grow while no page is open."""
+
+    async def repeat() -> None:
+        while True:
+            await asyncio.sleep(SAMPLE_EVERY_S)
+            with suppress(QuorateError):  # the chart joins the samples on both sides of a gap
+                await _sample(app.state.site)
+
+    task = asyncio.create_task(repeat())
+    try:
+        yield
+    finally:
+        task.cancel()
+
+
+async def _sample(desk: DeskSite) -> None:
+    elections = desk.client.list_elections(page_size=PAGE_SIZE)
+    names = [each.name async for each in elections if each.state == ElectionState.OPEN]
+    for name in names[:MAX_TURNOUT_ROWS]:
+        observe_turnout(desk.folder, await desk.client.get_election_details(name, as_officer=True))

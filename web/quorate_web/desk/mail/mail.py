@@ -1,0 +1,314 @@
+"""Desk views of an election's mail: write, test, send, pause, resend and schedule it.
+
+`quorate_office.mail` does the work. Only the outbox of a practice election shows real codes.
+"""
+
+import asyncio
+from collections import Counter
+from collections.abc import Mapping, Sequence
+from datetime import UTC, datetime
+from typing import NamedTuple
+
+from starlette.responses import Response
+
+from quorate_client import ElectionState, LocalError
+from quorate_common.address import is_local_url
+from quorate_office import practice
+from quorate_office.mail import FAILED, PENDING, Delivery, Kind, Mailer, Plan, Request, State, Words
+from quorate_office.mail.background import Run
+from quorate_office.mail_account import SettingError
+from quorate_proto.signing.confusables import name_key
+from quorate_proto.v1.election_pb2 import Election
+from quorate_web.desk.fields import FieldError, FormError, moment_of, read_paragraphs
+from quorate_web.desk.mail.mail_state import (
+    SAMPLE_SITE,
+    mail_state,
+    mailer_for,
+    sender_of,
+    site_for,
+    subject_of,
+)
+from quorate_web.desk.paging import CURRENT, PAGE_SIZE, paginate
+from quorate_web.desk.refusals import describe_error
+from quorate_web.desk.request import DeskContext, confirmed, desk_page
+from quorate_web.server.forms import form_value
+from quorate_web.server.i18n import Text, lazy
+from quorate_web.server.i18n.errors import error_text
+from quorate_web.server.request import redirect
+
+KINDS = (Kind.INVITATION, Kind.REMINDER, Kind.RESULTS)
+CATEGORIES: Mapping[str, frozenset[State]] = {
+    "failed": FAILED,
+    "pending": PENDING,
+    "post": frozenset({State.NO_ADDRESS}),
+    "sent": frozenset({State.SENT}),
+}
+"""The states as an officer tells them apart, those that need attention first."""
+MAX_ELECTIONS_SHOWN = 30
+_CATEGORY_OF = {state: name for name, states in CATEGORIES.items() for state in states}
+_SETTLE_S = 1.0
+"""How long a response waits for a run. Short ones then show no progress bar."""
+
+
+class Topic(NamedTuple):
+    """The mail that a request is about. `site` is where its links lead, or ""."""
+
+    election: Election
+    kind: Kind
+    mailer: Mailer
+    site: str
+
+    @property
+    def is_practice(self) -> bool:
+        """Whether the mail is shown at the desk instead of being sent."""
+        return practice.is_practice(self.election.groups)
+
+    @property
+    def has_account(self) -> bool:
+        """Whether there is a way to send it."""
+        return self.is_practice or self.mailer.organisation.mail.is_set_up
+
+    @property
+    def is_ready(self) -> bool:
+        """Whether everything that sending needs is set."""
+        return self.has_account and bool(self.site)
+
+    @property
+    def is_local(self) -> bool:
+        """Whether real members would get links that only this machine can open."""
+        return not self.is_practice and bool(self.site) and is_local_url(self.site)
+
+    def page(self, **query: str) -> Response:
+        """Redirect to its page."""
+        return redirect("/mail", election=self.election.name, kind=self.kind, **query)
+
+
+def _parameter(ctx: DeskContext, name: str) -> str:
+    return form_value(ctx.filled, name) or ctx.query(name)
+
+
+async def _topic(ctx: DeskContext) -> Topic:
+    election = await subject_of(ctx, _parameter(ctx, "election"))
+    is_decided = election.state == ElectionState.PUBLISHED and not ctx.filled
+    usual = Kind.RESULTS if is_decided else Kind.INVITATION
+    kind = next((each for each in KINDS if each == _parameter(ctx, "kind")), usual)
+    mailer = mailer_for(ctx.desk, election.groups, fallback_site=SAMPLE_SITE)
+    return Topic(election, kind, mailer, site_for(ctx.desk, ctx.desk.organisation, election.groups))
+
+
+@desk_page
+async def mail(ctx: DeskContext) -> Response:
+    """Show one election's mail, or without an election the state of all."""
+    if ctx.query("election"):
+        return await _show(ctx, await _topic(ctx))
+    listed = ctx.client.list_elections(page_size=PAGE_SIZE)
+    elections = [
+        each async for each in listed if each.state != ElectionState.ANNULLED and not each.meeting
+    ]
+    elections.sort(key=lambda each: (each.state not in CURRENT, -each.end_time.seconds))
+    return ctx.render_desk(
+        "mail/overview.html",
+        account=ctx.desk.organisation.mail,
+        elections=[
+            (each, each.state in CURRENT, await mail_state(ctx, each))
+            for each in elections[:MAX_ELECTIONS_SHOWN]
+        ],
+    )
+
+
+async def _show(
+    ctx: DeskContext, topic: Topic, *errors: FieldError, tested: str = "", editing: bool = False
+) -> Response:
+    """Show the form for a mail that has not gone out, and else each member's state."""
+    election, kind, mailer, _ = topic
+    runs = sender_of(ctx.desk).runs(election.name, kind)
+    active = [run for run in runs if not run.ended.is_set()]
+    state = await mail_state(ctx, election)
+    batch, again = state.latest(kind), kind == Kind.REMINDER and bool(_parameter(ctx, "again"))
+    plan, obstacle = (None, None) if active else await _plan(ctx, topic, again=again)
+    is_new = plan is not None and plan.batch is None and (again or batch is None)
+    editing = editing or bool(ctx.query("edit"))
+    variables = {
+        "account": mailer.organisation.mail,
+        "after": batch.id if batch else 0,
+        "again": again,
+        "done": ctx.query("done"),
+        "errors": errors,
+        "filled": ctx.filled,
+        "mail": state,
+        "obstacle": obstacle,
+        "problems": [error_text(run.problem) for run in runs if run.problem],
+        "topic": topic,
+    }
+    status = 422 if errors else 200
+    if plan is not None and (is_new or editing):
+        words = await asyncio.to_thread(mailer.words, election.name, kind)
+        return ctx.render_desk(
+            "mail/write.html", status, plan=plan, tested=tested, words=words, **variables
+        )
+    plan = plan if plan is not None and plan.batch is not None else None
+    rows = plan.deliveries if plan else []
+    if batch and not plan:
+        rows = await asyncio.to_thread(mailer.deliveries, batch.id)
+    progress = next((run.progress for run in active if run.progress), None)
+    resume_at = progress.resume_at if progress else 0
+    return ctx.render_desk(
+        "mail/status.html",
+        status,
+        can_resend=topic.is_ready and (plan is not None or bool(active)),
+        counts=Counter(_CATEGORY_OF[row.state] for row in rows),
+        is_current=election.state in CURRENT,
+        page=paginate(ctx, _matching(rows, ctx.query("q"), ctx.query("show"))),
+        plan=plan,
+        progress=progress,
+        resumes=datetime.fromtimestamp(resume_at, UTC) if resume_at else None,
+        running=bool(active),
+        stopping=bool(active) and all(run.stop.is_set() for run in active),
+        **variables,
+    )
+
+
+async def _plan(ctx: DeskContext, topic: Topic, *, again: bool) -> tuple[Plan | None, Text | None]:
+    """Return what sending would do now, or why nothing can be sent."""
+    request = Request(topic.election.name, topic.kind, again=again)
+    try:
+        return await ctx.desk.run(lambda client: topic.mailer.plan(client, request)), None
+    except LocalError as error:
+        return None, describe_error(error)
+
+
+def _matching(rows: Sequence[Delivery], wanted: str, category: str) -> list[Delivery]:
+    words, order = name_key(wanted).split(), list(CATEGORIES)
+    found = (
+        row
+        for row in rows
+        if category in {"", _CATEGORY_OF[row.state]}
+        and all(word in name_key(f"{row.name} {row.address}") for word in words)
+    )
+    return sorted(
+        found, key=lambda row: (order.index(_CATEGORY_OF[row.state]), row.name.casefold())
+    )
+
+
+@desk_page
+async def write(ctx: DeskContext) -> Response:
+    """Store the organisation's words. Then `do` a preview, a test, or the sending."""
+    topic, do = await _topic(ctx), form_value(ctx.filled, "do")
+    election, kind, mailer, _ = topic
+    try:
+        if "text" in ctx.filled:
+            subject, text = (form_value(ctx.filled, name) for name in ("subject", "text"))
+            words = Words(subject.strip(), read_paragraphs(text))
+            await asyncio.to_thread(mailer.set_words, election.name, kind, words)
+    except SettingError as error:
+        return await _show(ctx, topic, FieldError(error.field, describe_error(error)), editing=True)
+    if do == "account":
+        return redirect("/settings/mail", election=election.name, kind=kind)
+    if do == "test":
+        return await _test(ctx, topic)
+    if do != "send" or not topic.is_ready:
+        return topic.page(edit="yes", again=form_value(ctx.filled, "again"))
+    if not (confirmed(ctx) or topic.is_practice):
+        unsure = FieldError("sure", lazy("Tick the box to confirm that you want to send it."))
+        return await _show(ctx, topic, unsure, editing="text" in ctx.filled)
+    latest = (await mail_state(ctx, election)).latest(kind)
+    is_fresh_form = form_value(ctx.filled, "after") == str(latest.id if latest else 0)
+    again = kind == Kind.REMINDER and is_fresh_form and bool(form_value(ctx.filled, "again"))
+    await _start(ctx, Request(election.name, kind, again=again))
+    return redirect("/mail/outbox", election=election.name) if topic.is_practice else topic.page()
+
+
+async def _start(ctx: DeskContext, request: Request) -> Run:
+    run = sender_of(ctx.desk).start(request)
+    await asyncio.to_thread(run.ended.wait, _SETTLE_S)
+    return run
+
+
+async def _test(ctx: DeskContext, topic: Topic) -> Response:
+    address = form_value(ctx.filled, "test").strip()
+    request = Request(topic.election.name, topic.kind)
+    try:
+        await ctx.desk.run(
+            lambda client: topic.mailer.send_test(address, topic.mailer.plan(client, request))
+        )
+    except LocalError as error:
+        return await _show(ctx, topic, FieldError("test", describe_error(error)), editing=True)
+    return await _show(ctx, topic, tested=address, editing=True)
+
+
+@desk_page
+async def pause(ctx: DeskContext) -> Response:
+    """Stop sending after the current mail."""
+    topic, sender = await _topic(ctx), sender_of(ctx.desk)
+    sender.pause(topic.election.name, topic.kind)
+    for run in sender.runs(topic.election.name, topic.kind):
+        await asyncio.to_thread(run.ended.wait, _SETTLE_S)
+    return topic.page()
+
+
+@desk_page
+async def resend(ctx: DeskContext) -> Response:
+    """Send one member their mail once more, with the code that they have now."""
+    topic, login = await _topic(ctx), form_value(ctx.filled, "name")
+    if not topic.is_ready:
+        return topic.page()
+    if topic.is_local and not confirmed(ctx):
+        return ctx.render_desk("mail/confirm_resend.html", topic=topic, login=login)
+    run = await _start(ctx, Request(topic.election.name, topic.kind, resend=(login,)))
+    if topic.is_practice:
+        return redirect("/mail/outbox", election=topic.election.name)
+    voter = await ctx.client.get_voter(login)
+    is_sent = run.progress is not None and run.progress.sent > 0
+    return topic.page(q=voter.display_name or voter.name, done="resent" if is_sent else "")
+
+
+@desk_page
+async def schedule(ctx: DeskContext) -> Response:
+    """Schedule a reminder for the time `at`, or take the one at `drop` off the schedule."""
+    topic = await _topic(ctx)
+    election, _, mailer, _ = topic
+    times = await asyncio.to_thread(mailer.reminders, election.name)
+    try:
+        if dropped := form_value(ctx.filled, "drop"):
+            times = [each for each in times if each.isoformat() != dropped]
+        else:
+            times.append(_reminder_time(ctx, election))
+        await asyncio.to_thread(mailer.set_reminders, election.name, set(times))
+    except FormError as failure:
+        return await _show(ctx, topic, *failure.errors)
+    except LocalError as failure:
+        return await _show(ctx, topic, FieldError("at", describe_error(failure)))
+    return topic.page()
+
+
+def _reminder_time(ctx: DeskContext, election: Election) -> datetime:
+    at = datetime.fromisoformat(moment_of("at", form_value(ctx.filled, "at"), ctx.zone))
+    if not datetime.now(UTC) < at < election.end_time.ToDatetime(UTC):
+        raise FormError(FieldError("at", lazy("Choose a time between now and the end of voting.")))
+    return at
+
+
+@desk_page
+async def read_bounces(ctx: DeskContext) -> Response:
+    """Look for returned mail in the account's mailbox now."""
+    topic = await _topic(ctx)
+    found = await asyncio.to_thread(topic.mailer.read_bounces)
+    return topic.page(show="failed") if found else topic.page(done="no-bounces")
+
+
+@desk_page
+async def outbox(ctx: DeskContext) -> Response:
+    """Show the mail of a practice election as its sample members would get it."""
+    topic = await _topic(ctx)
+    if not topic.is_practice:
+        return topic.page()
+    mails = await asyncio.to_thread(topic.mailer.outbox(topic.election.name).mails)
+    numbered = {str(number): each for number, each in enumerate(mails, 1)}
+    chosen = ctx.query("mail") if ctx.query("mail") in numbered else str(len(mails))
+    return ctx.render_desk(
+        "mail/outbox.html",
+        chosen=chosen,
+        mail=await mail_state(ctx, topic.election),
+        mails=numbered,
+        topic=topic,
+    )

@@ -1,0 +1,22 @@
+"""The routes for mail and letters."""
+
+from starlette.routing import Route
+
+from quorate_web.desk.mail import letters, mail, mail_account
+
+_POST = ["POST"]
+ROUTES = [
+    Route("/letters", letters.letters),
+    Route("/letters", letters.write, methods=_POST),
+    Route("/letters/print", letters.printable),
+    Route("/letters/table", letters.table),
+    Route("/mail", mail.mail),
+    Route("/mail/write", mail.write, methods=_POST),
+    Route("/mail/pause", mail.pause, methods=_POST),
+    Route("/mail/resend", mail.resend, methods=_POST),
+    Route("/mail/schedule", mail.schedule, methods=_POST),
+    Route("/mail/bounces", mail.read_bounces, methods=_POST),
+    Route("/mail/outbox", mail.outbox),
+    Route("/settings/mail", mail_account.show),
+    Route("/settings/mail", mail_account.save, methods=_POST),
+]

@@ -1,0 +1,101 @@
+"""What the desk's views of a meeting share: finding it, and reporting on an action.
+
+These pages keep themselves up to date, so an action always leads back to the live page. Its
+outcome travels there as a notice, which is shown once.
+"""
+
+import secrets
+from collections.abc import Awaitable, Callable, Mapping, Sequence
+from functools import wraps
+
+from starlette.responses import Response
+
+from quorate_client import LocalError, Meeting
+from quorate_office.meetings.attendance import members_of
+from quorate_office.meetings.refusals import MeetingRefused
+from quorate_office.roll.members import Member
+from quorate_web.desk.members.roll import all_members
+from quorate_web.desk.refusals import ACTION_ERRORS, describe_error
+from quorate_web.desk.request import DeskContext, desk_page
+from quorate_web.desk.state import Notice, keep_recent
+from quorate_web.server.forms import form_value
+from quorate_web.server.i18n import Text, lazy
+from quorate_web.server.i18n.errors import error_text
+from quorate_web.server.request import Endpoint, redirect
+
+CHANGED = lazy("Somebody has changed this since you saw it. Check it again.")
+_REFUSALS: Mapping[str, Text] = {each.name: text for each, text in ACTION_ERRORS.items()} | {
+    "DRAFT_CHANGED": CHANGED,
+    "DRAFT_NOT_FOUND": lazy("This vote has been deleted."),
+}
+"""By name, since check-ins have outcomes of the same names."""
+
+
+def refusal_text(error: MeetingRefused | LocalError) -> Text:
+    """Return the desk's wording of a refusal."""
+    if isinstance(error, LocalError):
+        return describe_error(error)
+    if error.because:
+        return error_text(error.because)
+    return _REFUSALS.get(error.outcome.name) or error_text(error.outcome.name)
+
+
+def meeting_name(ctx: DeskContext) -> str:
+    """Return the name of the meeting that the form or the address is about."""
+    return form_value(ctx.filled, "name") or ctx.query("name")
+
+
+async def read_meeting(ctx: DeskContext, *, numbers: bool = False) -> Meeting:
+    """Return the request's meeting. Raises NotFound."""
+    return await ctx.client.get_meeting(meeting_name(ctx), numbers=numbers)
+
+
+async def read_members(ctx: DeskContext, meeting: Meeting) -> list[Member]:
+    """Return the meeting's members, by name."""
+    return members_of(await all_members(ctx), meeting.terms)
+
+
+def show(
+    ctx: DeskContext, template: str, meeting: Meeting, status: int = 200, **variables: object
+) -> Response:
+    """Respond with a page about a meeting, and with the notice that the address names."""
+    notice = ctx.desk.state.meetings.notices.pop(ctx.query("notice"), None)
+    return ctx.render_desk(
+        f"meetings/{template}", status, meeting=meeting, notice=notice, **variables
+    )
+
+
+def back_to(
+    ctx: DeskContext, path: str, tone: str = "", texts: Sequence[Text] = (), *, name: str = ""
+) -> Response:
+    """Lead to a page of a meeting, by default the request's. It shows the texts in a notice."""
+    notices, key = ctx.desk.state.meetings.notices, ""
+    if texts:
+        key = secrets.token_urlsafe(9)
+        keep_recent(notices, key, Notice(tone, texts))
+    return redirect(path, name=name or meeting_name(ctx), notice=key)
+
+
+def after_saving(ctx: DeskContext, warnings: Sequence[str], name: str = "") -> Response:
+    """Lead to the chair's page, with the nodes' warnings about what was saved."""
+    texts = [lazy("Please check"), *map(error_text, warnings)] if warnings else []
+    return back_to(ctx, "/meeting", "warn", texts, name=name)
+
+
+Action = Callable[[DeskContext], Awaitable[Response | None]]
+
+
+def meeting_action(path: str) -> Callable[[Action], Endpoint]:
+    """Make an endpoint of an action. It leads to `path` unless it responds, also if refused."""
+
+    def decorate(action: Action) -> Endpoint:
+        @wraps(action)
+        async def view(ctx: DeskContext) -> Response:
+            try:
+                return await action(ctx) or back_to(ctx, path)
+            except (MeetingRefused, LocalError) as error:
+                return back_to(ctx, path, "bad", [lazy("That was not done"), refusal_text(error)])
+
+        return desk_page(view)
+
+    return decorate

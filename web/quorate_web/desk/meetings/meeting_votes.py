@@ -1,0 +1,201 @@
+"""The desk's form for one vote of a meeting. Its questions have the election form's fields."""
+
+from collections.abc import Sequence
+from dataclasses import replace
+
+from starlette.responses import Response
+
+from quorate_client import ActionOutcome, LocalError, Meeting, MeetingState, MeetingVote, VoteResult
+from quorate_counting.definition import MAX_TITLE_BYTES
+from quorate_office.meetings import weighting
+from quorate_office.meetings.attendance import find_member, unique_names
+from quorate_office.meetings.refusals import MeetingRefused, require
+from quorate_office.meetings.votes import find_vote, is_unopened, title_for
+from quorate_office.roll.members import Member
+from quorate_record.meetings import VoteDraft
+from quorate_web.desk.elections.election_form import (
+    METHOD_FIELDS,
+    METHOD_NAMES,
+    questions_in,
+    read_questions,
+    read_rare_weights,
+    with_questions,
+)
+from quorate_web.desk.elections.question_form import question_fields
+from quorate_web.desk.fields import FieldError, FormError, read_lines, read_number
+from quorate_web.desk.meetings.chair import open_now
+from quorate_web.desk.meetings.meeting_request import (
+    after_saving,
+    back_to,
+    meeting_action,
+    read_meeting,
+    read_members,
+    refusal_text,
+    show,
+)
+from quorate_web.desk.meetings.meetings import WEIGHTED, check_length, read_weighted
+from quorate_web.desk.refusals import DeskError, describe_error
+from quorate_web.desk.request import DeskContext, confirmed
+from quorate_web.server.forms import FormFields, form_value
+from quorate_web.server.i18n import lazy
+
+_CHANGED = lazy(
+    "Somebody has changed this vote since you began. If you save again, yours takes its place."
+)
+
+
+@meeting_action("/meeting")
+async def form(ctx: DeskContext) -> Response:
+    """Show a vote for rewording, or the form for a new motion or election."""
+    meeting = await read_meeting(ctx)
+    if not ctx.query("vote"):
+        is_election = ctx.query("kind") == "election"
+        return _show(ctx, meeting, _new_fields(meeting, is_election=is_election))
+    vote = find_vote(meeting, ctx.query("vote"))
+    if not is_unopened(vote):
+        raise MeetingRefused(ActionOutcome.VOTE_OPENED)
+    return _show(ctx, meeting, _fields_of(meeting, vote, await read_members(ctx, meeting)))
+
+
+def _new_fields(meeting: Meeting, *, is_election: bool) -> FormFields:
+    """Return an empty form. During the meeting, a new vote is the next one."""
+    waiting = (at for at, vote in enumerate(meeting.votes, 1) if is_unopened(vote))
+    place = next(waiting, 0) if meeting.state == MeetingState.OPEN else 0
+    question = {"method": "plurality", "seats": "1"} if is_election else {"method": "motion"}
+    fields = {
+        "position": [str(place)],
+        "secret": ["yes" if is_election else ""],  # people are elected by secret ballot
+        "weighted": [WEIGHTED[weighting.rule_of(meeting)]],
+    }
+    return with_questions(fields, [{"text": "", "blank": "yes" if is_election else "", **question}])
+
+
+def _fields_of(meeting: Meeting, vote: MeetingVote, members: Sequence[Member]) -> FormFields:
+    draft, names = vote.draft, unique_names(members)
+    fields = {
+        "excluded": "\n".join(sorted(names[each] for each in draft.excluded if each in names)),
+        "replaces": draft.digest.hex(),
+        "secret": "yes" if draft.secret else "",
+        "title": "" if draft.title == title_for(draft.questions[0].text) else draft.title,
+        "vote": vote.name,
+        "weighted": WEIGHTED[weighting.weighting_of(draft)],
+    }
+    if weighting.sorts_by_weight(meeting, draft):
+        fields["small"] = "accept" if draft.count_every_ballot else "withhold"
+    questions = [question_fields(each, {}) for each in draft.questions]
+    return with_questions({name: [value] for name, value in fields.items()}, questions)
+
+
+def _show(
+    ctx: DeskContext,
+    meeting: Meeting,
+    filled: FormFields,
+    errors: Sequence[FieldError] = (),
+) -> Response:
+    return show(
+        ctx,
+        "vote.html",
+        meeting,
+        422 if errors else 200,
+        errors=errors,
+        filled=filled,
+        has_weights=weighting.has_weights(meeting),
+        method_fields=METHOD_FIELDS,
+        methods=METHOD_NAMES,
+        questions=questions_in(filled),
+        rule=weighting.rule_of(meeting),
+    )
+
+
+@meeting_action("/meeting")
+async def save(ctx: DeskContext) -> Response:
+    """Save a vote, and open it if the officer asks. A refused form keeps what was typed."""
+    meeting = await read_meeting(ctx)
+    members, filled = await read_members(ctx, meeting), ctx.filled
+    old = meeting.vote(form_value(filled, "vote"))
+    try:
+        draft = _read_weighting(filled, meeting, _read_draft(filled, members, old))
+        if old and old.draft.digest.hex() not in {
+            draft.digest.hex(),
+            form_value(filled, "replaces"),
+        }:
+            filled = {**filled, "replaces": [old.draft.digest.hex()]}
+            return _show(ctx, meeting, filled, [FieldError("save", _CHANGED)])
+        put = await _put(ctx, meeting, draft, old)
+        if old:
+            await ctx.desk.run(lambda client: weighting.keep_rule(client, meeting))
+    except FormError as invalid:
+        return _show(ctx, meeting, filled, invalid.errors)
+    except (MeetingRefused, LocalError) as error:
+        return _show(ctx, meeting, filled, [FieldError("save", refusal_text(error))])
+    if form_value(filled, "do") == "open":
+        try:
+            await open_now(ctx, put.name)
+        except (MeetingRefused, LocalError) as error:
+            texts = [lazy("The vote is saved, but not open"), refusal_text(error)]
+            return back_to(ctx, "/meeting", "bad", texts)
+    return after_saving(ctx, put.warnings)
+
+
+async def _put(
+    ctx: DeskContext, meeting: Meeting, draft: VoteDraft, old: MeetingVote | None
+) -> VoteResult:
+    """Store the vote. A form that is sent twice makes one vote."""
+    name = old.name if old else f"{meeting.name}-{ctx.action_id.hex()[:6]}"
+    position = read_number("position", form_value(ctx.filled, "position") or "0")
+    if (old.draft == draft and not position) if old else meeting.vote(name):
+        return VoteResult(ActionOutcome.DONE, name=name)
+    put = await ctx.client.put_vote(
+        meeting.name,
+        draft,
+        name=name,
+        replaces=old.draft.digest if old else b"",
+        position=min(position, len(meeting.votes) + (old is None)),
+        act_id=ctx.action_id,
+    )
+    require(put)
+    return put
+
+
+def _read_draft(
+    filled: FormFields, members: Sequence[Member], old: MeetingVote | None
+) -> VoteDraft:
+    """Return the form's vote, with those of its settings that the form lacks. Raises FormError."""
+    questions = read_questions(questions_in(filled))
+    title = " ".join(form_value(filled, "title").split()) or title_for(questions[0].text)
+    check_length("title", title, MAX_TITLE_BYTES)
+    try:
+        lines = read_lines(form_value(filled, "excluded"))
+        excluded = {find_member(members, line).number for line in lines}
+    except LocalError as error:
+        raise FormError(FieldError("excluded", describe_error(error))) from None
+    return replace(
+        old.draft if old else VoteDraft(title, questions),
+        title=title,
+        questions=questions,
+        secret=bool(form_value(filled, "secret")),
+        excluded=tuple(sorted(excluded)),
+    )
+
+
+def _read_weighting(filled: FormFields, meeting: Meeting, draft: VoteDraft) -> VoteDraft:
+    """Return the draft with the officer's choices about weights. Raises FormError."""
+    weighted = read_weighted(filled)
+    is_stated = draft.weighted or any(each.weighted is not None for each in draft.questions)
+    if weighted is not None or not is_stated:
+        if weighting.has_weights(meeting) and weighted is weighting.rule_of(meeting) is None:
+            raise FormError(FieldError("weighted", lazy("Choose how the ballots count.")))
+        draft = weighting.weigh(meeting, draft, weighted=weighted)
+    if not weighting.sorts_by_weight(meeting, draft):
+        return draft
+    return replace(draft, count_every_ballot=read_rare_weights(filled) == "accept")
+
+
+@meeting_action("/meeting")
+async def delete(ctx: DeskContext) -> None:
+    """Delete a vote that has not been opened."""
+    if not confirmed(ctx):
+        raise DeskError(lazy("Tick the box to confirm. This cannot be undone."))
+    meeting = await read_meeting(ctx)
+    require(await ctx.client.delete_vote(meeting.name, form_value(ctx.filled, "vote")))
+    await ctx.desk.run(lambda client: weighting.keep_rule(client, meeting))

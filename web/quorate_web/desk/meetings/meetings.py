@@ -1,0 +1,252 @@
+"""Desk views of meetings as a whole: the list, a meeting's settings, and its minutes."""
+
+import re
+from base64 import b64encode
+from collections.abc import Sequence
+from dataclasses import replace
+from hashlib import sha256
+from itertools import chain
+from zoneinfo import ZoneInfo
+
+from starlette.responses import HTMLResponse, Response
+
+from quorate_client import Client, InvalidRequest, LocalError, Meeting, MeetingState
+from quorate_client.validation import from_microseconds, parse_time, timestamp
+from quorate_common.messages import Message
+from quorate_counting.definition import MAX_TITLE_BYTES
+from quorate_counting.questions import MAX_TEXT_BYTES, QuestionError
+from quorate_counting.rules import Quorum
+from quorate_office.meetings import weighting
+from quorate_office.meetings.changes import change_meeting
+from quorate_office.meetings.minutes import Minutes, read_minutes
+from quorate_office.meetings.minutes_page import write_minutes
+from quorate_office.meetings.refusals import MeetingRefused, require
+from quorate_office.roll.credentials import CodeList
+from quorate_office.weighting import count_weights
+from quorate_record.meetings import ID_BYTES, MAX_PROXIES_HELD, MeetingTerms
+from quorate_web.desk.elections.drafts import count_groups
+from quorate_web.desk.elections.election_form import groups_in, names_for
+from quorate_web.desk.elections.question_form import rule_fields, rule_table
+from quorate_web.desk.fields import (
+    FieldError,
+    FormError,
+    moment_of,
+    read_number,
+    read_paragraphs,
+    written,
+)
+from quorate_web.desk.meetings.meeting_request import (
+    after_saving,
+    back_to,
+    meeting_action,
+    meeting_name,
+    read_meeting,
+    refusal_text,
+)
+from quorate_web.desk.paging import PAGE_SIZE
+from quorate_web.desk.refusals import DeskError
+from quorate_web.desk.request import DeskContext, confirmed, desk_page
+from quorate_web.server.forms import FormFields, form_value
+from quorate_web.server.i18n import lazy
+from quorate_web.server.i18n.errors import error_text
+from quorate_web.server.request import redirect
+
+_ORDER = {MeetingState.OPEN: 0, MeetingState.PLANNED: 1, MeetingState.ENDED: 2}
+WEIGHTED = {True: "yes", False: "no", None: ""}
+"""The values of the field `weighted`."""
+_STYLE = re.compile(rb"<style>(.*?)</style>", re.DOTALL)
+
+
+@desk_page
+async def meetings(ctx: DeskContext) -> Response:
+    """List the meetings, the running ones first."""
+    found = [each async for each in ctx.client.list_meetings()]
+    in_order = sorted(found, key=lambda each: (_ORDER[each.state], -each.starts_us))
+    return ctx.render_desk("meetings/list.html", meetings=in_order)
+
+
+@desk_page
+async def settings(ctx: DeskContext) -> Response:
+    """Show a meeting's settings, or the form for a new meeting."""
+    if meeting_name(ctx):
+        meeting = await read_meeting(ctx)
+        return await _form(ctx, meeting, _fields_of(meeting, ctx.zone))
+    usual = {"max_proxies": ["0"], "quorum_counts": ["represented"], "check_in": ["self"]}
+    return await _form(ctx, None, {**usual, "groups": list(await count_groups(ctx))})
+
+
+def _fields_of(meeting: Meeting, zone: str) -> FormFields:
+    terms, quorum = meeting.terms, meeting.terms.quorum
+    fields = {
+        **rule_fields("quorum", quorum.as_json() if quorum else {}),
+        "check_in": "self" if terms.self_check_in else "door",
+        "description": terms.description,
+        "max_proxies": str(terms.max_proxies),
+        "quorum_counts": quorum.counts if quorum else "represented",
+        "starts": written(from_microseconds(terms.starts_us), zone) if terms.starts_us else "",
+        "title": terms.title,
+        "weighted": WEIGHTED[weighting.rule_of(meeting)],
+    }
+    return {name: [value] for name, value in fields.items()} | {"groups": list(terms.groups)}
+
+
+async def _form(
+    ctx: DeskContext,
+    meeting: Meeting | None,
+    filled: FormFields,
+    errors: Sequence[FieldError] = (),
+) -> Response:
+    sizes = await count_groups(ctx)
+
+    def asks_weighting(client: Client) -> bool:
+        matters = form_value(filled, "weighted") or count_weights(client, sizes).keys() - {1}
+        return bool(matters) and weighting.can_store_rule(client)
+
+    return ctx.render_desk(
+        "meetings/settings.html",
+        422 if errors else 200,
+        asks_weighting=await ctx.desk.run(asks_weighting),
+        errors=errors,
+        filled=filled,
+        groups=dict.fromkeys(groups_in(filled), 0) | sizes,
+        meeting=meeting,
+        notice=None,
+        zone=ctx.zone,
+    )
+
+
+@desk_page
+async def save(ctx: DeskContext) -> Response:
+    """Create a meeting, or change its settings."""
+    meeting = await read_meeting(ctx) if meeting_name(ctx) else None
+    try:
+        terms = _read_terms(ctx)
+        return await (_change(ctx, meeting, terms) if meeting else _create(ctx, terms))
+    except FormError as invalid:
+        return await _form(ctx, meeting, ctx.filled, invalid.errors)
+    except (MeetingRefused, LocalError) as error:
+        return await _form(ctx, meeting, ctx.filled, [FieldError("save", refusal_text(error))])
+    except InvalidRequest as error:
+        return await _form(ctx, meeting, ctx.filled, [FieldError("save", error_text(str(error)))])
+
+
+async def _create(ctx: DeskContext, terms: MeetingTerms) -> Response:
+    """Create the meeting under a free name. A form that is sent twice makes one meeting."""
+    taken = {each.name async for each in ctx.client.list_elections(page_size=PAGE_SIZE)}
+    taken |= {each.name async for each in ctx.client.list_drafts(page_size=PAGE_SIZE)}
+    async for each in ctx.client.list_meetings():
+        taken.add(each.name)
+        if each.title == terms.title:
+            other = await ctx.client.get_meeting(each.name)
+            if other.terms.meeting_id == terms.meeting_id:
+                return redirect("/meeting", name=each.name)
+    name = next(name for name in names_for(terms.title) if name not in taken)
+    require(put := await ctx.client.put_meeting(name, terms, act_id=ctx.action_id))
+    return after_saving(ctx, put.warnings, name)
+
+
+async def _change(ctx: DeskContext, meeting: Meeting, typed: MeetingTerms) -> Response:
+    old = meeting.terms
+    terms = replace(typed, meeting_id=old.meeting_id, charter=old.charter)
+    drafts = weighting.follow_rule(meeting, weighted=terms.weighted)
+    if terms.weighted in {None, weighting.rule_of(meeting)}:  # not asked, or not changed
+        terms, drafts = replace(terms, weighted=old.weighted), {}
+    changed = await ctx.desk.run(
+        lambda it: change_meeting(it, meeting.name, meeting, terms, drafts)
+    )
+    if any(
+        weighting.sorts_by_weight(meeting, it) and not it.count_every_ballot
+        for it in drafts.values()
+    ):
+        choose = lazy(
+            "Edit each secret vote, and choose “Count every ballot” or “Keep rare weights secret”."
+        )
+        return back_to(ctx, "/meeting", "warn", [lazy("Secret votes now count by weight"), choose])
+    return after_saving(ctx, list(dict.fromkeys(chain(*changed.values()))))
+
+
+def read_weighted(filled: FormFields) -> bool | None:
+    """Return the form's choice of weighting, if it has one."""
+    return {"yes": True, "no": False}.get(form_value(filled, "weighted"))
+
+
+def _read_terms(ctx: DeskContext) -> MeetingTerms:
+    """Return the form's settings, with an id that follows from the form. Raises FormError."""
+    filled = ctx.filled
+    title = " ".join(form_value(filled, "title").split())
+    description = read_paragraphs(form_value(filled, "description"))
+    if not title:
+        raise FormError(FieldError("title", lazy("Fill in this field.")))
+    check_length("title", title, MAX_TITLE_BYTES)
+    check_length("description", description, MAX_TEXT_BYTES)
+    if not (groups := groups_in(filled)):
+        raise FormError(FieldError("groups", lazy("Choose at least one group.")))
+    most = read_number("max_proxies", form_value(filled, "max_proxies").strip() or "0")
+    if most > MAX_PROXIES_HELD:
+        error = lazy("Enter a number from 0 to %(most)s.", most=MAX_PROXIES_HELD)
+        raise FormError(FieldError("max_proxies", error))
+    starts_us = 0
+    if starts := form_value(filled, "starts"):
+        moment = parse_time(moment_of("starts", starts, ctx.zone))
+        starts_us = timestamp(moment, "starts").ToMicroseconds()
+    return MeetingTerms(
+        meeting_id=sha256(ctx.action_id).digest()[:ID_BYTES],
+        title=title,
+        groups=tuple(sorted(groups)),
+        quorum=_read_quorum(filled),
+        max_proxies=most,
+        self_check_in=form_value(filled, "check_in") != "door",
+        starts_us=starts_us,
+        description=description,
+        weighted=read_weighted(filled),
+    )
+
+
+def check_length(field: str, text: str, most: int) -> None:
+    """Raise FormError if a text has more than `most` bytes."""
+    if (size := len(text.encode())) > most:
+        message = Message("is too long", code="too-long", size=size, most=most)
+        raise FormError(FieldError(field, error_text(message)))
+
+
+def _read_quorum(filled: FormFields) -> Quorum | None:
+    if form_value(filled, "quorum").strip() in {"", "0"}:
+        return None
+    rule = rule_table("quorum", {name: form_value(filled, name) for name in filled})
+    try:
+        return Quorum.from_json(rule | {"counts": form_value(filled, "quorum_counts")})
+    except QuestionError as error:
+        message = Message(str(error), error.code, **error.params)
+        raise FormError(FieldError("quorum", error_text(message))) from None
+
+
+@meeting_action("/meeting")
+async def delete(ctx: DeskContext) -> Response:
+    """Delete a meeting that has not begun."""
+    if not confirmed(ctx):
+        raise DeskError(lazy("Tick the box to confirm. This cannot be undone."))
+    require(await ctx.client.delete_meeting(meeting_name(ctx)))
+    return redirect("/meetings")
+
+
+@desk_page
+async def minutes(ctx: DeskContext) -> Response:
+    """Show the minutes so far, as a document to print or to save."""
+
+    def read(client: Client) -> Minutes:
+        letters = CodeList(ctx.desk.letters)
+        return read_minutes(client, letters, meeting_name(ctx), language=ctx.language)
+
+    page = write_minutes(
+        await ctx.desk.run(read),
+        organisation=ctx.desk.organisation.name,
+        language=ctx.language,
+        zone=ZoneInfo(ctx.zone),
+    )
+    styles = (b64encode(sha256(each).digest()).decode() for each in _STYLE.findall(page))
+    allowed = " ".join(f"'sha256-{each}'" for each in styles)
+    policy = f"default-src 'none'; style-src {allowed}; base-uri 'none'; frame-ancestors 'none'"
+    headers = {"Content-Security-Policy": policy}
+    if ctx.query("download"):
+        headers["Content-Disposition"] = 'attachment; filename="minutes.html"'
+    return HTMLResponse(page, headers=headers)

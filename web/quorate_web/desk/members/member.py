@@ -1,0 +1,169 @@
+"""Desk views of one member: add, edit, remove, and make a new code."""
+
+import re
+from collections.abc import Callable
+from typing import TypeVar
+
+from starlette.responses import Response
+
+from quorate_client import Client, NotDone
+from quorate_office import practice
+from quorate_office.roll import members
+from quorate_office.roll.credentials import CodeList
+from quorate_office.roll.latecomers import find_latecomers
+from quorate_office.roll.members import Member, MemberError, RollRefused
+from quorate_office.roll.plan import DEFAULT_GROUP, leaves_address
+from quorate_web.desk.fields import FieldError, FormError, read_number
+from quorate_web.desk.members.new_codes import send_new_codes
+from quorate_web.desk.members.roll import all_members, frozen_until
+from quorate_web.desk.paging import current_elections
+from quorate_web.desk.refusals import describe_error, roll_error
+from quorate_web.desk.request import DeskContext, confirmed, desk_page
+from quorate_web.server.forms import form_value
+from quorate_web.server.i18n import lazy
+from quorate_web.server.request import redirect
+
+T = TypeVar("T")
+
+_NUMBER = re.compile("[0-9]{1,9}")
+
+
+async def _change(ctx: DeskContext, work: Callable[[Client, CodeList], T]) -> T:
+    return await ctx.desk.run_with_codes(lambda client: work(client, CodeList(ctx.desk.letters)))
+
+
+async def _get(ctx: DeskContext, login: str) -> Member:
+    file = ctx.desk.letters
+    return await ctx.desk.run(lambda client: members.get_member(client, CodeList(file), login))
+
+
+async def _form(
+    ctx: DeskContext, member: Member | None, *errors: FieldError, asks_namesake: bool = False
+) -> Response:
+    """Show a member's page, or with None the form for a new one."""
+    groups = members.count_by_group(await all_members(ctx))
+    groups.pop(practice.GROUP, None)
+    late = await ctx.desk.run(
+        lambda client: find_latecomers(client, [member.login_id] if member else [])
+    )
+    missed = {each.election.name for each in late}
+    elections = [each for each in await current_elections(ctx) if each.name not in missed]
+    return ctx.render_desk(
+        "members/voter.html",
+        422 if ctx.filled else 200,
+        asks_namesake=asks_namesake,
+        elections=[e for e in elections if member and member.group in e.groups],
+        errors=errors,
+        filled=ctx.filled,
+        frozen_until=await frozen_until(ctx),
+        groups=list(groups),
+        latecomers=late,
+        member=member,
+        outcome=ctx.query("done"),
+        usual_group=max(groups, key=groups.__getitem__, default=DEFAULT_GROUP),
+    )
+
+
+@desk_page
+async def show(ctx: DeskContext) -> Response:
+    """Show one member."""
+    return await _form(ctx, await _get(ctx, ctx.query("name")))
+
+
+@desk_page
+async def new(ctx: DeskContext) -> Response:
+    """Show the form for a new member."""
+    return await _form(ctx, None)
+
+
+@desk_page
+async def save(ctx: DeskContext) -> Response:
+    """Add a member, or edit the one whose login id is `name`."""
+    login = form_value(ctx.filled, "name")
+    known = await _get(ctx, login) if login else None
+    try:
+        member = await _change(ctx, lambda client, letters: _save(ctx, client, letters))
+    except RollRefused as refusal:
+        return ctx.show_message(*roll_error(refusal.result), status=409)
+    except FormError as failure:
+        errors, is_namesake = failure.errors, False
+    except MemberError as failure:
+        field = "display_name" if failure.field == "name" else failure.field
+        is_namesake = getattr(failure.args[0], "code", "") == "namesake"
+        errors = (FieldError("namesake" if is_namesake else field, describe_error(failure)),)
+    else:
+        is_exposed = known is not None and leaves_address(known.email, member.email)
+        if is_exposed and form_value(ctx.filled, "replace-code"):
+            return await _replace_and_send(ctx, login)
+        return redirect("/voter", name=member.login_id, done="saved" if login else "added")
+    return await _form(ctx, known, *errors, asks_namesake=is_namesake)
+
+
+async def _replace_and_send(ctx: DeskContext, login: str) -> Response:
+    try:
+        await _change(ctx, lambda client, codes: members.reissue_code(client, codes, login))
+    except RollRefused as refusal:
+        reasons = roll_error(refusal.result)[1:]
+    except NotDone as error:
+        reasons = (describe_error(error),)
+    else:
+        resends = await send_new_codes(ctx.desk, {login})
+        return redirect("/voter", name=login, done="resent" if resends else "reissued")
+    title = lazy("The address is saved, but the old link still works")
+    return ctx.show_message(title, *reasons, status=409)
+
+
+def _save(ctx: DeskContext, client: Client, letters: CodeList) -> Member:
+    name, email, number, group = (
+        form_value(ctx.filled, field).strip()
+        for field in ("display_name", "email", "member_number", "group")
+    )
+    weight = read_number("weight", form_value(ctx.filled, "weight").strip() or "1")
+    if login := form_value(ctx.filled, "name"):
+        return members.edit_member(
+            client,
+            letters,
+            login,
+            display_name=name,
+            email=email,
+            member_number=number,
+            group=group,
+            weight=weight,
+        )
+    return members.add_member(
+        client,
+        letters,
+        name,
+        email=email,
+        member_number=number,
+        group=group,
+        weight=weight,
+        namesake=bool(form_value(ctx.filled, "namesake")),
+    )
+
+
+@desk_page
+async def reissue(ctx: DeskContext) -> Response:
+    """Give a member a new code. Submitting the form again makes no other."""
+    login, seen = form_value(ctx.filled, "name"), form_value(ctx.filled, "replaces")
+    replaces = int(seen) if _NUMBER.fullmatch(seen) else 0
+    try:
+        await _change(
+            ctx, lambda client, codes: members.reissue_code(client, codes, login, replaces=replaces)
+        )
+    except RollRefused as refusal:
+        return ctx.show_message(*roll_error(refusal.result), status=409)
+    return redirect("/voter", name=login, done="reissued")
+
+
+@desk_page
+async def remove(ctx: DeskContext) -> Response:
+    """Remove a member from the signed roll."""
+    member = await _get(ctx, form_value(ctx.filled, "name"))
+    if not confirmed(ctx):
+        return await _form(ctx, member)
+    try:
+        await ctx.desk.run(lambda client: members.remove_member(client, member.login_id))
+    except RollRefused as refusal:
+        return ctx.show_message(*roll_error(refusal.result), status=409)
+    return ctx.render_desk("members/removed.html", member=member)

@@ -1,0 +1,66 @@
+"""Desk views of the whole roll: the list of members, and its export."""
+
+import asyncio
+from datetime import datetime
+
+from starlette.responses import Response
+
+from quorate_office import practice
+from quorate_office.roll.credentials import CodeList
+from quorate_office.roll.csv_table import roll_as_csv
+from quorate_office.roll.members import Member, count_by_group, list_members, search_members
+from quorate_web.desk.elections.freezes import orphaned_freezes
+from quorate_web.desk.elections.sealed import planned_ends
+from quorate_web.desk.paging import (
+    CURRENT,
+    PAGE_SIZE,
+    paginate,
+)
+from quorate_web.desk.request import DeskContext, desk_page
+
+
+async def all_members(ctx: DeskContext) -> list[Member]:
+    """Return everybody on the roll, with the addresses in the officer's folder."""
+    return await ctx.desk.run(lambda client: list_members(client, CodeList(ctx.desk.letters)))
+
+
+async def frozen_until(ctx: DeskContext) -> datetime | None:
+    """Return the end of the last sealed election that freezes the roll, if there is one."""
+    elections = [each async for each in ctx.client.list_elections(page_size=PAGE_SIZE)]
+    ends = [e.end_time.ToDatetime() for e in elections if e.sealed and e.state in CURRENT]
+    announced = {each.name for each in elections}
+    if planned := await asyncio.to_thread(planned_ends, ctx.desk.folder, announced):
+        now = await ctx.client.cluster_clock()
+        ends += [end.replace(tzinfo=None) for end in planned if end > now]
+    return max(ends, default=None)
+
+
+@desk_page
+async def roll(ctx: DeskContext) -> Response:
+    """Show the members who match the query, or ask for a list if there are none yet."""
+    members = await all_members(ctx)
+    wanted, group = ctx.query("q").strip(), ctx.query("group")
+    if not (wanted or group) and all(each.group == practice.GROUP for each in members):
+        return ctx.render_desk("members/upload.html", is_first=True, samples=members)
+    found = search_members(members, wanted, group=group)
+    if ctx.query("email") == "none":
+        found = [each for each in found if not each.email]
+    return ctx.render_desk(
+        "members/list.html",
+        freezes=await orphaned_freezes(ctx),
+        frozen_until=await frozen_until(ctx),
+        groups=count_by_group(members),
+        is_weighted=any(each.weight > 1 for each in members),
+        page=paginate(ctx, found),
+        total=len(members),
+        without_email=sum(not each.email for each in members),
+    )
+
+
+@desk_page
+async def export(ctx: DeskContext) -> Response:
+    """Download the roll as CSV, without codes."""
+    everybody = [each async for each in ctx.client.list_voters(page_size=PAGE_SIZE)]
+    written = roll_as_csv(everybody).encode("utf-8-sig")  # Excel looks for the mark
+    headers = {"Content-Disposition": 'attachment; filename="roll.csv"'}
+    return Response(written, media_type="text/csv", headers=headers)

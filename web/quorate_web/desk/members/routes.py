@@ -1,0 +1,26 @@
+"""The routes for the member list."""
+
+from starlette.routing import Route
+
+from quorate_web.desk.members import erasure, member, roll, roll_import
+
+_POST = ["POST"]
+ROUTES = [
+    Route("/roll", roll.roll),
+    Route("/roll/import", roll_import.upload_form),
+    Route("/roll/upload", roll_import.upload, methods=_POST),
+    Route("/roll/columns", roll_import.columns),
+    Route("/roll/look", roll_import.preview_import, methods=_POST),
+    Route("/roll/begin", roll_import.start_import, methods=_POST),
+    Route("/roll/progress", roll_import.progress),
+    Route("/roll/progress/now", roll_import.progress_now),
+    Route("/roll.csv", roll.export),
+    Route("/voter", member.show),
+    Route("/voter/new", member.new),
+    Route("/voter/save", member.save, methods=_POST),
+    Route("/voter/reissue", member.reissue, methods=_POST),
+    Route("/voter/strike", member.remove, methods=_POST),
+    Route("/voter/erase", erasure.ask),
+    Route("/voter/erase", erasure.erase, methods=_POST),
+    Route("/roll/former", erasure.former),
+]

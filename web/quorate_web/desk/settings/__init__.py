@@ -1,0 +1,1 @@
+"""The desk's pages for the organisation's settings and the audit log."""

@@ -1,0 +1,15 @@
+"""The routes for the organisation's settings and the audit log."""
+
+from starlette.routing import Route
+
+from quorate_web.desk.settings import audit_log, organisation
+
+_POST = ["POST"]
+ROUTES = [
+    Route("/settings", organisation.settings),
+    Route("/settings", organisation.save, methods=_POST),
+    Route("/settings/zone", organisation.assume_zone, methods=_POST),
+    Route("/log", audit_log.log),
+    Route("/log.json", audit_log.log_file),
+    Route("/looks/organisation.toml", organisation.public_settings),
+]
