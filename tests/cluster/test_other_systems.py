@@ -44,7 +44,8 @@ method = "motion"
 IMPORT_ALL = """
 import importlib, pkgutil
 packages = "common proto counting record client office operations cli web".split()
-server = {f"quorate_web.{name}" for name in ("__main__", "site.server", "server.connections", "server.workers")}
+names = "__main__", "site.server", "server.connections", "server.workers"
+server = {f"quorate_web.{name}" for name in names}
 for package in map(importlib.import_module, map("quorate_{}".format, packages)):
     for found in pkgutil.walk_packages(package.__path__, f"{package.__name__}."):
         if found.name not in server and ".desk.hosted." not in found.name:

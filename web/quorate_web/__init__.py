@@ -1,7 +1,7 @@
 """The voters' web server, a client of the whole cluster, and the officers' desk.
 
-`site/` has the voters' pages, `desk/` the officers', and `server/` what both share. `static/` has the
-scripts and styles that both serve. `booth/` and `trustee/` are the static pages for sealed
+`site/` has the voters' pages, `desk/` the officers', and `server/` what both share. `static/` has
+the scripts and styles that both serve. `booth/` and `trustee/` are the static pages for sealed
 elections, whose files anybody can compare with a hash.
 
 The server keeps no session state, so any web server of a site can answer any request.

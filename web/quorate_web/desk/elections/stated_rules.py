@@ -5,6 +5,7 @@ from quorate_counting.display import isolated
 from quorate_counting.publishing.rules import describe_rules, describe_tie_rule
 from quorate_counting.questions import Question
 from quorate_counting.registry import PLURALITY
+from quorate_web.desk.request import DeskContext
 
 
 def stated_rules(ctx: DeskContext, definition: Definition) -> list[tuple[Question, list[str]]]:

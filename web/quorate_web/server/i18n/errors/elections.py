@@ -1,0 +1,148 @@
+"""The wording of errors about elections."""
+
+from quorate_web.server.i18n import lazy
+
+TEXTS = {
+    # The practice election
+    "practice-roll-frozen": lazy(
+        "The members cannot change during a sealed election. Try again when it has ended."
+    ),
+    "practice-group": lazy("Nobody can join or leave the group of the sample members."),
+    "practice-refused": lazy("A step of the practice failed (%(outcome)s). Try again."),
+    # A field of the election form, or a name
+    "text-missing": lazy("Fill in this field."),
+    "too-long": lazy("This is too long: it has %(size)s bytes, and %(most)s are allowed."),
+    "name-length": lazy("A name may have at most %(most)s bytes."),
+    "only-spaces": lazy("This contains only spaces."),
+    "outer-space": lazy("This begins or ends with a space."),
+    "invisible-character": lazy(
+        "This contains an invisible character (%(character)s). Type it again."
+    ),
+    "duplicate": lazy("This appears twice."),
+    "confusable": lazy("This looks the same as %(other)s."),
+    "list-empty": lazy("Enter at least one."),
+    "list-too-long": lazy("There are %(count)s, and at most %(most)s are allowed."),
+    "groups-missing": lazy("Enter who may vote."),
+    "end-missing": lazy("Enter when voting ends."),
+    "opens-after-end": lazy("Voting must open before it ends."),
+    "time-out-of-range": lazy("That time is too far away."),
+    "number-range": lazy("Enter a whole number from %(least)s to %(most)s."),
+    "too-many-choices": lazy("This counting method allows at most %(most)s choices."),
+    "min-above-max": lazy("This is more than the most that a voter may choose: %(most)s."),
+    "irv-one-seat": lazy(
+        "An instant run-off elects one candidate. To elect several, choose the single "
+        "transferable vote."
+    ),
+    "grade-count": lazy("Enter 2 to %(most)s grades, the worst first."),
+    "amount-missing": lazy("Enter a share such as 1/3, or a number."),
+    "fraction-invalid": lazy("Enter an exact fraction, such as 2/3 or 60/100."),
+    "fraction-range": lazy("Enter a share above 0 and up to 1, such as 2/3."),
+    "more-than-all": lazy("More than all is impossible. Choose “at least”."),
+    "quorum-zero": lazy("Enter 1 or more. Leave it empty to have no quorum."),
+    "quorum-needs-share": lazy(
+        "A quorum of both voters and weight needs a share such as 1/2, not a number."
+    ),
+    "ratio-invalid": lazy("Enter a ratio of at least 1:1, such as 3:1."),
+    "option-foreign": lazy(
+        "This counting method does not have this option. Clear it, or choose another method."
+    ),
+    "list-sizes": lazy("Enter %(count)s numbers, one for each list."),
+    "motion-seats": lazy("A motion elects nobody. Clear this field."),
+    "motion-ties": lazy(
+        "A tied motion is rejected, unless the chair has a casting vote. Set this back to the "
+        "first option."
+    ),
+    "yes-no-order": lazy(
+        "Leave this empty for the usual answers. Your own words must keep their order: yes, no, "
+        "abstain for a motion; no, abstain, yes for candidates."
+    ),
+    "casting-vote-majority": lazy(
+        "A casting vote decides only where the majority is more than 1/2."
+    ),
+    "runoff-one": lazy("Enter 2 or more, or 0 for no run-off."),
+    "runoff-needs-majority": lazy(
+        "A run-off follows a missed majority. Enter the majority needed too."
+    ),
+    "default-option-missing": lazy("This needs a default option to compare with."),
+    "default-option-seats": lazy(
+        "A default option is for choosing one proposal. To elect people, offer “None of the "
+        "above” instead."
+    ),
+    "link-invalid": lazy("Enter a web address such as https://example.org/ann"),
+    "statement-too-long": lazy(
+        "This is too long: it has %(size)s bytes, and %(most)s are allowed. Shorten it and link "
+        "to the rest."
+    ),
+    "photo-invalid": lazy(
+        "This is not a JPEG, PNG or WebP image, or it is damaged. Save it as JPEG."
+    ),
+    "photo-too-large": lazy(
+        "This photo has more than %(most)s MB or too many pixels. Save a smaller copy."
+    ),
+    "trustee-count": lazy("Enter 1 to %(most)s trustees."),
+    "duration-invalid": lazy("Enter a duration such as 12h, 1d or 1w (hours, days, weeks), or 0."),
+    "duration-too-long": lazy("That is too long: at most %(most)s days are allowed."),
+    # Warnings about an election, from the nodes
+    "group-empty": lazy("Nobody on the roll is in the group %(group)s."),
+    "group-misspelled": lazy(
+        "Nobody on the roll is in the group %(group)s. Did you mean %(near)s?"
+    ),
+    "one-choice": lazy("Question %(number)s has only one choice. Put each choice on its own line."),
+    "choices-similar": lazy("The choices %(one)s and %(other)s are nearly the same."),
+    "weight-identifies": lazy(
+        "Fewer than %(least)s voters share a weight (%(weights)s). The result may reveal how they"
+        " voted."
+    ),
+    "would-withhold": lazy(
+        "Fewer than %(least)s ballots have the weight %(weights)s. If voting ends now, these "
+        "ballots (%(count)s) are withheld and not counted, and there may be no decision."
+    ),
+    "would-withhold-all": lazy(
+        "Fewer than %(least)s ballots are cast. If voting ends now, they are withheld and not "
+        "counted."
+    ),
+    # Warnings about a draft's rules
+    "yes-no-by-lot": lazy(
+        "Question %(number)s is counted as an election between Yes and No, so a tie would go by "
+        "lot. To have it adopted or rejected, choose “Motion” under “How it is counted”."
+    ),
+    "yes-no-elected": lazy(
+        "Question %(number)s is counted as an election between Yes and No. To have it adopted or "
+        "rejected, choose “Motion” under “How it is counted”."
+    ),
+    "abstain-elected": lazy(
+        "In question %(number)s, “%(choice)s” is counted like a candidate and could be elected. "
+        "Remove it, since voters can leave a question blank, or make the question a motion."
+    ),
+    "nobody-elected": lazy(
+        "In question %(number)s, “%(choice)s” is counted like a candidate, so it can keep only one "
+        "seat vacant. Remove it, and use the setting for none of the above."
+    ),
+    "seats-differ": lazy(
+        "Question %(number)s speaks of %(stated)s, but elects %(seats)s. Enter %(stated)s under "
+        "“How many are elected”, or change the text."
+    ),
+    "majority-below-half": lazy(
+        "Question %(number)s could be adopted with fewer yes than no votes. The usual majority is "
+        "more than 1/2."
+    ),
+    "majority-at-half": lazy(
+        "Question %(number)s would be adopted in a tie. The usual majority is more than 1/2."
+    ),
+    "majority-unreachable": lazy(
+        "Question %(number)s cannot reach its majority: it needs %(needed)s of the %(votes)s votes "
+        "on the roll. Change the rule or the groups, or import your voters."
+    ),
+    "quorum-unreachable": lazy(
+        "The quorum cannot be reached: %(needed)s must vote, and only %(voters)s may. Lower the "
+        "quorum, check the groups, or import your voters."
+    ),
+    "quorum-weight-unreachable": lazy(
+        "The quorum cannot be reached: it needs a weight of %(needed)s, and all voters together "
+        "have %(weight)s. Lower the quorum, check the groups, or import your voters."
+    ),
+    "weights-ignored": lazy(
+        "Voters have different weights on the roll, and this election ignores them. Tick “Count "
+        "each ballot with its voter's weight”, or choose “one vote each” for every question."
+    ),
+}

@@ -1,0 +1,75 @@
+"""The wording of errors about mail and letters."""
+
+from quorate_web.server.i18n import lazy
+
+TEXTS = {
+    # The organisation's settings, and mail
+    "setting-not-a-line": lazy("Enter one line of text, with at most %(most)s characters."),
+    "setting-count": lazy("Enter a whole number from 0 to %(most)s."),
+    "setting-zone": lazy("There is no time zone called %(zone)s."),
+    "setting-logo": lazy("Choose an SVG, PNG, WebP or JPEG file of at most %(most)s KiB."),
+    "setting-colour": lazy("Choose a darker colour. White text must be easy to read on it."),
+    "setting-no-site": lazy("Enter the address of the voting site in the settings first."),
+    "mail-address-invalid": lazy(
+        "%(address)s is not an e-mail address. Write it as ada@example.org."
+    ),
+    "mail-text-too-long": lazy("The text has more than %(most)s characters. Shorten it."),
+    "mail-no-account": lazy("Set up your mail account first."),
+    "mail-no-password": lazy("Enter the password of %(user)s in the mail settings."),
+    "mail-token-failed": lazy("The command for the login token failed: %(reason)s"),
+    "mail-unreachable": lazy(
+        "%(server)s cannot be reached (%(reason)s). Check its address and port."
+    ),
+    "mail-no-tls": lazy("%(server)s offers no encryption, so nothing was sent. Try port 465."),
+    "mail-untrusted": lazy(
+        "The certificate of %(server)s is not trusted, so nothing was sent: %(reason)s"
+    ),
+    "mail-login-refused": lazy(
+        "The mail server refused the login. Check the user name and password: %(reply)s"
+    ),
+    "mail-no-smtputf8": lazy(
+        "The mail server takes no address with special characters before the @."
+    ),
+    "mail-not-taken": lazy("The mail server did not take the mail: %(reply)s"),
+    "mail-busy": lazy("Other mail is being sent. Try again when that has ended."),
+    "mail-not-open": lazy("Voting in %(name)s has not begun, so there is nobody to remind."),
+    "mail-over": lazy("Voting in %(name)s is over, so nobody is invited or reminded."),
+    "mail-meeting": lazy("%(name)s is a meeting. Its only mail is the invitation."),
+    "meeting-over": lazy("%(name)s has ended, so nobody is invited."),
+    "mail-no-result": lazy("The result of %(name)s is not published."),
+    "mail-not-a-recipient": lazy(
+        "%(name)s has no e-mail address or no valid code, or may not vote in this election."
+    ),
+    "mail-too-many-reminders": lazy("You can schedule at most %(most)s reminders."),
+    "mail-bounces-unreadable": lazy("Returned mail cannot be read from %(mailbox)s: %(reason)s"),
+    "mail-queue-unusable": lazy("The mail queue %(file)s cannot be used: %(reason)s"),
+    "renewal-other-election": lazy(
+        "New codes would break the links of the election %(name)s, which is under way."
+    ),
+    "renewal-frozen": lazy(
+        "The roll is frozen for this sealed election, so it is too late for new codes."
+    ),
+    "renewal-refused": lazy("The codes could not be replaced: %(reason)s"),
+    "mail-server-invalid": lazy("Write the mail server as %(example)s, without user or password."),
+    # Letters
+    "code-list-invalid": lazy(
+        "%(file)s is not a list of codes from this program. Move it to another folder."
+    ),
+    "code-list-busy": lazy("Somebody else is changing %(file)s. Try again in a moment."),
+    "code-list-changed": lazy(
+        "Line %(line)s of %(file)s was changed. Only this program may write to that file."
+    ),
+    "election-over": lazy("%(name)s is over, so no letters are needed."),
+    "address-invalid": lazy("%(address)s is not a web address such as https://vote.example.org/"),
+    "address-not-https": lazy(
+        "%(address)s must begin with https://, or the connection is not encrypted."
+    ),
+    "address-has-path": lazy(
+        "%(address)s has a path. Give the voting site a host name of its own, such as "
+        "https://vote.example.org."
+    ),
+    "letter-voter-removed": lazy("not on the roll any more"),
+    "letter-code-replaced": lazy("has a newer code, which is on another list"),
+    "letter-voter-late": lazy("added too late to vote in this election"),
+    "letter-voter-unlisted": lazy("on the roll, and not on this list"),
+}

@@ -1,0 +1,44 @@
+"""The wording of errors about meetings."""
+
+from quorate_web.server.i18n import lazy
+
+TEXTS = {
+    # A meeting's members and votes
+    "member-unknown": lazy("No member of the meeting matches “%(text)s”."),
+    "member-ambiguous": lazy(
+        "“%(text)s” matches several members, such as %(names)s. Write one of them in full."
+    ),
+    "vote-unknown": lazy("This vote has been deleted."),
+    "vote-without-ballots": lazy("Nobody has voted yet. To stop this vote, annul it."),
+    "vote-too-few-ballots": lazy(
+        "With fewer than %(least)s ballots, a secret vote cannot be counted. Wait for more, or "
+        "annul it."
+    ),
+    "vote-unfinished": lazy("A vote has no result yet. Finish or annul it first."),
+    "vote-uncounted": lazy("Nothing is counted yet."),
+    # Secret votes in a meeting
+    "meeting-no-charter": lazy("This meeting is not set up for secret votes. Do that first."),
+    "charter-unknown": lazy("This meeting's secret votes need a newer version of Quorate."),
+    "meeting-key-missing": lazy(
+        "The meeting's key is not at this desk. Restore it from its backup, under Secret votes."
+    ),
+    "tellers-not-ready": lazy("These tellers have not made their keys yet: %(names)s"),
+    "tellers-fixed": lazy("The tellers cannot change any more, because members' links name them."),
+    "tellers-invalid": lazy("Enter up to %(most)s different names, one on each line."),
+    "secret-vote-too-large": lazy(
+        "A secret vote in a meeting holds about 10,000 members. Hold this one as an election."
+    ),
+    "secret-vote-unsigned": lazy(
+        "Most servers have not signed this vote yet. It opens when they do. If they were replaced "
+        "since you set up secret votes, annul it and vote openly."
+    ),
+    "secret-vote-too-few": lazy(
+        "A secret vote needs at least %(least)s members who vote in person. Proxies do not count "
+        "towards that."
+    ),
+    "secret-vote-rare-weights": lazy(
+        "Fewer than %(least)s of those who may vote have the weight %(weights)s, so the result "
+        "would show their votes. Choose “Count every ballot”, give everybody one vote, or vote "
+        "openly."
+    ),
+}

@@ -1,0 +1,168 @@
+"""The wording of errors about the member list."""
+
+from quorate_web.server.i18n import lazy
+
+TEXTS = {
+    # A voter list that cannot be read
+    "csv-malformed": lazy(
+        "Line %(line)s cannot be read as CSV. Check it for a single quotation mark."
+    ),
+    "csv-empty": lazy("This file is empty."),
+    "headings-missing": lazy(
+        "Your list has no headings. Add a first line that says what each column is, such as Name "
+        "and E-mail."
+    ),
+    "csv-not-text": lazy("This kind of file cannot be read. Save your list as .xlsx or CSV."),
+    "workbook-unreadable": lazy(
+        "This workbook is damaged or has a password. Save it again without one."
+    ),
+    "sheet-unknown": lazy("The file has no such sheet."),
+    "sheet-ambiguous": lazy("Several sheets have names: %(sheets)s. Choose one."),
+    "sheet-chosen": lazy("Only the sheet %(sheet)s is read."),
+    "rows-hidden": lazy("The workbook has hidden rows. They are read like the others."),
+    "filter-invalid": lazy("%(filter)s is not a heading and a value, such as Paid=yes."),
+    "filter-column-unknown": lazy("There is no column %(column)s. Your list has: %(columns)s"),
+    "filter-leaves-nobody": lazy(
+        "Nobody meets your condition. The column %(column)s has: %(values)s"
+    ),
+    "filter-leaves-out": lazy("Members left out by your choice under %(column)s: %(count)s"),
+    "csv-remark": lazy("%(text)s is not a member and is skipped."),
+    "csv-count-differs": lazy(
+        "This line says %(stated)s, but the list has %(count)s. Check that it is complete."
+    ),
+    "csv-too-many-cells": lazy(
+        "The list has too many cells. Copy the rows and columns that you need to a new file."
+    ),
+    "csv-too-many-errors": lazy("The check stopped after %(most)s errors. Is this the right file?"),
+    "csv-mixed-names": lazy(
+        "The column %(column)s has a full name on line %(whole)s and part of a name on line "
+        "%(part)s. Choose which columns have the names: %(column)s or %(both)s"
+    ),
+    "csv-duplicate-column": lazy("Two columns are called %(title)s."),
+    "csv-unused-columns": lazy("These columns are not used: %(columns)s"),
+    "csv-repeated-header": lazy("This line repeats the headings and is skipped."),
+    "csv-too-many-cells-in-row": lazy(
+        "This line has %(cells)s cells, but there are %(titles)s headings. Put values that "
+        "contain a comma in quotation marks."
+    ),
+    # One voter of a list
+    "name-missing": lazy("The name is missing."),
+    "name-invalid": lazy("The name %(name)s: %(problem)s"),
+    "group-invalid": lazy("The group %(group)s: %(problem)s"),
+    "group-missing": lazy(
+        "%(name)s has no group. Add one to your list, or go back to the columns and enter a group "
+        "for members without one."
+    ),
+    "weight-invalid": lazy("The weight %(weight)s is not a whole number from 1 to %(most)s."),
+    "spreadsheet-error": lazy("This is an error or a formula from your spreadsheet."),
+    "keys-malformed": lazy("A login key and a ballot key are 64 hexadecimal digits each."),
+    "key-file-outdated": lazy("%(file)s has no ballot key, because an earlier version made it."),
+    "key-file-refused": lazy(
+        "%(file)s names a key file, which this desk cannot read. Delete the column “key”."
+    ),
+    "key-file-invalid": lazy("%(file)s is not a usable key file."),
+    "key-duplicate": lazy("A key of %(name)s is already on line %(line)s."),
+    "name-unlikely": lazy("%(name)s will be imported as a voter, but does not look like a name."),
+    "names-are-numbers": lazy(
+        "The names in %(column)s are numbers. If another column has the names, go back and choose "
+        "it."
+    ),
+    "member-number-repeated": lazy(
+        "The member number %(number)s is also on line %(line)s. If that is one person, they get "
+        "two ballots."
+    ),
+    "member-lapsed": lazy(
+        "%(name)s will be imported, but %(column)s is “%(value)s”. To leave such members out, go "
+        "back to the columns and untick that value."
+    ),
+    "member-expired": lazy("%(name)s will be imported, but %(column)s is in the past."),
+    "email-invalid": lazy("%(address)s is not one e-mail address, and is not kept."),
+    "email-on-roll": lazy(
+        "%(name)s has an e-mail address. Names and groups are stored on the servers, so put the "
+        "address in a column called email."
+    ),
+    "csv-two-names": lazy(
+        "%(column)s and %(both)s have different names. Choose the one that you mean."
+    ),
+    "filter-value-unknown": lazy("Nobody has “%(value)s” in %(column)s, only %(values)s."),
+    "email-repeated": lazy(
+        "The e-mail address of %(name)s is also on line %(line)s. Its owner would get both codes."
+    ),
+    "group-default": lazy("Your list has no groups, so new voters join the group %(group)s."),
+    "name-differs-in-case": lazy(
+        "%(name)s differs from line %(line)s only in upper and lower case."
+    ),
+    "name-mixed-alphabets": lazy("%(name)s mixes letters of two alphabets, which may look alike."),
+    "groups-similar": lazy(
+        "The groups %(one)s and %(other)s are nearly the same. An election for one does not "
+        "include the other."
+    ),
+    # A voter list compared with the roll
+    "name-shared": lazy(
+        "%(name)s is also on line %(line)s, with another member number or address. They are taken"
+        " for two people, and each gets a ballot."
+    ),
+    "name-duplicate": lazy(
+        "%(name)s is already on line %(line)s. If that is one person, delete one line. Two people"
+        " need different member numbers or e-mail addresses."
+    ),
+    "maybe-renamed": lazy(
+        "%(name)s is new, and %(other)s is on the roll but not in your list. If they are one "
+        "person, first correct the name on that member's page, or that person gets two ballots."
+    ),
+    "key-taken": lazy(
+        "A key of %(name)s belongs to %(other)s, who is on the roll. If they are one person, "
+        "correct the name on that member's page."
+    ),
+    "match-assumed": lazy(
+        "%(name)s is taken for the member %(other)s, and keeps that code. Check that they are one "
+        "person."
+    ),
+    "membership-skipped": lazy(
+        "%(name)s has another membership on line %(line)s, and gets one ballot."
+    ),
+    "membership-repeated": lazy(
+        "%(name)s seems to have another membership on line %(line)s, and would get two ballots. "
+        "Keep one line, with the right group and votes. For two people, make the names differ."
+    ),
+    "cell-empty": lazy("%(name)s has nothing under %(column)s, so %(value)s applies."),
+    "column-guessed": lazy("The column %(column)s was recognised by its contents."),
+    "weights-unused": lazy(
+        "The column %(column)s is not used, so new members get one vote each. If it has their "
+        "numbers of votes, go back and choose it."
+    ),
+    "email-several": lazy("There are several e-mail addresses. Mail goes to %(address)s."),
+    "match-unclear": lazy(
+        "Is %(name)s the member %(other)s? Their names, member numbers and addresses agree only "
+        "in part. If they are one person, edit that member to match your list. If not, add this "
+        "one by hand. Then upload the list again."
+    ),
+    "namesake": lazy("%(other)s is already a member. Is this really another person?"),
+    "member-exists": lazy(
+        "%(name)s is already a member. Another member of that name needs another member number or"
+        " e-mail address."
+    ),
+    "member-unlisted": lazy(
+        "%(name)s has no code at this desk, so their details cannot be saved here. Give them "
+        "a new code first."
+    ),
+    "member-email-invalid": lazy(
+        "%(address)s is not an e-mail address. Enter one such as ann@example.org."
+    ),
+    "member-number-invalid": lazy("The member number: %(problem)s"),
+    "member-group-empty": lazy("Choose a group for this member."),
+    "name-confusable": lazy("%(name)s looks the same as %(other)s, who is on the roll."),
+    "name-on-roll": lazy("%(name)s is already on the roll."),
+    "number-differs": lazy(
+        "%(name)s has the number %(number)s on the roll. Is this another person?"
+    ),
+    "registered-with-other-key": lazy(
+        "%(name)s was registered from the command line, with another key. If this is the same "
+        "person, your operator must unregister that voter first."
+    ),
+    "keeps-own-keys": lazy("%(name)s has replaced these keys and keeps the new ones."),
+    "removes-most-voters": lazy(
+        "%(absent)s of %(total)s voters are not in your list and would be removed. Check that the "
+        "list is complete. If you mean it, tick this box."
+    ),
+}

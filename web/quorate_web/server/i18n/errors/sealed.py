@@ -1,0 +1,104 @@
+"""The wording of errors about sealed elections."""
+
+from quorate_web.server.i18n import lazy
+
+TEXTS = {
+    # Sealed elections
+    "not-sealed": lazy("The ballots of %(name)s are not sealed."),
+    "no-eligible-voters": lazy(
+        "Nobody on the roll is in the groups that may vote. Import your voter list first."
+    ),
+    "key-missing": lazy("The election's key is missing or damaged: %(file)s"),
+    "key-busy": lazy("The key is in use. Try again in a moment."),
+    "key-log-unusable": lazy("The file %(file)s cannot be used. Move it away, and try again."),
+    "key-refused": lazy("The key may not be used for this: %(reason)s"),
+    "key-is-copy": lazy("Confirm that no other copy of this key has opened other ballots."),
+    "passphrase-short": lazy("A passphrase needs at least %(least)s letters from a to z."),
+    "passphrase-wrong": lazy("That is not the passphrase of this key. Check all six words."),
+    "backup-invalid": lazy(
+        "This file is not the backup of a key. Choose the one whose name ends in .secret."
+    ),
+    "backup-foreign": lazy("This is the backup of another key. Choose this election's."),
+    "changed-after-freeze": lazy(
+        "The draft was changed after the member list was frozen for it. Start again with a new key."
+    ),
+    "election-name-taken": lazy("There is an election of that name already."),
+    "opening-too-early": lazy("Voters first have time to check their ballots, until %(when)s."),
+    "many-unopened": lazy(
+        "Many ballots could not be opened. Continue the opening below, or annul the election."
+    ),
+    "count-differs": lazy(
+        "Nothing was published, because this desk and the servers count differently. Ask your "
+        "operator whether both have the same version."
+    ),
+    "record-invalid": lazy("Nothing was published, because the check failed: %(reason)s"),
+    "weights-unconfirmed": lazy(
+        "Voters have weights on the roll. Tick “Count each ballot with its voter's weight”, or "
+        "choose “one vote each” for every question."
+    ),
+    "too-many-weights": lazy(
+        "The roll has %(count)s different weights, and at most %(most)s are allowed. Group voters"
+        " into bands of equal weight."
+    ),
+    "too-few-voters": lazy(
+        "Only %(count)s may vote, and the minimum is %(least)s. With so few voters the result can"
+        " reveal how somebody voted. If they accept that, enter %(count)s under “Fewest voters "
+        "who share a weight”."
+    ),
+    "rare-weights": lazy(
+        "Fewer than %(least)s voters have these weights: %(weights)s. A rare weight can identify "
+        "a voter. Group voters into bands of equal weight, or choose “Count every ballot”."
+    ),
+    "ballot-too-long": lazy(
+        "The ballot is too long. Ask fewer questions, or give them fewer choices."
+    ),
+    "former-ca-unknown": lazy(
+        "Older signatures of %(officers)s cannot be checked here. Ask the operator to put "
+        "former-cas.pem into the desk's cluster folder, and to start the desk again."
+    ),
+    "audit-log-foreign": lazy(
+        "The audit log has signatures from another installation. Sealed elections need a new "
+        "installation."
+    ),
+    "meeting-ca-changed": lazy(
+        "The servers were restored or have new certificates since the secret votes were set up. "
+        "Vote openly, or create a new meeting for the remaining secret votes."
+    ),
+    "restored-on-hold": lazy(
+        "This vote is on hold since the servers were restored. Resume it on the desk's first page."
+    ),
+    "restored-uncountable": lazy(
+        "It was restored without the old servers' keys. Ask your operator to restore a scheduled "
+        "backup, or annul it and hold it again."
+    ),
+    "restored-record-invalid": lazy(
+        "%(file)s is not a record that passes the audit. Use another copy."
+    ),
+    "restored-record-other": lazy(
+        "%(file)s is a record of %(name)s. Choose only one for each election that is on hold."
+    ),
+    "restored-record-refused": lazy("%(name)s stays on hold: %(reason)s"),
+    "ca-changed": lazy(
+        "The servers have new certificates, which this election does not know. Unfreeze the roll,"
+        " and start with a new draft."
+    ),
+    "nodes-unreachable": lazy(
+        "These servers do not answer: %(nodes)s. All of them must be running this version of the "
+        "program."
+    ),
+    "lab-cannot-seal": lazy(
+        "This is a practice installation without officers' certificates. It cannot hold sealed "
+        "elections."
+    ),
+    "certificate-foreign": lazy(
+        "Your certificate does not belong to the servers that this folder is for."
+    ),
+    "trustee-keys-conflict": lazy(
+        "Two files have different keys for %(name)s. Ask the trustee which is right, and remove "
+        "the other: %(file)s"
+    ),
+    "setup-file-unreadable": lazy("%(file)s cannot be read. Remove it to start again."),
+    "no-runoff": lazy("No question of %(name)s needs a run-off."),
+    "no-outcome": lazy("Nothing is counted yet."),
+    "opening-invalid": lazy("This file does not hold one trustee's opened ballots."),
+}
