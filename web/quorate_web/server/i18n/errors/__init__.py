@@ -9,7 +9,7 @@ from collections.abc import Mapping, Sequence
 from quorate_common.messages import Message
 from quorate_proto.v1.election_pb2 import Election
 from quorate_proto.v1.office_pb2 import Draft
-from quorate_web.server.i18n import Text, lazy
+from quorate_web.server.i18n import Text
 from quorate_web.server.i18n.errors import (
     elections,
     mail,

@@ -1,0 +1,87 @@
+"""Documents in the store, and their files. Everything here raises LocalError.
+
+A document's name is the path that earlier releases gave its file, in the officer's folder.
+
+Rule 1. A file that exists is the document: the store takes it up, and a change rewrites it. So an
+        old folder opens as it is, and keeps its files.
+Rule 2. A carried document always has a file, and deleting that deletes the document. The others
+        get no file that they do not have already.
+Rule 3. Opening keys match no pattern, and symbolic links are not taken up. So no key enters.
+"""
+
+from fnmatch import fnmatchcase
+from pathlib import Path
+
+from quorate_client.files.io import read_file, write_file, writing
+from quorate_common.files.reading import MIB
+from quorate_common.files.writing import PRIVATE
+from quorate_office.store.database import Store
+from quorate_office.store.schema.table import Table
+
+MAX_DOCUMENT_BYTES = 64 * MIB
+
+
+def is_document(table: Table, name: str) -> bool:
+    """Return whether a path, with forward slashes, is a name that the table may have."""
+    parts = name.split("/")
+    is_plain = name.isprintable() and all(part and not part.startswith(".") for part in parts)
+    return is_plain and any(
+        pattern.count("/") == len(parts) - 1 and fnmatchcase(name, pattern)
+        for pattern in table.files
+    )
+
+
+class Documents:
+    """One table of documents. To read and then change one, hold a transaction of `store`."""
+
+    def __init__(self, store: Store, table: Table) -> None:
+        self.store, self._table = store, table
+
+    def get(self, name: str) -> bytes | None:
+        """Return a document, if there is one."""
+        content = self._current(name)
+        if content != self._stored(name) and not self._path(name).is_symlink():
+            with self.store.transaction(sync=False):  # a writer may have been half done
+                self._store(name, content := self._current(name))
+        return content
+
+    def put(self, name: str, content: bytes, *, mode: int | None = PRIVATE) -> None:
+        """Add or replace a document. `mode` is that of its file."""
+        with self.store.transaction():
+            self._store(name, content)
+            if self._table.is_carried or self._path(name).exists():
+                write_file(self._path(name), content, mode=mode)
+
+    def delete(self, name: str) -> None:
+        """Delete a document and its file, if there are any."""
+        with self.store.transaction(), writing(self._path(name)):
+            self._store(name, None)
+            self._path(name).unlink(missing_ok=True)
+
+    def names(self) -> list[str]:
+        """Return the documents' names, in order."""
+        folder, table = self.store.folder, self._table
+        paths = (path for pattern in table.files for path in folder.glob(pattern))
+        found = {path.relative_to(folder).as_posix() for path in paths if path.is_file()}
+        if not table.is_carried:
+            found.update(name for (name,) in self.store.query(f"SELECT name FROM {table.name}"))  # noqa: S608
+        return sorted(name for name in found if is_document(table, name))
+
+    def _path(self, name: str) -> Path:
+        return self.store.folder / name
+
+    def _current(self, name: str) -> bytes | None:
+        """Return what the document is by rules 1 and 2."""
+        if self._path(name).exists():
+            return read_file(self._path(name), limit=MAX_DOCUMENT_BYTES)
+        return None if self._table.is_carried else self._stored(name)
+
+    def _stored(self, name: str) -> bytes | None:
+        rows = self.store.query(f"SELECT content FROM {self._table.name} WHERE name = ?", (name,))  # noqa: S608
+        return rows[0][0] if rows else None
+
+    def _store(self, name: str, content: bytes | None) -> None:
+        if content is None:
+            self.store.query(f"DELETE FROM {self._table.name} WHERE name = ?", (name,))  # noqa: S608
+        else:
+            self.store.query(f"REPLACE INTO {self._table.name} VALUES (?, ?)", (name, content))  # noqa: S608

@@ -1,0 +1,22 @@
+"""Every table of the store, and the numbered migrations that lead to them."""
+
+import sqlite3
+from collections.abc import Callable
+from pathlib import Path
+
+from quorate_office.store.schema import documents, imports, mail, meetings, members
+
+TABLES = (*documents.TABLES, *members.TABLES, *imports.TABLES, *mail.TABLES, *meetings.TABLES)
+
+
+def _create(database: sqlite3.Connection, folder: Path) -> None:
+    statement = ""
+    for line in "\n".join(table.sql for table in TABLES).splitlines(keepends=True):
+        if sqlite3.complete_statement(statement := statement + line):
+            database.execute(statement)  # `executescript` would end the transaction
+            statement = ""
+    mail.import_released(database, folder)
+
+
+MIGRATIONS: tuple[Callable[[sqlite3.Connection, Path], None], ...] = (_create,)
+"""The one at index N leads from version N to N + 1. It gets the officer's folder."""

@@ -1,0 +1,45 @@
+"""Tables of documents: values that are read and replaced as a whole, by name."""
+
+from quorate_office.store.schema.table import Holds, Table
+
+
+def _documents(name: str, holds: Holds, *files: str, is_carried: bool = False) -> Table:
+    sql = f"CREATE TABLE {name} (name TEXT PRIMARY KEY, content BLOB NOT NULL);"
+    return Table(name, holds, sql, files=files, is_carried=is_carried)
+
+
+SETTINGS = _documents(
+    "settings", Holds.PLAIN, "organisation.toml", "organisation-logo.*", is_carried=True
+)
+MAIL_PASSWORD = _documents("mail_password", Holds.SECRET, "mail-password")
+ACCOUNTS = _documents("accounts", Holds.PERSONAL, "officers.json")
+PRACTICE = _documents("practice", Holds.PLAIN, "practice.txt")
+ATTACHMENTS = _documents("attachments", Holds.PERSONAL, "attachments/*")
+TURNOUT = _documents("turnout", Holds.PLAIN, "turnout/*.json")
+ELECTION_FILES = _documents("election_files", Holds.PERSONAL, "*.toml", is_carried=True)
+"""Only those of sealed elections. The cluster has the others, which may name an erased member."""
+SETUPS = _documents(
+    "setups",
+    Holds.PERSONAL,
+    *(
+        f"*.{kind}.json"
+        for kind in ("draft", "definition", "accepts", "officer", "keys", "accept", "checked")
+    ),
+    is_carried=True,
+)
+"""The public files of a sealed election's setup, the officer's and the trustees'."""
+TRUSTEE_LINKS = _documents("trustee_links", Holds.SECRET | Holds.PERSONAL, "*.trustees/links.json")
+TELLERS = _documents("tellers", Holds.SECRET | Holds.PERSONAL, "keys/*.tellers")
+
+TABLES = (
+    SETTINGS,
+    MAIL_PASSWORD,
+    ACCOUNTS,
+    PRACTICE,
+    ATTACHMENTS,
+    TURNOUT,
+    ELECTION_FILES,
+    SETUPS,
+    TRUSTEE_LINKS,
+    TELLERS,
+)

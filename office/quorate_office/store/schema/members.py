@@ -1,0 +1,127 @@
+"""The tables of members: code lists, changes in doubt, and the indexed copy of the roll.
+
+A folder usually has one code list, `letters.csv`. Each other file that `--codes` names is a list of
+its own, so `list` is the name of a file.
+"""
+
+from quorate_office.store.schema.table import Holds, Table
+
+_ENTRY = """
+    list TEXT NOT NULL, number INTEGER NOT NULL, login TEXT NOT NULL, group_name TEXT NOT NULL,
+    weight INTEGER NOT NULL, code TEXT NOT NULL, salt TEXT NOT NULL, email TEXT NOT NULL,
+    shown_as TEXT NOT NULL, member_number TEXT NOT NULL"""
+
+CODE_LISTS = Table(
+    "code_lists",
+    Holds.PLAIN,
+    """
+    CREATE TABLE code_lists (
+        list TEXT PRIMARY KEY,
+        revision INTEGER NOT NULL DEFAULT 0,  -- counts the list's changes
+        written INTEGER NOT NULL DEFAULT 0,   -- the revision that its file has
+        stamp TEXT NOT NULL DEFAULT '',       -- that file's size and times, when last seen
+        hash BLOB NOT NULL DEFAULT x''        -- and the SHA-256 of its content
+    );
+    """,
+)
+CODES = Table(
+    "codes",
+    Holds.SECRET | Holds.PERSONAL,
+    f"""
+    CREATE TABLE codes ({_ENTRY}, revision INTEGER NOT NULL, UNIQUE (login, list));
+    CREATE INDEX codes_number ON codes (number);
+    """,
+    person="login",
+)
+ERASED_NUMBERS = Table(
+    "erased_numbers",
+    Holds.PLAIN,
+    """
+    CREATE TABLE erased_numbers (
+        list TEXT NOT NULL, number INTEGER NOT NULL,
+        is_listed INTEGER NOT NULL,  -- the file has a row with it, for auditors
+        UNIQUE (number, list)
+    );
+    """,
+)
+INTENTS = Table(
+    "intents",
+    Holds.SECRET | Holds.PERSONAL,
+    f"""
+    CREATE TABLE intents (
+        {_ENTRY}, kind TEXT NOT NULL,
+        seq INTEGER,  -- the roll's last batch when it was first found to lack the change
+        UNIQUE (login, list, number, code)
+    );
+    """,
+    person="login",
+)
+ROLL_HEADS = Table(
+    "roll_heads",
+    Holds.DERIVED,
+    """
+    CREATE TABLE roll_heads (
+        list TEXT PRIMARY KEY, cluster BLOB NOT NULL,
+        log_rows INTEGER NOT NULL,  -- of the roll's log, that `members` has followed
+        checksum BLOB NOT NULL      -- of the voters in `members`, as the nodes compute it
+    );
+    """,
+)
+MEMBER_COUNTS = Table(
+    "member_counts",
+    Holds.DERIVED,
+    """
+    CREATE TABLE member_counts (
+        list TEXT NOT NULL, group_name TEXT NOT NULL, members INTEGER NOT NULL,
+        with_email INTEGER NOT NULL, weighted INTEGER NOT NULL,
+        without_code INTEGER NOT NULL,  -- they have neither a valid code in the list nor own keys
+        PRIMARY KEY (list, group_name)
+    );
+    """,
+)
+_COUNT = """
+    INSERT INTO member_counts
+    SELECT {row}.list, {row}.group_name, {sign}1, {sign}({row}.email != ''),
+        {sign}({row}.weight > 1), {sign}({row}.code_state IN ('unlisted', 'replaced'))
+    WHERE {row}.voter IS NOT NULL
+    ON CONFLICT DO UPDATE SET members = members + excluded.members,
+        with_email = with_email + excluded.with_email, weighted = weighted + excluded.weighted,
+        without_code = without_code + excluded.without_code;
+"""
+MEMBERS = Table(
+    "members",
+    Holds.DERIVED | Holds.PERSONAL,
+    f"""
+    CREATE TABLE members (  -- everybody on the roll or in `codes`
+        list TEXT NOT NULL, login TEXT NOT NULL, number INTEGER NOT NULL,
+        group_name TEXT NOT NULL, weight INTEGER NOT NULL,
+        display_name TEXT NOT NULL, email TEXT NOT NULL, member_number TEXT NOT NULL,
+        code_state TEXT NOT NULL,  -- a `CodeState`
+        voter BLOB,                -- the roll's `Voter`; NULL for somebody who is not on it
+        sort_key TEXT NOT NULL, search_text TEXT NOT NULL,
+        name_hash INTEGER, email_hash INTEGER, number_hash INTEGER, login_hash INTEGER,
+        UNIQUE (login, list)
+    );
+    CREATE INDEX members_number ON members (number);
+    CREATE INDEX members_name ON members (name_hash);
+    CREATE INDEX members_email ON members (email_hash) WHERE email_hash IS NOT NULL;
+    CREATE INDEX members_member_number ON members (number_hash) WHERE number_hash IS NOT NULL;
+    CREATE INDEX members_login ON members (login_hash);
+    CREATE INDEX members_order ON members (list, sort_key, login, group_name, search_text)
+        WHERE voter IS NOT NULL;
+    CREATE INDEX members_without_email ON members (list, sort_key, login)
+        WHERE voter IS NOT NULL AND email = '';
+    CREATE INDEX members_without_code ON members (list, sort_key, login)
+        WHERE code_state IN ('unlisted', 'replaced');
+    CREATE INDEX members_former ON members (list, sort_key, login) WHERE voter IS NULL;
+    CREATE TRIGGER members_insert AFTER INSERT ON members BEGIN
+        {_COUNT.format(row="new", sign="+")}
+    END;
+    CREATE TRIGGER members_delete AFTER DELETE ON members BEGIN
+        {_COUNT.format(row="old", sign="-")}
+    END;
+    """,
+    person="login",
+)
+
+TABLES = (CODE_LISTS, CODES, ERASED_NUMBERS, INTENTS, ROLL_HEADS, MEMBER_COUNTS, MEMBERS)
