@@ -41,11 +41,13 @@ from quorate_record import evidence
 from quorate_record.evidence import LayerEvidence
 from quorate_record.trustees.decrypt import AuditedRecord
 from quorate_record.trustees.key_recovery import offer_takeover
-from quorate_web.desk import auth, request
+from quorate_web.desk import auth
 from quorate_web.desk.app import make_desk
 from quorate_web.desk.auth import DeskSecret
 from quorate_web.desk.elections import election_form, sealed
 from quorate_web.desk.fields import FormError
+from quorate_web.desk.refusals import ACTION_ERRORS, ROLL_ERRORS
+from quorate_web.desk.state import MAX_RESPONSES
 from quorate_web.server.session import Cookies, Session, written
 from quorate_web.server.settings import Settings
 from support.cluster import eventually
@@ -441,7 +443,7 @@ def test_reloading_a_response_or_changing_its_language_submits_nothing(
         desk.cookies.delete("language")
     assert files == {path: path.read_bytes() for path in tmp_path.rglob("*.*") if path.is_file()}
     assert cluster.voters.keys() == {"Ada"}
-    for _ in range(request.MAX_RESPONSES):
+    for _ in range(MAX_RESPONSES):
         desk.post("/roll/begin", data={"plan": "0"})
     assert desk.get(plan.url).status_code == 404  # they are kept for a while
 
@@ -786,9 +788,9 @@ def test_the_audit_log_shows_each_action_and_its_errors(
 
 def test_every_outcome_has_words() -> None:
     for outcome in set(ActionOutcome) - {ActionOutcome.DONE, ActionOutcome.ANNULLED}:
-        assert outcome in request.ACTION_ERRORS
+        assert outcome in ACTION_ERRORS
     for change in set(PutRollBatchOutcome) - {PutRollBatchOutcome.DONE}:
-        assert change in request.ROLL_ERRORS
+        assert change in ROLL_ERRORS
 
 
 def test_announcing_a_sealed_election_warns_of_receipt_keys_without_a_copy(

@@ -16,6 +16,7 @@ from quorate_office.mail_account import MailAccount
 from quorate_office.organisation import Organisation
 from quorate_proto.v1.election_pb2 import Election, ElectionState
 from quorate_proto.v1.roll_pb2 import Voter
+from quorate_web.desk import jobs
 from quorate_web.desk.app import make_desk
 from quorate_web.desk.auth import DeskSecret
 from quorate_web.desk.elections import home, turnout, turnout_chart
@@ -216,7 +217,7 @@ def test_the_history_is_bounded_and_survives_damage(tmp_path, monkeypatch):
 def test_the_turnout_is_sampled_while_no_page_is_open(cluster, tmp_path, monkeypatch):
     monkeypatch.setattr(turnout, "SAMPLE_EVERY_S", 0.01)
     cluster.elections["lunch"] = LUNCH
-    with TestClient(make_desk(cluster.office(tmp_path), DeskSecret())):
+    with jobs.running(cluster.office(tmp_path)):
         eventually(lambda: list(tmp_path.glob("turnout/*.json")), "there is a sample")
 
 

@@ -15,10 +15,9 @@ import uvicorn
 from quorate_client import Client, LocalError, Profile
 from quorate_client.files.io import write_file
 from quorate_common.browser import open_privately
+from quorate_web.desk import jobs
 from quorate_web.desk.app import make_desk
 from quorate_web.desk.auth import DeskSecret
-from quorate_web.desk.elections.relay_state import relaying
-from quorate_web.desk.mail.mail_state import sender_of
 from quorate_web.desk.state import DeskSite, local_zone
 from quorate_web.server.cluster import TIMEOUT_S, ClusterClient
 from quorate_web.server.rendering import Renderer
@@ -70,8 +69,7 @@ def main(arguments: list[str] | None = None) -> int:
     )
     with (
         _browser(link, wanted=not args.no_browser),
-        sender_of(desk).running(),
-        relaying(desk),
+        jobs.running(desk),
         suppress(KeyboardInterrupt),
     ):
         uvicorn.Server(config).run(sockets=[listener])

@@ -8,7 +8,6 @@ from starlette.routing import Mount, Route
 from quorate_web.desk import auth
 from quorate_web.desk.auth import AuthMiddleware, DeskSecret
 from quorate_web.desk.elections import routes as elections
-from quorate_web.desk.elections import turnout
 from quorate_web.desk.mail import routes as mail
 from quorate_web.desk.meetings import routes as meetings
 from quorate_web.desk.members import routes as members
@@ -64,7 +63,6 @@ def make_desk(desk: DeskSite, key: DeskSecret) -> Starlette:
             Middleware(ErrorMiddleware),
         ],
         exception_handlers={HTTPException: http_error},
-        lifespan=turnout.sampling,
     )
     app.state.site = desk
     app.state.key = key

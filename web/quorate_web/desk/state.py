@@ -5,7 +5,7 @@ from collections import defaultdict
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple, TypeVar, cast
 from zoneinfo import ZoneInfo
 
 from babel.localtime import LOCALTZ
@@ -16,6 +16,7 @@ from quorate_client import (
 )
 from quorate_common.system import LINUX
 from quorate_counting.publishing.publication import Publication
+from quorate_office.jobs.runner import Runner
 from quorate_office.mail.background import BackgroundSender
 from quorate_office.organisation import Organisation
 from quorate_office.roll.plan import Plan
@@ -108,7 +109,20 @@ class LiveMeetings:
 
 
 @dataclass(slots=True)
-class OfficerState:
+class _TaskStates:
+    """Holds one object of each class, so that each task declares its own state."""
+
+    _by_class: dict[type, object] = field(default_factory=dict[type, object], init=False)
+
+    def of(self, kind: type[T]) -> T:
+        """Return the object of a class. The first call makes it."""
+        if kind not in self._by_class:
+            self._by_class.setdefault(kind, kind())
+        return cast("T", self._by_class[kind])
+
+
+@dataclass(slots=True)
+class OfficerState(_TaskStates):
     """One officer's unfinished work. `letter_forms` has the forms of letters to download."""
 
     roll: RollImport | None = None
@@ -118,12 +132,13 @@ class OfficerState:
 
 
 @dataclass(slots=True)
-class DeskState:
+class DeskState(_TaskStates):
     """The desk's in-memory state. The local desk's one officer has the empty name."""
 
     officers: defaultdict[str, OfficerState] = field(
         default_factory=lambda: defaultdict(OfficerState)
     )
+    jobs: Runner = field(default_factory=Runner)
     sender: BackgroundSender | None = None
     codes_lock: asyncio.Lock = field(default_factory=asyncio.Lock)
     meetings: LiveMeetings = field(default_factory=LiveMeetings)

@@ -1,9 +1,6 @@
 """The trustees' progress for the desk's pages, and the thread that keeps their relays moving."""
 
-from collections.abc import Generator
-from contextlib import contextmanager
 from functools import cache
-from threading import Event, Thread
 
 from quorate_client import QuorateError, SealedElection
 from quorate_common.logs import once_a_minute
@@ -12,8 +9,6 @@ from quorate_office.relay.officer import POLL_S, Progress, TrusteeRelay
 from quorate_proto.signing.encoding import digest
 from quorate_web.desk.mail.mail_state import mailer_for
 from quorate_web.desk.state import DeskSite
-
-_CLOSE_TIMEOUT_S = 5
 
 
 async def progress_of(desk: DeskSite, relay: TrusteeRelay | None) -> Progress | None:
@@ -36,26 +31,18 @@ def relay_of(desk: DeskSite, election: SealedElection | None) -> TrusteeRelay | 
     return next((each for each in relays if each.contacts().election_id == wanted), None)
 
 
-@contextmanager
-def relaying(desk: DeskSite) -> Generator[None]:
-    """Fetch the trustees' files and mail them in their turn, while the context lasts."""
-    closing, warnings = Event(), once_a_minute(__name__)
+def schedule(desk: DeskSite) -> None:
+    """Fetch the trustees' files and mail them in their turn, while the desk runs."""
+    warnings = once_a_minute(__name__)
 
     def poll() -> None:
-        while not closing.wait(POLL_S):
-            for relay in TrusteeRelay.all_in(desk.folder):
-                try:
-                    _advance(desk, relay)
-                except QuorateError as error:
-                    warnings.warning(f"the trustees' files were not exchanged: {error}")
+        for relay in TrusteeRelay.all_in(desk.folder):
+            try:
+                _advance(desk, relay)
+            except QuorateError as error:
+                warnings.warning(f"the trustees' files were not exchanged: {error}")
 
-    thread = Thread(target=poll, name="trustees", daemon=True)
-    thread.start()
-    try:
-        yield
-    finally:
-        closing.set()
-        thread.join(_CLOSE_TIMEOUT_S)
+    desk.state.jobs.every("trustees", POLL_S, poll)
 
 
 def _advance(desk: DeskSite, relay: TrusteeRelay) -> None:

@@ -1,15 +1,12 @@
 """The turnout of all open elections: its page, and the task that samples it for the charts."""
 
-import asyncio
-from collections.abc import AsyncGenerator, Sequence
-from contextlib import asynccontextmanager, suppress
+from collections.abc import Sequence
 from datetime import datetime
 from typing import NamedTuple
 
-from starlette.applications import Starlette
 from starlette.responses import JSONResponse, Response
 
-from quorate_client import ElectionState, QuorateError
+from quorate_client import ElectionState
 from quorate_client.validation import from_microseconds
 from quorate_proto.v1.election_pb2 import Turnout
 from quorate_web.desk.elections.turnout_chart import observe_turnout
@@ -69,25 +66,14 @@ async def _turnout_rows(ctx: DeskContext, clock: datetime) -> Sequence[TurnoutRo
     return sorted(found, key=lambda row: (row.ends, row.name))
 
 
-@asynccontextmanager
-async def sampling(app: Starlette) -> AsyncGenerator[None]:
+def schedule(desk: DeskSite) -> None:
     """Sample the turnout while the desk runs, so that charts grow while no page is open."""
 
-    async def repeat() -> None:
-        while True:
-            await asyncio.sleep(SAMPLE_EVERY_S)
-            with suppress(QuorateError):  # the chart joins the samples on both sides of a gap
-                await _sample(app.state.site)
+    def sample() -> None:
+        with desk.connect() as client:
+            elections = client.list_elections(page_size=PAGE_SIZE)
+            names = [each.name for each in elections if each.state == ElectionState.OPEN]
+            for name in names[:MAX_TURNOUT_ROWS]:
+                observe_turnout(desk.folder, client.get_election_details(name, as_officer=True))
 
-    task = asyncio.create_task(repeat())
-    try:
-        yield
-    finally:
-        task.cancel()
-
-
-async def _sample(desk: DeskSite) -> None:
-    elections = desk.client.list_elections(page_size=PAGE_SIZE)
-    names = [each.name async for each in elections if each.state == ElectionState.OPEN]
-    for name in names[:MAX_TURNOUT_ROWS]:
-        observe_turnout(desk.folder, await desk.client.get_election_details(name, as_officer=True))
+    desk.state.jobs.every("turnout", SAMPLE_EVERY_S, sample)

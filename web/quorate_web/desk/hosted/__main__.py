@@ -19,11 +19,9 @@ from quorate_common.process import prepare_process
 from quorate_office.accounts.address import check_apart, host_of, parse_origin, parse_public_url
 from quorate_office.accounts.store import AccountStore
 from quorate_office.organisation import Organisation
+from quorate_web.desk import jobs
 from quorate_web.desk.__main__ import load_officer_profile
-from quorate_web.desk.elections import turnout
-from quorate_web.desk.elections.relay_state import relaying
 from quorate_web.desk.hosted.app import make_hosted_desk
-from quorate_web.desk.mail.mail_state import sender_of
 from quorate_web.desk.state import DeskSite
 from quorate_web.server.cluster import ClusterClient, reload_profile
 from quorate_web.server.rendering import Renderer
@@ -106,8 +104,8 @@ async def _serve(
         app = make_hosted_desk(desk, origin)
         with open_listener(settings) as listener:
             _announce(folder, origin, site, settings.listen, as_json=as_json)
-            with sender_of(desk).running(), relaying(desk):
-                async with turnout.sampling(app), asyncio.TaskGroup() as group:
+            with jobs.running(desk):
+                async with asyncio.TaskGroup() as group:
                     reloading = group.create_task(
                         reload_profile(client, settings.cluster, load_officer_profile)
                     )

@@ -1,0 +1,17 @@
+"""Starts and stops the desk's background jobs."""
+
+from collections.abc import Generator
+from contextlib import closing, contextmanager
+
+from quorate_web.desk.elections import relay_state, turnout
+from quorate_web.desk.mail.mail_state import sender_of
+from quorate_web.desk.state import DeskSite
+
+
+@contextmanager
+def running(desk: DeskSite) -> Generator[None]:
+    """Run the periodic jobs while the context lasts, and then stop every job."""
+    with closing(desk.state.jobs), sender_of(desk).running():
+        relay_state.schedule(desk)
+        turnout.schedule(desk)
+        yield
