@@ -1,0 +1,51 @@
+"""An election's TOML file: parsing, formatting and an example.
+
+Its keys are those of `quorate_counting.definition`, with readable times and defaults, plus the
+election's name and the settings of a sealed election. Errors give the line, the value and the
+limit, before anything is sent.
+
+Every file must say whether ballots are sealed. There is no default, because it decides who can find
+out how people voted.
+"""
+
+from quorate_client import SealedTerms
+from quorate_office.election_toml.details import read_attachment, write_attachments
+from quorate_office.election_toml.errors import ElectionFileError, Table, describe_error
+from quorate_office.election_toml.formatting import (
+    common_quorum,
+    format_election_file,
+    question_settings,
+)
+from quorate_office.election_toml.keys import SEALED_FIELDS, TERMS, check_keys
+from quorate_office.election_toml.lines import line_of
+from quorate_office.election_toml.parsing import (
+    parse_election_table,
+    read_election_file,
+    read_time,
+    read_toml_file,
+)
+from quorate_office.election_toml.sample import example
+from quorate_office.election_toml.sealed_terms import read_sealed_terms, sealed_table
+
+__all__ = [
+    "SEALED_FIELDS",
+    "TERMS",
+    "ElectionFileError",
+    "SealedTerms",
+    "Table",
+    "check_keys",
+    "common_quorum",
+    "describe_error",
+    "example",
+    "format_election_file",
+    "line_of",
+    "parse_election_table",
+    "question_settings",
+    "read_attachment",
+    "read_election_file",
+    "read_sealed_terms",
+    "read_time",
+    "read_toml_file",
+    "sealed_table",
+    "write_attachments",
+]

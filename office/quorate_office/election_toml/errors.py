@@ -1,0 +1,48 @@
+"""An invalid value in an election's file, and its description for users."""
+
+from collections.abc import Mapping
+from datetime import date
+from typing import cast
+
+FLAG_WORDS = {
+    **dict.fromkeys(("true", "yes", "on", "ja", "wahr"), "true"),
+    **dict.fromkeys(("false", "no", "off", "nein", "falsch"), "false"),
+}
+_MAX_QUOTED_CHARS = 30
+
+
+Table = dict[str, object]
+FieldPath = tuple[str | int, ...]
+"""The path to a value, such as ("questions", 1, "choices", 0)."""
+
+
+class ElectionFileError(ValueError):
+    """An invalid value, with its path in `place`."""
+
+    def __init__(self, place: FieldPath, reason: str) -> None:
+        super().__init__(reason)
+        self.place = place
+
+
+def describe_error(table: Table, problem: ElectionFileError) -> str:
+    """Describe an error for users, counting from 1: `question 2, choice 1 ('Ann'): ...`."""
+    words: list[str] = []
+    value: object = table
+    for step in problem.place:
+        if isinstance(step, int):
+            words[-1] = f"{words[-1].removesuffix('s')} {step + 1}"
+            value = cast("list[object]", value)[step]
+        else:
+            words.append(step)
+            value = cast("Mapping[str, object]", value).get(step)
+    shown = ""
+    if isinstance(value, str) and value:
+        excerpt = value if len(value) <= _MAX_QUOTED_CHARS else f"{value[:_MAX_QUOTED_CHARS]}..."
+        shown = f" ({excerpt!r})"
+    elif isinstance(value, date):
+        shown = f" ({value.isoformat()})"
+    is_quoted = isinstance(value, str) and (
+        (value.lower() in FLAG_WORDS and "true or false" in str(problem))
+        or (value.isdecimal() and "whole number" in str(problem))
+    )
+    return f"{', '.join(words)}{shown}: {problem}{', without quotation marks' * is_quoted}"

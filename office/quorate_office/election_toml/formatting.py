@@ -1,0 +1,100 @@
+"""Writes an election as a TOML file."""
+
+import json
+import re
+from collections.abc import Sequence
+from datetime import UTC, datetime, timedelta
+from typing import cast
+
+from quorate_client import SealedTerms
+from quorate_counting.definition import Definition
+from quorate_counting.questions import MOTION_CHOICES, YES_NO_GRADES, Question
+from quorate_counting.rules import Quorum
+from quorate_office.election_toml.errors import Table
+from quorate_office.election_toml.keys import TERMS
+from quorate_office.election_toml.sealed_terms import sealed_table
+
+
+def format_election_file(
+    name: str, definition: Definition, sealed: SealedTerms | None = None
+) -> str:
+    """Return a file from which `read_election_file` reads this election."""
+    lines = [f"name = {_format_text(name)}", f"title = {_format_text(definition.title)}"]
+    lines.append(f"groups = {_format_list(definition.groups)}")
+    if definition.opens_us:
+        lines.append(f"opens = {_format_time(definition.opens_us)}")
+    lines.append(f"ends = {_format_time(definition.ends_us)}")
+    members = definition.as_json()
+    lines += [f"{term} = {_format_value(members[term])}" for term in TERMS if term in members]
+    lines += _format_pairs(sealed_table(sealed))
+    if quorum := common_quorum(definition.questions):
+        lines.append(f"quorum = {_format_value(quorum.as_json())}")
+    if definition.description:
+        lines.append(f"description = {_format_text(definition.description)}")
+    for question in definition.questions:
+        entry = question_settings(question)
+        if quorum:
+            del entry["quorum"]
+        details = cast("dict[str, Table]", entry.pop("details", {}))
+        first = {key: entry.pop(key) for key in ("id", "text", "choices") if key in entry}
+        lines += ["", "[[questions]]", *_format_pairs(first | dict(sorted(entry.items())))]
+        for choice, each in details.items():
+            lines += ["", f"[questions.details.{_format_key(choice)}]", *_format_pairs(each)]
+    return "\n".join(lines) + "\n"
+
+
+def question_settings(question: Question) -> Table:
+    """Return a question's table without the defaults that follow from its other settings.
+
+    So `max` follows when somebody edits the seats or the choices.
+    """
+    method, count = question.counting_method, len(question.choices)
+    most = min(question.seats, count) if method.max_is_seats else count
+    implied: Table = {"min": 1, "max": 1 if method.one_choice else most}
+    if method.is_motion:
+        implied["choices"] = list(MOTION_CHOICES)
+    elif method.yes_or_no:
+        implied["grades"] = list(YES_NO_GRADES)
+    return {key: value for key, value in question.as_json().items() if implied.get(key) != value}
+
+
+def common_quorum(questions: Sequence[Question]) -> Quorum | None:
+    """Return the quorum that all questions have, which is then stated once for the election."""
+    first = questions[0].quorum
+    return first if all(each.quorum == first for each in questions) else None
+
+
+def _format_pairs(table: Table) -> list[str]:
+    return [f"{_format_key(key)} = {_format_value(value)}" for key, value in table.items()]
+
+
+def _format_key(key: str) -> str:
+    return key if re.fullmatch("[a-z_]+", key) else _format_list(key)
+
+
+def _format_value(value: object) -> str:
+    if isinstance(value, bool):
+        return "true" if value else "false"
+    if isinstance(value, int):
+        return str(value)
+    if isinstance(value, dict):
+        return f"{{ {', '.join(_format_pairs(cast('Table', value)))} }}"
+    if isinstance(value, list):
+        return f"[{', '.join(map(_format_value, cast('list[object]', value)))}]"
+    return _format_text(str(value))
+
+
+def _format_list(texts: object) -> str:
+    return json.dumps(texts, ensure_ascii=False).replace("\x7f", "\\u007f")
+
+
+def _format_text(text: str) -> str:
+    if "\n" not in text:
+        return _format_list(text)
+    lines = "\n".join(_format_list(line)[1:-1] for line in text.split("\n"))
+    return f'"""\n{lines}"""'
+
+
+def _format_time(moment_us: int) -> str:
+    moment = datetime.fromtimestamp(0, UTC) + timedelta(microseconds=moment_us)
+    return moment.isoformat().replace("+00:00", "Z")

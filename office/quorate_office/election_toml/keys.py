@@ -1,0 +1,101 @@
+"""The keys that an election's file may have, and hints for unknown or misplaced ones."""
+
+from collections.abc import Sequence
+from dataclasses import fields
+from difflib import get_close_matches
+from typing import cast
+
+from quorate_client import SealedTerms
+from quorate_counting.details import ChoiceDetails
+from quorate_counting.questions import Question
+from quorate_office.election_toml.errors import ElectionFileError, FieldPath, Table
+
+SEALED_FIELDS = ("sealed", *(field.name for field in fields(SealedTerms)))
+
+
+TERMS = ("close_by_hand", "publish_by_hand", "revote", "weighted", "turnout", "export")
+ELECTION_FIELDS = (
+    *("name", "title", "description", "groups", "opens", "ends", "quorum"),
+    *(*TERMS, *SEALED_FIELDS, "questions"),
+)
+QUESTION_FIELDS = tuple(field.name for field in fields(Question))
+DETAILS_FIELDS = tuple(field.name for field in fields(ChoiceDetails))
+_RULE_FIELDS = {
+    "quorum": ("at_least", "more_than", "by", "counts"),
+    "majority": ("at_least", "more_than", "of"),
+    "threshold": ("at_least", "more_than"),
+}
+_SYNONYMS = {
+    "at_least": ("min", "minimum"),
+    "casting_vote": ("chair", "chair_decides", "tie_break"),
+    "choices": ("answers", "candidates", "options"),
+    "ends": ("close", "closes", "closing", "deadline", "end_date", "until"),
+    "groups": ("electorate", "voters"),
+    "link": ("homepage", "url", "website"),
+    "more_than": ("above", "over"),
+    "none_of_the_above": ("nota", "reopen_nominations", "ron"),
+    "of": ("base", "by"),
+    "opens": ("begin", "begins", "from", "start", "start_date", "starts"),
+    "photo": ("image", "picture"),
+    "sealed": ("anonymous", "encrypted", "secret"),
+    "seats": ("elect", "places", "positions", "vacancies", "winners"),
+    "shuffle": ("random", "random_order", "randomise", "randomize"),
+    "statement": ("bio", "description", "text"),
+    "text": ("name", "prompt", "question", "title"),
+}
+"""Words that people try for a key, and that are not spelled like it."""
+DETAILS_HEADING = '[questions.details."Ann Archer"]'
+HEADING = "stands in two pairs of brackets above each question: [[questions]]"
+
+
+def check_headings(table: Table) -> None:
+    """Report a key under the wrong heading, which would otherwise be reported as missing."""
+    questions = table.get("questions", [])
+    if not isinstance(questions, list):
+        raise ElectionFileError(("questions",), HEADING)
+    for key, value in table.items():
+        if key not in ELECTION_FIELDS and isinstance(value, dict) and "name" in value:
+            raise ElectionFileError((key,), "remove this heading: the settings stand at the top")
+        if key == "details":
+            raise ElectionFileError((key,), f"belongs to a question: write {DETAILS_HEADING}")
+        if key in QUESTION_FIELDS and key not in ELECTION_FIELDS:
+            raise ElectionFileError((key,), "belongs to a question: below its [[questions]]")
+    for number, question in enumerate(cast("list[object]", questions)):
+        for key in cast("Table", question) if isinstance(question, dict) else ():
+            if key in ELECTION_FIELDS and key not in (*table, *QUESTION_FIELDS):
+                place = ("questions", number, key)
+                raise ElectionFileError(
+                    place, "belongs to the election: above the first [[questions]]"
+                )
+
+
+def check_keys(table: Table, place: FieldPath, known: Sequence[str]) -> None:
+    """Raise ElectionFileError for a key that is not `known`, with the likely one."""
+    for key in table:
+        if key not in known:
+            raise ElectionFileError((*place, key), _unknown_key_hint(key, known))
+
+
+def _unknown_key_hint(key: str, known: Sequence[str]) -> str:
+    near = [name for name in known if key in _SYNONYMS.get(name, ())]
+    if not near and key in QUESTION_FIELDS:
+        return "belongs to the question: on a line of its own, directly below its [[questions]]"
+    if known == QUESTION_FIELDS and key in DETAILS_FIELDS:
+        return f"belongs to a choice: below a heading such as {DETAILS_HEADING}"
+    if known == QUESTION_FIELDS and key in _RULE_FIELDS["majority"]:
+        return 'belongs inside a rule: majority = { at_least = "2/3", of = "ballots" }'
+    near = near or get_close_matches(key.lower(), known, 1, 0.7)
+    meant = f"perhaps {near[0]}" if near else f"there are {', '.join(known)}"
+    return f"is not known here ({meant})"
+
+
+def subtable(table: Table, key: str) -> Table:
+    """Return a nested table. Any other value is left for the definition's parser to refuse."""
+    value = table.get(key)
+    return cast("Table", value) if isinstance(value, dict) else {}
+
+
+def check_rule_keys(table: Table, place: FieldPath) -> None:
+    """Raise ElectionFileError for an unknown key in a quorum, a majority or a threshold."""
+    for key, known in _RULE_FIELDS.items():
+        check_keys(subtable(table, key), (*place, key), known)

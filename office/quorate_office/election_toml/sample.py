@@ -1,0 +1,55 @@
+"""An example of an election's file."""
+
+from datetime import datetime, timedelta
+
+_EXAMPLE = """\
+# An election. Change this file, then: quorate election draft board.toml
+# Only officers see a draft. You can change it until you announce it.
+
+name = "board"                         # what people type: quorate vote board
+title = "Board of the sailing club"
+groups = ["members"]                   # the groups on the roll that may vote
+# opens = {opens}    # without it: as soon as it is announced
+ends = {ends}       # can be postponed, but not brought forward
+
+# close_by_hand = true                 # officers may end it early
+# publish_by_hand = true               # the result waits for: quorate election publish board
+# revote = true                        # voters may vote again; the last ballot counts
+# weighted = true                      # a ballot counts as often as its voter's weight says
+# turnout = "officers"                 # who sees how many have voted while it is open
+# quorum = {{ at_least = "1/3" }}        # with fewer ballots, nothing is decided
+# export = true                        # publish the rankings; a rare one can identify a voter
+
+sealed = false                         # a node's operator can find out how people voted
+# For a secret ballot, replace that line and the title with key_holder = "officer", or with:
+#     trustees = ["Fay", "Gus", "Hal"]
+
+[[questions]]
+text = "Who shall chair the club?"
+choices = ["Ann Archer", "Ben Bold"]
+
+[[questions]]
+text = "Which two shall assist?"
+choices = ["Cyn Cole", "Dee Dunn", "Eli East"]
+seats = 2                              # voters choose one or two
+
+[[questions]]
+text = "On which day shall we meet? Put them in order."
+choices = ["Monday", "Thursday", "Saturday"]
+method = "irv"                         # others: docs/reference/counting-methods.md
+
+[[questions]]
+text = "Shall the fee rise to 75 euros?"
+method = "motion"                      # yes, no or abstain: docs/guides/motions-and-quorum.md
+# majority = {{ at_least = "2/3" }}      # without it: more yes than no
+"""
+_EVENING = 20
+_OPEN_DAYS = 7
+
+
+def example(now: datetime) -> str:
+    """Return an example file for an election that ends in a week, at 20:00 local time."""
+    local = now.astimezone()
+    evening = local.replace(hour=_EVENING, minute=0, second=0, microsecond=0)
+    opens, ends = evening + timedelta(days=1), evening + timedelta(days=_OPEN_DAYS)
+    return _EXAMPLE.format(opens=opens.isoformat(), ends=ends.isoformat())

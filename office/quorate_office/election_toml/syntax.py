@@ -1,0 +1,156 @@
+"""Rewords `tomllib`'s syntax errors, with their most likely cause."""
+
+import re
+from collections.abc import Sequence
+
+from quorate_office.election_toml.errors import FLAG_WORDS
+from quorate_office.election_toml.keys import (
+    DETAILS_HEADING,
+    ELECTION_FIELDS,
+    HEADING,
+    QUESTION_FIELDS,
+)
+
+_HINTS = {
+    "Cannot declare ('questions',) twice": f"it {HEADING}",
+    "Cannot overwrite a value": "a line above has it already",
+    "Invalid statement": "a line is a setting (name = ...), a [[heading]] or a # comment",
+    "Invalid value": 'texts stand in straight quotation marks: "..."',
+}
+"""The most likely cause of each `tomllib` error, if `_line_hint` finds no better one."""
+_TIME_EXAMPLE = "2030-01-31T20:00:00+01:00"
+_PUNCTUATION = {
+    r"~\w.*'": 'a text with an apostrophe stands in double quotation marks: "O\'Neil"',
+    r"[,\[]\s*,": "remove the extra comma",
+    r"//|;\s*\w": "a comment begins with #",
+    r"~\s*;?\s*~": "put a comma between the entries of a list",
+}
+"""Hints for a line in which each text is a `~`."""
+_SETTING = re.compile(r"\s*([\w-]+)\s*=\s*(.*)")
+_TEXT_OR_COMMENT = re.compile(r""""(?:[^"\\]|\\.)*"|'[^']*'|#.*""")
+_TIME_WITHOUT_SECONDS = re.compile(r"([0-9-]{10}[T ][0-9]{2}:[0-9]{2})(Z|[+-][0-9]{2}:[0-9]{2})?")
+_FLAGS = (
+    *("close_by_hand", "publish_by_hand", "revote", "weighted", "export", "sealed", "blank"),
+    *("casting_vote", "no_opinion", "shuffle"),
+)
+_LISTS = ("groups", "choices", "grades", "trustees")
+
+
+def describe_syntax_error(message: str, text: str) -> str:
+    """Reword a `tomllib` error, with the line first and the most likely cause."""
+    lines = text.rstrip("\n").split("\n")
+    at_end = f"(at line {len(lines)}, column {len(lines[-1]) + 1})"
+    message = message.replace("(at end of document)", at_end)
+    found = re.fullmatch(r"(.*) \(at line ([0-9]+), column ([0-9]+)\)", message)
+    if found is None:
+        return f"not valid TOML: {message}"
+    what, number, column = found[1], int(found[2]), int(found[3])
+    line = lines[min(number, len(lines)) - 1]
+    if line[column - 1 :].startswith("\N{NO-BREAK SPACE}"):
+        hint = "there is a no-break space here: replace it with an ordinary space"
+    elif what.startswith("Cannot"):  # the line is well formed
+        hint = _repetition_hint(lines[:number]) or _HINTS.get(what, "")
+    else:
+        hint = _open_list_hint(lines, number) or _line_hint(line, what) or _HINTS.get(what, "")
+    return f"line {number}, column {column}: {what[0].lower()}{what[1:]}{hint and '; '}{hint}"
+
+
+def _repetition_hint(lines: Sequence[str]) -> str:
+    """Return a hint if the last of these lines repeats something for want of a right heading."""
+    if "[questions]" in map(_outside_texts, lines):
+        return f"the heading {HEADING}"
+    if re.match(r"\s*text\s*=", lines[-1]):
+        return "a line above has it already; begin each question with [[questions]]"
+    return ""
+
+
+def _line_hint(line: str, error: str) -> str:
+    """Return how to correct a line that is not TOML, or "" if it has no common mistake."""
+    bare = _outside_texts(line)
+    if re.search("[\u201c-\u201e\u2018-\u201a\u00ab\u00bb]", bare):
+        return 'these quotation marks are curly; use straight ones: "..."'
+    if "'\\'" in error or "hex value" in error:
+        return "write a backslash twice: \\\\"
+    if '"' in bare:
+        return (
+            'a quotation mark is not closed; inside a text, write it as \\", and put a text of '
+            'several lines between """ and """'
+        )
+    if hint := next((hint for sign, hint in _PUNCTUATION.items() if re.search(sign, bare)), ""):
+        return hint
+    if re.fullmatch(r"\[+\s*questions?\s*\]*", bare):
+        return f"the heading {HEADING}"
+    unassigned = rf"({'|'.join((*ELECTION_FIELDS, *QUESTION_FIELDS))}) [^=]+"
+    if found := re.search(r"(?:^|\{\s*)([\w-]+)\s*:", bare) or re.fullmatch(unassigned, bare):
+        return f"write {found[1]} = ..., with an equals sign"
+    if found := re.search(r"(?:^|\{\s*)(\w+(?: \w+)+)\s*=", bare):
+        return f"the name of a setting has no spaces: {found[1].replace(' ', '_')}"
+    setting = _SETTING.fullmatch(bare)
+    return _table_hint(bare) or (_value_hint(*setting.groups()) if setting else "")
+
+
+def _table_hint(bare: str) -> str:
+    """Return how to correct a rule or a nested heading, in which each text is a `~`; or ""."""
+    if found := re.search(r"=\s*([0-9]+ ?/ ?[0-9]+)", bare):
+        example = f'"{found[1]}"' if "{" in bare else f'{{ at_least = "{found[1]}" }}'
+        return f"a fraction stands in quotation marks: {example}"
+    if found := re.search(r"=\s*([0-9]{1,3}) ?%", bare):
+        return f'write a percentage as an exact fraction: {{ at_least = "{found[1]}/100" }}'
+    if bare.count("{") > bare.count("}"):
+        return "a table in braces ends with } on the same line"
+    if re.match(r"\[questions\.details\.[^~]", bare):
+        return f"the name stands in quotation marks: {DETAILS_HEADING}"
+    if re.search(r"\{.*[~0-9]\s+\w+\s*=", bare):
+        return "put a comma between the settings in braces"
+    return ""
+
+
+def _value_hint(key: str, value: str) -> str:
+    """Return how to correct a setting's value, in which each text is a `~`; or ""."""
+    if not value:
+        return f"{key} needs a value after the equals sign, on the same line"
+    if value.endswith((",", ";")) and not value.startswith("["):
+        return f"remove the {value[-1]!r} at the end of the line"
+    if key in _FLAGS or (key in ("none_of_the_above", "runoff") and value.lower() in FLAG_WORDS):
+        word = FLAG_WORDS.get(value.lower(), "true or false")
+        return f"write {word} in small letters, without quotation marks"
+    if key in ("opens", "ends"):
+        return _time_hint(value)
+    if key in _LISTS and not value.startswith("["):
+        return 'a list stands in square brackets: ["one", "another"]'
+    if key in ("seats", "min", "max", "top", "min_class", "runoff", "option_quorum"):
+        return "write a whole number in digits, such as 2"
+    if re.search(r"~[^\s,\]~][^~,]*~", value):
+        return 'inside a text, write a quotation mark as \\"'
+    return ""
+
+
+def _time_hint(value: str) -> str:
+    if short := _TIME_WITHOUT_SECONDS.fullmatch(value):
+        zone = short[2] or ", and after them the time zone, such as +01:00"
+        return f"the time needs seconds: {short[1]}:00{zone}"
+    if re.fullmatch(r"[0-9-]{10}[T ][0-9:]{8} ?(?:[+-][0-9]{1,4}|[A-Z]{3,4})", value):
+        return "write the time zone as Z for UTC, or as an offset such as +01:00"
+    return f"write a date that exists and a time, as in {_TIME_EXAMPLE}"
+
+
+def _open_list_hint(lines: Sequence[str], number: int) -> str:
+    """Return a hint if the error on line `number` comes from a list above it, or ""."""
+    opened, before = 0, ""
+    for at, line in enumerate(map(_outside_texts, lines[:number]), 1):
+        if opened and at == number and line.startswith("~") and before.endswith("~"):
+            return "put a comma between the entries of a list"
+        if opened and (_SETTING.fullmatch(line) or line.startswith("[[")):
+            break
+        if depth := line.count("[") - line.count("]"):
+            opened = at if depth > 0 else 0
+        before = line or before
+    else:
+        if number < len(lines):
+            return ""
+    return f"the list on line {opened} needs its closing ]" if opened else ""
+
+
+def _outside_texts(line: str) -> str:
+    """Return a line without its comment, and with `~` for each text in quotation marks."""
+    return _TEXT_OR_COMMENT.sub(lambda found: "" if found[0][0] == "#" else "~", line).strip()
