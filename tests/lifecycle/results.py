@@ -8,7 +8,7 @@ import re
 
 from support.mail_server import text_of
 
-_OUTCOME = re.compile(r"(Adopted|Rejected|No decision)\b|([A-Z]\w+) is elected")
+_OUTCOME = re.compile(r"(Adopted|Rejected|No decision)\b|([A-Z]\w+|nobody) is elected")
 _HIDDEN = re.compile(r"<(head|style|script)\b.*?</\1>|<[^>]+>|[\u2068\u2069]", re.DOTALL)
 
 
@@ -18,7 +18,8 @@ def words_of(page):
 
 def check_text(election, text, form, *, has_votes=True):
     """Check the outcome that a text announces, and the number beside each choice."""
-    said, (votes, _) = {"".join(each) for each in _OUTCOME.findall(text)}, election.count()
+    said = {"".join(each).capitalize() for each in _OUTCOME.findall(text)}
+    votes, _ = election.count()
     expected = election.announced.get("outcome") or election.outcomes()
     assert said in [{each} for each in expected], (
         f"{form} announces {said} for {election}, and not {expected}: {text}"
