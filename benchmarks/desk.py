@@ -1,0 +1,180 @@
+"""How long clicks at the desk take with short and long rolls, and how much memory the desk needs.
+
+    PYTHONPATH=tests .venv/bin/python -P benchmarks/desk.py [--members 500 5000 50000]
+
+Each size has its own node and desk. They take turns in every round, so a busy machine slows all of
+them alike. The first round is not counted in the medians, and is shown by itself.
+"""
+
+import argparse
+import json
+import statistics
+import subprocess
+import sys
+import tempfile
+import time
+from collections.abc import Callable, Mapping, Sequence
+from contextlib import ExitStack
+from datetime import UTC, datetime, timedelta
+from itertools import count
+from pathlib import Path
+
+import httpx2
+
+from support.cluster import LocalCluster
+from support.mail_server import MailServer
+from support.pages.scriptless_officer import DeskPage
+
+QUORATE = [sys.executable, "-c", "import sys; from quorate_cli.main import main; sys.exit(main())"]
+GIVEN = ("Agnes", "Björn", "Chloé", "Dmitri", "Esther", "Farid", "Gudrun")
+RARE = "Zimmerli"
+"""The family name of the last member, and of nobody else."""
+MAILS_SENT = 20
+TIMEOUT_S = 600
+
+
+class Office(ExitStack):
+    """A node and a desk, with a roll, an open election and a meeting in progress."""
+
+    def start(self, members: int) -> "Office":
+        """Set it up with the command line, and open the desk."""
+        self._folder = Path(self.enter_context(tempfile.TemporaryDirectory()))
+        self.enter_context(LocalCluster(self._folder / "cluster", nodes=1))
+        self._server, self._serial = self.enter_context(MailServer()), count()
+        self._set_up(members)
+        command = [sys.executable, "-m", "quorate_web.desk", "--cluster=cluster", "--no-browser"]
+        self._desk = self.enter_context(
+            subprocess.Popen([*command, "--json"], cwd=self._folder, stdout=subprocess.PIPE)
+        )
+        self.callback(self._desk.terminate)
+        address, _, secret = json.loads(self._desk.stdout.readline())["link"].partition("/#")
+        options = {"headers": {"Origin": address}, "follow_redirects": True, "timeout": TIMEOUT_S}
+        self._browser = self.enter_context(httpx2.Client(base_url=address, **options))
+        self._browser.post("/open", data={"secret": secret}, follow_redirects=False)
+        return self
+
+    def _set_up(self, members: int) -> None:
+        names = [*(f"{GIVEN[at % len(GIVEN)]} Family{at}" for at in range(1, members)), RARE]
+        rows = (f"{name},m{at}@example.org,{at},members" for at, name in enumerate(names, 1))
+        ends = (datetime.now(UTC) + timedelta(days=7)).isoformat(timespec="seconds")
+        files = {
+            "members.csv": "\n".join(["name,email,member number,group", *rows]),
+            "agm.toml": 'name = "agm"\ngroups = ["members"]\n',
+            "board.toml": f'name = "board"\ntitle = "Board"\ngroups = ["members"]\nends = {ends}\n'
+            'sealed = false\n[[questions]]\ntext = "Who?"\nchoices = ["Ann", "Ben"]\n',
+        }
+        for name, text in files.items():
+            (self._folder / name).write_text(text, "utf-8")
+        for command in (
+            (
+                "organisation set --name=Club --contact=Secretary --url=https://vote.example.org"
+                f" --from=vote@example.org --smtp={self._server.url}"
+            ),
+            "roll import members.csv --codes=letters.csv --yes",
+            "election draft board.toml",
+            "election announce board --yes",
+            "meeting create agm.toml",
+            "meeting begin agm",
+        ):
+            words = [*QUORATE, *command.split()]
+            subprocess.run(words, cwd=self._folder, check=True, stdout=subprocess.DEVNULL)
+
+    def get(self, path: str, expected: str) -> str:
+        """Return a page, which must have some text."""
+        return _checked(self._browser.get(path), expected)
+
+    def _send(self, page: str, action: str, given: Mapping[str, str], expected: str) -> None:
+        form = next(each for each in DeskPage(page).forms if each.action == action)
+        _checked(self._browser.post(action, data=form.fields | dict(given)), expected)
+
+    def add_member(self) -> None:
+        """Open the form, save it, and follow to the next page."""
+        name = f"Newcomer{next(self._serial)}"
+        given = {"display_name": name, "email": f"{name}@example.org", "group": "members"}
+        self._send(self.get("/voter/new", "/voter/save"), "/voter/save", given, name)
+
+    def queue_invitations(self) -> None:
+        """Begin to send. The server soon refuses the sender, so most invitations stay queued."""
+        self._server.script["MAIL", ""] = [None] * MAILS_SENT + ["550 5.7.1 blocked"] * 1000
+        page = self.get("/mail?election=board", "/mail/write")
+        self._send(page, "/mail/write", {"do": "send", "sure": "yes"}, "Board")
+        deadline = time.monotonic() + TIMEOUT_S
+        while not self._server.mails or 'id="sending"' in self.get("/mail?election=board", "Board"):
+            if time.monotonic() > deadline:
+                sys.exit("the mail did not begin, or did not stop")
+            time.sleep(0.5)
+
+    def peak_mb(self) -> float:
+        """Return the desk's largest resident size so far."""
+        status = Path(f"/proc/{self._desk.pid}/status").read_text("utf-8")
+        return int(status.partition("VmHWM:")[2].split()[0]) * 1024 / 1e6
+
+
+Click = Callable[[Office], object]
+
+
+def _page(path: str, expected: str) -> Click:
+    return lambda office: office.get(path, expected)
+
+
+BEFORE_MAIL: Mapping[str, Click] = {
+    "List members": _page("/roll", "Agnes Family"),
+    "Search for one member": _page(f"/roll?q={RARE[:5]}", RARE),
+    "Search for a common name": _page("/roll?q=Esther", "Esther Family"),
+    "Add a member (form, save, page)": Office.add_member,
+    "Search at the door": _page(f"/meeting/door?name=agm&q={RARE[:5]}", RARE),
+    "Mail overview": _page("/mail", "Board"),
+    "Invitations' form": _page("/mail?election=board", "/mail/write"),
+}
+AFTER_MAIL: Mapping[str, Click] = {
+    "Mail overview, queued": _page("/mail", "Board"),
+    "Invitations' list, queued": _page("/mail?election=board", "Agnes Family"),
+    "Search the invitations": _page(f"/mail?election=board&q={RARE[:5]}", RARE),
+}
+
+
+def main() -> None:
+    """Time every click at every size."""
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--members", type=int, nargs="+", default=[500, 5_000, 50_000])
+    parser.add_argument("--rounds", type=int, default=9)
+    options = parser.parse_args()
+    if options.rounds < 1 or min(options.members) < 2 * MAILS_SENT:
+        parser.error(f"it needs at least 1 round and {2 * MAILS_SENT} members")
+    with ExitStack() as stack:
+        offices = [stack.enter_context(Office()).start(size) for size in options.members]
+        sizes = [f"{size:,}" for size in options.members]
+        _print_row("Median in ms, by members", *sizes, "last/first", f"cold {sizes[-1]}")
+        _measure(BEFORE_MAIL, offices, options.rounds)
+        for office in offices:
+            office.queue_invitations()
+        _measure(AFTER_MAIL, offices, options.rounds)
+        _print_row("The desk's peak memory in MB", *(f"{it.peak_mb():.0f}" for it in offices))
+
+
+def _measure(clicks: Mapping[str, Click], offices: Sequence[Office], rounds: int) -> None:
+    for name, click in clicks.items():
+        cold, *warm = ([_time_ms(click, it) for it in offices] for _ in range(rounds + 1))
+        medians = [statistics.median(each) for each in zip(*warm, strict=True)]
+        figures = (*medians, medians[-1] / medians[0], cold[-1])
+        _print_row(name, *(f"{each:.1f}" for each in figures))
+
+
+def _time_ms(click: Click, office: Office) -> float:
+    began = time.perf_counter()
+    click(office)
+    return (time.perf_counter() - began) * 1000
+
+
+def _checked(response: httpx2.Response, expected: str) -> str:
+    if response.is_error or expected not in response.text:
+        sys.exit(f"{response.url} lacks {expected!r}: {DeskPage(response.text).text}")
+    return response.text
+
+
+def _print_row(name: str, *cells: str) -> None:
+    print(f"{name:<32}", *(f"{each:>12}" for each in cells), flush=True)
+
+
+if __name__ == "__main__":
+    main()
