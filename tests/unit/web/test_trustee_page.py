@@ -1,12 +1,13 @@
 """The trustee's page as a file: its texts, and that it stands alone."""
 
-import json
 import re
 
 from starlette.applications import Starlette
 from starlette.testclient import TestClient
 
+from quorate_office.i18n import LANGUAGES, read_catalogue
 from quorate_record.formats.trustee_page import FILE_NAME, build, read_sources
+from quorate_web.i18n.update import trustee_files, trustee_texts
 from quorate_web.site.views.trustee_page import ROUTES
 from support.pages.trustee import PACKAGE
 
@@ -17,17 +18,10 @@ SOURCES = {
 }
 
 
-def texts(language: str) -> dict[str, str]:
-    body = SOURCES[f"trustee/locales/{language}.js"].partition(" = ")[2]
-    return json.loads(body.removesuffix(",\n};\n") + "}")
-
-
-def test_both_languages_have_the_same_texts_with_the_same_placeholders() -> None:
-    english, german = (
-        {key: set(re.findall(r"\{\w+\}", text)) for key, text in texts(language).items()}
-        for language in ("en", "de")
-    )
-    assert english == german
+def test_the_translations_are_those_that_the_catalogues_generate() -> None:
+    generated = trustee_files({language: read_catalogue(language) for language in LANGUAGES[1:]})
+    assert {path: path.read_text("utf-8") for path in generated} == generated
+    assert "Seite für Vertrauenspersonen".encode() in build(PACKAGE).content
 
 
 def test_every_text_and_refusal_that_the_page_names_exists() -> None:
@@ -37,7 +31,7 @@ def test_every_text_and_refusal_that_the_page_names_exists() -> None:
     refusals = re.findall(r'(?:ensure\(.*?, |new Refusal\(|checking\()"([a-z-]+)"[,)]', source)
     assert len(named) > 50
     assert len(refusals) > 50
-    assert named | {f"refused.{code}" for code in refusals} <= texts("en").keys()
+    assert named | {f"refused.{code}" for code in refusals} <= trustee_texts().keys()
 
 
 def test_both_addresses_serve_the_one_file_which_loads_nothing() -> None:

@@ -1,4 +1,4 @@
-"""Update the translation catalogues from the source, and generate the booth's texts from them.
+"""Update the translation catalogues from the source, and generate the scripts' texts from them.
 
     python -m quorate_web.i18n.update        # update every language
     python -m quorate_web.i18n.update fr     # also start a catalogue for French
@@ -25,15 +25,14 @@ from quorate_office.letters.wording import TEXTS as LETTER_TEXTS
 from quorate_web.server.i18n.locales import language_name
 
 WEB = Path(__file__).parents[1]
-BOOTH = WEB / "booth"
+BOOTH, TRUSTEE = WEB / "booth", WEB / "trustee"
+OFFICE = Path(str(resources.files("quorate_office")))
 OTHER_SOURCES = (
     Path(str(resources.files("quorate_record") / "action_types.py")),
     Path(str(resources.files("quorate_counting") / "registry.py")),
     *sorted(Path(str(resources.files("quorate_counting") / "publishing")).glob("*.py")),
-    Path(str(resources.files("quorate_office") / "publishing.py")),
-    Path(str(resources.files("quorate_office") / "practice.py")),
-    Path(str(resources.files("quorate_office") / "meetings" / "minutes.html")),
-    Path(str(resources.files("quorate_office") / "meetings" / "weighting.py")),
+    *sorted(OFFICE.rglob("*.py")),
+    *sorted(OFFICE.rglob("*.html")),
 )
 """Modules of other packages whose texts the pages show."""
 KEYWORDS = {"_": None, "gettext": None, "ngettext": (1, 2), "lazy": None, "translate": None}
@@ -43,7 +42,7 @@ _BOOTH_LANGUAGES = re.compile(
     r"(?<=^export const LANGUAGES = Object\.freeze\().*(?=\);$)", re.MULTILINE
 )
 _HEADER = """\
-# Translations of the pages, the desk, the letters and the booth.
+# Translations of the pages, the desk, the letters, the booth and the trustee's page.
 # After changing this file or an English text, run: python -m quorate_web.i18n.update
 msgid ""
 msgstr ""
@@ -57,14 +56,15 @@ msgstr ""
 
 
 def source_texts() -> Catalog:
-    """Return every English text. Those of letters and the booth have their key as the context."""
+    """Return every English text. Those of letters and scripts have their key as the context."""
     found = Catalog()
     for file in (*WEB.rglob("*.py"), *OTHER_SOURCES, *WEB.glob("**/templates/**/*.html")):
         for forms in _extract(file):
             found.add(forms[0] if len(forms) == 1 else (forms[0], forms[1]))
     for text in shared_booth_texts():
         found.add(text)
-    for part, texts in (("letter", LETTER_TEXTS), ("booth", booth_texts())):
+    keyed = {"letter": LETTER_TEXTS, "booth": booth_texts(), "trustee": trustee_texts()}
+    for part, texts in keyed.items():
         for key, text in texts.items():
             found.add(text, context=f"{part}:{key}")
     return found
@@ -75,6 +75,13 @@ def booth_texts() -> dict[str, str]:
     texts: dict[str, str] = json.loads((BOOTH / "locales/en.json").read_text("utf-8"))
     errors = _BOOTH_ERROR.findall((BOOTH / "errors.js").read_text("utf-8"))
     return texts | {f"error.{code}": text for code, text in errors}
+
+
+def trustee_texts() -> dict[str, str]:
+    """Return the English texts of the trustee's page by key."""
+    body = (TRUSTEE / "locales/en.js").read_text("utf-8").partition(" = ")[2]
+    texts: dict[str, str] = json.loads(body.rstrip(",};\n") + "}")
+    return texts
 
 
 def shared_booth_texts() -> list[str]:
@@ -99,20 +106,39 @@ def booth_files(catalogues: Mapping[str, Catalog]) -> dict[Path, str]:
     """Return the booth's generated content: each language's texts, and the list of languages."""
     files: dict[Path, str] = {}
     for language, catalogue in catalogues.items():
-        texts = {}
-        for key, english in booth_texts().items():
-            message = catalogue.get(english, f"booth:{key}")
-            texts[key] = (message and message.string) or english
+        texts = _translated(catalogue, "booth", booth_texts())
         for english in shared_booth_texts():
             if (message := catalogue.get(english)) and message.string:
                 texts[f"={english}"] = message.string
         content = json.dumps(texts, ensure_ascii=False, indent=1)
         files[BOOTH / f"locales/{language}.json"] = f"{content}\n"
     script = BOOTH / "ui/i18n.js"
-    names = {tag: language_name(tag) for tag in (SOURCE_LANGUAGE, *sorted(catalogues))}
-    listed = json.dumps(names, ensure_ascii=False)
+    listed = _language_names(catalogues)
     files[script] = _BOOTH_LANGUAGES.sub(lambda _: listed, script.read_text("utf-8"))
     return files
+
+
+def trustee_files(catalogues: Mapping[str, Catalog]) -> dict[Path, str]:
+    """Return the generated module of the trustee's page, which has every other language."""
+    english = trustee_texts()
+    texts = {tag: _translated(catalogues[tag], "trustee", english) for tag in sorted(catalogues)}
+    content = (
+        "/** Generated from the catalogues by `python -m quorate_web.i18n.update`. */\n\n"
+        f"export const NAMES = {_language_names(catalogues)};\n"
+        f"export const TRANSLATIONS = {json.dumps(texts, ensure_ascii=False, indent=1)};\n"
+    )
+    return {TRUSTEE / "locales/translations.js": content}
+
+
+def _translated(catalogue: Catalog, part: str, texts: Mapping[str, str]) -> dict[str, object]:
+    """Return each key's translation, or its English text if it has none."""
+    messages = {key: catalogue.get(english, f"{part}:{key}") for key, english in texts.items()}
+    return {key: (each and each.string) or texts[key] for key, each in messages.items()}
+
+
+def _language_names(catalogues: Mapping[str, Catalog]) -> str:
+    names = {tag: language_name(tag) for tag in (SOURCE_LANGUAGE, *sorted(catalogues))}
+    return json.dumps(names, ensure_ascii=False)
 
 
 def _extract(file: Path) -> Iterator[list[str]]:
@@ -138,7 +164,7 @@ def _save(language: str, catalogue: Catalog) -> None:
 
 
 def main() -> None:
-    """Write the catalogues and the booth's files, and report what is still untranslated."""
+    """Write the catalogues and the scripts' texts, and report what is still untranslated."""
     parser = argparse.ArgumentParser(description="Update the translation catalogues.")
     parser.add_argument("new", nargs="*", metavar="LANGUAGE", help="a language to add, such as fr")
     new: list[str] = parser.parse_args().new
@@ -151,7 +177,7 @@ def main() -> None:
         _save(language, catalogue)
         missing = sum(1 for message in catalogue if message.id and not any(message.string or ()))
         print(f"{language}.po: {missing} of {len(catalogue)} texts are untranslated")  # noqa: T201
-    for path, content in booth_files(catalogues).items():
+    for path, content in (booth_files(catalogues) | trustee_files(catalogues)).items():
         path.write_text(content, "utf-8")
 
 

@@ -2,12 +2,12 @@
 /** The page's texts. They are part of the one file, so nothing is fetched. */
 
 import { make, verbatim } from "../../booth/ui/dom.js";
-import { DE } from "../locales/de.js";
 import { EN } from "../locales/en.js";
+import { NAMES, TRANSLATIONS } from "../locales/translations.js";
 
-export const LANGUAGES = { en: "English", de: "Deutsch" };
+export const LANGUAGES = NAMES;
 /** @type {Record<string, Record<string, string>>} */
-const TEXTS = { en: EN, de: DE };
+const TEXTS = { en: EN, ...TRANSLATIONS };
 
 /** @typedef {Record<string, string | number | Date | string[]>} Values */
 

@@ -1,6 +1,8 @@
-/** The page's texts in German. */
+/** Generated from the catalogues by `python -m quorate_web.i18n.update`. */
 
-export const DE = {
+export const NAMES = {"en": "English", "de": "Deutsch"};
+export const TRANSLATIONS = {
+ "de": {
   "banner": "Seite für Vertrauenspersonen",
   "banner.name": "Vertrauensperson: {name}",
   "stage.key": "Schlüssel",
@@ -196,5 +198,6 @@ export const DE = {
   "refused.key-copy": "Dieser Schlüssel stammt aus einer Sicherung. Geben Sie zuerst an, ob Sie anderswo mit dem Öffnen begonnen haben.",
   "refused.other-ballots": "Ihr Schlüssel hat begonnen, andere Stimmzettel als diese zu öffnen. Jemand zeigt Ihnen zwei Fassungen der Wahl.",
   "refused.helped-another": "Sie haben Ihren Anteil an diesem Schlüssel schon {name} gegeben.",
-  "refused.false-deposit": "Die Anteile, die {name} hinterlegt hat, ergeben den Schlüssel nicht. Die Seite hat den Beweis an die Wahlleitung geschickt.",
+  "refused.false-deposit": "Die Anteile, die {name} hinterlegt hat, ergeben den Schlüssel nicht. Die Seite hat den Beweis an die Wahlleitung geschickt."
+ }
 };
