@@ -8,7 +8,7 @@ Every file must say whether ballots are sealed. There is no default, because it 
 out how people voted.
 """
 
-from quorate_client import SealedTerms
+from quorate_client import SealedTerms, WrittenElection
 from quorate_office.election_toml.details import read_attachment, write_attachments
 from quorate_office.election_toml.errors import ElectionFileError, Table, describe_error
 from quorate_office.election_toml.formatting import (
@@ -33,6 +33,7 @@ __all__ = [
     "ElectionFileError",
     "SealedTerms",
     "Table",
+    "WrittenElection",
     "check_keys",
     "common_quorum",
     "describe_error",
