@@ -7,8 +7,17 @@ from contextlib import closing
 import pytest
 
 from quorate_client import LocalError
+from quorate_office.organisation import Organisation, load_password, save_password
 from quorate_office.sealed.election_key import ElectionKey
+from quorate_office.store.database import Store
+from quorate_office.store.released import Documents
+from quorate_office.store.schema.documents import ACCOUNTS, ATTACHMENTS
 from quorate_operations.backups.desk import desk_files, files_to_restore, write_desk
+
+
+def restore(files, folder):
+    write_desk(files_to_restore(files, folder, with_registrar=False), folder)
+    return Store(folder)
 
 
 def test_codes_and_accounts_are_taken_but_no_opening_key_or_invitation(tmp_path):
@@ -20,10 +29,13 @@ def test_codes_and_accounts_are_taken_but_no_opening_key_or_invitation(tmp_path)
     (tmp_path / "attachments").symlink_to(key.path.parent)
     (tmp_path / "letters.csv").write_text("codes")
     (tmp_path / "not utf-8 \udcff.toml").touch()
-    (tmp_path / "officers.json").write_text('{"officers": ["Ada"], "invitations": ["live"]}')
+    (tmp_path / "officers.json").write_text('{"officers": ["Ada"], "invitations": ["a live one"]}')
     files = dict(desk_files(tmp_path))
-    assert files.keys() == {"desk/letters.csv", "desk/officers.json"}
-    assert json.loads(files["desk/officers.json"]) == {"officers": ["Ada"], "invitations": []}
+    assert not (tmp_path / "office.sqlite").exists()
+    assert files.keys() == {"desk/letters.csv", "desk/office.sqlite"}
+    assert not any(b"opens ballots" in each or b"a live one" in each for each in files.values())
+    accounts = Documents(restore(files, tmp_path / "new"), ACCOUNTS).get("officers.json")
+    assert json.loads(accounts) == {"officers": ["Ada"], "invitations": []}
 
 
 def test_a_sealed_elections_file_is_taken_but_not_a_meetings(tmp_path):
@@ -40,25 +52,44 @@ def test_a_sealed_elections_file_is_taken_but_not_a_meetings(tmp_path):
 
 
 @pytest.mark.parametrize("in_use", [True, False])
-def test_the_mail_queue_is_copied_as_committed_and_without_deleted_rows(tmp_path, in_use):
-    (queue := tmp_path / "desk/mail/queue.sqlite").parent.mkdir(parents=True)
-    with closing(sqlite3.connect(queue, isolation_level=None)) as database:
+def test_the_store_is_copied_as_committed_and_without_deleted_rows(tmp_path, in_use):
+    (desk := tmp_path / "desk").mkdir()
+    Store(desk).close()
+    with closing(sqlite3.connect(desk / "office.sqlite", isolation_level=None)) as database:
         database.executescript("""
-            PRAGMA journal_mode = WAL; PRAGMA secure_delete = OFF; CREATE TABLE mail (address);
-            INSERT INTO mail VALUES ('erased@example.org'), ('kept@example.org');
-            DELETE FROM mail WHERE address LIKE 'erased%';
-            BEGIN; INSERT INTO mail VALUES ('uncommitted@example.org');
+            PRAGMA secure_delete = OFF;
+            INSERT INTO attachments VALUES ('attachments/a', 'a deleted one'),
+                ('attachments/b', '');
+            DELETE FROM attachments WHERE name = 'attachments/a';
+            INSERT INTO roll_heads VALUES ('letters.csv', 'a derived one', 0, '');
+            INSERT INTO code_lists (list) VALUES ('another list.csv');
+            INSERT INTO election_files VALUES ('a deleted one.toml', 'key_holder = "officer"');
+            BEGIN; INSERT INTO attachments VALUES ('attachments/uncommitted', '');
         """)
         if not in_use:
             database.close()
-        before = sorted(queue.parent.iterdir())
-        files = dict(desk_files(tmp_path / "desk"))
-        assert sorted(queue.parent.iterdir()) == before
-    assert b"erased" not in files["desk/mail/queue.sqlite"]
-    write_desk(files_to_restore(files, tmp_path / "new", with_registrar=False), tmp_path / "new")
-    with closing(sqlite3.connect(tmp_path / "new/mail/queue.sqlite")) as copy:
-        assert copy.execute("SELECT * FROM mail").fetchall() == [("kept@example.org",)]
-        assert copy.execute("PRAGMA journal_mode").fetchall() == [("wal",)]
+        before = sorted(desk.iterdir())
+        files = dict(desk_files(desk))
+        assert sorted(desk.iterdir()) == before
+    for left_out in (b"a deleted one", b"a derived one", b"another list"):
+        assert left_out not in files["desk/office.sqlite"]
+    with restore(files, tmp_path / "new") as copy:
+        assert Documents(copy, ATTACHMENTS).names() == ["attachments/b"]
+        assert copy.query("PRAGMA journal_mode") == [("wal",)]
+
+
+def test_a_restore_can_be_repeated_but_not_into_another_store(tmp_path):
+    Organisation(name="Club").save(tmp_path)
+    save_password(tmp_path, "first")
+    files = dict(desk_files(tmp_path))
+    for _ in range(2):
+        restore(files, tmp_path / "new").close()
+        assert load_password(tmp_path / "new") == "first"
+        (tmp_path / "new/organisation.toml").unlink()
+    save_password(tmp_path / "new", "second")
+    for archived in (files, {"desk/mail/queue.sqlite": b"of an earlier release"}):
+        with pytest.raises(LocalError, match=r"office\.sqlite exists and differs"):
+            restore(archived, tmp_path / "new")
 
 
 def test_a_restore_stays_inside_its_folder_and_overwrites_nothing(tmp_path):
