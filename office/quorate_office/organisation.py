@@ -1,14 +1,15 @@
 """The organisation's settings, which are asked once and kept in the officer's folder.
 
-Rule 1. Every file is replaced atomically and has mode 0600, except by rule 4.
-Rule 2. The mail password has a file of its own, so `organisation.toml` can be shown and copied.
-Rule 3. Saving another mail host deletes the password, which must not reach a different server.
+Rule 1. `organisation.toml` and the logo are carried documents: their files are what counts. So
+        reading them needs no store. They have mode 0600, except by rule 4.
+Rule 2. The mail password is a document of its own, so `organisation.toml` can be shown and copied.
+Rule 3. Saving another mail host deletes the password first: it must not reach a different server.
 Rule 4. If the folder has a subfolder `public`, saving copies there what the voting site shows, and
         nothing else. Anybody may read that copy, so web servers need no access to the folder.
 """
 
 import re
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from dataclasses import asdict, dataclass, field, fields, replace
 from pathlib import Path
 from typing import Any
@@ -17,7 +18,7 @@ from zoneinfo import ZoneInfo
 import tomli_w
 
 from quorate_client.errors import LocalError
-from quorate_client.files.io import read_file, read_toml, write_file, writing
+from quorate_client.files.io import read_file, read_toml, write_file
 from quorate_common.files.writing import PUBLIC
 from quorate_common.messages import Message
 from quorate_office.accounts.store import AccountStore
@@ -25,6 +26,9 @@ from quorate_office.colour import COLOUR_PATTERN, MIN_CONTRAST, contrast_with_wh
 from quorate_office.i18n import LANGUAGES, SOURCE_LANGUAGE
 from quorate_office.letters.mailing import LetterElection, Mailing, parse_root_url
 from quorate_office.mail_account import MailAccount, SettingError, check_line, checking
+from quorate_office.store.database import Store
+from quorate_office.store.released import Documents
+from quorate_office.store.schema.documents import MAIL_PASSWORD, SETTINGS
 
 FILE_NAME = "organisation.toml"
 PASSWORD_FILE_NAME = "mail-password"  # noqa: S105 - a file's name
@@ -99,21 +103,8 @@ class Organisation:
         return self if self.site else replace(self, site=AccountStore(folder).current().site_url)
 
     def save(self, folder: Path) -> None:
-        """Write the settings. Raises LocalError.
-
-        To change the mail host and its password, call `save_password` afterwards.
-        """
-        try:
-            former_host = Organisation.load(folder).mail.host
-        except LocalError:
-            former_host = None
-        if former_host not in {"", self.mail.host}:
-            save_password(folder, "")
-        table = asdict(self)
-        if not self.colour:
-            del table["colour"]  # earlier versions refuse a setting that they do not know
-        write_file(folder / FILE_NAME, tomli_w.dumps(table).encode())
-        self.publish(folder)
+        """Replace all settings. To change some, use `change_settings`. Raises LocalError."""
+        _save(folder, lambda: self)
 
     @property
     def public_settings(self) -> bytes:
@@ -150,33 +141,103 @@ class Organisation:
         return Mailing(self.name, self.contact, (parse_root_url(self.site),), self.zone, ballot)
 
 
+def change_settings(
+    folder: Path,
+    change: Callable[[Organisation], Organisation],
+    *,
+    logo: tuple[str, bytes] | None = None,
+    password: str | None = None,
+) -> Organisation:
+    """Change the settings in one transaction, and return them. Raises LocalError.
+
+    Args:
+        folder: the officer's.
+        change: makes the new settings from the stored ones. It may be called twice.
+        logo: the name and the content of a new logo's file.
+        password: the mail account's new password. An empty one deletes it.
+    """
+    check_line("password", password or "")
+    name = logo and _logo_name(*logo)
+
+    def changed() -> Organisation:
+        new = change(Organisation.load(folder))
+        return replace(new, logo=name) if name else new
+
+    changed()  # a refusal makes no store
+    return _save(folder, changed, logo and logo[1], password)
+
+
+def _save(
+    folder: Path,
+    changed: Callable[[], Organisation],
+    logo: bytes | None = None,
+    password: str | None = None,
+) -> Organisation:
+    with Store(folder) as store:
+        settings, passwords = Documents(store, SETTINGS), Documents(store, MAIL_PASSWORD)
+        while True:
+            with store.transaction():
+                new = changed()
+                is_stale = _outdates_password(folder, new.mail, is_replaced=password is not None)
+                if is_stale and passwords.get(PASSWORD_FILE_NAME) is not None:
+                    passwords.delete(PASSWORD_FILE_NAME)
+                    continue  # commit that first: a file is not rolled back
+                table = asdict(new)
+                if not new.colour:
+                    del table["colour"]  # earlier versions refuse a setting that they do not know
+                if logo:
+                    settings.put(new.logo, logo)
+                settings.put(FILE_NAME, tomli_w.dumps(table).encode())
+                if password is not None:
+                    _put_password(passwords, password)
+                new.publish(folder)
+                return new
+
+
+def _outdates_password(folder: Path, account: MailAccount, *, is_replaced: bool) -> bool:
+    try:
+        former = Organisation.load(folder).mail
+    except LocalError:
+        return True
+    return former.host not in {"", account.host} or (is_replaced and former != account)
+
+
 def store_logo(folder: Path, file_name: str, content: bytes) -> str:
     """Copy a logo into the folder, and return the value for `logo`. Raises LocalError."""
+    name = _logo_name(file_name, content)
+    with Store(folder) as store:
+        Documents(store, SETTINGS).put(name, content)
+    return name
+
+
+def _logo_name(file_name: str, content: bytes) -> str:
     if not _is_logo(file_name) or not 0 < len(content) <= MAX_LOGO_BYTES:
         raise _logo_error()
-    name = f"organisation-logo{Path(file_name).suffix.lower()}"
-    write_file(folder / name, content)
-    return name
+    return f"organisation-logo{Path(file_name).suffix.lower()}"
 
 
 def load_password(folder: Path) -> str:
     """Return the mail account's password, or an empty string. Raises LocalError."""
-    path = folder / PASSWORD_FILE_NAME
+    with Store(folder, create=False) as store:
+        content = Documents(store, MAIL_PASSWORD).get(PASSWORD_FILE_NAME) or b""
     try:
-        return read_file(path).decode("utf-8-sig").rstrip("\r\n") if path.exists() else ""
+        return content.decode("utf-8-sig").rstrip("\r\n")
     except UnicodeDecodeError:
-        raise LocalError(f"{path}: not valid UTF-8") from None
+        raise LocalError(f"{folder / PASSWORD_FILE_NAME}: not valid UTF-8") from None
 
 
 def save_password(folder: Path, password: str) -> None:
     """Store the mail account's password; an empty one deletes it. Raises LocalError."""
     check_line("password", password)
-    path = folder / PASSWORD_FILE_NAME
+    with Store(folder) as store:
+        _put_password(Documents(store, MAIL_PASSWORD), password)
+
+
+def _put_password(passwords: Documents, password: str) -> None:
     if password:
-        write_file(path, f"{password}\n".encode())
+        passwords.put(PASSWORD_FILE_NAME, f"{password}\n".encode())
     else:
-        with writing(path):
-            path.unlink(missing_ok=True)
+        passwords.delete(PASSWORD_FILE_NAME)
 
 
 def _typed(table: Mapping[str, Any], defaults: Organisation | MailAccount) -> Mapping[str, Any]:

@@ -20,7 +20,7 @@ from quorate_common.files.parsing import decode_text, parse_toml
 from quorate_common.files.staging import PRIVATE_FOLDER
 from quorate_office.letters.mailing import parse_root_url
 from quorate_office.organisation import FILE_NAME as ORGANISATION
-from quorate_office.organisation import Organisation
+from quorate_office.organisation import Organisation, change_settings
 from quorate_operations.backups.desk import DESK, REGISTRAR, SITE_SETTINGS
 from quorate_operations.backups.folder import DEFAULT_NAME
 from quorate_operations.cluster_folder import (
@@ -115,7 +115,7 @@ class Workspace:
         if _site_urls(settings) != [url]:
             write_file(self._web_settings, to_toml(_made_public(settings, url)), mode=None)
         if organisation.site:
-            replace(organisation, site=url).save(self.folder)
+            change_settings(self.folder, lambda stored: replace(stored, site=url))
 
     def check_ports(self) -> None:
         """Raise LocalError if other programs have the site's port, or those of most nodes."""

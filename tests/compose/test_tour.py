@@ -21,6 +21,7 @@ from compose.engine import ROOT, can_wait, compose_command, docker, needs_engine
 from compose.pebble import pebble
 from compose.project import LABEL, TIMEOUT_S, WEB, Project
 from quorate_client import Client
+from quorate_office.accounts.store import AccountStore
 from quorate_record.formats.definition import format_fingerprint
 from support.booth_voter import Visitor
 from support.cluster import eventually
@@ -252,6 +253,14 @@ def test_from_the_link_to_the_result_while_web_servers_and_the_leader_die(
     assert not any(letter["code"] in project.log("caddy") for letter in letters)
 
 
+def officers_in(project, service, path):
+    (copy := project.folder / f"accounts-of-{service}").mkdir()
+    for name, content in project.files(service, path).items():
+        if name.startswith("office.sqlite"):
+            (copy / name).write_bytes(content)
+    return AccountStore(copy).current().officers
+
+
 def test_the_tour_ends_and_its_backups_restore_it_on_five_nodes(project, new_project):
     ending = tour()[tour().index(RESULT) :].removesuffix(DOWN)
     printed = paste(project, in_the_desk(project) + ending)
@@ -259,7 +268,7 @@ def test_the_tour_ends_and_its_backups_restore_it_on_five_nodes(project, new_pro
     docker("exec", project.container("backups"), "quorate", "backups", "run", "/backups", "--once")
     for words in ("> backup.key", "> backups.tar"):
         paste(project, block(words, "going-public.md"))
-    officers = json.loads(project.files("desk", "/home/quorate/officers.json")[""])["officers"]
+    officers = officers_in(project, "desk", "/home/quorate")
     paste(project, DOWN)
     assert not project.containers()
     assert not docker("volume", "ls", "--quiet", "--filter", f"name={project.name}_")
@@ -269,8 +278,7 @@ def test_the_tour_ends_and_its_backups_restore_it_on_five_nodes(project, new_pro
             (project.folder / name).rename(fresh.folder / name)
         paste(fresh, block("--restore").removesuffix(UP))
         fresh.start()
-        restored = json.loads(fresh.files("init", "/officers/officers.json")[""])
-        assert restored["officers"] == officers
+        assert officers_in(fresh, "init", "/officers") == officers != []
         docker("kill", *map(fresh.container, ("n1", "n5")))
         with Client(fresh.profile) as client:
             assert [each.count for each in client.get_results("New chair").counts] == [1, 1]

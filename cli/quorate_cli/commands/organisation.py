@@ -13,13 +13,7 @@ from quorate_cli.options.prompts import ask_secret, in_terminal, read_line
 from quorate_cli.output import console
 from quorate_client.files.io import read_file
 from quorate_office.mail_account import check_line
-from quorate_office.organisation import (
-    MAX_LOGO_BYTES,
-    Organisation,
-    load_password,
-    save_password,
-    store_logo,
-)
+from quorate_office.organisation import MAX_LOGO_BYTES, Organisation, change_settings, load_password
 
 app = typer.Typer(help="Set your organisation's name, voting site and mail account once.")
 
@@ -79,37 +73,36 @@ def set_(  # noqa: PLR0913 - one for each setting
     Example: quorate organisation set --name "Sailing club" --url https://vote.example.org
     --smtp smtp://mail.example.org --from vote@example.org --user vote --ask-password
     """
+
+    def change(stored: Organisation) -> Organisation:
+        account = with_given(
+            stored.mail,
+            server=smtp,
+            sender=sender,
+            user=user,
+            token_command=token_command,
+            ca=options.absolute(smtp_ca),
+            rate=rate,
+            daily_limit=daily_limit,
+            bounces=options.absolute(bounces),
+        )
+        return with_given(
+            stored,
+            name=name,
+            colour=colour,
+            time_zone=zone,
+            language=language and language.value,
+            contact=contact,
+            site=url,
+            mail=account,
+        )
+
     folder = folder or Path()
-    stored = Organisation.load(folder)
-    account = with_given(
-        stored.mail,
-        server=smtp,
-        sender=sender,
-        user=user,
-        token_command=token_command,
-        ca=options.absolute(smtp_ca),
-        rate=rate,
-        daily_limit=daily_limit,
-        bounces=options.absolute(bounces),
-    )
-    changed = with_given(
-        stored,
-        name=name,
-        colour=colour,
-        time_zone=zone,
-        language=language and language.value,
-        contact=contact,
-        site=url,
-        mail=account,
-    )
+    change(Organisation.load(folder))  # before a password is asked for
     password = _new_password(password_from, ask=ask_password)
-    if logo is not None:
-        with as_option_error():
-            stored_as = store_logo(folder, logo.name, read_file(logo, limit=MAX_LOGO_BYTES))
-        changed = with_given(changed, logo=stored_as)
-    changed.save(folder)
-    if password is not None:
-        save_password(folder, password)
+    picture = logo and (logo.name, read_file(logo, limit=MAX_LOGO_BYTES))
+    with as_option_error():
+        change_settings(folder, change, logo=picture, password=password)
     _print(folder, as_json=as_json)
 
 

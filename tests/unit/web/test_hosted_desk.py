@@ -17,6 +17,7 @@ from starlette.responses import PlainTextResponse
 from starlette.routing import Mount, Route
 
 from quorate_office.accounts.model import INVITATION_LIFETIME
+from quorate_office.accounts.store import AccountStore
 from quorate_web.desk.hosted import gate, passkeys, sessions, sign_in
 from quorate_web.desk.hosted.app import make_hosted_desk
 from quorate_web.server.middleware.rate_limit import Rate
@@ -196,7 +197,7 @@ def test_of_several_who_use_an_invitation_at_once_one_gets_in(app, tmp_path, cap
     caplog.set_level(logging.DEBUG)
     token, browsers = invite(app, None), [DeskBrowser(app) for _ in range(4)]
     forms = [each.enrolment(token, name) for each, name in zip(browsers, "ABCD", strict=True)]
-    assert token not in (tmp_path / "officers.json").read_text()
+    assert not any(token.encode() in path.read_bytes() for path in tmp_path.glob("office.sqlite*"))
     with ThreadPoolExecutor(len(forms)) as threads:
         list(threads.map(lambda each, form: each.post("/invitation", data=form), browsers, forms))
     assert sum(each.is_signed_in for each in browsers) == 1
@@ -223,11 +224,11 @@ def test_the_inviter_chooses_the_name(ada, stranger):
 def test_a_session_alone_changes_no_account(app, ada, ben, tmp_path, action):
     fields = {"invitee": "Eve", "officer": id_of(app, "Ben"), "passkey": ada.passkey.id}
     own_challenge = ada.post(f"{OFFICERS}/options", data={"path": f"{OFFICERS}/{action}"}).json()
-    before = (tmp_path / "officers.json").read_bytes()
+    before = AccountStore(tmp_path).current()
     for credential in ("", ada.confirmation("cancel"), ben.passkey.get(own_challenge)):
         page = ada.post(f"{OFFICERS}/{action}", data=fields | {"credential": credential})
         assert "was not accepted" in page.text
-    assert (tmp_path / "officers.json").read_bytes() == before
+    assert AccountStore(tmp_path).current() == before
 
 
 @pytest.mark.parametrize("action", ["reset", "remove"])
@@ -322,6 +323,8 @@ def test_damaged_accounts_let_nobody_in(ada, stranger, tmp_path):
     refusal = stranger.sign_in()
     assert refusal.status_code == 503
     assert str(tmp_path) not in refusal.text
+    (tmp_path / "officers.json").unlink()
+    assert not AccountStore(tmp_path).current().officers
 
 
 def test_a_list_that_the_container_cannot_hold_is_refused(ada: DeskBrowser) -> None:

@@ -1,15 +1,16 @@
 """Desk views for the organisation's settings, which `quorate_office.organisation` stores."""
 
+import asyncio
 from collections.abc import Sequence
 from dataclasses import replace
-from functools import cache
+from functools import cache, partial
 from zoneinfo import available_timezones
 
 from starlette.responses import Response
 
 from quorate_office.colour import USUAL_COLOUR
 from quorate_office.mail_account import SettingError
-from quorate_office.organisation import MAX_NAME_CHARS, Organisation, store_logo
+from quorate_office.organisation import MAX_NAME_CHARS, Organisation, change_settings
 from quorate_web.desk.fields import FieldError
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, desk_page
@@ -63,8 +64,6 @@ async def settings(ctx: DeskContext) -> Response:
 @desk_page
 async def save(ctx: DeskContext) -> Response:
     """Store the settings. After the first time, go on with the checklist."""
-    folder = ctx.desk.folder
-    stored = Organisation.load(folder)
     typed = {field: form_value(ctx.filled, field).strip() for field in _FIELDS}
     if not typed["name"]:
         return _form(ctx, ctx.filled, [FieldError("name", lazy("Enter your organisation's name."))])
@@ -72,16 +71,18 @@ async def save(ctx: DeskContext) -> Response:
         typed["colour"] = ""
     if typed["site"] and "://" not in typed["site"]:
         typed["site"] = f"https://{typed['site']}"
+    if form_value(ctx.filled, "remove_logo"):
+        typed["logo"] = ""
+    logo = (file.name, file.content) if (file := ctx.files.get("logo")) and file.name else None
+
+    def change(stored: Organisation) -> Organisation:
+        return replace(stored, mail=stored.mail, **typed)
+
     try:
-        changed = replace(stored, mail=stored.mail, **typed)
-        if (logo := ctx.files.get("logo")) and logo.name:
-            changed = replace(changed, logo=store_logo(folder, logo.name, logo.content))
-        elif form_value(ctx.filled, "remove_logo"):
-            changed = replace(changed, logo="")
+        await asyncio.to_thread(change_settings, ctx.desk.folder, change, logo=logo)
     except SettingError as error:
         return _form(ctx, ctx.filled, [FieldError(error.field, describe_error(error))])
-    changed.save(folder)
-    return redirect("/settings", saved="yes") if stored.name else redirect("/")
+    return redirect("/settings", saved="yes") if ctx.desk.organisation.name else redirect("/")
 
 
 @desk_page
@@ -90,7 +91,7 @@ async def assume_zone(ctx: DeskContext) -> Response:
     stored, zone = Organisation.load(ctx.desk.folder), form_value(ctx.filled, "zone")
     if stored.time_zone or zone not in available_timezones():
         return Response(status_code=409)
-    replace(stored, time_zone=zone).save(ctx.desk.folder)
+    await asyncio.to_thread(change_settings, ctx.desk.folder, partial(replace, time_zone=zone))
     return Response(status_code=204)
 
 
