@@ -13,7 +13,6 @@ from quorate_client import (
     AttendanceEvent,
     AttendanceKind,
     Client,
-    Meeting,
     ProxyResult,
     Unauthenticated,
 )
@@ -21,7 +20,7 @@ from quorate_client.errors import local_error
 from quorate_counting.display import quoted
 from quorate_office.meetings.refusals import require
 from quorate_office.roll.credentials import CodeList
-from quorate_office.roll.members import Member, list_members, search_members
+from quorate_office.roll.members import Member, search_members
 from quorate_proto.signing.codes import read_code
 from quorate_proto.signing.confusables import name_key
 from quorate_record.meetings import MeetingTerms
@@ -162,12 +161,6 @@ def give_proxy(
     return result
 
 
-def read_attendance(client: Client, letters: CodeList | None, meeting: Meeting) -> list[Attendee]:
-    """Return every member of the meeting by name, also those who never came."""
-    events = client.list_attendance(meeting.name)
-    return attendees(list_members(client, letters), meeting.terms, events)
-
-
 def attendees(
     roll: Sequence[Member], terms: MeetingTerms, events: Iterable[AttendanceEvent]
 ) -> list[Attendee]:
@@ -177,7 +170,7 @@ def attendees(
     proxies = defaultdict[int, list[Representation]](list)
     for event in events:
         for number in filter(None, (event.member, event.holder)):
-            known.setdefault(number, _former_member(number))
+            known.setdefault(number, unnamed_member(number))
         match event.kind:
             case AttendanceKind.ARRIVED:
                 stays[event.member].append(Stay(event.at_us))
@@ -200,6 +193,7 @@ def _end_proxy(given: list[Representation], at_us: int) -> None:
         given[-1] = given[-1]._replace(ended_us=at_us)
 
 
-def _former_member(number: int) -> Member:
+def unnamed_member(number: int) -> Member:
+    """Return a member of whom only the number is known."""
     name = str(number)
     return Member(name, name, "", 1, number, "", "", own_keys=False, key_pairs=0, has_code=False)

@@ -1,15 +1,19 @@
 """Collects what a meeting's minutes state: attendance, proxies, and each vote with its result."""
 
 from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from pathlib import Path
 from typing import NamedTuple
 
-from quorate_client import AuditLogEntry, Client, Meeting, MeetingVote, VoteState
+from quorate_client import AuditLogEntry, Client, Meeting, MeetingState, MeetingVote, VoteState
 from quorate_client.api.audit_log import sealed_names, with_election_names
 from quorate_counting.publishing.publication import Publication
 from quorate_office.i18n import SOURCE_LANGUAGE
-from quorate_office.meetings.attendance import Attendee, read_attendance
+from quorate_office.meetings.attendance import Attendee, attendees
+from quorate_office.meetings.participants import fixed_participants, forget_deleted
 from quorate_office.meetings.votes import read_result
 from quorate_office.roll.credentials import CodeList
+from quorate_office.roll.members import list_members
 
 
 class VoteRecord(NamedTuple):
@@ -34,12 +38,41 @@ class Minutes(NamedTuple):
     officers: Sequence[AuditLogEntry] = ()
 
 
+def read_attendance(
+    client: Client, folder: Path, letters: CodeList | None, name: str
+) -> tuple[Meeting, list[Attendee]]:
+    """Return a meeting, and its members by name. Raises NotFound.
+
+    Once it has ended, its totals and those who took part are as they were then.
+    """
+    meeting, events = client.get_meeting(name), client.list_attendance(name)
+    roll = list_members(client, letters)
+    if meeting.is_attendance_deleted:
+        forget_deleted(client, folder)
+    elif meeting.state == MeetingState.ENDED:
+        fixed = fixed_participants(client, folder, letters, meeting, events)
+        meeting, numbers = (
+            replace(meeting, presence=fixed.presence),
+            {each.number for each in fixed.members},
+        )
+        group = meeting.terms.groups[0]
+        roll = [
+            *(each._replace(group=group) for each in fixed.members),
+            *(each for each in roll if each.number not in numbers),
+        ]
+    return meeting, attendees(roll, meeting.terms, events)
+
+
 def read_minutes(
-    client: Client, letters: CodeList | None, name: str, *, language: str = SOURCE_LANGUAGE
+    client: Client,
+    folder: Path,
+    letters: CodeList | None,
+    name: str,
+    *,
+    language: str = SOURCE_LANGUAGE,
 ) -> Minutes:
     """Return a meeting's minutes. `letters` adds the members' own numbers. Raises NotFound."""
-    meeting = client.get_meeting(name)
-    attendance = read_attendance(client, letters, meeting)
+    meeting, attendance = read_attendance(client, folder, letters, name)
     names = {each.member.number: each.member.display_name for each in attendance}
     votes = [
         _record(client, number, vote, names, language)

@@ -42,7 +42,7 @@ def write_minutes(
         return f"{at:%H:%M}" if at.date() == first_day else f"{at:%Y-%m-%d %H:%M}"
 
     quorum = meeting.terms.quorum
-    # The roll may have changed since the meeting, so prefer what its last vote has fixed.
+    # The last vote's quorum was a share of these members.
     presence = (meeting.current and meeting.current.presence) or meeting.presence
     listed = [each for each in minutes.attendance if each.stays or each.proxies]
     source = resources.files(__package__ or "").joinpath("minutes.html").read_text("utf-8")
@@ -55,7 +55,8 @@ def write_minutes(
         fingerprint=LetterElection.of_meeting(meeting.name, meeting.terms).e,
         has_ended=meeting.state == MeetingState.ENDED,
         has_numbers=any(each.member.member_number for each in listed),
-        has_weights=any(each.member.weight != 1 for each in minutes.attendance),
+        has_weights=presence.members.weight != presence.members.voters
+        or any(each.member.weight != 1 for each in listed),
         language=language,
         meeting=meeting,
         members=presence.members,

@@ -11,7 +11,13 @@ import typer
 
 from quorate_cli.options.actions import interrupt_hint
 from quorate_cli.options.common import Settings, name_argument, with_settings
-from quorate_cli.options.meeting import CodesOption, MeetingArgument, VoteArgument, officer_folder
+from quorate_cli.options.meeting import (
+    CodesOption,
+    MeetingArgument,
+    VoteArgument,
+    code_list,
+    officer_folder,
+)
 from quorate_cli.options.prompts import YesOption, confirm, in_terminal
 from quorate_cli.output import console
 from quorate_cli.output.meetings import (
@@ -25,8 +31,7 @@ from quorate_cli.output.outcomes import Rejected
 from quorate_cli.output.results import require_available, result_lines
 from quorate_client import Client, Meeting, MeetingState, MeetingVote, VoteState
 from quorate_counting.publishing.export import write_json
-from quorate_office.meetings import guards, secret, votes
-from quorate_office.meetings.refusals import require
+from quorate_office.meetings import chairing, guards, secret, votes
 from quorate_office.publishing import fetch_publication
 from quorate_office.weighting import withholding_warning
 
@@ -50,9 +55,7 @@ def begin(settings: Settings, name: MeetingArgument) -> None:
     Example: quorate meeting begin agm
     """
     with settings.client() as client:
-        is_new = client.get_meeting(name).state != MeetingState.OPEN
-        if is_new:
-            require(client.begin_meeting(name))
+        is_new = chairing.begin_meeting(client, name)
     document = {"meeting": name, "outcome": "DONE" if is_new else "UNCHANGED"}
     console.print_result(document, f"begun: {name}; members can check in", as_json=settings.json)
 
@@ -282,25 +285,27 @@ def end(
 ) -> None:
     """End a meeting for good.
 
-    For the registrar. The results of secret votes become final, and their key is deleted.
+    For the registrar. The results of secret votes become final, and their key is deleted. This
+    folder keeps the names and weights for the minutes.
 
     Example: quorate meeting end agm
     """
     with settings.client() as client:
         meeting = client.get_meeting(name)
-        is_new = meeting.state != MeetingState.ENDED
-        if is_new:
+        if meeting.state != MeetingState.ENDED:
             if objection := guards.objection_to_ending(meeting):
                 console.warn(objection)
             confirm(f"End {name}? Nobody can check in or vote afterwards.", yes=yes)
-            require(client.end_meeting(name))
-        uncounted = secret.finish(client, officer_folder(codes), name)
+        folder = officer_folder(codes)  # `codes` may only name the folder
+        letters = None if codes and not codes.exists() else code_list(codes)
+        is_new, uncounted = chairing.end_meeting(client, folder, letters, name, force=True)
     if uncounted:
         console.warn(
             f"not counted yet: {', '.join(uncounted)}; the key stays until `quorate meeting close` "
             "has counted them, and you have run this again"
         )
-    minutes = ("quorate", "meeting", "minutes", name, *settings.flags(), "--output", "minutes.html")
+    flags = [*settings.flags(), *(["--codes", str(codes)] if codes else [])]
+    minutes = ("quorate", "meeting", "minutes", name, *flags, "--output", "minutes.html")
     console.print_result(
         {"meeting": name, "outcome": "DONE" if is_new else "UNCHANGED"},
         f"ended: {name}",

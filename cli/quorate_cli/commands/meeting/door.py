@@ -14,6 +14,7 @@ from quorate_cli.options.meeting import (
     MemberArgument,
     code_list,
     find_members,
+    officer_folder,
     organisation_of,
 )
 from quorate_cli.output import console
@@ -26,7 +27,8 @@ from quorate_cli.output.meetings import (
 )
 from quorate_client import Client, LocalError
 from quorate_office.letters.mailing import LetterElection, check_against_roll
-from quorate_office.meetings.attendance import give_proxy, read_attendance
+from quorate_office.meetings.attendance import give_proxy
+from quorate_office.meetings.minutes import read_attendance
 from quorate_office.meetings.refusals import require
 
 MembersArgument = Annotated[list[str], typer.Argument(metavar="MEMBER...", help=MEMBER_HELP)]
@@ -142,8 +144,7 @@ def attendance(
     Example: quorate meeting attendance agm
     """
     with settings.client() as client:
-        meeting = client.get_meeting(name)
-        members = read_attendance(client, code_list(codes), meeting)
+        meeting, members = read_attendance(client, officer_folder(codes), code_list(codes), name)
     listed = [each for each in members if everybody or each.stays or each.proxies]
     if meeting.is_attendance_deleted:  # or everybody would seem to have stayed away
         listed = []

@@ -50,7 +50,7 @@ def minutes(  # noqa: PLR0913 - one argument per option
     organisation = Organisation.load(officer_folder(codes))
     tag = language.value if language else organisation.language
     with settings.client() as client:
-        found = read_minutes(client, code_list(codes), name, language=tag)
+        found = read_minutes(client, officer_folder(codes), code_list(codes), name, language=tag)
     if settings.json:
         page = f"{json.dumps(_minutes_json(found), indent=2)}\n".encode()
     else:

@@ -19,8 +19,8 @@ from quorate_cli.output.meetings import (
 )
 from quorate_cli.output.results import truncate
 from quorate_client import Meeting, MeetingVote
+from quorate_office.meetings.chairing import delete_meeting
 from quorate_office.meetings.meeting_toml import EXAMPLE, read_meeting_file, save_meeting
-from quorate_office.meetings.refusals import require
 from quorate_office.meetings.weighting import describe_weighting
 
 _TITLE_WIDTH = 60
@@ -139,6 +139,6 @@ def delete(settings: Settings, name: MeetingArgument, *, yes: YesOption = False)
     """
     confirm(f"Delete {name}, with its prepared votes, attendance and proxies?", yes=yes)
     with settings.client() as client:
-        require(client.delete_meeting(name))
+        delete_meeting(client, Path(), name)
     document = {"meeting": name, "outcome": "DONE"}
     console.print_result(document, f"deleted: {name}", as_json=settings.json)

@@ -1,5 +1,31 @@
-"""The tables of meetings."""
+"""The tables of meetings: who took part, as it was when each one ended."""
 
-from quorate_office.store.schema.table import Table
+from quorate_office.store.schema.table import Holds, Table
 
-TABLES: tuple[Table, ...] = ()
+MEETINGS = Table(
+    "meetings",
+    Holds.PLAIN,
+    """
+    CREATE TABLE meetings (
+        id INTEGER PRIMARY KEY, cluster BLOB NOT NULL, meeting_id BLOB NOT NULL, name TEXT NOT NULL,
+        ended_us INTEGER NOT NULL DEFAULT 0,  -- 0 until `presence` and `weights` are fixed
+        presence BLOB, weights BLOB,          -- JSON; `weights` has pairs of number and weight
+        erasures INTEGER NOT NULL DEFAULT 0,  -- in the audit log, when the names were last checked
+        UNIQUE (cluster, meeting_id)
+    );
+    """,
+)
+MEETING_NAMES = Table(
+    "meeting_names",
+    Holds.PERSONAL,
+    """
+    CREATE TABLE meeting_names (
+        meeting INTEGER NOT NULL REFERENCES meetings ON DELETE CASCADE, number INTEGER NOT NULL,
+        login TEXT NOT NULL, display_name TEXT NOT NULL, member_number TEXT NOT NULL,
+        PRIMARY KEY (meeting, number)
+    );
+    """,
+    person="login",
+)
+
+TABLES = (MEETINGS, MEETING_NAMES)

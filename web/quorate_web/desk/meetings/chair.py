@@ -23,9 +23,10 @@ from quorate_counting.publishing.rules import describe_rules, describe_tie_rule
 from quorate_counting.publishing.sections import Section, sections
 from quorate_counting.publishing.sentences import display_names
 from quorate_counting.questions import Question
-from quorate_office.meetings import guards, secret, votes, weighting
+from quorate_office.meetings import chairing, guards, secret, votes, weighting
 from quorate_office.meetings.refusals import require
 from quorate_office.publishing import describe_irregularities, read_publication
+from quorate_office.roll.credentials import CodeList
 from quorate_office.runoff import needs_runoff
 from quorate_office.weighting import withholding_warning
 from quorate_record.formats.charter import Charter
@@ -205,8 +206,7 @@ async def projector(ctx: DeskContext) -> Response:
 @meeting_action("/meeting")
 async def begin(ctx: DeskContext) -> Response | None:
     """Begin the meeting, so that members can check in."""
-    if (await read_meeting(ctx)).state != MeetingState.OPEN:
-        require(await ctx.client.begin_meeting(meeting_name(ctx), act_id=ctx.action_id))
+    await ctx.desk.run(lambda client: chairing.begin_meeting(client, meeting_name(ctx)))
     return back_to(ctx, "/meeting/door") if form_value(ctx.filled, "at_door") else None
 
 
@@ -215,13 +215,8 @@ async def end(ctx: DeskContext) -> None:
     """End the meeting, and make its secret votes final."""
     if not confirmed(ctx):
         raise DeskError(_UNCONFIRMED)
-    meeting = await read_meeting(ctx)
-    if objection := guards.objection_to_ending(meeting):
-        raise DeskError(error_text(objection))
-    if meeting.state != MeetingState.ENDED:
-        require(await ctx.client.end_meeting(meeting.name, act_id=ctx.action_id))
-    if meeting.terms.charter:
-        await ctx.desk.run(lambda client: secret.finish(client, ctx.desk.folder, meeting.name))
+    desk, name = ctx.desk, meeting_name(ctx)
+    await desk.run(lambda it: chairing.end_meeting(it, desk.folder, CodeList(desk.letters), name))
 
 
 async def open_now(ctx: DeskContext, vote: str, seen: bytes = b"") -> None:

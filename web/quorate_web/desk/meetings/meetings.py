@@ -17,6 +17,7 @@ from quorate_counting.definition import MAX_TITLE_BYTES
 from quorate_counting.questions import MAX_TEXT_BYTES, QuestionError
 from quorate_counting.rules import Quorum
 from quorate_office.meetings import weighting
+from quorate_office.meetings.chairing import delete_meeting
 from quorate_office.meetings.changes import change_meeting
 from quorate_office.meetings.minutes import Minutes, read_minutes
 from quorate_office.meetings.minutes_page import write_minutes
@@ -225,7 +226,7 @@ async def delete(ctx: DeskContext) -> Response:
     """Delete a meeting that has not begun."""
     if not confirmed(ctx):
         raise DeskError(lazy("Tick the box to confirm. This cannot be undone."))
-    require(await ctx.client.delete_meeting(meeting_name(ctx)))
+    await ctx.desk.run(lambda client: delete_meeting(client, ctx.desk.folder, meeting_name(ctx)))
     return redirect("/meetings")
 
 
@@ -235,7 +236,9 @@ async def minutes(ctx: DeskContext) -> Response:
 
     def read(client: Client) -> Minutes:
         letters = CodeList(ctx.desk.letters)
-        return read_minutes(client, letters, meeting_name(ctx), language=ctx.language)
+        return read_minutes(
+            client, ctx.desk.folder, letters, meeting_name(ctx), language=ctx.language
+        )
 
     page = write_minutes(
         await ctx.desk.run(read),
