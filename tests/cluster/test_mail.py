@@ -21,6 +21,8 @@ from quorate_office.mail import Ending, Kind, Mailer, Request, pacing, sending
 from quorate_office.mail_account import MailAccount
 from quorate_office.organisation import Organisation
 from quorate_office.roll.credentials import CodeList
+from quorate_office.store.database import STORE_FILE, Store
+from quorate_office.store.schema.mail import TABLES as MAIL_TABLES
 from quorate_proto.v1.roll_pb2 import ListVotersRequest
 from quorate_proto.v1.roll_pb2_grpc import RollServiceStub
 from support import programs
@@ -123,8 +125,9 @@ def test_one_command_invites_everybody_once_with_a_link_that_votes(
     [code] = parse_qs(link.fragment)["code"]
     client.cast_vote(election, [[0]], by=client.voter_by_code("Ben", code))
     assert client.who_has_voted(election) == {"Ben"}
-    for file in Path("mail").iterdir():
-        assert code.encode() not in file.read_bytes()
+    with Store(Path()) as store:
+        assert code not in str([store.query(f"SELECT * FROM {each.name}") for each in MAIL_TABLES])  # noqa: S608
+    for file in (*Path("mail").iterdir(), Path(STORE_FILE)):
         assert file.stat().st_mode & 0o777 == 0o600
 
 
@@ -233,7 +236,7 @@ def test_the_daily_limit_holds_across_runs_and_is_in_the_estimate(officer, serve
     words = ("mail", "invite", election, "--daily-limit", "3", "--yes")
     planned = officer.ask(*words, "--dry-run")
     assert (planned["planned"], planned["estimate_s"] // 3600) == (4, 24)
-    assert not Path("mail").exists()
+    assert Mailer(Path()).batches() == []
     for _ in range(2):
         assert "1 mail left: the daily limit is reached" in officer.type(*words, exit_code=4)
     assert server.recipients == ADDRESSES[:3]
@@ -365,7 +368,9 @@ def test_a_notice_a_test_and_the_result_have_no_real_code(officer, server, clien
     everything = "".join(text_of(mail) for mail in (notice, test, result)).replace("-", "")
     assert not [each for each in CodeList(Path("letters.csv")) if each.code in everything]
     officer.type("mail", "forget", "chair", "--yes")
-    assert not [file for file in Path("mail").iterdir() if ADA.encode() in file.read_bytes()]
+    token = result["Message-ID"].split(".")[1][:32].encode()
+    assert not [file for file in Path().glob(f"{STORE_FILE}*") if token in file.read_bytes()]
+    assert Mailer(Path()).batches() == []
 
 
 def test_a_new_election_with_an_old_name_invites_again(officer, server, client, election):

@@ -33,7 +33,6 @@ from quorate_office.mail.queue import (
     MailQueue,
     State,
     new_token,
-    open_queue,
     sender_lock,
 )
 from quorate_office.mail.replies import Outcome
@@ -139,7 +138,7 @@ class Mailer:
     """The mail of an officer's folder. Any thread may use it. Every method raises LocalError.
 
     Args:
-        folder: has the code list and the organisation's settings. The queue is kept in `mail/`.
+        folder: has the code list, the organisation's settings and the store with the queue.
         organisation: the settings, if not the stored ones.
         codes: the code list, if not `letters.csv`.
         password: the mail password, if not the stored one.
@@ -164,7 +163,7 @@ class Mailer:
     def plan(self, client: Client, request: Request) -> Plan:
         """Return what `send` would do. Needs the registrar's client; raises NotFound too."""
         audience = self._audience(client, request)
-        with open_queue(self._queue_folder, create=False) as queue:
+        with MailQueue.open(self._folder, create=False) as queue:
             plan = self._plan(queue, request, audience)
         if plan.renews_codes:
             check_renewal(client, audience.election.name, audience.election.groups)
@@ -238,7 +237,7 @@ class Mailer:
             sender = self._sender(election)
             mail = mail._replace(to=parse_email(mail.to or sender.address))
             content = encode(mail, sender, new_token(), self.organisation.language)
-            with open_queue(self._queue_folder) as queue:
+            with MailQueue.open(self._folder) as queue:
                 outcome, reply = transport.send(
                     mail.to, content, lambda: queue.begin_sending("", time.time())
                 )
@@ -252,7 +251,7 @@ class Mailer:
         Given a whole election, it leaves out those of an earlier one with the same name.
         """
         name = election.name if isinstance(election, Election) else election
-        with open_queue(self._queue_folder, create=False) as queue:
+        with MailQueue.open(self._folder, create=False) as queue:
             self._recover_if_idle(queue, name)
             found = queue.batches(name)
         if isinstance(election, Election):
@@ -261,29 +260,29 @@ class Mailer:
 
     def deliveries(self, batch: int) -> list[Delivery]:
         """Return the state of each voter's mail in a batch."""
-        with open_queue(self._queue_folder, create=False) as queue:
+        with MailQueue.open(self._folder, create=False) as queue:
             return queue.deliveries(batch)
 
     def unreachable(self, election: str | None, letters: Iterable[Letter]) -> list[Letter]:
         """Return the voters who need paper: they have no address, or mail does not reach it."""
-        with open_queue(self._queue_folder, create=False) as queue:
+        with MailQueue.open(self._folder, create=False) as queue:
             rows = [row for each in queue.batches(election) for row in queue.deliveries(each.id)]
         failed = failed_addresses(rows).keys() | stalled_addresses(rows)
         return [each for each in letters if not each.email or (each.name, each.email) in failed]
 
     def words(self, election: str, kind: Kind) -> Words:
         """Return the organisation's stored words for a mail."""
-        with open_queue(self._queue_folder, create=False) as queue:
+        with MailQueue.open(self._folder, create=False) as queue:
             return Words(*queue.words(election, kind))
 
     def set_words(self, election: str, kind: Kind, words: Words) -> None:
         """Store the organisation's words for a mail."""
-        with open_queue(self._queue_folder) as queue:
+        with MailQueue.open(self._folder) as queue:
             queue.set_words(election, kind, words.subject, words.text)
 
     def reminders(self, election: str) -> list[datetime]:
         """Return the times of an election's scheduled reminders that have not begun."""
-        with open_queue(self._queue_folder, create=False) as queue:
+        with MailQueue.open(self._folder, create=False) as queue:
             scheduled = queue.reminders()
         return [datetime.fromtimestamp(due, UTC) for name, due in scheduled if name == election]
 
@@ -292,7 +291,7 @@ class Mailer:
         if len(times) > MAX_REMINDERS:
             problem = f"at most {MAX_REMINDERS} reminders can be scheduled"
             raise local_error(problem, code="mail-too-many-reminders", most=MAX_REMINDERS)
-        with open_queue(self._queue_folder) as queue:
+        with MailQueue.open(self._folder) as queue:
             queue.set_reminders(election, [each.timestamp() for each in times])
 
     def due_reminders(self, client: Client) -> list[Request]:
@@ -300,7 +299,7 @@ class Mailer:
 
         The schedule of an election that is over is dropped.
         """
-        with open_queue(self._queue_folder, create=False) as queue:
+        with MailQueue.open(self._folder, create=False) as queue:
             due = dict.fromkeys(name for name, at in queue.reminders() if at <= time.time())
             states = {each.name: each.state for each in client.list_elections()} if due else {}
             for name in due:
@@ -312,7 +311,7 @@ class Mailer:
     def read_bounces(self) -> int:
         """Mark the mails that have bounced, and return how many are new. The roll is unchanged."""
         account = self.organisation.mail
-        with open_queue(self._queue_folder, create=False) as queue:
+        with MailQueue.open(self._folder, create=False) as queue:
             batches = queue.batches()
             if not account.bounces or not batches:
                 return 0
@@ -325,7 +324,7 @@ class Mailer:
 
     def forget(self, election: str) -> None:
         """Erase an election's mail: states, addresses, words, schedule and outbox."""
-        with open_queue(self._queue_folder, create=False) as queue:
+        with MailQueue.open(self._folder, create=False) as queue:
             queue.forget(election)
         self.outbox(election).clear()
 
@@ -397,13 +396,13 @@ class Mailer:
     ) -> tuple[Ending | None, int]:
         """Store the plan and send, for REPLAN_S at most. Returns the ending and the batch."""
         election, kind = audience.election, request.kind
-        with self._locked(), open_queue(self._queue_folder) as queue:
+        with self._locked(), MailQueue.open(self._folder) as queue:
             now = time.time()
             queue.recover(now)
             plan = self._plan(queue, request, audience, batch)
             if request.words is not None:
                 queue.set_words(election.name, kind, request.words.subject, request.words.text)
-            stored = queue.store(
+            stored = queue.save(
                 plan.batch,
                 plan.deliveries,
                 election=election.name,

@@ -1,4 +1,4 @@
-"""The durable mail queue: an SQLite database with a state for each voter's mail.
+"""The durable mail queue: the store's tables with a state for each voter's mail.
 
 A batch is one mail to many voters: an election's invitation, notice or result, or one reminder.
 
@@ -8,49 +8,39 @@ Rule 2. A delivery is keyed by the voter's login id, so a corrected name repeats
         address or a new code does make a new mail.
 Rule 3. The queue holds no codes, only a short hash that shows when one has changed.
 Rule 4. One sender at a time holds the lock. Anyone may read meanwhile.
+Rule 5. The store copies an earlier release's queue when it is created. That file stays, and is
+        opened again only to erase from it.
 """
 
+import os
 import secrets
 import sqlite3
 from collections import Counter
-from collections.abc import Callable, Generator, Iterable, Sequence
+from collections.abc import Generator, Iterable, Sequence
 from contextlib import closing, contextmanager
 from enum import StrEnum
 from pathlib import Path
-from typing import NamedTuple
+from typing import Any, NamedTuple, Self
 
-from quorate_client.errors import LocalError, local_error
 from quorate_client.files.io import writing
+from quorate_office.store.database import BUSY_TIMEOUT_S, Store
+from quorate_office.store.schema.mail import (
+    CATEGORY_OF,
+    DELIVERY_COLUMNS,
+    RELEASED_QUEUE,
+    listing,
+    unusable_queue,
+)
 
 DAY_S = 86_400
-QUEUE_FILE = "queue.sqlite"
-_VERSION = 1
-_BUSY_TIMEOUT_S = 30
+QUEUE_FILE = Path(RELEASED_QUEUE).name
 _LOCK_TIMEOUT_S = 0.5  # outlasts a reader's look at the lock
-_SCHEMA = f"""
-BEGIN IMMEDIATE;
-CREATE TABLE IF NOT EXISTS batches (
-    id INTEGER PRIMARY KEY AUTOINCREMENT,
-    election TEXT NOT NULL, kind TEXT NOT NULL, identity TEXT NOT NULL, created REAL NOT NULL
-);
-CREATE TABLE IF NOT EXISTS deliveries (
-    batch INTEGER NOT NULL REFERENCES batches ON DELETE CASCADE,
-    voter TEXT NOT NULL, name TEXT NOT NULL, address TEXT NOT NULL, code_hash TEXT NOT NULL,
-    token TEXT NOT NULL UNIQUE, state TEXT NOT NULL, reply TEXT NOT NULL,
-    attempts INTEGER NOT NULL, changed REAL NOT NULL,
-    UNIQUE (batch, voter)
-);
-CREATE TABLE IF NOT EXISTS handovers (at REAL NOT NULL);
-CREATE INDEX IF NOT EXISTS handovers_at ON handovers (at);
-CREATE TABLE IF NOT EXISTS words (
-    election TEXT, kind TEXT, subject TEXT NOT NULL, text TEXT NOT NULL,
-    PRIMARY KEY (election, kind)
-);
-CREATE TABLE IF NOT EXISTS reminders (election TEXT, due REAL, PRIMARY KEY (election, due));
-PRAGMA user_version = {_VERSION};
-COMMIT;
+_SELECT = f"SELECT {DELIVERY_COLUMNS} FROM mail_deliveries"  # noqa: S608
+_UPSERT = """
+    INSERT INTO mail_deliveries VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12)
+    ON CONFLICT (voter, batch) DO UPDATE SET name = ?3, address = ?4, code_hash = ?5, token = ?6,
+        state = ?7, reply = ?8, attempts = ?9, changed = ?10, category = ?11, search_text = ?12
 """
-_COLUMNS = "voter, name, address, code_hash, token, state, reply, attempts, changed"
 
 
 class Kind(StrEnum):
@@ -142,18 +132,26 @@ class Batch(NamedTuple):
 
 
 class MailQueue:
-    """An open queue, for use in one thread. See `open_queue`."""
+    """The mail in a store. Everything raises LocalError."""
 
-    def __init__(self, database: sqlite3.Connection) -> None:
-        self._database = database
+    def __init__(self, store: Store) -> None:
+        self.store = store
+
+    @classmethod
+    @contextmanager
+    def open(cls, folder: Path, *, create: bool = True) -> Generator[Self]:
+        """Open a folder's mail. Without `create`, a folder that has none gets no store."""
+        has_mail = (folder / RELEASED_QUEUE).exists() and os.access(folder, os.W_OK)
+        with Store(folder, create=create or has_mail) as store:
+            yield cls(store)
 
     def batches(self, election: str | None = None) -> list[Batch]:
         """Return the batches of one election or of all, oldest first."""
-        rows = self._database.execute(
-            "SELECT id, election, kind, identity, created FROM batches "
+        rows = self.store.query(
+            "SELECT id, election, kind, identity, created FROM mail_batches "
             "WHERE ?1 IS NULL OR election = ?1 ORDER BY id",
             (election,),
-        ).fetchall()
+        )
         return [
             Batch(id_, name, Kind(kind), identity, created, self.counts(id_))
             for id_, name, kind, identity, created in rows
@@ -161,18 +159,14 @@ class MailQueue:
 
     def counts(self, batch: int) -> Counter[State]:
         """Return the number of a batch's deliveries in each state."""
-        rows = self._database.execute(
-            "SELECT state, count(*) FROM deliveries WHERE batch = ? GROUP BY state", (batch,)
-        )
-        return Counter({State(state): count for state, count in rows})
+        query = "SELECT state, mails FROM mail_counts WHERE batch = ? AND mails"
+        return Counter({State(state): n for state, n in self.store.query(query, (batch,))})
 
     def deliveries(self, batch: int) -> list[Delivery]:
-        """Return a batch's deliveries, in the order of the code list."""
-        query = f"SELECT {_COLUMNS} FROM deliveries WHERE batch = ? ORDER BY rowid"  # noqa: S608
-        rows = map(Delivery._make, self._database.execute(query, (batch,)))
-        return [row._replace(state=State(row.state)) for row in rows]
+        """Return a batch's deliveries, in the order in which they joined it."""
+        return _read(self.store.query(f"{_SELECT} WHERE batch = ? ORDER BY rowid", (batch,)))
 
-    def store(  # noqa: PLR0913 - a batch has that many parts
+    def save(  # noqa: PLR0913 - a batch has that many parts
         self,
         batch: int | None,
         deliveries: Iterable[Delivery],
@@ -187,161 +181,202 @@ class MailQueue:
         A new batch ends the earlier ones of its kind. It also drops the batches of an earlier
         election of the same name, and a new reminder takes those that are due off the schedule.
         """
-        with self._transaction() as execute:
+        former = {each.voter: each for each in self.deliveries(batch or 0)}
+        changed = [each for each in deliveries if former.pop(each.voter, None) != each]
+        rows = [(*each, *listing(each.name, each.address, each.state)) for each in changed]
+        with self.store.transaction() as database:
+            execute = database.execute
             if batch is None:
                 execute(
-                    "DELETE FROM batches WHERE election = ?1 AND identity NOT IN ('', ?2) "
+                    "DELETE FROM mail_batches WHERE election = ?1 AND identity NOT IN ('', ?2) "
                     "AND ?2 != ''",
                     (election, identity),
                 )
                 execute(
-                    "DELETE FROM deliveries WHERE state IN (?, ?) AND batch IN "
-                    "(SELECT id FROM batches WHERE election = ? AND kind = ?)",
+                    "DELETE FROM mail_deliveries WHERE state IN (?, ?) AND batch IN "
+                    "(SELECT id FROM mail_batches WHERE election = ? AND kind = ?)",
                     (State.WAITING, State.DEFERRED, election, kind),
                 )
-                values = (election, kind, identity, now)
-                batch = execute("INSERT INTO batches VALUES (NULL, ?, ?, ?, ?)", values).lastrowid
+                insert = "INSERT INTO mail_batches VALUES (NULL, ?, ?, ?, ?)"
+                batch = execute(insert, (election, kind, identity, now)).lastrowid
             if kind == Kind.REMINDER:
-                execute("DELETE FROM reminders WHERE election = ? AND due <= ?", (election, now))
-            execute("DELETE FROM deliveries WHERE batch = ?", (batch,))
-            self._database.executemany(
-                "INSERT INTO deliveries VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
-                ((batch, *delivery) for delivery in deliveries),
+                delete = "DELETE FROM mail_reminders WHERE election = ? AND due <= ?"
+                execute(delete, (election, now))
+            database.executemany(
+                "DELETE FROM mail_deliveries WHERE batch = ? AND voter = ?",
+                ((batch, voter) for voter in former),
             )
+            database.executemany(_UPSERT, ((batch, *row) for row in rows))
         return batch or 0
 
     def begin_sending(self, token: str, now: float) -> None:
         """Record, durably, that a mail's body is about to leave. It counts towards the limits."""
-        with self._transaction() as execute:
-            execute("UPDATE deliveries SET state = ? WHERE token = ?", (State.SENDING, token))
-            execute("INSERT INTO handovers VALUES (?)", (now,))
+        with self.store.transaction() as database:
+            update = "UPDATE mail_deliveries SET state = ? WHERE token = ?"
+            database.execute(update, (State.SENDING, token))
+            database.execute("INSERT INTO mail_handovers VALUES (?)", (now,))
 
     def finish(self, token: str, state: State, reply: str, now: float, *, refund: bool) -> None:
         """Record an attempt's outcome. `refund` takes the mail off the daily limit again.
 
         It survives a kill at once, and a power cut from the next `begin_sending` on.
         """
-        with self._transaction(sync=False) as execute:
-            execute(
-                "UPDATE deliveries SET state = ?, reply = ?, attempts = attempts + 1, changed = ? "
-                "WHERE token = ?",
-                (state, reply, now, token),
+        with self.store.transaction(sync=False) as database:
+            database.execute(
+                "UPDATE mail_deliveries SET state = ?, category = ?, reply = ?, changed = ?, "
+                "attempts = attempts + 1 WHERE token = ?",
+                (state, CATEGORY_OF[state], reply, now, token),
             )
             if refund:
-                execute("DELETE FROM handovers WHERE rowid = (SELECT max(rowid) FROM handovers)")
+                database.execute(
+                    "DELETE FROM mail_handovers "
+                    "WHERE rowid = (SELECT max(rowid) FROM mail_handovers)"
+                )
 
     def recover(self, now: float) -> None:
         """Clean up after a sender that died. Call it with the lock."""
-        with self._transaction() as execute:
-            states = (State.UNKNOWN, State.SENDING)
-            execute("UPDATE deliveries SET state = ? WHERE state = ?", states)
-            execute("DELETE FROM handovers WHERE at <= ?", (now - DAY_S,))
+        with self.store.transaction() as database:
+            database.execute(
+                "UPDATE mail_deliveries SET state = ?1 WHERE state = ?2 AND batch IN "
+                "(SELECT batch FROM mail_counts WHERE state = ?2 AND mails)",
+                (State.UNKNOWN, State.SENDING),
+            )
+            database.execute("DELETE FROM mail_handovers WHERE at <= ?", (now - DAY_S,))
 
     def mark_refused(self, token: str, reply: str) -> None:
         """Record that the address is to blame for the last attempt's failure."""
-        with self._transaction(sync=False) as execute:
-            values = (State.REFUSED, reply, token)
-            execute("UPDATE deliveries SET state = ?, reply = ? WHERE token = ?", values)
+        with self.store.transaction(sync=False) as database:
+            database.execute(
+                "UPDATE mail_deliveries SET state = ?, category = ?, reply = ? WHERE token = ?",
+                (State.REFUSED, CATEGORY_OF[State.REFUSED], reply, token),
+            )
 
     def mark_bounced(self, token: str, reason: str, now: float) -> bool:
         """Record a bounce. Returns false if the mail is not known, or has bounced before."""
-        with self._transaction() as execute:
-            changed = execute(
-                "UPDATE deliveries SET state = ?, reply = ?, changed = ? "
+        state = State.BOUNCED
+        with self.store.transaction() as database:
+            changed = database.execute(
+                "UPDATE mail_deliveries SET state = ?, category = ?, reply = ?, changed = ? "
                 "WHERE token = ? AND state IN (?, ?)",
-                (State.BOUNCED, reason, now, token, State.SENT, State.UNKNOWN),
+                (state, CATEGORY_OF[state], reason, now, token, State.SENT, State.UNKNOWN),
             )
         return changed.rowcount > 0
 
     def handovers(self, now: float) -> list[float]:
         """Return the times of the mails of the last 24 hours, in order."""
-        query = "SELECT min(at, ?1) FROM handovers WHERE at > ?1 - ?2 ORDER BY at"
-        return [at for (at,) in self._database.execute(query, (now, DAY_S))]
+        query = "SELECT min(at, ?1) FROM mail_handovers WHERE at > ?1 - ?2 ORDER BY at"
+        return [at for (at,) in self.store.query(query, (now, DAY_S))]
 
     def words(self, election: str, kind: Kind) -> tuple[str, str]:
         """Return the stored subject and text of a mail; both may be empty."""
-        query = "SELECT subject, text FROM words WHERE election = ? AND kind = ?"
-        subject, text = self._database.execute(query, (election, kind)).fetchone() or ("", "")
+        query = "SELECT subject, text FROM mail_words WHERE election = ? AND kind = ?"
+        [(subject, text)] = self.store.query(query, (election, kind)) or [("", "")]
         return subject, text
 
     def set_words(self, election: str, kind: Kind, subject: str, text: str) -> None:
         """Store the subject and text of a mail."""
-        with self._transaction() as execute:
-            execute("REPLACE INTO words VALUES (?, ?, ?, ?)", (election, kind, subject, text))
+        with self.store.transaction() as database:
+            values = (election, kind, subject, text)
+            database.execute("REPLACE INTO mail_words VALUES (?, ?, ?, ?)", values)
 
     def reminders(self) -> list[tuple[str, float]]:
         """Return the election and Unix time of every scheduled reminder, earliest first."""
-        return self._database.execute("SELECT election, due FROM reminders ORDER BY due").fetchall()
+        return self.store.query("SELECT election, due FROM mail_reminders ORDER BY due")
 
     def set_reminders(self, election: str, times: Sequence[float]) -> None:
         """Replace an election's scheduled reminders."""
-        with self._transaction() as execute:
-            execute("DELETE FROM reminders WHERE election = ?", (election,))
+        with self.store.transaction() as database:
+            database.execute("DELETE FROM mail_reminders WHERE election = ?", (election,))
             for due in times:
-                execute("REPLACE INTO reminders VALUES (?, ?)", (election, due))
+                database.execute("REPLACE INTO mail_reminders VALUES (?, ?)", (election, due))
+
+    def runs(self) -> list[tuple[str, Kind]]:
+        """Return the election and kind of each run that a desk is to continue, oldest first."""
+        rows = self.store.query("SELECT election, kind FROM mail_runs ORDER BY rowid")
+        return [(election, Kind(kind)) for election, kind in rows if kind in set(Kind)]
+
+    def note_run(self, election: str, kind: Kind, *, is_running: bool) -> None:
+        """Record whether a desk is to continue a run."""
+        with self.store.transaction() as database:
+            database.execute(
+                "REPLACE INTO mail_runs VALUES (?, ?)"
+                if is_running
+                else "DELETE FROM mail_runs WHERE election = ? AND kind = ?",
+                (election, kind),
+            )
 
     def forget(self, election: str) -> None:
         """Erase all that the queue has about an election, including the addresses."""
-        with self._transaction() as execute:
-            for table in ("batches", "words", "reminders"):
-                execute(f"DELETE FROM {table} WHERE election = ?", (election,))  # noqa: S608
-        self._database.execute("PRAGMA wal_checkpoint(TRUNCATE)")
+        with self.store.transaction() as database:
+            for table in ("batches", "words", "reminders", "runs", "marks"):
+                database.execute(f"DELETE FROM mail_{table} WHERE election = ?", (election,))  # noqa: S608
+        self.store.scrub()
+        with open_queue((self.store.folder / RELEASED_QUEUE).parent) as released:
+            released.forget(election)
 
     def deliveries_to(self, voter: str) -> list[Delivery]:
         """Return a voter's deliveries in all batches."""
-        query = f"SELECT {_COLUMNS} FROM deliveries WHERE voter = ?"  # noqa: S608
-        rows = map(Delivery._make, self._database.execute(query, (voter,)))
-        return [row._replace(state=State(row.state)) for row in rows]
+        return _read(self.store.query(f"{_SELECT} WHERE voter = ?", (voter,)))
 
     def all_words(self) -> list[str]:
         """Return every stored subject and text."""
-        rows = self._database.execute("SELECT subject, text FROM words")
+        rows = self.store.query("SELECT subject, text FROM mail_words")
         return [text for row in rows for text in row]
+
+
+def _read(rows: Iterable[Sequence[Any]]) -> list[Delivery]:
+    return [Delivery._make((*row[:5], State(row[5]), *row[6:])) for row in rows]
+
+
+class ReleasedQueue:
+    """The file that an earlier release kept its queue in (rule 5). See `open_queue`."""
+
+    def __init__(self, database: sqlite3.Connection | None) -> None:
+        self._database = database
+
+    def deliveries_to(self, voter: str) -> list[Delivery]:
+        """Return a voter's deliveries in all batches."""
+        query = f"SELECT {DELIVERY_COLUMNS} FROM deliveries WHERE voter = ?"  # noqa: S608
+        return _read(self._query(query, voter))
+
+    def all_words(self) -> list[str]:
+        """Return every stored subject and text."""
+        return [text for row in self._query("SELECT subject, text FROM words") for text in row]
 
     def erase(self, voter: str) -> None:
         """Erase a voter's deliveries, also from free pages and the write-ahead log."""
-        with self._transaction() as execute:
-            execute("DELETE FROM deliveries WHERE voter = ?", (voter,))
-        self._database.execute("VACUUM")  # rows that moved have left copies in unused space
-        is_busy, *_ = self._database.execute("PRAGMA wal_checkpoint(TRUNCATE)").fetchone()
-        if is_busy:
+        self._query("DELETE FROM deliveries WHERE voter = ?", voter)
+        self._scrub()
+
+    def forget(self, election: str) -> None:
+        """Likewise erase all about an election."""
+        for table in ("batches", "words", "reminders"):
+            self._query(f"DELETE FROM {table} WHERE election = ?", election)  # noqa: S608
+        self._scrub()
+
+    def _scrub(self) -> None:
+        self._query("VACUUM")  # rows that moved have left copies in unused space
+        if any(is_busy for is_busy, *_ in self._query("PRAGMA wal_checkpoint(TRUNCATE)")):
             raise sqlite3.OperationalError("another program is reading it")
 
-    @contextmanager
-    def _transaction(self, *, sync: bool = True) -> Generator[Callable[..., sqlite3.Cursor]]:
-        self._database.execute(f"PRAGMA synchronous = {'FULL' if sync else 'NORMAL'}")
-        with self._database:
-            self._database.execute("BEGIN IMMEDIATE")
-            yield self._database.execute
+    def _query(self, sql: str, *values: str) -> list[Any]:
+        return self._database.execute(sql, values).fetchall() if self._database else []
 
 
 @contextmanager
-def open_queue(folder: Path, *, create: bool = True) -> Generator[MailQueue]:
-    """Open the queue in a private folder. Raises LocalError, also for a failure in the block.
+def open_queue(folder: Path, *, create: bool = False) -> Generator[ReleasedQueue]:  # noqa: ARG001
+    """Open an earlier release's queue in its folder, `mail`. One that is missing is empty.
 
-    Without `create`, a queue that does not exist is read as an empty one.
+    Raises LocalError, also for a failure in the block.
     """
     path = folder / QUEUE_FILE
-    if create:
-        _create_private(path)
     try:
-        with closing(_connect(path if path.exists() else ":memory:", _BUSY_TIMEOUT_S)) as database:
+        with closing(_connect(path if path.exists() else ":memory:", BUSY_TIMEOUT_S)) as database:
             [version] = database.execute("PRAGMA user_version").fetchone()
-            if version > _VERSION:
-                raise LocalError(f"{path}: written by a newer quorate; upgrade this one")
-            if not version:
-                database.execute("PRAGMA journal_mode = WAL")
-                database.executescript(_SCHEMA)
             database.executescript("PRAGMA foreign_keys = ON; PRAGMA secure_delete = ON")
-            database.execute("PRAGMA fullfsync = ON")  # only macOS needs and heeds it
-            yield MailQueue(database)
+            yield ReleasedQueue(database if version else None)
     except sqlite3.Error as error:
-        raise local_error(
-            f"{path}: the mail queue cannot be used: {error}",
-            code="mail-queue-unusable",
-            file=path,
-            reason=str(error),
-        ) from error
+        raise unusable_queue(path, error) from error
 
 
 @contextmanager

@@ -1,12 +1,209 @@
-"""The tables of mail."""
+"""The tables of mail, and how the queue of an earlier release enters them."""
 
+import json
+import os
 import sqlite3
+from collections.abc import Generator
+from contextlib import closing, contextmanager, suppress
 from pathlib import Path
 
-from quorate_office.store.schema.table import Table
+from quorate_client.errors import LocalError, local_error
+from quorate_client.files.io import read_file
+from quorate_office.store.schema.table import Holds, Table
+from quorate_proto.signing.confusables import name_key
 
-TABLES: tuple[Table, ...] = ()
+RELEASED_QUEUE, RELEASED_RUNS = "mail/queue.sqlite", "mail/running.json"
+DELIVERY_COLUMNS = "voter, name, address, code_hash, token, state, reply, attempts, changed"
+_COUNT = """
+    INSERT INTO mail_counts VALUES (new.batch, new.state, 1, new.changed)
+    ON CONFLICT DO UPDATE SET mails = mails + 1, changed = max(changed, excluded.changed);
+"""
+_UNCOUNT = "UPDATE mail_counts SET mails = mails - 1 WHERE batch = old.batch AND state = old.state;"
+_LOG_CHANGE = """
+    CREATE TRIGGER mail_member_{event} AFTER {event} ON members
+    WHEN EXISTS (SELECT 1 FROM mail_marks) BEGIN
+        DELETE FROM mail_changes WHERE login = {row}.login;
+        INSERT INTO mail_changes (login) VALUES ({row}.login);
+    END;
+"""
+
+BATCHES = Table(
+    "mail_batches",
+    Holds.PLAIN,
+    """
+    CREATE TABLE mail_batches (
+        id INTEGER PRIMARY KEY AUTOINCREMENT,
+        election TEXT NOT NULL, kind TEXT NOT NULL, identity TEXT NOT NULL, created REAL NOT NULL
+    );
+    """,
+)
+COUNTS = Table(
+    "mail_counts",
+    Holds.PLAIN,  # not derived: only the triggers of `mail_deliveries` fill it
+    """
+    CREATE TABLE mail_counts (
+        batch INTEGER NOT NULL REFERENCES mail_batches ON DELETE CASCADE, state TEXT NOT NULL,
+        mails INTEGER NOT NULL,
+        changed REAL NOT NULL,  -- when a mail last entered this state
+        PRIMARY KEY (batch, state)
+    ) WITHOUT ROWID;
+    """,
+)
+DELIVERIES = Table(
+    "mail_deliveries",
+    Holds.PERSONAL,
+    f"""
+    CREATE TABLE mail_deliveries (
+        batch INTEGER NOT NULL REFERENCES mail_batches ON DELETE CASCADE,
+        voter TEXT NOT NULL, name TEXT NOT NULL, address TEXT NOT NULL, code_hash TEXT NOT NULL,
+        token TEXT NOT NULL UNIQUE, state TEXT NOT NULL, reply TEXT NOT NULL,
+        attempts INTEGER NOT NULL, changed REAL NOT NULL,
+        category INTEGER NOT NULL,  -- of the state; see `listing`
+        search_text TEXT NOT NULL,
+        UNIQUE (voter, batch)
+    );
+    CREATE INDEX mail_order ON mail_deliveries (batch, category, search_text, voter);
+    CREATE TRIGGER mail_insert AFTER INSERT ON mail_deliveries BEGIN {_COUNT} END;
+    CREATE TRIGGER mail_delete AFTER DELETE ON mail_deliveries BEGIN {_UNCOUNT} END;
+    CREATE TRIGGER mail_update AFTER UPDATE OF state ON mail_deliveries BEGIN
+        {_UNCOUNT} {_COUNT}
+    END;
+    """,
+    person="voter",
+)
+HANDOVERS = Table(
+    "mail_handovers",
+    Holds.PLAIN,
+    """
+    CREATE TABLE mail_handovers (at REAL NOT NULL);
+    CREATE INDEX mail_handovers_at ON mail_handovers (at);
+    """,
+)
+WORDS = Table(
+    "mail_words",
+    Holds.PERSONAL,
+    """
+    CREATE TABLE mail_words (
+        election TEXT, kind TEXT, subject TEXT NOT NULL, text TEXT NOT NULL,
+        PRIMARY KEY (election, kind)
+    );
+    """,
+)
+REMINDERS = Table(
+    "mail_reminders",
+    Holds.PLAIN,
+    "CREATE TABLE mail_reminders (election TEXT, due REAL, PRIMARY KEY (election, due));",
+)
+RUNS = Table(
+    "mail_runs",
+    Holds.DERIVED,  # so that a restored desk does not send by itself what has gone out since
+    "CREATE TABLE mail_runs (election TEXT, kind TEXT, PRIMARY KEY (election, kind));",
+)
+MAILBOX_FAILURES = Table(
+    "mail_mailbox_failures",
+    Holds.DERIVED,
+    """
+    CREATE TABLE mail_mailbox_failures (
+        mailbox TEXT PRIMARY KEY, at REAL NOT NULL, reason TEXT NOT NULL
+    );
+    """,
+)
+MARKS = Table(
+    "mail_marks",
+    Holds.DERIVED,
+    """
+    CREATE TABLE mail_marks (  -- a batch agrees with `members`, but for the changes after `seen`
+        election TEXT NOT NULL, batch INTEGER PRIMARY KEY,
+        scope TEXT NOT NULL,  -- the code list and the groups
+        seen INTEGER NOT NULL
+    );
+    """,
+)
+CHANGES = Table(
+    "mail_changes",
+    Holds.DERIVED | Holds.PERSONAL,
+    f"""
+    CREATE TABLE mail_changes (id INTEGER PRIMARY KEY AUTOINCREMENT, login TEXT NOT NULL UNIQUE);
+    {_LOG_CHANGE.format(event="insert", row="new")}
+    {_LOG_CHANGE.format(event="update", row="new")}
+    {_LOG_CHANGE.format(event="delete", row="old")}
+    """,
+    person="login",
+)
+
+TABLES = (
+    *(BATCHES, COUNTS, DELIVERIES, HANDOVERS, WORDS, REMINDERS),
+    *(RUNS, MAILBOX_FAILURES, MARKS, CHANGES),
+)
+"""They follow `members`, whose erasure writes to `mail_changes`."""
+
+CATEGORIES = {
+    "failed": ("refused", "bounced", "returned"),
+    "pending": ("waiting", "deferred", "sending", "unknown"),
+    "post": ("no_address",),
+    "sent": ("sent",),
+}
+"""The states as an officer tells them apart, those that need attention first."""
+CATEGORY_OF = {state: at for at, states in enumerate(CATEGORIES.values()) for state in states}
+
+
+def listing(name: str, address: str, state: str) -> tuple[int, str]:
+    """Return a delivery's `category` and `search_text`, by which lists are also ordered."""
+    return CATEGORY_OF[state], f"{name.casefold()}\n" + name_key(f"{name} {address}")
 
 
 def import_released(database: sqlite3.Connection, folder: Path) -> None:
-    """Copy the queue of an earlier release into a new store."""
+    """Copy the queue and the noted runs of an earlier release into a new store.
+
+    No file changes. Raises LocalError.
+    """
+    if (path := folder / RELEASED_QUEUE).exists():
+        with _reading(path) as old:
+            tables = _released_tables(old)
+        for name, rows in tables.items():
+            if rows:
+                places = ", ".join("?" * len(rows[0]))
+                database.executemany(f"INSERT INTO mail_{name} VALUES ({places})", rows)  # noqa: S608
+    with suppress(LocalError, TypeError, ValueError):  # the mail then shows as paused
+        noted = json.loads(read_file(folder / RELEASED_RUNS))
+        runs = [(str(name), str(kind)) for name, kind in noted]
+        database.executemany("REPLACE INTO mail_runs VALUES (?, ?)", runs)
+
+
+def _released_tables(old: sqlite3.Connection) -> dict[str, list[tuple[object, ...]]]:
+    if old.execute("PRAGMA user_version").fetchone() == (0,):  # it was never filled
+        return {}
+    names = ("batches", "handovers", "words", "reminders")
+    tables = {name: old.execute(f"SELECT * FROM {name}").fetchall() for name in names}  # noqa: S608
+    rows = old.execute(f"SELECT batch, {DELIVERY_COLUMNS} FROM deliveries ORDER BY rowid")  # noqa: S608
+    return tables | {"deliveries": [(*row, *listing(row[2], row[3], row[6])) for row in rows]}
+
+
+@contextmanager
+def _reading(path: Path) -> Generator[sqlite3.Connection]:
+    """Open a database with its write-ahead log, but create and change no file."""
+    log, index = (path.with_name(f"{path.name}-{end}") for end in ("wal", "shm"))
+    if not log.exists() or not log.stat().st_size:
+        options, locking = "immutable=1", "NORMAL"
+    elif index.exists():
+        options, locking = "mode=ro&readonly_shm=1", "NORMAL"
+    else:  # nobody is using it; only in this mode does SQLite keep the log's index in memory
+        options, locking = f"mode=ro&vfs={'win32' if os.name == 'nt' else 'unix'}-none", "EXCLUSIVE"
+    try:
+        with closing(sqlite3.connect(f"{path.absolute().as_uri()}?{options}", uri=True)) as source:
+            source.execute(f"PRAGMA locking_mode = {locking}")
+            source.execute("BEGIN")
+            yield source
+    except (sqlite3.Error, KeyError) as error:
+        raise unusable_queue(path, error) from error
+
+
+def unusable_queue(path: Path, error: Exception) -> LocalError:
+    """Return the error for an earlier release's queue."""
+    return local_error(
+        f"{path}: the mail queue cannot be used: {error}; restore it, or move it away and lose the "
+        "record of who has had mail",
+        code="mail-queue-unusable",
+        file=path,
+        reason=str(error),
+    )

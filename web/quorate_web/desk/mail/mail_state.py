@@ -41,13 +41,20 @@ async def subject_of(ctx: DeskContext, name: str) -> Election:
     return await ctx.desk.run(lambda client: election_or_meeting(client, name))
 
 
+class _Sending:
+    """The desk's in-memory state of mail."""
+
+    sender: BackgroundSender | None = None
+
+
 def sender_of(desk: DeskSite) -> BackgroundSender:
     """Return the desk's one background sender."""
-    if desk.state.sender is None:
-        desk.state.sender = BackgroundSender(
-            desk.folder, desk.connect, lambda groups: mailer_for(desk, groups)
+    state = desk.state.of(_Sending)
+    if state.sender is None:
+        state.sender = BackgroundSender(
+            desk.folder, desk.state.jobs, desk.connect, lambda groups: mailer_for(desk, groups)
         )
-    return desk.state.sender
+    return state.sender
 
 
 class MailState(NamedTuple):

@@ -1,0 +1,80 @@
+"""The queue of an earlier release enters the store whole, and can still be erased from."""
+
+import shutil
+import sqlite3
+from contextlib import closing
+
+import pytest
+
+from quorate_client import LocalError
+from quorate_office.mail import Kind, Mailer, State
+from quorate_office.mail.queue import MailQueue
+from quorate_office.store.database import STORE_FILE, Store
+
+RELEASED = """
+PRAGMA journal_mode = WAL;
+CREATE TABLE batches (id INTEGER PRIMARY KEY AUTOINCREMENT, election, kind, identity, created);
+CREATE TABLE deliveries (
+    batch REFERENCES batches ON DELETE CASCADE,
+    voter, name, address, code_hash, token, state, reply, attempts, changed
+);
+CREATE TABLE handovers (at);
+CREATE TABLE words (election, kind, subject, text);
+CREATE TABLE reminders (election, due);
+PRAGMA user_version = 1;
+INSERT INTO batches VALUES (7, 'board', 'invitation', 'ab', 1.0);
+INSERT INTO deliveries VALUES (7, 'ada', 'Ada', 'ada@example.org', 'c', 'a', 'sent', '250', 1, 2.0),
+    (7, 'ben', 'Ben', 'ben@example.org', 'c', 'b', 'waiting', '', 0, 0.0);
+INSERT INTO words VALUES ('board', 'invitation', 'Vote', 'Please');
+INSERT INTO reminders VALUES ('board', 9.0);
+PRAGMA wal_checkpoint(TRUNCATE);
+UPDATE deliveries SET state = 'sending' WHERE voter = 'ben';
+INSERT INTO handovers VALUES (3.0);
+"""
+
+
+@pytest.fixture(params=["closed", "killed", "killed, and copied without the index"])
+def folder(request, tmp_path):
+    (written := tmp_path / "written").mkdir()
+    folder = tmp_path / "desk"
+    with closing(sqlite3.connect(written / "queue.sqlite", isolation_level=None)) as database:
+        database.executescript(RELEASED)
+        if request.param == "closed":
+            database.close()
+        shutil.copytree(written, folder / "mail")
+    if "index" in request.param:
+        (folder / "mail/queue.sqlite-shm").unlink()
+    (folder / "mail/running.json").write_text('[["board", "invitation"]]')
+    return folder
+
+
+def files(folder):
+    return {path: path.read_bytes() for path in folder.rglob("*") if path.is_file()}
+
+
+def test_half_sent_mail_is_copied_and_no_file_changes(folder):
+    before = files(folder)
+    with Store(folder, copy=True) as store:
+        queue = MailQueue(store)
+        assert queue.counts(7) == {State.SENT: 1, State.SENDING: 1}
+        assert queue.words("board", Kind.INVITATION) == ("Vote", "Please")
+        assert (queue.reminders(), queue.handovers(4)) == ([("board", 9.0)], [3.0])
+        assert queue.runs() == [("board", Kind.INVITATION)]
+    assert files(folder) == before
+
+
+def test_the_first_reader_creates_the_store_and_forgetting_covers_the_kept_file(folder):
+    mailer = Mailer(folder)
+    assert mailer.batches()[0].counts == {State.SENT: 1, State.UNKNOWN: 1}
+    assert mailer.deliveries(7)[1].state == State.UNKNOWN
+    mailer.forget("board")
+    assert {folder / STORE_FILE, folder / "mail/queue.sqlite"} < files(folder).keys()
+    assert not [path for path, content in files(folder).items() if b"ada@" in content]
+
+
+def test_a_damaged_queue_is_not_taken_for_an_empty_one(tmp_path):
+    (tmp_path / "mail").mkdir()
+    (tmp_path / "mail/queue.sqlite").write_bytes(b"damaged" * 1000)
+    for _ in range(2):
+        with pytest.raises(LocalError, match=r"queue\.sqlite: the mail queue cannot be used"):
+            Mailer(tmp_path).batches()
