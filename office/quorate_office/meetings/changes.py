@@ -4,8 +4,11 @@ Each is an action of its own. What can be foreseen is refused before the first. 
 refusal the earlier ones are undone, so only the audit log shows the attempt.
 """
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
+from dataclasses import replace
+from itertools import chain
+from typing import NamedTuple
 
 from quorate_client import (
     ActionOutcome,
@@ -19,8 +22,49 @@ from quorate_client import (
 from quorate_common.data_format import NEEDS_FORMAT_6
 from quorate_office.meetings.refusals import MeetingRefused, require
 from quorate_office.meetings.votes import is_unopened
-from quorate_office.meetings.weighting import can_store_rule
+from quorate_office.meetings.weighting import can_store_rule, follow_rule, rule_of, sorts_by_weight
 from quorate_record.meetings import MAX_MEETING_VOTES, MeetingTerms, VoteDraft
+
+_PAGE_SIZE = 1000
+
+
+class Changed(NamedTuple):
+    """The nodes' warnings, and whether a secret vote now withholds the ballots of rare weights."""
+
+    warnings: list[str]
+    withholds: bool
+
+
+def create_meeting(
+    client: Client, terms: MeetingTerms, names: Iterable[str], act_id: bytes | None = None
+) -> tuple[str, Sequence[str]]:
+    """Create a meeting under the first free name, unless one has its id. Raises MeetingRefused.
+
+    Returns its name, and the nodes' warnings.
+    """
+    taken = {each.name for each in client.list_elections(page_size=_PAGE_SIZE)}
+    taken |= {each.name for each in client.list_drafts(page_size=_PAGE_SIZE)}
+    for each in client.list_meetings():
+        taken.add(each.name)
+        is_alike = each.title == terms.title
+        if is_alike and client.get_meeting(each.name).terms.meeting_id == terms.meeting_id:
+            return each.name, ()
+    name = next(name for name in names if name not in taken)
+    require(put := client.put_meeting(name, terms, act_id=act_id))
+    return name, put.warnings
+
+
+def change_terms(client: Client, meeting: Meeting, wanted: MeetingTerms) -> Changed:
+    """Change a meeting's settings. Its unopened votes follow a new rule of weighting."""
+    old = meeting.terms
+    terms = replace(wanted, meeting_id=old.meeting_id, charter=old.charter)
+    drafts = follow_rule(meeting, weighted=terms.weighted)
+    if terms.weighted in {None, rule_of(meeting)}:  # not asked, or not changed
+        terms, drafts = replace(terms, weighted=old.weighted), {}
+    warnings = change_meeting(client, meeting.name, meeting, terms, drafts).values()
+    sorted_by_weight = (each for each in drafts.values() if sorts_by_weight(meeting, each))
+    withholds = not all(each.count_every_ballot for each in sorted_by_weight)
+    return Changed(list(dict.fromkeys(chain(*warnings))), withholds)
 
 
 def change_meeting(

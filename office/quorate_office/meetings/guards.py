@@ -5,11 +5,28 @@ that scripts go on.
 """
 
 from contextlib import suppress
+from typing import NamedTuple
 
 from quorate_client import Client, Meeting, MeetingVote, NotFound, VoteState
 from quorate_common.messages import Message
 from quorate_counting.decision import check_quorum
+from quorate_office.weighting import withholding_warning
 from quorate_record.formats.meeting_vote import MIN_BALLOTS
+
+
+class Doubt(NamedTuple):
+    """A reason not to go on. Unless it `is_objection`, the desk lets the officer confirm."""
+
+    message: Message
+    is_objection: bool
+
+
+def doubt_about_closing(client: Client, vote: str) -> Doubt | None:
+    """Return an objection to closing a vote now, or else a warning that it withholds ballots."""
+    if objection := objection_to_closing(client, vote):
+        return Doubt(objection, is_objection=True)
+    warning = withholding_warning(client, vote)
+    return Doubt(warning, is_objection=False) if warning else None
 
 
 def objection_to_closing(client: Client, election: str) -> Message | None:

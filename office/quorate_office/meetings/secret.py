@@ -4,6 +4,7 @@ Each step first looks at the cluster's state. So any machine that has the meetin
 it, or continue what another one began.
 """
 
+from collections.abc import Callable
 from contextlib import suppress
 from functools import partial
 from pathlib import Path
@@ -43,6 +44,7 @@ from quorate_record.trustees.session import TrusteeSession
 __all__ = [
     "Progress",
     "advance_secret_vote",
+    "count_vote",
     "finish",
     "invite_tellers",
     "key_backup",
@@ -122,6 +124,19 @@ def open_secret_vote(
     return attempt()
 
 
+def count_vote(
+    client: Client, folder: Path, meeting: str, vote: str, wait: Callable[[Progress], bool]
+) -> Progress:
+    """Advance a closed secret vote until it is done or needs an officer. Raises LocalError.
+
+    `wait` pauses between the steps, and returns whether to go on.
+    """
+    while True:
+        progress = advance_secret_vote(client, folder, meeting, vote)
+        if progress.done or progress.waits_for == "officer" or not wait(progress):
+            return progress
+
+
 def advance_secret_vote(client: Client, folder: Path, meeting: str, vote: str) -> Progress:
     """Take the next step towards the published result. Call it until it is `done`.
 
@@ -142,8 +157,10 @@ def advance_secret_vote(client: Client, folder: Path, meeting: str, vote: str) -
             _open_ballots(client, folder, client.get_meeting(meeting).terms, election)
         published = key_holder.check_and_publish(client, election)
     except LocalError as error:
-        if getattr(message_of(error), "code", "") in _FOR_OFFICERS:
+        if (code := getattr(message_of(error), "code", "")) in _FOR_OFFICERS:
             return Progress(done=False, waits_for="officer")
+        if code == "key-busy":  # a desk or a command in this folder is counting it too
+            return Progress(done=False, waits_for="nodes")
         raise
     if published.outcome is ActionOutcome.DONE:
         return Progress(done=True)

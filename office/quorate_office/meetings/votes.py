@@ -4,7 +4,7 @@ Each step first looks at what is done. So it can be repeated after an interrupti
 officer at the same time.
 """
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
 from pathlib import Path
 
@@ -25,6 +25,7 @@ from quorate_counting.publishing.publication import Publication
 from quorate_counting.questions import Question
 from quorate_counting.rules import Majority
 from quorate_office.i18n import SOURCE_LANGUAGE
+from quorate_office.meetings.guards import Doubt, doubt_about_closing
 from quorate_office.meetings.refusals import MeetingRefused, require
 from quorate_office.meetings.secret import open_secret_vote, prepare
 from quorate_office.publishing import fetch_publication
@@ -114,14 +115,20 @@ def open_vote(client: Client, folder: Path, meeting: str, name: str, seen: bytes
         require(act)
 
 
-def close_vote(client: Client, name: str) -> None:
+def close_vote(
+    client: Client, name: str, accepts: Callable[[Doubt], bool] | None = None
+) -> Doubt | None:
     """Close a vote, unless it is closed. Raises MeetingRefused.
 
-    A secret vote then needs `secret.advance_secret_vote`.
+    If there is a doubt that the officer does not accept, return that instead. Without `accepts`,
+    there is no check. A secret vote then needs `secret.count_vote`.
     """
+    if accepts and (doubt := doubt_about_closing(client, name)) and not accepts(doubt):
+        return doubt
     act = client.close_election(name)
     if act.outcome != ActionOutcome.ELECTION_CLOSED:
         require(act)
+    return None
 
 
 def annul_vote(client: Client, name: str, reason: str) -> None:
@@ -179,6 +186,8 @@ def add_repeat(
     """
     found = client.get_meeting(meeting)
     first = find_vote(found, name)
+    if is_unopened(first):
+        raise local_error(f"{first.name} has not been opened", code="vote-not-opened")
     draft = replace(first.draft, title=title or f"Repeat: {title_for(first.draft.title)}")
     if count_every_ballot:
         draft = replace(draft, count_every_ballot=True)

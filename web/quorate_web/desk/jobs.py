@@ -5,6 +5,7 @@ from contextlib import closing, contextmanager
 
 from quorate_web.desk.elections import relay_state, turnout
 from quorate_web.desk.mail.mail_state import sender_of
+from quorate_web.desk.meetings import secret_count
 from quorate_web.desk.state import DeskSite
 
 
@@ -14,4 +15,5 @@ def running(desk: DeskSite) -> Generator[None]:
     with closing(desk.state.jobs), sender_of(desk).running():
         relay_state.schedule(desk)
         turnout.schedule(desk)
+        secret_count.schedule(desk)
         yield

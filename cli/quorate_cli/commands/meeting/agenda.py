@@ -21,8 +21,7 @@ from quorate_cli.output.meetings import vote_json, vote_traits
 from quorate_client import Client, LocalError, Meeting, VoteResult
 from quorate_counting import Question, QuestionError
 from quorate_counting.publishing.rules import describe_rules, describe_tie_rule
-from quorate_office.meetings import weighting
-from quorate_office.meetings.refusals import require
+from quorate_office.meetings import agenda, weighting
 from quorate_office.meetings.votes import draft_of, find_vote, title_for
 from quorate_record.meetings import VoteDraft
 
@@ -118,9 +117,8 @@ def add(  # noqa: PLR0913 - a vote has that many properties
             )
         draft = _with_rare_weights(meeting, draft, count_every_ballot=count_every_ballot)
         with interrupt_hint(["meeting", "show", name, *settings.flags()]):
-            put = client.put_vote(
-                name, draft, position=position or 0, act_id=action_id(request_id_hex)
-            )
+            act_id = action_id(request_id_hex)
+            put = agenda.add_vote(client, meeting, draft, position=position or 0, act_id=act_id)
         _report(settings, client, name, put, "added")
 
 
@@ -176,10 +174,7 @@ def reword(  # noqa: PLR0913 - a vote has that many properties
             draft = weighting.weigh(meeting, draft, weighted=weighted)
         if count_every_ballot is not None or not weighting.sorts_by_weight(meeting, vote.draft):
             draft = _with_rare_weights(meeting, draft, count_every_ballot=count_every_ballot)
-        put = client.put_vote(
-            name, draft, name=vote.name, replaces=vote.draft.digest, position=position or 0
-        )
-        weighting.keep_rule(client, meeting)
+        put = agenda.reword_vote(client, meeting, vote, draft, position=position or 0)
         _report(settings, client, name, put, "changed")
 
 
@@ -194,8 +189,7 @@ def remove(settings: Settings, name: MeetingArgument, which: VoteArgument) -> No
     with settings.client() as client:
         meeting = client.get_meeting(name)
         vote = find_vote(meeting, which)
-        require(client.delete_vote(name, vote.name))
-        weighting.keep_rule(client, meeting)
+        agenda.remove_vote(client, meeting, vote.name)
     document = {"meeting": name, "vote": vote.name, "outcome": "DONE"}
     line = f"removed: {vote.name}, {vote.draft.title}"
     console.print_result(document, line, as_json=settings.json)
@@ -249,7 +243,6 @@ def _question(fields: dict[str, object]) -> Question:
 
 
 def _report(settings: Settings, client: Client, name: str, put: VoteResult, verb: str) -> None:
-    require(put)
     print_warnings(put.warnings)
     meeting = client.get_meeting(name)
     vote = find_vote(meeting, put.name)

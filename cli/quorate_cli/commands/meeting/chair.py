@@ -33,7 +33,6 @@ from quorate_client import Client, Meeting, MeetingState, MeetingVote, VoteState
 from quorate_counting.publishing.export import write_json
 from quorate_office.meetings import chairing, guards, secret, votes
 from quorate_office.publishing import fetch_publication
-from quorate_office.weighting import withholding_warning
 
 _POLL_S = 0.2
 _WAITS = {
@@ -139,32 +138,32 @@ def close(
             raise Rejected("ELECTION_NOT_OPEN", f"{vote.name} is not open yet; wait, or annul it")
         with interrupt_hint(["meeting", "show", name, *settings.flags()]):
             if vote.state == VoteState.OPEN:
-                _close(client, vote.name, yes=yes)
+                votes.close_vote(client, vote.name, partial(_accept, vote.name, yes=yes))
             if vote.draft.secret and vote.state != VoteState.ANNULLED:
                 _open_ballots(client, officer_folder(codes), name, vote.name)
             _show_result(settings, client, vote, wait=True)
 
 
-def _close(client: Client, vote: str, *, yes: bool) -> None:
-    if warning := guards.objection_to_closing(client, vote) or withholding_warning(client, vote):
-        console.warn(warning)
-        confirm(f"Close {vote} anyway?", yes=yes or not in_terminal())
-    votes.close_vote(client, vote)
+def _accept(vote: str, doubt: guards.Doubt, *, yes: bool) -> bool:
+    console.warn(doubt.message)
+    confirm(f"Close {vote} anyway?", yes=yes or not in_terminal())
+    return True
 
 
 def _open_ballots(client: Client, folder: Path, name: str, vote: str) -> None:
-    """Do the steps of a closed secret vote, and explain each long wait once."""
-    explained = ""
-    while not (progress := secret.advance_secret_vote(client, folder, name, vote)).done:
-        if progress.waits_for == "officer":
-            status = console.command_line("quorate", "election", "status", vote)
-            raise Rejected("BEING_OPENED", f"ballots are missing or do not open; see `{status}`")
-        if (wait := _WAITS.get(progress.waits_for, "").format(progress.name)) not in {
-            "",
-            explained,
-        }:
-            console.print_note(explained := wait)
+    """Count a closed secret vote, and explain each long wait once."""
+    explained = {""}
+
+    def wait(progress: secret.Progress) -> bool:
+        if (note := _WAITS.get(progress.waits_for, "").format(progress.name)) not in explained:
+            explained.add(note)
+            console.print_note(note)
         time.sleep(_POLL_S)
+        return True
+
+    if not secret.count_vote(client, folder, name, vote, wait).done:
+        status = console.command_line("quorate", "election", "status", vote)
+        raise Rejected("BEING_OPENED", f"ballots are missing or do not open; see `{status}`")
 
 
 @with_settings

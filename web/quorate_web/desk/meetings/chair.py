@@ -16,9 +16,11 @@ from quorate_client import (
     Meeting,
     MeetingState,
     MeetingVote,
+    SealedElection,
     VoteState,
 )
 from quorate_counting.decision import awaits_casting_vote
+from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.rules import describe_rules, describe_tie_rule
 from quorate_counting.publishing.sections import Section, sections
 from quorate_counting.publishing.sentences import display_names
@@ -28,9 +30,8 @@ from quorate_office.meetings.refusals import require
 from quorate_office.publishing import describe_irregularities, read_publication
 from quorate_office.roll.credentials import CodeList
 from quorate_office.runoff import needs_runoff
-from quorate_office.weighting import withholding_warning
+from quorate_record.action_types import MAX_REASON_BYTES
 from quorate_record.formats.charter import Charter
-from quorate_web.desk.elections.elections import MAX_REASON_BYTES
 from quorate_web.desk.mail.mail_state import mail_state, site_for
 from quorate_web.desk.meetings.meeting_request import (
     CHANGED,
@@ -40,17 +41,27 @@ from quorate_web.desk.meetings.meeting_request import (
     read_meeting,
     show,
 )
-from quorate_web.desk.meetings.secret_count import continue_counts
+from quorate_web.desk.meetings.secret_count import counts_of
 from quorate_web.desk.members.roll import all_members
-from quorate_web.desk.refusals import DeskError
+from quorate_web.desk.refusals import DeskError, describe_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
-from quorate_web.desk.state import CountedVote
 from quorate_web.server.forms import form_value
 from quorate_web.server.i18n import lazy
 from quorate_web.server.i18n.errors import error_text
 
 MAX_KEPT_RESULTS = 500
 _UNCONFIRMED = lazy("Tick the box to confirm. This cannot be undone.")
+
+
+class CountedVote(NamedTuple):
+    """The result of a meeting's vote, and its sealed election if it was secret."""
+
+    publication: Publication
+    sealed: SealedElection | None
+
+
+class _Results(dict[tuple[str, int], CountedVote]):
+    """Published results, by the vote's name and the time of its opening."""
 
 
 class Item(NamedTuple):
@@ -123,7 +134,7 @@ async def _item(ctx: DeskContext, meeting: Meeting, vote: MeetingVote) -> Item:
 
 async def _result(ctx: DeskContext, vote: MeetingVote) -> CountedVote | None:
     """Return a published result. Only a casting vote can change one, so the others are kept."""
-    kept, key = ctx.desk.state.meetings.results, (vote.name, vote.opened_us)
+    kept, key = ctx.desk.state.of(_Results), (vote.name, vote.opened_us)
     if key in kept:
         return kept[key]
     results = await ctx.client.get_results(vote.name)
@@ -177,7 +188,8 @@ async def chair(ctx: DeskContext) -> Response:
         ctx,
         "chair.html",
         meeting,
-        counts=continue_counts(ctx.desk, meeting),
+        counts=counts_of(ctx.desk).start(meeting),
+        describe_error=describe_error,
         current=current and items[current.name],
         is_invited=is_planned and (await mail_state(ctx, meeting.name)).invited,
         items=list(items.values()),
@@ -196,7 +208,7 @@ async def projector(ctx: DeskContext) -> Response:
         ctx,
         "projector.html",
         meeting,
-        counts=continue_counts(ctx.desk, meeting),
+        counts=counts_of(ctx.desk).start(meeting),
         current=current and await _item(ctx, meeting, current),
         fingerprint=_fingerprint(meeting),
         voting_site=site_for(ctx.desk, ctx.desk.organisation, meeting.terms.groups).rstrip("/"),
@@ -239,14 +251,19 @@ async def close_vote(ctx: DeskContext) -> Response | None:
     """Close a vote, after a warning if that withholds ballots. Its result follows by itself."""
     meeting = await read_meeting(ctx)
     vote = votes.find_vote(meeting, form_value(ctx.filled, "vote"))
-    if objection := await ctx.desk.run(lambda it: guards.objection_to_closing(it, vote.name)):
-        raise DeskError(error_text(objection))
-    if vote.state == VoteState.OPEN and vote.draft.secret:
-        warning = await ctx.desk.run(lambda client: withholding_warning(client, vote.name))
-        if warning and not confirmed(ctx):
-            return show(ctx, "close.html", meeting, vote=vote, warning=error_text(warning))
-        ctx.desk.state.meetings.closed_by[vote.name] = ctx.officer
-    await ctx.desk.run(lambda client: votes.close_vote(client, vote.name))
+
+    def accepts(doubt: guards.Doubt) -> bool:
+        return confirmed(ctx) and not doubt.is_objection
+
+    counts = counts_of(ctx.desk)
+    if vote.state not in {VoteState.CLOSED, VoteState.PUBLISHED}:
+        counts.closed_by[vote.name] = ctx.officer
+        if doubt := await ctx.desk.run(lambda it: votes.close_vote(it, vote.name, accepts)):
+            counts.closed_by.pop(vote.name, None)
+            if doubt.is_objection:
+                raise DeskError(error_text(doubt.message))
+            return show(ctx, "close.html", meeting, vote=vote, warning=error_text(doubt.message))
+    counts.start(await read_meeting(ctx))
     return None
 
 
@@ -259,7 +276,8 @@ async def publish(ctx: DeskContext) -> None:
 @meeting_action("/meeting")
 async def annul(ctx: DeskContext) -> None:
     """Annul a vote, with a reason."""
-    name, reason = form_value(ctx.filled, "vote"), form_value(ctx.filled, "reason").strip()
+    name = votes.find_vote(await read_meeting(ctx), form_value(ctx.filled, "vote")).name
+    reason = form_value(ctx.filled, "reason").strip()
     if not 0 < len(reason.encode()) <= MAX_REASON_BYTES:
         raise DeskError(lazy("Enter a reason in one or two sentences. Voters will see it."))
     if not confirmed(ctx):

@@ -7,6 +7,7 @@ outcome travels there as a notice, which is shown once.
 import secrets
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from functools import wraps
+from typing import NamedTuple
 
 from starlette.responses import Response
 
@@ -17,7 +18,7 @@ from quorate_office.roll.members import Member
 from quorate_web.desk.members.roll import all_members
 from quorate_web.desk.refusals import ACTION_ERRORS, describe_error
 from quorate_web.desk.request import DeskContext, desk_page
-from quorate_web.desk.state import Notice, keep_recent
+from quorate_web.desk.state import keep_recent
 from quorate_web.server.forms import form_value
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.i18n.errors import error_text
@@ -29,6 +30,17 @@ _REFUSALS: Mapping[str, Text] = {each.name: text for each, text in ACTION_ERRORS
     "DRAFT_NOT_FOUND": lazy("This vote has been deleted."),
 }
 """By name, since check-ins have outcomes of the same names."""
+
+
+class Notice(NamedTuple):
+    """The outcome of an action, for the page that follows: a title, and paragraphs."""
+
+    tone: str
+    texts: Sequence[Text]
+
+
+class _Notices(dict[str, Notice]):
+    """The notices that no page has shown yet, by the key in its address."""
 
 
 def refusal_text(error: MeetingRefused | LocalError) -> Text:
@@ -59,7 +71,7 @@ def show(
     ctx: DeskContext, template: str, meeting: Meeting, status: int = 200, **variables: object
 ) -> Response:
     """Respond with a page about a meeting, and with the notice that the address names."""
-    notice = ctx.desk.state.meetings.notices.pop(ctx.query("notice"), None)
+    notice = ctx.desk.state.of(_Notices).pop(ctx.query("notice"), None)
     return ctx.render_desk(
         f"meetings/{template}", status, meeting=meeting, notice=notice, **variables
     )
@@ -69,7 +81,7 @@ def back_to(
     ctx: DeskContext, path: str, tone: str = "", texts: Sequence[Text] = (), *, name: str = ""
 ) -> Response:
     """Lead to a page of a meeting, by default the request's. It shows the texts in a notice."""
-    notices, key = ctx.desk.state.meetings.notices, ""
+    notices, key = ctx.desk.state.of(_Notices), ""
     if texts:
         key = secrets.token_urlsafe(9)
         keep_recent(notices, key, Notice(tone, texts))

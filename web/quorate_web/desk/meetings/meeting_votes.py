@@ -5,11 +5,19 @@ from dataclasses import replace
 
 from starlette.responses import Response
 
-from quorate_client import ActionOutcome, LocalError, Meeting, MeetingState, MeetingVote, VoteResult
+from quorate_client import (
+    ActionOutcome,
+    Client,
+    LocalError,
+    Meeting,
+    MeetingState,
+    MeetingVote,
+    VoteResult,
+)
 from quorate_counting.definition import MAX_TITLE_BYTES
-from quorate_office.meetings import weighting
+from quorate_office.meetings import agenda, weighting
 from quorate_office.meetings.attendance import find_member, unique_names
-from quorate_office.meetings.refusals import MeetingRefused, require
+from quorate_office.meetings.refusals import MeetingRefused
 from quorate_office.meetings.votes import find_vote, is_unopened, title_for
 from quorate_office.roll.members import Member
 from quorate_record.meetings import VoteDraft
@@ -121,9 +129,7 @@ async def save(ctx: DeskContext) -> Response:
         }:
             filled = {**filled, "replaces": [old.draft.digest.hex()]}
             return _show(ctx, meeting, filled, [FieldError("save", _CHANGED)])
-        put = await _put(ctx, meeting, draft, old)
-        if old:
-            await ctx.desk.run(lambda client: weighting.keep_rule(client, meeting))
+        put = await ctx.desk.run(lambda client: _put(ctx, client, meeting, draft, old))
     except FormError as invalid:
         return _show(ctx, meeting, filled, invalid.errors)
     except (MeetingRefused, LocalError) as error:
@@ -137,24 +143,17 @@ async def save(ctx: DeskContext) -> Response:
     return after_saving(ctx, put.warnings)
 
 
-async def _put(
-    ctx: DeskContext, meeting: Meeting, draft: VoteDraft, old: MeetingVote | None
+def _put(
+    ctx: DeskContext, client: Client, meeting: Meeting, draft: VoteDraft, old: MeetingVote | None
 ) -> VoteResult:
     """Store the vote. A form that is sent twice makes one vote."""
-    name = old.name if old else f"{meeting.name}-{ctx.action_id.hex()[:6]}"
     position = read_number("position", form_value(ctx.filled, "position") or "0")
-    if (old.draft == draft and not position) if old else meeting.vote(name):
-        return VoteResult(ActionOutcome.DONE, name=name)
-    put = await ctx.client.put_vote(
-        meeting.name,
-        draft,
-        name=name,
-        replaces=old.draft.digest if old else b"",
-        position=min(position, len(meeting.votes) + (old is None)),
-        act_id=ctx.action_id,
-    )
-    require(put)
-    return put
+    if old is None:
+        name, act = f"{meeting.name}-{ctx.action_id.hex()[:6]}", ctx.action_id
+        return agenda.add_vote(client, meeting, draft, name=name, position=position, act_id=act)
+    if old.draft == draft and not position:
+        return VoteResult(ActionOutcome.DONE, name=old.name)
+    return agenda.reword_vote(client, meeting, old, draft, position=position)
 
 
 def _read_draft(
@@ -196,6 +195,5 @@ async def delete(ctx: DeskContext) -> None:
     """Delete a vote that has not been opened."""
     if not confirmed(ctx):
         raise DeskError(lazy("Tick the box to confirm. This cannot be undone."))
-    meeting = await read_meeting(ctx)
-    require(await ctx.client.delete_vote(meeting.name, form_value(ctx.filled, "vote")))
-    await ctx.desk.run(lambda client: weighting.keep_rule(client, meeting))
+    meeting, vote = await read_meeting(ctx), form_value(ctx.filled, "vote")
+    await ctx.desk.run(lambda client: agenda.remove_vote(client, meeting, vote))

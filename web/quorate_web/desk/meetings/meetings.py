@@ -3,9 +3,7 @@
 import re
 from base64 import b64encode
 from collections.abc import Sequence
-from dataclasses import replace
 from hashlib import sha256
-from itertools import chain
 from zoneinfo import ZoneInfo
 
 from starlette.responses import HTMLResponse, Response
@@ -18,10 +16,10 @@ from quorate_counting.questions import MAX_TEXT_BYTES, QuestionError
 from quorate_counting.rules import Quorum
 from quorate_office.meetings import weighting
 from quorate_office.meetings.chairing import delete_meeting
-from quorate_office.meetings.changes import change_meeting
+from quorate_office.meetings.changes import change_terms, create_meeting
 from quorate_office.meetings.minutes import Minutes, read_minutes
 from quorate_office.meetings.minutes_page import write_minutes
-from quorate_office.meetings.refusals import MeetingRefused, require
+from quorate_office.meetings.refusals import MeetingRefused
 from quorate_office.roll.credentials import CodeList
 from quorate_office.weighting import count_weights
 from quorate_record.meetings import ID_BYTES, MAX_PROXIES_HELD, MeetingTerms
@@ -44,7 +42,6 @@ from quorate_web.desk.meetings.meeting_request import (
     read_meeting,
     refusal_text,
 )
-from quorate_web.desk.paging import PAGE_SIZE
 from quorate_web.desk.refusals import DeskError
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
 from quorate_web.server.forms import FormFields, form_value
@@ -132,38 +129,19 @@ async def save(ctx: DeskContext) -> Response:
 
 
 async def _create(ctx: DeskContext, terms: MeetingTerms) -> Response:
-    """Create the meeting under a free name. A form that is sent twice makes one meeting."""
-    taken = {each.name async for each in ctx.client.list_elections(page_size=PAGE_SIZE)}
-    taken |= {each.name async for each in ctx.client.list_drafts(page_size=PAGE_SIZE)}
-    async for each in ctx.client.list_meetings():
-        taken.add(each.name)
-        if each.title == terms.title:
-            other = await ctx.client.get_meeting(each.name)
-            if other.terms.meeting_id == terms.meeting_id:
-                return redirect("/meeting", name=each.name)
-    name = next(name for name in names_for(terms.title) if name not in taken)
-    require(put := await ctx.client.put_meeting(name, terms, act_id=ctx.action_id))
-    return after_saving(ctx, put.warnings, name)
+    names = names_for(terms.title)
+    name, warnings = await ctx.desk.run(lambda it: create_meeting(it, terms, names, ctx.action_id))
+    return after_saving(ctx, warnings, name)
 
 
-async def _change(ctx: DeskContext, meeting: Meeting, typed: MeetingTerms) -> Response:
-    old = meeting.terms
-    terms = replace(typed, meeting_id=old.meeting_id, charter=old.charter)
-    drafts = weighting.follow_rule(meeting, weighted=terms.weighted)
-    if terms.weighted in {None, weighting.rule_of(meeting)}:  # not asked, or not changed
-        terms, drafts = replace(terms, weighted=old.weighted), {}
-    changed = await ctx.desk.run(
-        lambda it: change_meeting(it, meeting.name, meeting, terms, drafts)
-    )
-    if any(
-        weighting.sorts_by_weight(meeting, it) and not it.count_every_ballot
-        for it in drafts.values()
-    ):
+async def _change(ctx: DeskContext, meeting: Meeting, terms: MeetingTerms) -> Response:
+    changed = await ctx.desk.run(lambda client: change_terms(client, meeting, terms))
+    if changed.withholds:
         choose = lazy(
-            "Edit each secret vote, and choose “Count every ballot” or “Keep rare weights secret”."
+            "Edit each secret vote, and choose “Count every ballot” or “Keep rare weights secret.”"
         )
         return back_to(ctx, "/meeting", "warn", [lazy("Secret votes now count by weight"), choose])
-    return after_saving(ctx, list(dict.fromkeys(chain(*changed.values()))))
+    return after_saving(ctx, changed.warnings)
 
 
 def read_weighted(filled: FormFields) -> bool | None:

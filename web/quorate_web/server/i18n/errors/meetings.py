@@ -9,6 +9,7 @@ TEXTS = {
         "“%(text)s” matches several members, such as %(names)s. Write one of them in full."
     ),
     "vote-unknown": lazy("This vote has been deleted."),
+    "vote-not-opened": lazy("This vote has not been opened."),
     "vote-without-ballots": lazy("Nobody has voted yet. To stop this vote, annul it."),
     "vote-too-few-ballots": lazy(
         "With fewer than %(least)s ballots, a secret vote cannot be counted. Wait for more, or "

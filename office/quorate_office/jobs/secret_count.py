@@ -1,0 +1,94 @@
+"""Counts the closed secret votes of meetings in the background.
+
+`look` finds them in the cluster. So a count goes on after a restart, and at the desk of an officer
+who takes over.
+"""
+
+import time
+from collections.abc import Callable
+from contextlib import suppress
+from dataclasses import dataclass
+from functools import partial
+from pathlib import Path
+from threading import Event
+
+from quorate_client import Client, LocalError, Meeting, MeetingState, NotFound, VoteState
+from quorate_client.acting import acting_for, acting_officer
+from quorate_office.jobs.runner import Runner
+from quorate_office.meetings import secret
+
+RETRY_S = 2.0
+STUCK_RETRY_S = 60.0
+"""For a count that waits for an officer, while no page asks. Each attempt audits the record."""
+_UNCOUNTED = {VoteState.OPEN, VoteState.CLOSED}
+
+
+@dataclass(slots=True)
+class SecretCount:
+    """The count of one vote. `waits_for` and `name` are as in `secret.Progress`."""
+
+    waits_for: str = ""
+    name: str = ""
+    problem: LocalError | None = None
+    look_from: float = 0.0
+
+
+class SecretCounts:
+    """The counts of one desk. `closed_by` has the officer whom the audit log names for a vote."""
+
+    def __init__(
+        self, jobs: Runner, connect: Callable[[], Client], folder: Path, poll_s: float
+    ) -> None:
+        self._jobs, self._connect, self._folder, self._poll_s = jobs, connect, folder, poll_s
+        self._counts, self._finished = dict[str, SecretCount](), set[str]()
+        self.closed_by = dict[str, str]()
+
+    def look(self) -> None:
+        """Start the counts that are due. A meeting that has ended without any is read only once."""
+        with self._connect() as client:
+            if not client.get_roll_head().takes_details:  # older nodes have no meetings
+                return
+            states = {each.name: each.state for each in client.list_meetings()}
+            self._finished &= {name for name in states if states[name] == MeetingState.ENDED}
+            for name in states.keys() - self._finished:
+                with suppress(NotFound):
+                    if states[name] != MeetingState.PLANNED:
+                        self._look_at(client.get_meeting(name))
+
+    def _look_at(self, meeting: Meeting) -> None:
+        self.start(meeting, is_asked=False)
+        waiting = [each for each in meeting.votes if each.sealed and each.state in _UNCOUNTED]
+        if meeting.state == MeetingState.ENDED and not waiting:
+            self._finished.add(meeting.name)
+
+    def start(self, meeting: Meeting, *, is_asked: bool = True) -> dict[str, SecretCount]:
+        """Count each of a meeting's secret votes that is closed. Return the counts, by vote."""
+        due = dict[str, SecretCount]()
+        for vote in meeting.votes:
+            if vote.draft.secret and vote.state == VoteState.CLOSED:
+                count = due[vote.name] = self._counts.setdefault(vote.name, SecretCount())
+                if is_asked or time.monotonic() >= count.look_from:
+                    work = partial(self._count, meeting.name, vote.name, count)
+                    with acting_for(self.closed_by.get(vote.name, acting_officer())):
+                        self._jobs.start(f"secret count:{vote.name}", work)
+            else:
+                self._counts.pop(vote.name, None)
+        return due
+
+    def _count(self, meeting: str, vote: str, count: SecretCount, stop: Event) -> None:
+        def wait(progress: secret.Progress) -> bool:
+            count.waits_for, count.name, count.problem = progress.waits_for, progress.name, None
+            return not stop.wait(self._poll_s)
+
+        is_done = False
+        try:
+            with self._connect() as client:
+                last = secret.count_vote(client, self._folder, meeting, vote, wait)
+            is_done, count.waits_for, count.problem = last.done, last.waits_for, None
+        except LocalError as error:
+            count.waits_for, count.problem = "officer", error
+        finally:
+            if count.waits_for == "officer":
+                count.look_from = time.monotonic() + STUCK_RETRY_S
+            if not is_done:
+                stop.wait(RETRY_S)  # or a page that polls would start it again at once

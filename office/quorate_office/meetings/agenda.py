@@ -1,0 +1,42 @@
+"""A meeting's agenda: adding, rewording and removing a vote. Raises MeetingRefused."""
+
+from quorate_client import ActionOutcome, Client, Meeting, MeetingVote, VoteResult
+from quorate_office.meetings.refusals import require
+from quorate_office.meetings.weighting import keep_rule
+from quorate_record.meetings import MAX_MEETING_VOTES, VoteDraft
+
+
+def add_vote(  # noqa: PLR0913 - a vote and its place
+    client: Client,
+    meeting: Meeting,
+    draft: VoteDraft,
+    *,
+    name: str = "",
+    position: int = 0,
+    act_id: bytes | None = None,
+) -> VoteResult:
+    """Prepare a vote, by default as the last. A repeat with its `name` or `act_id` adds none."""
+    if meeting.vote(name):
+        return VoteResult(ActionOutcome.DONE, name=name)
+    position = min(position, MAX_MEETING_VOTES)
+    require(
+        put := client.put_vote(meeting.name, draft, name=name, position=position, act_id=act_id)
+    )
+    return put
+
+
+def reword_vote(
+    client: Client, meeting: Meeting, vote: MeetingVote, draft: VoteDraft, *, position: int = 0
+) -> VoteResult:
+    """Change or move a vote that has not opened, unless somebody has changed it meanwhile."""
+    position, seen = min(position, MAX_MEETING_VOTES), vote.draft.digest
+    put = client.put_vote(meeting.name, draft, name=vote.name, replaces=seen, position=position)
+    require(put)
+    keep_rule(client, meeting)
+    return put
+
+
+def remove_vote(client: Client, meeting: Meeting, name: str) -> None:
+    """Delete a vote that has not opened."""
+    require(client.delete_vote(meeting.name, name))
+    keep_rule(client, meeting)
