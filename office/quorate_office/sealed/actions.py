@@ -188,14 +188,6 @@ def freeze(
     return definition, result
 
 
-def abandon_freeze(client: Client, election_id: bytes) -> ActionResult:
-    """End the freeze of a setup whose files are lost, and its trustees' links."""
-    result = client.unfreeze_roll(election_id)
-    if result.outcome == ActionOutcome.DONE:
-        client.put_relay(election_id, ())
-    return result
-
-
 def signed_pages(client: Client, definition: Definition) -> list[str]:
     """Return an election's page hashes in base64. The last applies, and is empty if none does."""
     rows = (each.object for each in client.read_audit_log().actions if each.what == "page")

@@ -47,13 +47,13 @@ from quorate_office.election_toml import read_election_file
 from quorate_office.page_check import installed_manifest
 from quorate_office.relay.officer import TrusteeRelay
 from quorate_office.sealed.actions import (
-    abandon_freeze,
     approve_page,
     await_signatures,
     define,
     draft_warnings,
 )
 from quorate_office.sealed.actions import freeze as freeze_roll
+from quorate_office.sealed.freezes import abandon_freeze
 from quorate_office.sealed.setup_folder import SetupFolder, Step, missing_keys, setup_status
 from quorate_office.sealed.signers import SigningNodes
 from quorate_proto.v1.election_pb2 import Election

@@ -5,31 +5,24 @@ everything that is uploaded.
 """
 
 import asyncio
-import re
 import tempfile
-from collections.abc import Collection, Mapping, Sequence
-from contextlib import suppress
+from collections.abc import Mapping, Sequence
 from datetime import datetime
 from pathlib import Path
 
-import tomli_w
 from starlette.responses import Response
 
 from quorate_client import (
     ActionOutcome,
     ActionResult,
     Client,
-    LocalError,
     NotFound,
     SealedElection,
     WrittenElection,
 )
-from quorate_client.files.io import read_file, read_toml, write_file
+from quorate_client.files.io import read_file
 from quorate_client.sealed.files import read_record
-from quorate_client.validation import from_microseconds
 from quorate_common.messages import message_of
-from quorate_office.election_toml import SEALED_FIELDS as SEALED_MEMBERS
-from quorate_office.election_toml import Table, read_election_file
 from quorate_office.page_check import installed_manifest
 from quorate_office.relay.officer import TrusteeRelay
 from quorate_office.sealed import actions
@@ -45,15 +38,22 @@ from quorate_office.sealed.actions import (
     read_loss,
     read_trustee_file,
 )
+from quorate_office.sealed.election_files import (
+    FILE_SUFFIX,
+    file_for,
+    load_setup,
+    save_election,
+    save_trustee_file,
+    unannounced_elections,
+)
+from quorate_office.sealed.freezes import planned_ends
 from quorate_office.sealed.key_holder import abandon
 from quorate_office.sealed.setup_folder import SetupFolder, SetupStatus, Step, setup_status
 from quorate_office.sealed.signers import SigningNodes
-from quorate_proto.signing.encoding import digest
 from quorate_record.formats.archive import SUFFIX
 from quorate_record.formats.booth_manifest import hash_of
 from quorate_record.formats.definition import Definition
-from quorate_record.trustees.files import MAX_BYTES, Accepted, Checked, PublicKeys
-from quorate_web.desk.elections.election_form import SEALED_NUMBERS, WAITS
+from quorate_record.trustees.files import MAX_BYTES
 from quorate_web.desk.elections.relay_state import progress_of, trustee_page_hash
 from quorate_web.desk.elections.stated_rules import stated_rules
 from quorate_web.desk.fields import FieldError
@@ -64,6 +64,15 @@ from quorate_web.server.forms import form_value
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.i18n.errors import error_text
 from quorate_web.server.request import Upload, redirect
+
+__all__ = [
+    "FILE_SUFFIX",
+    "file_for",
+    "load_setup",
+    "planned_ends",
+    "save_election",
+    "unannounced_elections",
+]
 
 
 @desk_page
@@ -113,107 +122,6 @@ async def approve_page(ctx: DeskContext) -> Response:
     return ctx.after_action(
         act or ActionResult(ActionOutcome.DONE), lambda: ctx.show_message(title, Text(page.hex()))
     )
-
-
-MAX_FILES = 100
-FILE_SUFFIX = ".toml"
-MAX_NAME_CHARS = 60
-_RESERVED_NAMES = {"cluster", "organisation", "web"}
-"""Of settings files that may share the folder."""
-_ONLY_IN_FILES = set(SEALED_MEMBERS) - {"sealed", "key_holder", "trustees", *SEALED_NUMBERS, *WAITS}
-
-
-def file_for(folder: Path, name: str) -> Path:
-    """Return the path of a new election's file."""
-    stem = _safe_name(name)
-    return folder / f"{stem}{'-election' if stem.lower() in _RESERVED_NAMES else ''}{FILE_SUFFIX}"
-
-
-def save_election(folder: Path, name: str, table: Table, *, file: str = "") -> Path:
-    """Write an election's file, and return its path.
-
-    `file` names an existing file to update; settings that the form lacks are kept. For a new
-    election, raises FileExistsError if a file of its name has different content.
-    """
-    written = tomli_w.dumps(table).encode()
-    if file:
-        setup, former = load_setup(folder, file)
-        before = read_toml(setup.file)
-        unasked = _ONLY_IN_FILES - {"small"} if former.definition.uses_weights else _ONLY_IN_FILES
-        if "key_holder" in before and "key_holder" in table:
-            unasked = unasked | {"opening_days", *WAITS}
-        kept = {term: before[term] for term in unasked if term in before}
-        path, written = setup.file, tomli_w.dumps(kept | table).encode()
-    else:
-        path = file_for(folder, name)
-        if path.exists() and read_file(path) != written:
-            raise FileExistsError(path)
-    write_file(path, written)
-    return path
-
-
-def unannounced_elections(folder: Path, announced: Collection[str]) -> Sequence[tuple[str, str]]:
-    """Return the file and the name of each sealed election that is not announced yet."""
-    found = list[tuple[str, str]]()
-    for path in sorted(folder.glob(f"*{FILE_SUFFIX}"))[:MAX_FILES]:
-        try:
-            written = read_election_file(path)
-        except LocalError:
-            continue  # not an election file, or being edited
-        if written.sealed is not None and written.name not in announced:
-            found.append((path.name, written.name))
-    return found
-
-
-def planned_ends(folder: Path, announced: Collection[str]) -> list[datetime]:
-    """Return the ends of the elections that have frozen the roll, and are not announced yet."""
-    ends = list[datetime]()
-    for file, _ in unannounced_elections(folder, announced):
-        with suppress(LocalError):  # the election's own page reports it
-            if (definition := SetupFolder(folder / file).definition()) is not None:
-                ends.append(from_microseconds(definition.ends_us))
-    return ends
-
-
-def load_setup(folder: Path, file: str) -> tuple[SetupFolder, WrittenElection]:
-    """Return the setup directory and the election of a file. Raises LocalError."""
-    if Path(file).name != file or not file.endswith(FILE_SUFFIX):
-        raise DeskError(lazy("There is no file %(file)s.", file=file))
-    written = read_election_file(folder / file)
-    if written.sealed is None:
-        raise DeskError(lazy("The ballots of %(file)s are not sealed.", file=file))
-    return SetupFolder(folder / file), written
-
-
-def save_trustee_file(folder: Path, name: str, content: bytes, *, hosted: bool = False) -> Path:
-    """Save a trustee's file. Raises LocalError if it is not one.
-
-    Nobody can tidy a `hosted` desk's folder. There the content decides the file's name, so that
-    names never clash, and a trustee's new keys replace their earlier ones.
-    """
-    for kind, ending in ((PublicKeys, "keys"), (Accepted, "accept"), (Checked, "checked")):
-        try:
-            sent = kind.read(content)
-        except ValueError:
-            continue
-        path = folder / f"{_safe_name(Path(name).name.partition('.')[0])}.{ending}.json"
-        if hosted:
-            about = content
-            if isinstance(sent, PublicKeys):
-                about = sent.election_id + sent.trustee.name.encode()
-            path = folder / f"trustee-{digest(about).hex()[:16]}.{ending}.json"
-        elif path.exists() and read_file(path, limit=MAX_BYTES) != content:
-            raise DeskError(
-                lazy("%(file)s already exists, with different content.", file=str(path))
-            )
-        write_file(path, content)
-        return path
-    raise DeskError(lazy("This is not a file that a trustee makes before an election."))
-
-
-def _safe_name(name: str) -> str:
-    """Return a file name that every file system accepts."""
-    return re.sub(r"[^\w-]+", "-", name).strip("-")[:MAX_NAME_CHARS] or "sealed"
 
 
 STEP_TEXTS: Mapping[Step, Text] = {

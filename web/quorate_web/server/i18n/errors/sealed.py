@@ -98,6 +98,9 @@ TEXTS = {
         "the other: %(file)s"
     ),
     "setup-file-unreadable": lazy("%(file)s cannot be read. Remove it to start again."),
+    "setup-unknown": lazy("There is no file %(file)s."),
+    "trustee-file-differs": lazy("%(file)s already exists, with different content."),
+    "trustee-file-invalid": lazy("This is not a file that a trustee makes before an election."),
     "no-runoff": lazy("No question of %(name)s needs a run-off."),
     "no-outcome": lazy("Nothing is counted yet."),
     "opening-invalid": lazy("This file does not hold one trustee's opened ballots."),

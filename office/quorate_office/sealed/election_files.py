@@ -1,0 +1,107 @@
+"""Sealed elections' files in an officer's folder: naming, saving and finding them."""
+
+import re
+from collections.abc import Collection, Sequence
+from pathlib import Path
+
+import tomli_w
+
+from quorate_client import LocalError, WrittenElection
+from quorate_client.errors import local_error
+from quorate_client.files.io import read_file, read_toml, write_file
+from quorate_office.election_toml import SEALED_FIELDS, Table, read_election_file
+from quorate_office.sealed.setup_folder import SetupFolder
+from quorate_proto.signing.encoding import digest
+from quorate_record.trustees.files import MAX_BYTES, Accepted, Checked, PublicKeys
+
+MAX_FILES = 100
+FILE_SUFFIX = ".toml"
+MAX_NAME_CHARS = 60
+_RESERVED_NAMES = {"cluster", "organisation", "web"}
+"""Of settings files that may share the folder."""
+_WAITS = {"wait_board", "wait_last", "complaints", "opening_days"}
+_ONLY_IN_FILES = set(SEALED_FIELDS) - {"sealed", "key_holder", "trustees", "min_class", *_WAITS}
+"""The settings that the desk's form lacks. With `key_holder`, it also lacks the waits."""
+
+
+def file_for(folder: Path, name: str) -> Path:
+    """Return the path of a new election's file."""
+    stem = _safe_name(name)
+    return folder / f"{stem}{'-election' if stem.lower() in _RESERVED_NAMES else ''}{FILE_SUFFIX}"
+
+
+def save_election(folder: Path, name: str, table: Table, *, file: str = "") -> Path:
+    """Write an election's file, and return its path.
+
+    `file` names an existing file to update; settings that the form lacks are kept. For a new
+    election, raises FileExistsError if a file of its name has different content.
+    """
+    written = tomli_w.dumps(table).encode()
+    if file:
+        setup, former = load_setup(folder, file)
+        before = read_toml(setup.file)
+        unasked = _ONLY_IN_FILES - {"small"} if former.definition.uses_weights else _ONLY_IN_FILES
+        if "key_holder" in before and "key_holder" in table:
+            unasked = unasked | _WAITS
+        kept = {term: before[term] for term in unasked if term in before}
+        path, written = setup.file, tomli_w.dumps(kept | table).encode()
+    else:
+        path = file_for(folder, name)
+        if path.exists() and read_file(path) != written:
+            raise FileExistsError(path)
+    write_file(path, written)
+    return path
+
+
+def unannounced_elections(folder: Path, announced: Collection[str]) -> Sequence[tuple[str, str]]:
+    """Return the file and the name of each sealed election that is not announced yet."""
+    found = list[tuple[str, str]]()
+    for path in sorted(folder.glob(f"*{FILE_SUFFIX}"))[:MAX_FILES]:
+        try:
+            written = read_election_file(path)
+        except LocalError:
+            continue  # not an election file, or being edited
+        if written.sealed is not None and written.name not in announced:
+            found.append((path.name, written.name))
+    return found
+
+
+def load_setup(folder: Path, file: str) -> tuple[SetupFolder, WrittenElection]:
+    """Return the setup directory and the election of a file. Raises LocalError."""
+    if Path(file).name != file or not file.endswith(FILE_SUFFIX):
+        raise local_error(f"{file}: is no election's file", code="setup-unknown", file=file)
+    written = read_election_file(folder / file)
+    if written.sealed is None:
+        raise local_error(f"{file}: its ballots are not sealed", code="not-sealed", name=file)
+    return SetupFolder(folder / file), written
+
+
+def save_trustee_file(folder: Path, name: str, content: bytes, *, hosted: bool = False) -> Path:
+    """Save a trustee's file. Raises LocalError if it is not one.
+
+    Nobody can tidy a `hosted` desk's folder. There the content decides the file's name, so that
+    names never clash, and a trustee's new keys replace their earlier ones.
+    """
+    for kind, ending in ((PublicKeys, "keys"), (Accepted, "accept"), (Checked, "checked")):
+        try:
+            sent = kind.read(content)
+        except ValueError:
+            continue
+        path = folder / f"{_safe_name(Path(name).name.partition('.')[0])}.{ending}.json"
+        if hosted:
+            about = content
+            if isinstance(sent, PublicKeys):
+                about = sent.election_id + sent.trustee.name.encode()
+            path = folder / f"trustee-{digest(about).hex()[:16]}.{ending}.json"
+        elif path.exists() and read_file(path, limit=MAX_BYTES) != content:
+            problem = f"{path}: already exists, with different content"
+            raise local_error(problem, code="trustee-file-differs", file=path)
+        write_file(path, content)
+        return path
+    problem = f"{name}: is not a file that a trustee makes before an election"
+    raise local_error(problem, code="trustee-file-invalid")
+
+
+def _safe_name(name: str) -> str:
+    """Return a file name that every file system accepts."""
+    return re.sub(r"[^\w-]+", "-", name).strip("-")[:MAX_NAME_CHARS] or "sealed"
