@@ -222,10 +222,15 @@ def status(
     except LocalError as error:
         if options.bounces is not None:
             raise
-        console.warn(str(error))
+        if mailer.mailbox_failure() is None:
+            console.warn(str(error))
+    if failure := mailer.mailbox_failure():
+        console.warn(f"{failure.problem} (last tried {format_time(failure.at)})")
     batches = [(batch, mailer.deliveries(batch.id)) for batch in mailer.batches(election)]
     if settings.json:
-        console.print_json({"mails": [mail.batch_json(*each) for each in batches]})
+        mails = [mail.batch_json(*each) for each in batches]
+        failed = failure and {"at": format_iso(failure.at), "message": failure.problem}
+        console.print_json({"mails": mails, "mailbox_failure": failed})
         return
     if not batches:
         console.print_line(f"no mail has been sent with {options.codes_file}")

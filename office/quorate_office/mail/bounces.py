@@ -1,14 +1,17 @@
 """Reads bounces from a mailbox, which it never changes: IMAP over TLS, an mbox file or a Maildir.
 
-A bounce is matched by the Message-ID that it quotes. That is random, so only somebody who has seen
-the mail can forge one. Reports of a delay, replies and out-of-office notes are no bounces.
+A bounce is matched by the Message-ID that it quotes. Amazon SES replaces that with an id from its
+reply to us, so that id and our MIME boundary count too. All are random, so only somebody who has
+seen the mail can forge a bounce. Reports of a delay, replies and out-of-office notes are none.
 """
 
 import imaplib
 import mailbox
 import re
-from collections.abc import Iterator
-from contextlib import closing, suppress
+import unicodedata
+from base64 import b64encode
+from collections.abc import Generator, Iterator, Sequence
+from contextlib import closing, contextmanager, suppress
 from datetime import UTC, datetime
 from email import message_from_bytes
 from email.message import Message as MimeMessage
@@ -17,59 +20,108 @@ from typing import NamedTuple
 
 from quorate_client.errors import LocalError, local_error
 from quorate_office.mail.login import Login, tls_context
-from quorate_office.mail.message import MESSAGE_ID
+from quorate_office.mail.message import BOUNDARY, MESSAGE_ID
 from quorate_office.mail.queue import DAY_S
-from quorate_office.mail.replies import clean_reply
+from quorate_office.mail.replies import clean_reply, is_wrong_address
 from quorate_office.mail_account import IMAP_PORTS, MailAccount, parse_server
 
 MAX_BOUNCE_BYTES = 128 << 10
 """Of each message, only the beginning is read."""
 MAX_IMAP_MESSAGES = 20_000
 IMAP_TIMEOUT_S = 60
+CHECK_TIMEOUT_S = 10
+"""An officer waits for the check."""
 _FETCH_AT_ONCE = 50
 _CANDIDATES = 'OR OR FROM "mailer-daemon" FROM "postmaster" HEADER Content-Type "report"'
 _MONTHS = "Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec".split()  # noqa: SIM905 - in any locale
 _DAEMON = re.compile(r"(?i)\b(mailer-daemon|postmaster)\b")
 _DELAY = re.compile(r"(?i)delay|warning|verzöger")
+_SES_ID = re.compile(rb"<([\w-]{16,100})@[\w.-]{0,100}amazonses\.com>")
+_QUOTED_HEADER = re.compile(r"(?im)^[> ]{0,8}(?:received|return-path|message-id|from|dkim-\w+):")
+_REPLY = re.compile(r"\b[45]\d\d[ -][45]\.\d.*")
+_ENCODED_NAME = re.compile(r"([ -%'-~]|&([A-Za-z0-9+,]{3,})?-)*")
 
 
 class Bounce(NamedTuple):
-    """The token of a mail that could not be delivered, and the reason."""
+    """A mail that could not be delivered.
+
+    Attributes:
+        token: the delivery's, or empty if the bounce does not quote it.
+        reason: what the server said.
+        is_address_wrong: false if the cause may pass, such as a full mailbox or a spam filter.
+        provider_id: the id that the provider gave the mail in place of ours, or empty.
+    """
 
     token: str
     reason: str
+    is_address_wrong: bool = True
+    provider_id: str = ""
 
 
 def read_bounces(account: MailAccount, login: Login, since: float) -> Iterator[Bounce]:
     """Yield the bounces in the account's mailbox, at least from `since` on. Raises LocalError."""
     is_imap = "://" in account.bounces
-    try:
+    with _errors(account, login):
         messages = _from_imap(account, login, since) if is_imap else _from_disk(account.bounces)
         yield from filter(None, map(parse_bounce, messages))
+
+
+def check_imap(account: MailAccount, login: Login) -> None:
+    """Log in, and open the folder. Raises LocalError."""
+    with _errors(account, login), _imap_folder(account, login, CHECK_TIMEOUT_S):
+        pass
+
+
+@contextmanager
+def _errors(account: MailAccount, login: Login) -> Generator[None]:
+    try:
+        yield
     except (OSError, UnicodeError, imaplib.IMAP4.error, mailbox.Error) as error:
-        reason = clean_reply(login.redact(getattr(error, "strerror", "") or str(error)))
-        raise _unreadable(account.bounces, reason) from None
+        said = error.args[0] if error.args else ""
+        text = said.decode(errors="replace") if isinstance(said, bytes) else str(error)
+        reason = clean_reply(login.redact(getattr(error, "strerror", "") or text))
+        raise unreadable(account.bounces, reason) from None
 
 
 def parse_bounce(content: bytes) -> Bounce | None:
     """Return what a message reports, if that is the failure of one of our mails (RFC 3464)."""
-    if not (quoted := MESSAGE_ID.search(content)):
+    body = re.split(rb"\n\r?\n", content, maxsplit=1)[-1]
+    ours, theirs = MESSAGE_ID.search(content) or BOUNDARY.search(body), _SES_ID.findall(content)
+    if not ours and not theirs:
         return None
     try:
         message = message_from_bytes(content)
         reports = [part for part in message.walk() if "Action" in part and "Status" in part]
+        reason, said = _reported(reports) if reports else _written(message)
     except (RecursionError, ValueError):
         return None
-    if reports:
-        failed = [part for part in reports if _field(part, "Action").lower().startswith("failed")]
-        reason = failed and (_field(failed[0], "Diagnostic-Code") or _field(failed[0], "Status"))
-    else:  # some servers write only prose
-        subject = _field(message, "Subject")
-        is_failure = _DAEMON.search(_field(message, "From")) and not _DELAY.search(subject)
-        reason = (subject or "returned") if is_failure else ""
-    if not reason:
+    ids = [each.decode() for each in theirs if each.decode() not in _field(message, "Message-ID")]
+    if not reason or not (ours or ids):
         return None
-    return Bounce(quoted[1].decode(), clean_reply(reason.removeprefix("smtp;")))
+    token, line = ours[1].decode() if ours else "", clean_reply(reason.removeprefix("smtp;"))
+    return Bounce(token, line, is_wrong_address(said), ids[0] if ids else "")
+
+
+def _reported(reports: Sequence[MimeMessage]) -> tuple[str, str]:
+    """Return the reason of a failure, or nothing, and all that the report says about its cause."""
+    for part in reports:
+        if _field(part, "Action").lower().startswith("failed"):
+            diagnosis, status = _field(part, "Diagnostic-Code"), _field(part, "Status")
+            return diagnosis or status, f"{status} {diagnosis}"
+    return "", ""
+
+
+def _written(message: MimeMessage) -> tuple[str, str]:
+    """Likewise for a server that writes only prose."""
+    subject = _field(message, "Subject")
+    if not _DAEMON.search(_field(message, "From")) or _DELAY.search(subject):
+        return "", ""
+    first = next((part for part in message.walk() if not part.is_multipart()), message)
+    payload = first.get_payload(decode=True)
+    text = payload.decode(errors="replace") if isinstance(payload, bytes) else ""
+    prose = _QUOTED_HEADER.split(text, maxsplit=1)[0]
+    reply = _REPLY.search(prose)
+    return reply[0] if reply else subject or "returned", f"{subject} {prose}"
 
 
 def _field(part: MimeMessage, name: str) -> str:
@@ -79,7 +131,7 @@ def _field(part: MimeMessage, name: str) -> str:
 def _from_disk(name: str) -> Iterator[bytes]:
     path = Path(name)
     if not path.is_file() and not (path / "new").is_dir():
-        raise _unreadable(name, "there is no mbox file or Maildir")
+        raise unreadable(name, "there is no mbox file or Maildir")
     box = (mailbox.Maildir if path.is_dir() else mailbox.mbox)(path, create=False)
     with closing(box):
         for key in box.iterkeys():
@@ -87,23 +139,40 @@ def _from_disk(name: str) -> Iterator[bytes]:
                 yield file.read(MAX_BOUNCE_BYTES)
 
 
-def _from_imap(account: MailAccount, login: Login, since: float) -> Iterator[bytes]:
+@contextmanager
+def _imap_folder(account: MailAccount, login: Login, timeout_s: float) -> Generator[imaplib.IMAP4]:
     server, context = parse_server(account.bounces, IMAP_PORTS), tls_context(account.ca)
-    day = datetime.fromtimestamp(since - DAY_S, UTC)  # the server has its own time zone
     with imaplib.IMAP4_SSL(
-        server.host, server.port, ssl_context=context, timeout=IMAP_TIMEOUT_S
+        server.host, server.port, ssl_context=context, timeout=timeout_s
     ) as imap:
         if login.token is None and "AUTH=PLAIN" not in imap.capabilities:
             imap.login(_quoted(login.user), login.password)
         else:
             mechanism, responses = login.sasl(["PLAIN"])
             imap.authenticate(mechanism, lambda _: responses.pop() if responses else b"")
-        if imap.select(_quoted(server.path or "INBOX"), readonly=True)[0] != "OK":
-            raise _unreadable(account.bounces, "there is no such folder")
+        if imap.select(_quoted(_folder_name(server.path or "INBOX")), readonly=True)[0] != "OK":
+            raise unreadable(account.bounces, "there is no such folder")
+        yield imap
+
+
+def _folder_name(name: str) -> str:
+    """Return a name in IMAP's modified UTF-7 (RFC 3501 section 5.1.3), unless it is already."""
+
+    def encoded(run: re.Match[str]) -> str:
+        return f"&{b64encode(run[0].encode('utf-16-be'), b'+,').decode().rstrip('=')}-"
+
+    if _ENCODED_NAME.fullmatch(name):
+        return name
+    return re.sub("[^ -~]+", encoded, unicodedata.normalize("NFC", name).replace("&", "&-"))
+
+
+def _from_imap(account: MailAccount, login: Login, since: float) -> Iterator[bytes]:
+    day = datetime.fromtimestamp(since - DAY_S, UTC)  # the server has its own time zone
+    with _imap_folder(account, login, IMAP_TIMEOUT_S) as imap:
         date = f"{day.day}-{_MONTHS[day.month - 1]}-{day.year}"
         status, found = imap.search(None, f"SINCE {date} {_CANDIDATES}")
         if status != "OK":
-            raise _unreadable(account.bounces, "the server refused to search it")
+            raise unreadable(account.bounces, "the server refused to search it")
         numbers = (found[0] or b"").decode().split()[-MAX_IMAP_MESSAGES:]
         for first in range(0, len(numbers), _FETCH_AT_ONCE):
             wanted = ",".join(numbers[first : first + _FETCH_AT_ONCE])
@@ -115,7 +184,8 @@ def _quoted(text: str) -> str:
     return '"' + text.replace("\\", "\\\\").replace('"', '\\"') + '"'
 
 
-def _unreadable(name: str, reason: str) -> LocalError:
+def unreadable(name: str, reason: str) -> LocalError:
+    """Return the error for a mailbox."""
     return local_error(
         f"{name}: cannot read bounces: {reason}",
         code="mail-bounces-unreadable",

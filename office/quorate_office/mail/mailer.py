@@ -6,18 +6,19 @@ from collections.abc import Callable, Collection, Generator, Iterable, Sequence
 from contextlib import closing, contextmanager
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
+from functools import cache
 from pathlib import Path
 from threading import Event
 from typing import NamedTuple
 
 from quorate_client import Client, ElectionState, NotDone
 from quorate_client.errors import LocalError, local_error
-from quorate_common.messages import Message
+from quorate_common.messages import Message, message_of
 from quorate_common.sample_members import is_practice
 from quorate_office.letters.mailing import LetterElection
 from quorate_office.letters.wording import Wording
 from quorate_office.mail.audience import Audience, find_audience, identity_of
-from quorate_office.mail.bounces import read_bounces
+from quorate_office.mail.bounces import check_imap, read_bounces, unreadable
 from quorate_office.mail.compose import Composer, Words
 from quorate_office.mail.login import Login
 from quorate_office.mail.message import Mail, Sender, encode, logo_part
@@ -42,6 +43,7 @@ from quorate_office.mail_account import MailAccount, parse_email
 from quorate_office.organisation import Organisation, load_password
 from quorate_office.roll.credentials import CodeList, Letter
 from quorate_office.roll.renewal import check_renewal, renew_codes
+from quorate_office.store.database import STORE_FILE
 from quorate_proto.v1.election_pb2 import Election
 
 CODES_FILE = "letters.csv"
@@ -128,6 +130,13 @@ class Report(NamedTuple):
     ending: Ending
     progress: Progress
     batch: int
+
+
+class MailboxFailure(NamedTuple):
+    """When and why the mailbox for bounces could not be read."""
+
+    at: datetime
+    problem: str
 
 
 class _BusyError(LocalError):
@@ -309,14 +318,47 @@ class Mailer:
         return [Request(name, Kind.REMINDER, again=True) for name in is_open]
 
     def read_bounces(self) -> int:
-        """Mark the mails that have bounced, and return how many are new. The roll is unchanged."""
-        account = self.organisation.mail
+        """Mark the mails that have come back, and return how many are new. The roll stays as is."""
+        account, found = self.organisation.mail, 0
         with MailQueue.open(self._folder, create=False) as queue:
-            batches = queue.batches()
+            batches, tokens = queue.batches(), cache(queue.tokens_by_provider_id)
             if not account.bounces or not batches:
                 return 0
-            bounces = read_bounces(account, self._login(), since=batches[0].created)
-            return sum(queue.mark_bounced(*bounce, time.time()) for bounce in bounces)
+            with self._noting_failure(queue):
+                bounces = list(read_bounces(account, self._login(), since=batches[0].created))
+            for each in bounces:
+                token = each.token or tokens().get(each.provider_id, "")
+                state = State.BOUNCED if each.is_address_wrong else State.RETURNED
+                found += queue.mark_bounced(token, state, each.reason, time.time())
+        return found
+
+    def check_mailbox(self) -> None:
+        """Raise LocalError unless the account's IMAP folder can be opened."""
+        with MailQueue.open(self._folder) as queue, self._noting_failure(queue):
+            check_imap(self.organisation.mail, self._login())
+
+    def mailbox_failure(self) -> MailboxFailure | None:
+        """Return why the account's mailbox could not be read, if the last attempt has failed."""
+        mailbox = self.organisation.mail.bounces
+        if not mailbox:
+            return None
+        with MailQueue.open(self._folder, create=False) as queue:
+            if (failure := queue.mailbox_failure(mailbox)) is None:
+                return None
+        at, reason = failure
+        problem = message_of(unreadable(mailbox, reason))
+        return MailboxFailure(datetime.fromtimestamp(int(at), UTC), problem)
+
+    @contextmanager
+    def _noting_failure(self, queue: MailQueue) -> Generator[None]:
+        mailbox = self.organisation.mail.bounces
+        try:
+            yield
+        except LocalError as error:
+            reason = getattr(message_of(error), "params", {}).get("reason", error)
+            queue.note_mailbox(mailbox, (time.time(), str(reason)))
+            raise
+        queue.note_mailbox(mailbox, None)
 
     def outbox(self, election: str) -> Outbox:
         """Return the outbox that keeps a practice election's mail."""
@@ -324,7 +366,7 @@ class Mailer:
 
     def forget(self, election: str) -> None:
         """Erase an election's mail: states, addresses, words, schedule and outbox."""
-        with MailQueue.open(self._folder, create=False) as queue:
+        with MailQueue.open(self._folder, create=(self._folder / STORE_FILE).exists()) as queue:
             queue.forget(election)
         self.outbox(election).clear()
 

@@ -20,6 +20,8 @@ from quorate_counting.display import visible
 
 MESSAGE_ID = re.compile(rb"<quorate\.([0-9a-f]{32})@")
 """Finds our Message-IDs in a bounce. The group is a delivery's token."""
+BOUNDARY = re.compile(rb'multipart/alternative;\s+boundary="=_([0-9a-f]{32})"')
+"""Finds the same token where a provider has replaced the Message-ID."""
 LOGO_ID = "logo@quorate.invalid"
 """The Content-ID by which the HTML shows the attached logo."""
 MAX_LOGO_BYTES = 100 << 10

@@ -4,7 +4,15 @@ from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from hashlib import sha256
 
 from quorate_client.errors import LocalError
-from quorate_office.mail.queue import FAILED, PENDING, Delivery, Kind, State, new_token
+from quorate_office.mail.queue import (
+    FAILED,
+    PENDING,
+    WRONG_ADDRESS,
+    Delivery,
+    Kind,
+    State,
+    new_token,
+)
 from quorate_office.mail_account import parse_email
 from quorate_office.roll.credentials import Letter
 
@@ -38,7 +46,7 @@ def reconcile(
         kind: what the mail is for.
         repeat: the login ids of voters who get it again, whatever became of the last one.
         failures: by login id and address, deliveries that failed in the election's other batches.
-            Writing to such an address again would harm the sender's reputation.
+            Writing to a wrong address again would harm the sender's reputation.
     """
     former = {delivery.voter: delivery for delivery in known}
     for letter in letters:
@@ -50,7 +58,9 @@ def reconcile(
             yield old._replace(name=letter.display_name)
             continue
         failure = None if is_repeated else failures.get((letter.name, letter.email))
-        state, reply = (failure.state, failure.reply) if failure else _first_state(letter.email)
+        state, reply = _first_state(letter.email)
+        if failure is not None and failure.state in WRONG_ADDRESS:
+            state, reply = failure.state, failure.reply
         yield Delivery(
             letter.name, letter.display_name, letter.email, code_hash, new_token(), state, reply
         )
@@ -60,7 +70,7 @@ def reconcile(
 
 
 def failed_addresses(deliveries: Iterable[Delivery]) -> dict[tuple[str, str], Delivery]:
-    """Return the addresses whose latest mail failed, as `reconcile` takes them."""
+    """Return the addresses whose latest mail failed, by login id and address."""
     settled = (each for each in deliveries if each.state in {*FAILED, State.SENT})
     in_order = sorted(settled, key=lambda each: each.changed)
     latest = {(each.voter, each.address): each for each in in_order}

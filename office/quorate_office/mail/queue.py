@@ -72,11 +72,15 @@ class State(StrEnum):
     REFUSED = "refused"
     """The address is malformed, or the server refused it."""
     BOUNCED = "bounced"
+    """It came back, because the address is wrong."""
     NO_ADDRESS = "no_address"
+    RETURNED = "returned"
+    """It came back for another reason, such as a full mailbox. Later mail is still sent."""
 
 
 PENDING = frozenset({State.WAITING, State.DEFERRED, State.SENDING, State.UNKNOWN})
-FAILED = frozenset({State.REFUSED, State.BOUNCED})
+WRONG_ADDRESS = frozenset({State.REFUSED, State.BOUNCED})
+FAILED = WRONG_ADDRESS | {State.RETURNED}
 
 
 class Delivery(NamedTuple):
@@ -127,7 +131,7 @@ class Batch(NamedTuple):
 
     @property
     def failed(self) -> int:
-        """The number of mails that were refused or have bounced."""
+        """The number of mails that were refused or have come back."""
         return sum(self.counts[state] for state in FAILED)
 
 
@@ -251,9 +255,8 @@ class MailQueue:
                 (State.REFUSED, CATEGORY_OF[State.REFUSED], reply, token),
             )
 
-    def mark_bounced(self, token: str, reason: str, now: float) -> bool:
+    def mark_bounced(self, token: str, state: State, reason: str, now: float) -> bool:
         """Record a bounce. Returns false if the mail is not known, or has bounced before."""
-        state = State.BOUNCED
         with self.store.transaction() as database:
             changed = database.execute(
                 "UPDATE mail_deliveries SET state = ?, category = ?, reply = ?, changed = ? "
@@ -261,6 +264,24 @@ class MailQueue:
                 (state, CATEGORY_OF[state], reason, now, token, State.SENT, State.UNKNOWN),
             )
         return changed.rowcount > 0
+
+    def tokens_by_provider_id(self) -> dict[str, str]:
+        """Return the tokens of sent mails by the last word of the reply, where SES puts its id."""
+        rows = self.store.query("SELECT reply, token FROM mail_deliveries WHERE state = 'sent'")
+        return {reply.rpartition(" ")[2].strip("<>").partition("@")[0]: at for reply, at in rows}
+
+    def mailbox_failure(self, mailbox: str) -> tuple[float, str] | None:
+        """Return the time and reason, if the last attempt to read a mailbox has failed."""
+        query = "SELECT at, reason FROM mail_mailbox_failures WHERE mailbox = ?"
+        return next(iter(self.store.query(query, (mailbox,))), None)
+
+    def note_mailbox(self, mailbox: str, failure: tuple[float, str] | None) -> None:
+        """Record the outcome of an attempt to read a mailbox."""
+        with self.store.transaction(sync=False) as database:
+            database.execute("DELETE FROM mail_mailbox_failures WHERE mailbox = ?", (mailbox,))
+            if failure:
+                insert = "INSERT INTO mail_mailbox_failures VALUES (?, ?, ?)"
+                database.execute(insert, (mailbox, *failure))
 
     def handovers(self, now: float) -> list[float]:
         """Return the times of the mails of the last 24 hours, in order."""

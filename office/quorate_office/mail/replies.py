@@ -7,6 +7,8 @@ from typing import NamedTuple
 from quorate_counting.display import visible
 
 MAX_REPLY_CHARS = 300
+_MAX_BOUNCE_CHARS = 3000
+_MAILBOX_FULL = "5.2.2"
 _CLOSING, _PERMANENT, _TRANSACTION_FAILED = 421, 500, 554
 _ENHANCED = re.compile(r"(?<![\d.])5\.\d{1,3}\.\d{1,3}(?!\.?\d)")
 _ABOUT_ADDRESS = re.compile(r"5\.1\.([1-46]|10)|5\.2\.[12]|5\.4\.[14]|5\.6\.7")
@@ -21,6 +23,13 @@ _ABOUT_POLICY = re.compile(r"(?i)\b(spam|polic|block|authori|denied)")
 _NO_SUCH_ADDRESS = re.compile(
     r"(?i)[ #]4\.(1\.[1-3]|4\.4)\b|\b(no such|unknown|unroute?able) (domain|host|user|address)"
     r"|\b(domain|host|user) (name )?(not found|unknown|does not exist)"
+)
+_STATUS = re.compile(r"(?<![\d.])[45]\.\d{1,3}\.\d{1,3}(?!\.?\d)")
+_VAGUE_STATUS = re.compile(r"5\.\d\.0")
+_FULL = re.compile(r"(?i)\b(quota|full(?! (message|header))|storage|voll)\b|overquota")
+_MAY_PASS = re.compile(
+    r"(?i)\b(spam|polic(y|ies)|block|(black|deny)list|reputation|dmarc|spf\b|virus|too (large|big)"
+    r"|expired|time(d |)out|retry time|try again later|temporar)|\bsmtp; *4\d\d\b"
 )
 _ADDRESS = re.compile(r"""[^\s<>()\[\]"=:;,]+@[\w.-]*\w""")
 _CODE = re.compile(r"(?i)(code(=|%3D))[\w-]+")
@@ -87,6 +96,18 @@ def _is_about_address(step: Step, code: int, words: str) -> bool:
         each.search(words) for each in (_ABOUT_ACCOUNT, _ABOUT_RELAYING, _ABOUT_POLICY)
     )
     return step == Step.RECIPIENT and code in _ADDRESS_CODES and not has_other_cause
+
+
+def is_wrong_address(bounce: str) -> bool:
+    """Return whether a bounce's text reports a permanent failure of the address (RFC 3463).
+
+    The first precise status decides. Without one it does, unless it names another cause.
+    """
+    words = _ADDRESS.sub("", bounce[:_MAX_BOUNCE_CHARS])
+    precise = (each for each in _STATUS.findall(words) if not _VAGUE_STATUS.fullmatch(each))
+    if status := next(precise, ""):
+        return status != _MAILBOX_FULL and _ABOUT_ADDRESS.fullmatch(status) is not None
+    return not (_FULL.search(words) or _MAY_PASS.search(words))
 
 
 def names(reply: str, address: str) -> bool:

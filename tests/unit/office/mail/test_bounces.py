@@ -1,16 +1,24 @@
 """Bounces are told from other mail, and read from each kind of mailbox without changing it."""
 
+import json
 import mailbox
 import socket
 from base64 import b64decode
 from concurrent.futures import ThreadPoolExecutor
+from dataclasses import replace
 
 import pytest
 
+from quorate_cli.main import main
 from quorate_client import LocalError
+from quorate_office.mail import Delivery, Kind, Mail, Mailer, State
+from quorate_office.mail.account import save_account
 from quorate_office.mail.bounces import Bounce, parse_bounce, read_bounces
 from quorate_office.mail.login import Login
+from quorate_office.mail.message import Sender, encode
+from quorate_office.mail.queue import MailQueue
 from quorate_office.mail_account import MailAccount
+from quorate_office.organisation import Organisation
 
 TOKEN = "ab" * 16
 QUOTED = f"Message-ID: <quorate.{TOKEN}@example.org>\n"
@@ -53,6 +61,49 @@ def test_other_mail_is_no_bounce(content):
     assert parse_bounce(content) is None
 
 
+@pytest.mark.parametrize(
+    ("status", "reply", "is_wrong"),
+    [
+        ("5.1.1", "550 5.1.1 no such user; see our policy", True),
+        ("5.0.0", "550 5.2.1 the account is disabled", True),
+        ("5.4.4", "Host not found", True),
+        ("5.5.0", "550 mailbox unavailable: spam@example.org", True),
+        ("5.2.2", "552 5.2.2 sorry", False),
+        ("5.0.0", "552 Mailbox is full", False),
+        ("5.7.1", "550 5.7.1 no", False),
+        ("5.0.0", "554 Your host 5.1.1.7 is blocked", False),
+        ("5.1.8", "553 5.1.8 bad sender", False),
+        ("4.4.7", "no answer for five days", False),
+    ],
+)
+def test_only_a_permanent_failure_of_the_address_makes_it_wrong(status, reply, is_wrong):
+    report = REPORT.replace(b"550 5.1.1 no\n    such user", reply.encode())
+    report = report.replace(b"Status: 5.1.1", f"Status: {status}".encode())
+    prose = f"From: postmaster@example.org\n\n{status} {reply}\n\n{QUOTED}\nOur spam policy"
+    assert parse_bounce(report) == Bounce(TOKEN, reply, is_wrong)
+    assert parse_bounce(prose.encode()).is_address_wrong == is_wrong
+
+
+@pytest.mark.parametrize("quotes_boundary", [False, True])
+def test_a_bounce_is_matched_when_the_provider_has_replaced_the_message_id(
+    tmp_path, quotes_boundary
+):
+    ses = "0100018c5e3a1b2c-5d6e7f80-1a2b-4c3d-8e9f-0a1b2c3d4e5f-000000"
+    reply = "250 queued" if quotes_boundary else f"250 Ok {ses}"
+    with MailQueue.open(tmp_path) as queue:
+        sent = [Delivery("ada", "Ada", "ada@example.org", "", TOKEN, State.SENT, reply)]
+        queue.save(None, sent, election="board", kind=Kind.INVITATION, identity="", now=0)
+    mail = encode(Mail("ada@example.org", "", "", ""), Sender("", "v@example.org"), TOKEN, "en")
+    quoted = f"Message-ID: <{ses}@email.amazonses.com>\n".encode()
+    quoted += mail[mail.index(b"MIME-Version") :] if quotes_boundary else b""
+    own = f"Message-ID: <{ses[::-1]}@email.amazonses.com>\n".encode()
+    box = mailbox.Maildir(tmp_path / "box")
+    box.add(own + REPORT.replace(QUOTED.encode(), quoted).replace(b"5.1.1", b"5.2.2"))
+    mailer = Mailer(tmp_path, Organisation(mail=MailAccount(bounces=str(tmp_path / "box"))))
+    assert (mailer.read_bounces(), mailer.read_bounces()) == (1, 0)
+    assert mailer.batches()[0].counts == {State.RETURNED: 1}
+
+
 @pytest.mark.parametrize("kind", [mailbox.mbox, mailbox.Maildir])
 def test_a_mailbox_on_disk_is_read(tmp_path, kind):
     account = MailAccount(bounces=str(tmp_path / "box"))
@@ -82,7 +133,7 @@ def serve_imap(listener, context):
             if command == b"AUTHENTICATE":
                 tls.sendall(b"+ \r\n")
                 rest = [b64decode(next(lines))]
-            commands.append((command, *rest[:1]))
+            commands.append((command, b" ".join(rest)))
             tls.sendall(answers.get(command, b"") + tag + b" OK done\r\n")
             if command == b"LOGOUT":
                 break
@@ -93,10 +144,27 @@ def test_imap_needs_a_trusted_certificate_and_only_reads(tls):
     login = Login("vote", "secret")
     with socket.create_server(("127.0.0.1", 0)) as listener, ThreadPoolExecutor(1) as thread:
         listener.settimeout(60)
-        url = f"imaps://127.0.0.1:{listener.getsockname()[1]}/Returned"
+        url = f"imaps://127.0.0.1:{listener.getsockname()[1]}/Rückläufer & Co"
         thread.submit(serve_imap, listener, tls.context)
         with pytest.raises(LocalError, match="certificate"):
             list(read_bounces(MailAccount(bounces=url), login, 1e9))
         session = thread.submit(serve_imap, listener, tls.context)
         assert list(read_bounces(MailAccount(bounces=url, ca=tls.ca), login, 1e9)) == [BOUNCE]
-    assert {(b"AUTHENTICATE", b"\0vote\0secret"), (b"EXAMINE", b'"Returned"')} < {*session.result()}
+    folder = b'"R&APw-ckl&AOQ-ufer &- Co"'
+    assert {(b"AUTHENTICATE", b"\0vote\0secret"), (b"EXAMINE", folder)} < {*session.result()}
+
+
+def test_saving_tests_imap_and_the_last_failure_is_shown_until_it_works(tls, tmp_path, capsys):
+    with socket.create_server(("127.0.0.1", 0)) as listener, ThreadPoolExecutor(1) as thread:
+        listener.settimeout(60)
+        account = MailAccount(user="vote", bounces=f"imaps://127.0.0.1:{listener.getsockname()[1]}")
+        thread.submit(serve_imap, listener, tls.context)
+        problem = save_account(tmp_path, lambda old: replace(old, mail=account), password="secret")  # noqa: S106
+        assert "certificate" in problem
+        assert Mailer(tmp_path).mailbox_failure().problem == problem
+        assert main(["mail", "status", "--codes", str(tmp_path / "letters.csv"), "--json"]) == 0
+        assert json.loads(capsys.readouterr().out)["mailbox_failure"]["message"] == problem
+        thread.submit(serve_imap, listener, tls.context)
+        trusting = replace(account, ca=tls.ca)
+        assert save_account(tmp_path, lambda old: replace(old, mail=trusting)) is None
+    assert Mailer(tmp_path).mailbox_failure() is None

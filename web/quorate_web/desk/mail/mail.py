@@ -23,6 +23,7 @@ from quorate_web.desk.fields import FieldError, FormError, moment_of, read_parag
 from quorate_web.desk.mail.mail_state import (
     SAMPLE_SITE,
     mail_state,
+    mailbox_failure,
     mailer_for,
     sender_of,
     site_for,
@@ -109,6 +110,7 @@ async def mail(ctx: DeskContext) -> Response:
     return ctx.render_desk(
         "mail/overview.html",
         account=ctx.desk.organisation.mail,
+        mailbox=await asyncio.to_thread(mailbox_failure, mailer_for(ctx.desk)),
         elections=[
             (each, each.state in CURRENT, await mail_state(ctx, each))
             for each in elections[:MAX_ELECTIONS_SHOWN]
@@ -158,6 +160,7 @@ async def _show(
         can_resend=topic.is_ready and (plan is not None or bool(active)),
         counts=Counter(_CATEGORY_OF[row.state] for row in rows),
         is_current=election.state in CURRENT,
+        mailbox=await asyncio.to_thread(mailbox_failure, mailer),
         page=paginate(ctx, _matching(rows, ctx.query("q"), ctx.query("show"))),
         plan=plan,
         progress=progress,

@@ -1,33 +1,28 @@
-"""Desk views of the mail account. The password is stored, and never put on a page.
-
-The officers of a hosted desk may not know its password, and have no access to its server. So they
-cannot point a stored login at another server, nor name a mailbox on the server's disk.
-"""
+"""Desk views of the mail account. The password is stored, and never put on a page."""
 
 import asyncio
+import re
 from dataclasses import replace
 
 from starlette.responses import Response
 
 from quorate_client import LocalError
+from quorate_common.commands import command_output
+from quorate_office.mail.account import save_account
 from quorate_office.mail.providers import PROVIDERS, Provider, provider_of
-from quorate_office.mail_account import (
-    IMAP_PORTS,
-    MailAccount,
-    SettingError,
-    check_line,
-    parse_server,
-)
-from quorate_office.organisation import Organisation, load_password, save_password
+from quorate_office.mail_account import MailAccount, SettingError
+from quorate_office.organisation import Organisation, load_password
 from quorate_web.desk.fields import FieldError, FormError, read_number
-from quorate_web.desk.mail.mail_state import mailer_for
+from quorate_web.desk.mail.mail_state import mailbox_failure, mailer_for
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.server.forms import FormFields, form_value
 from quorate_web.server.i18n import Text, lazy
+from quorate_web.server.i18n.errors import error_text
 from quorate_web.server.request import redirect
 
 OTHER = "other"
+_BARE_HOST = re.compile(r"[^/]+|\w[\w-]*\.[\w.:-]+/.*")
 _NO_PRESET = Provider("", "", "")
 
 
@@ -55,15 +50,17 @@ async def show(ctx: DeskContext) -> Response:
 def _form(
     ctx: DeskContext, filled: FormFields, *errors: FieldError, failure: Text | None = None
 ) -> Response:
+    mailer = mailer_for(ctx.desk)
     return ctx.render_desk(
         "mail/account.html",
         422 if errors or failure else 200,
-        account=Organisation.load(ctx.desk.folder).mail,
+        account=mailer.organisation.mail,
         done=ctx.query("done"),
         errors=errors,
         failure=failure,
         filled=filled,
         has_password=bool(load_password(ctx.desk.folder)),
+        mailbox=None if failure else mailbox_failure(mailer),
         providers=PROVIDERS,
     )
 
@@ -73,62 +70,38 @@ async def save(ctx: DeskContext) -> Response:
     """Store the account. With `do=test`, also send a mail to its own address."""
     password = form_value(ctx.filled, "password")
     filled = ctx.filled = {name: value for name, value in ctx.filled.items() if name != "password"}
-    folder = ctx.desk.folder
-    organisation = Organisation.load(folder)
+
+    def change(stored: Organisation) -> Organisation:
+        return replace(stored, mail=_read_account(filled, stored.mail, has_password=bool(password)))
+
+    is_test = form_value(filled, "do") == "test"
     try:
-        account = _read_account(filled, organisation.mail)
-        check_line("password", password)
-        if password and not account.user:
-            account = replace(account, user=account.sender)
-        is_moved = ctx.desk.hosted and _check_hosted_change(organisation.mail, account)
-        is_same_host = account.host == organisation.mail.host and not is_moved
-        keeps_password = is_same_host and load_password(folder)
-        if account.user and not (password or keeps_password or account.token_command):
-            return _form(ctx, filled, FieldError("password", lazy("Enter the password.")))
+        problem = await asyncio.to_thread(
+            save_account,
+            ctx.desk.folder,
+            change,
+            password=password or None,
+            needs_password=True,
+            is_hosted=ctx.desk.hosted,
+            run_command=command_output,
+        )
     except FormError as failure:
         return _form(ctx, filled, *failure.errors)
     except SettingError as failure:
         return _form(ctx, filled, FieldError(failure.field, describe_error(failure)))
-    if is_moved:
-        save_password(folder, "")
-    replace(organisation, mail=account).save(folder)
-    if password:
-        save_password(folder, password)
-    is_test = form_value(filled, "do") == "test"
     try:
         if is_test:
-            await asyncio.to_thread(mailer_for(ctx.desk).send_test, account.sender)
+            await asyncio.to_thread(mailer_for(ctx.desk).send_test)
     except LocalError as failure:
         return _form(ctx, filled, failure=describe_error(failure))
+    if problem:
+        return _form(ctx, filled, failure=error_text(problem))
     election, kind = form_value(filled, "election"), form_value(filled, "kind")
     path = "/mail" if election else "/settings/mail"
     return redirect(path, election=election, kind=kind, done="tested" if is_test else "saved")
 
 
-def _check_hosted_change(former: MailAccount, account: MailAccount) -> bool:
-    """Return whether the login would go to a new server. Raises FormError for a refused change."""
-    if account.bounces not in {"", former.bounces} and "://" not in account.bounces:
-        raise FormError(FieldError("bounces", lazy("Enter the incoming mail server.")))
-    is_moved = not _servers(account) <= _servers(former)
-    if is_moved and account.token_command:
-        refusal = lazy("Your operator has set up this account. Ask them to change its servers.")
-        raise FormError(FieldError("provider", refusal))
-    return is_moved
-
-
-def _servers(account: MailAccount) -> set[tuple[str, int]]:
-    """Return the hosts and ports that get the login. A known provider's count as one."""
-    outgoing = [parse_server(account.server)] if account.server else []
-    is_preset = any(
-        (each.server, each.bounces) == (account.server, account.bounces)
-        for each in PROVIDERS.values()
-    )
-    has_own = "://" in account.bounces and not is_preset
-    incoming = [parse_server(account.bounces, IMAP_PORTS)] if has_own else []
-    return {(each.host, each.port) for each in (*outgoing, *incoming)}
-
-
-def _read_account(filled: FormFields, former: MailAccount) -> MailAccount:
+def _read_account(filled: FormFields, former: MailAccount, *, has_password: bool) -> MailAccount:
     """Return the form's account. What is left empty is the provider's usual value."""
 
     def value(name: str) -> str:
@@ -147,11 +120,12 @@ def _read_account(filled: FormFields, former: MailAccount) -> MailAccount:
     if errors := [FieldError(name, text) for name, text in required.items() if not value(name)]:
         raise FormError(*errors)
     bounces = (value("bounces") or usual.bounces) if value("read_bounces") else ""
-    is_bare_host = bounces not in {"", former.bounces} and "/" not in bounces
+    is_bare_host = bounces != former.bounces and _BARE_HOST.fullmatch(bounces) is not None
+    user = value("user") if is_other else value("sender")
     return replace(
         former,
         server=usual.server or value("server"),
-        user=value("user") if is_other else value("sender"),
+        user=user or (value("sender") if has_password else ""),
         sender=value("sender"),
         rate=read_number("rate", value("rate") or str(usual.rate)),
         daily_limit=read_number("daily_limit", value("daily_limit") or str(usual.daily_limit)),

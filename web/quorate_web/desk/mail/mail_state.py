@@ -16,6 +16,8 @@ from quorate_office.organisation import Organisation
 from quorate_proto.v1.election_pb2 import Election
 from quorate_web.desk.request import DeskContext
 from quorate_web.desk.state import DeskSite
+from quorate_web.server.i18n import Text
+from quorate_web.server.i18n.errors import error_text
 
 SAMPLE_SITE = "https://vote.example.org"
 """Stands in previews until the voting site has an address."""
@@ -34,6 +36,12 @@ def mailer_for(desk: DeskSite, groups: Sequence[str] = (), *, fallback_site: str
     zone = organisation.time_zone or (desk.fallback_zone if desk.hosted else "")
     settings = replace(organisation, site=site, time_zone=zone)
     return Mailer(desk.folder, settings, run_command=command_output)
+
+
+def mailbox_failure(mailer: Mailer) -> tuple[datetime, Text] | None:
+    """Return when and why returned mail could last not be read, for the macro `mailbox_warning`."""
+    failure = mailer.mailbox_failure()
+    return failure and (failure.at, error_text(failure.problem))
 
 
 async def subject_of(ctx: DeskContext, name: str) -> Election:

@@ -16,6 +16,11 @@ TEXTS = {
     "mail-text-too-long": lazy("The text has more than %(most)s characters. Shorten it."),
     "mail-no-account": lazy("Set up your mail account first."),
     "mail-no-password": lazy("Enter the password of %(user)s in the mail settings."),
+    "mail-password-missing": lazy("Enter the password."),
+    "mail-not-imap": lazy("Enter the incoming mail server."),
+    "mail-operator-account": lazy(
+        "Your operator has set up this account. Ask them to change its servers."
+    ),
     "mail-token-failed": lazy("The command for the login token failed: %(reason)s"),
     "mail-unreachable": lazy(
         "%(server)s cannot be reached (%(reason)s). Check its address and port."
