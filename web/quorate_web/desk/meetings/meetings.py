@@ -138,7 +138,7 @@ async def _change(ctx: DeskContext, meeting: Meeting, terms: MeetingTerms) -> Re
     changed = await ctx.desk.run(lambda client: change_terms(client, meeting, terms))
     if changed.withholds:
         choose = lazy(
-            "Edit each secret vote, and choose “Count every ballot” or “Keep rare weights secret.”"
+            "Edit each secret vote, and choose “Count every ballot” or “Keep rare weights secret”."
         )
         return back_to(ctx, "/meeting", "warn", [lazy("Secret votes now count by weight"), choose])
     return after_saving(ctx, changed.warnings)
