@@ -2,13 +2,14 @@
 
 Rule 1. Sample members have a reserved group, which keeps them out of every real election; see
         `quorate_common.sample_members`. Their addresses are reserved for examples.
-Rule 2. A marker file in the officer's folder is written before anything else and removed last. So
+Rule 2. A marker in the officer's store is written before anything else and removed last. So
         an interrupted `begin` or `end` can be repeated, and either can follow the other.
 """
 
 import json
 import re
 from collections.abc import Callable
+from contextlib import suppress
 from datetime import timedelta
 from itertools import count
 from pathlib import Path
@@ -17,12 +18,12 @@ from quorate_client import (
     ActionOutcome,
     Client,
     ElectionState,
+    LocalError,
     PutRollBatchOutcome,
     RollChanged,
     validation,
 )
 from quorate_client.errors import local_error
-from quorate_client.files.io import write_file
 from quorate_common.sample_members import GROUP, is_practice
 from quorate_counting.definition import Definition
 from quorate_office.i18n import SOURCE_LANGUAGE, translations
@@ -31,6 +32,9 @@ from quorate_office.roll.apply import RollUpdater
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.csv_import import ListOptions, read_member_list
 from quorate_office.roll.plan import Plan, compare
+from quorate_office.store.database import STORE_FILE, Store
+from quorate_office.store.released import Documents
+from quorate_office.store.schema.documents import PRACTICE
 from quorate_proto.v1.roll_pb2 import Voter
 
 __all__ = ["GROUP", "begin", "end", "is_practice", "is_running"]
@@ -44,8 +48,17 @@ _PAGE_SIZE = 1000
 
 
 def is_running(folder: Path) -> bool:
-    """Return whether a practice was begun from this folder, and has not been ended."""
-    return (folder / MARKER).exists()
+    """Return whether a practice was begun from this folder, and has not been ended.
+
+    Every desk page asks, so this never writes, and a store that cannot be read has no practice.
+    """
+    if (folder / MARKER).exists():  # of an earlier release
+        return True
+    with suppress(LocalError):
+        if (folder / STORE_FILE).exists():
+            with Store(folder, create=False) as store:
+                return MARKER in Documents(store, PRACTICE).names()
+    return False
 
 
 def begin(client: Client, folder: Path, *, language: str = SOURCE_LANGUAGE) -> str:
@@ -59,7 +72,8 @@ def begin(client: Client, folder: Path, *, language: str = SOURCE_LANGUAGE) -> s
         folder: the officer's folder. The members' codes are added to its `letters.csv`.
         language: the language of the ballot.
     """
-    write_file(folder / MARKER, _MARKER_TEXT)
+    with Store(folder) as store:
+        Documents(store, PRACTICE).put(MARKER, _MARKER_TEXT)
     rows = (f"{name} Sample,{name.lower()}@example.org" for name in SAMPLE_MEMBERS)
     sheet = "\n".join(("name,email", *rows)).encode()
     entries = read_member_list(sheet, folder / "samples.csv", ListOptions())
@@ -99,7 +113,8 @@ def end(client: Client, folder: Path) -> None:
     plan = Plan(absent=_sample_members(client))
     _check_roll(RollUpdater(client, None, lambda _: None).apply(plan, remove=True))
     CodeList(folder / CODES_FILE).drop_group(GROUP)
-    (folder / MARKER).unlink(missing_ok=True)
+    with Store(folder) as store:
+        Documents(store, PRACTICE).delete(MARKER)
 
 
 def _sample_members(client: Client) -> list[Voter]:

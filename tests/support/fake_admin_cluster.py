@@ -204,6 +204,9 @@ class OfficeStandIn:
         clock = await self.cluster_clock()
         return ElectionDetails(await self.get_election(name), self.elections[name], clock)
 
+    async def who_is_excluded(self, _name: str, **_: object) -> set[str]:
+        return set()
+
     async def get_results(self, _: str) -> Results:
         return self.results
 
@@ -280,11 +283,15 @@ class _Threaded:
     def list_voters(self, **_: object) -> list[Voter]:
         return list(self._of.voters.values())
 
-    def list_elections(self, **_: object) -> list[Election]:
-        return []
+    def __getattr__(self, name: str) -> Callable[..., Any]:
+        """Return the stand-in's call of that name, made synchronous."""
+        call = getattr(self._of, name)
 
-    def get_election(self, name: str) -> Election:
-        raise NotFound(name)
+        async def answer(*arguments: object, **options: object) -> Any:
+            found = call(*arguments, **options)
+            return [it async for it in found] if isinstance(found, AsyncIterator) else await found
+
+        return lambda *arguments, **options: asyncio.run(answer(*arguments, **options))
 
     def get_voter(self, name: str) -> Voter:
         if name not in self._of.voters:

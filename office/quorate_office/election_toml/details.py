@@ -2,13 +2,11 @@
 
 import re
 from collections.abc import Mapping
-from contextlib import suppress
 from hashlib import sha256
 from pathlib import Path
 
 from quorate_client import LocalError
-from quorate_client.files.io import read_file, write_file
-from quorate_common.attachments import MAX_ATTACHMENT_BYTES
+from quorate_client.files.io import read_file
 from quorate_common.files.parsing import ParseError, decode_text
 from quorate_common.messages import message_of
 from quorate_office.attachments import (
@@ -19,9 +17,10 @@ from quorate_office.attachments import (
 )
 from quorate_office.election_toml.errors import ElectionFileError, FieldPath, Table
 from quorate_office.election_toml.keys import DETAILS_FIELDS, check_keys
+from quorate_office.store.database import Store
+from quorate_office.store.released import Documents
+from quorate_office.store.schema.documents import ATTACHMENTS
 
-ATTACHMENT_FOLDER = "attachments"
-"""Beside an election's file. It holds prepared files under their hashes, as the desk saves them."""
 _DIGEST = re.compile("[0-9a-f]{64}")
 _STATEMENT_SUFFIXES = (".md", ".txt")
 
@@ -29,8 +28,9 @@ _STATEMENT_SUFFIXES = (".md", ".txt")
 def read_attachment(folder: Path, digest: str) -> bytes:
     """Return the intact file that `write_attachments` has stored under this hash, or b""."""
     try:
-        content = read_file(folder / ATTACHMENT_FOLDER / digest, limit=MAX_ATTACHMENT_BYTES)
-    except LocalError:
+        with Store(folder, create=False) as store:
+            content = Documents(store, ATTACHMENTS).get(f"attachments/{digest}") or b""
+    except LocalError:  # the cluster may have it
         return b""
     return content if sha256(content).hexdigest() == digest else b""
 
@@ -39,9 +39,8 @@ def write_attachments(folder: Path, contents: Mapping[str, bytes]) -> None:
     """Store files by hash, so that an election's file in `folder` can name them."""
     for digest, content in contents.items():
         if not read_attachment(folder, digest):
-            with suppress(OSError):  # `write_file` reports it
-                (folder / ATTACHMENT_FOLDER).mkdir(exist_ok=True)
-            write_file(folder / ATTACHMENT_FOLDER / digest, content)
+            with Store(folder) as store:
+                Documents(store, ATTACHMENTS).put(f"attachments/{digest}", content)
 
 
 class AttachmentCollector:

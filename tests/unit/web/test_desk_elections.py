@@ -12,16 +12,19 @@ from quorate_counting.definition import Definition
 from quorate_counting.questions import Question
 from quorate_counting.rules import Quorum, Threshold
 from quorate_office import practice
+from quorate_office.jobs import turnout
 from quorate_office.mail_account import MailAccount
 from quorate_office.organisation import Organisation
+from quorate_office.store.database import STORE_FILE, Store
+from quorate_office.store.released import Documents
+from quorate_office.store.schema.documents import TURNOUT
 from quorate_proto.v1.election_pb2 import Election, ElectionState
 from quorate_proto.v1.roll_pb2 import Voter
 from quorate_web.desk import jobs
 from quorate_web.desk.app import make_desk
 from quorate_web.desk.auth import DeskSecret
-from quorate_web.desk.elections import home, turnout, turnout_chart
+from quorate_web.desk.elections import home, turnout_chart
 from quorate_web.desk.elections.election_form import QUESTION_TEMPLATES, fields_of, read_form
-from quorate_web.desk.elections.turnout_chart import observe_turnout
 from support.cluster import eventually
 from support.fake_admin_cluster import OfficeStandIn
 from support.pages.election_form import shown
@@ -198,27 +201,44 @@ def seen(minutes, voted):
 
 def test_the_chart_joins_what_the_desk_has_seen_and_draws_the_quorum(tmp_path):
     for minutes, voted in ((10, 4), (20, 4), (30, 4), (50, 20)):
-        observe_turnout(tmp_path, seen(minutes, voted))
+        turnout.record(tmp_path, seen(minutes, voted))
     now = seen(100, 30)
-    chart = turnout_chart.turnout_chart(observe_turnout(tmp_path, now), now)
+    chart = turnout_chart.turnout_chart(turnout.history(tmp_path, now), now)
     assert sorted(set(chart.points)) == [(0, 100), (10, 90), (30, 90), (50, 50), (100, 25)]
     assert chart.quorums == [(10, 75)]
 
 
+def histories(folder):
+    with Store(folder) as store:
+        return Documents(store, TURNOUT).names()
+
+
 def test_the_history_is_bounded_and_survives_damage(tmp_path, monkeypatch):
-    monkeypatch.setattr(turnout_chart, "MAX_SAMPLES", 6)
-    assert max(len(observe_turnout(tmp_path, seen(n, n))) for n in range(20)) <= 7
-    [file] = tmp_path.glob("turnout/*")
+    monkeypatch.setattr(turnout, "MAX_SAMPLES", 6)
+    for n in range(20):
+        turnout.record(tmp_path, seen(n, n))
+    assert 4 <= len(turnout.history(tmp_path, seen(20, 20))) <= 7
+    [file] = [tmp_path / name for name in histories(tmp_path)]
+    file.parent.mkdir()  # as an earlier release had it
+    file.write_text(f"[[{NOON.timestamp() + 60:.0f}, 9]]")
+    assert [each.voted for each in turnout.history(tmp_path, seen(30, 25))] == [0, 9, 25]
     for damage in (b"", b"\xff", b"{}", b"[[1]]", b"[[1e999, 1]]", b"[[-9e18, 1]]", b"7"):
         file.write_bytes(damage)
-        assert [each.voted for each in observe_turnout(tmp_path, seen(30, 25))] == [0, 25]
+        assert [each.voted for each in turnout.history(tmp_path, seen(30, 25))] == [0, 25]
 
 
-def test_the_turnout_is_sampled_while_no_page_is_open(cluster, tmp_path, monkeypatch):
-    monkeypatch.setattr(turnout, "SAMPLE_EVERY_S", 0.01)
+def test_a_damaged_store_has_no_history_and_no_practice(tmp_path):
+    (tmp_path / STORE_FILE).write_bytes(b"damaged" * 1000)
+    assert [each.voted for each in turnout.history(tmp_path, seen(30, 25))] == [0, 25]
+    assert not practice.is_running(tmp_path)
+    (tmp_path / "practice.txt").touch()
+    assert practice.is_running(tmp_path)
+
+
+def test_the_turnout_is_sampled_while_no_page_is_open(cluster, tmp_path):
     cluster.elections["lunch"] = LUNCH
     with jobs.running(cluster.office(tmp_path)):
-        eventually(lambda: list(tmp_path.glob("turnout/*.json")), "there is a sample")
+        eventually(lambda: histories(tmp_path), "there is a sample")
 
 
 @pytest.mark.parametrize("template", ["person", "board", "ranked", "motion"])

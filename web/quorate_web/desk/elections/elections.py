@@ -23,6 +23,7 @@ from quorate_counting.publishing.rules import describe_withdrawal
 from quorate_counting.publishing.sections import sections
 from quorate_counting.questions import Question
 from quorate_counting.result import QuorumCheck
+from quorate_office.jobs.turnout import history
 from quorate_office.meetings.guards import objection_to_closing
 from quorate_office.runoff import default_name
 from quorate_office.sealed import actions
@@ -31,7 +32,7 @@ from quorate_office.sealed.election_key import ElectionKey, retire_key
 from quorate_web.desk.elections.election_form import usual_end
 from quorate_web.desk.elections.relay_state import progress_of, relay_of, trustee_page_hash
 from quorate_web.desk.elections.status import ElectionStatus, read_status
-from quorate_web.desk.elections.turnout_chart import observe_turnout, turnout_chart
+from quorate_web.desk.elections.turnout_chart import turnout_chart
 from quorate_web.desk.fields import FormError, moment_of, written
 from quorate_web.desk.mail.mail_state import site_for
 from quorate_web.desk.refusals import DeskError
@@ -63,7 +64,9 @@ async def _show(
 ) -> Response:
     found = await read_status(ctx, name)
     now, publication, turnout = found.details, found.publication, found.details.election.turnout
-    samples = observe_turnout(ctx.desk.folder, now) if found.state == "OPEN" else []
+    samples = (
+        await asyncio.to_thread(history, ctx.desk.folder, now) if found.state == "OPEN" else []
+    )
     relay = relay_of(ctx.desk, found.sealed) if found.next_step == "trustees" else None
     return ctx.render_desk(
         "elections/election.html",

@@ -22,7 +22,6 @@ from quorate_web.desk.elections.freezes import orphaned_freezes
 from quorate_web.desk.elections.restored import held_elections
 from quorate_web.desk.elections.sealed import unannounced_elections
 from quorate_web.desk.elections.status import ElectionStatus, read_status
-from quorate_web.desk.elections.turnout_chart import observe_turnout
 from quorate_web.desk.paging import PAGE_SIZE
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, desk_page
@@ -49,8 +48,6 @@ async def home(ctx: DeskContext) -> Response:
     drafts = [each async for each in ctx.client.list_drafts(page_size=PAGE_SIZE)]
     found = await asyncio.gather(*(_status(ctx, each) for each in elections[:MAX_DETAILED]))
     detailed = [status for status in found if status is not None]
-    for status in detailed:
-        observe_turnout(ctx.desk.folder, status.details)
     real = [each for each in detailed if not practice.is_practice(each.details.election.groups)]
     held = [each for each in real if each.state != "ANNULLED"]
     checklist = Checklist(

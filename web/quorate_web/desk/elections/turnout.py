@@ -6,16 +6,12 @@ from typing import NamedTuple
 
 from starlette.responses import JSONResponse, Response
 
-from quorate_client import ElectionState
 from quorate_client.validation import from_microseconds
+from quorate_office.jobs import turnout as sampling
 from quorate_proto.v1.election_pb2 import Turnout
-from quorate_web.desk.elections.turnout_chart import observe_turnout
 from quorate_web.desk.paging import PAGE_SIZE
 from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.desk.state import DeskSite
-
-MAX_TURNOUT_ROWS = 100
-SAMPLE_EVERY_S = 300
 
 
 class TurnoutRow(NamedTuple):
@@ -56,24 +52,20 @@ async def turnout_now(ctx: DeskContext) -> Response:
 
 async def _turnout_rows(ctx: DeskContext, clock: datetime) -> Sequence[TurnoutRow]:
     found = list[TurnoutRow]()
-    async for election in ctx.client.list_elections(page_size=PAGE_SIZE):
-        if election.state == ElectionState.OPEN and len(found) < MAX_TURNOUT_ROWS:
-            now = await ctx.client.get_election_details(election.name, as_officer=True)
-            ends = from_microseconds(now.election.end_time.ToMicroseconds())
-            left_s = max(0, int((ends - clock).total_seconds()))
-            title = now.definition.title
-            found.append(TurnoutRow(election.name, title, ends, left_s, now.election.turnout))
-    return sorted(found, key=lambda row: (row.ends, row.name))
+    listed = [each async for each in ctx.client.list_elections(page_size=PAGE_SIZE)]
+    for name in sampling.followed(listed):
+        now = await ctx.client.get_election_details(name, as_officer=True)
+        ends = from_microseconds(now.election.end_time.ToMicroseconds())
+        left_s = max(0, int((ends - clock).total_seconds()))
+        found.append(TurnoutRow(name, now.definition.title, ends, left_s, now.election.turnout))
+    return found
 
 
 def schedule(desk: DeskSite) -> None:
-    """Sample the turnout while the desk runs, so that charts grow while no page is open."""
+    """Sample the turnout while the desk runs."""
 
     def sample() -> None:
         with desk.connect() as client:
-            elections = client.list_elections(page_size=PAGE_SIZE)
-            names = [each.name for each in elections if each.state == ElectionState.OPEN]
-            for name in names[:MAX_TURNOUT_ROWS]:
-                observe_turnout(desk.folder, client.get_election_details(name, as_officer=True))
+            sampling.sample(client, desk.folder)
 
-    desk.state.jobs.every("turnout", SAMPLE_EVERY_S, sample)
+    desk.state.jobs.every("turnout", sampling.SAMPLE_EVERY_S, sample)

@@ -1,0 +1,1 @@
+"""Elections: one function for each thing that an officer does."""
