@@ -283,6 +283,9 @@ class _Threaded:
     def list_voters(self, **_: object) -> list[Voter]:
         return list(self._of.voters.values())
 
+    def list_elections(self, **options: object) -> Any:
+        return self.__getattr__("list_elections")(**options)
+
     def __getattr__(self, name: str) -> Callable[..., Any]:
         """Return the stand-in's call of that name, made synchronous."""
         call = getattr(self._of, name)
