@@ -29,6 +29,7 @@ from quorate_cli.output.console import command_line
 from quorate_cli.output.outcomes import CommandInterrupted, Rejected, RetryableError
 from quorate_cli.streams import INTERRUPTED
 from quorate_client import LocalError, NotDone, QuorateError, Unknown, UsageError
+from quorate_office.meetings.refusals import MeetingRefused
 
 DEBUG_VARIABLE = "QUORATE_DEBUG"
 _REQUEST_ID = "--request-id"
@@ -92,6 +93,8 @@ def _report(error: QuorateError, args: list[str]) -> int:
             message = f"{message}: {retry}"
         case Rejected():
             document["outcome"] = error.outcome
+        case MeetingRefused():
+            document["outcome"] = error.outcome.name
         case NotDone():
             document["outcome"] = "definite"
         case _:

@@ -217,9 +217,12 @@ def test_a_second_officer_takes_over(desk, client, letters, folder, tmp_path) ->
         second.follow("Door")
         link = personal_link("https://vote.example.org", letters[NAMES[0]])
         assert "Member 00 is checked in" in second.press("Search", {"q": link})
+        stale = Officer(desk.browser)
+        stale.open("/meeting?name=autumn")
         assert "Raise the fee to 50?" in desk.press("Open the vote")
         hall.vote(YES, YES, NO)
         close(second, "autumn", "Adopted: 2 yes, 1 no.")
+        assert "This vote is over" in stale.press("Open the vote")
 
         desk.follow("Add an election")  # secret, though nobody has set that up
         desk.press("Save and open", {"q0.text": "Treasurer?", "q0.choices": "Ann\nBen"})

@@ -24,7 +24,7 @@ def test_a_vote_that_was_closed_elsewhere_is_counted(tmp_path, monkeypatch):
         for name in ("ada", "bob", "cyd"):
             assert hall.cast(vote, name, 0).is_cast
         with officer_at_desk(tmp_path):
-            votes.close_vote(client, vote)
+            votes.close_vote(client, client.get_meeting("agm").current)
             eventually(
                 lambda: client.get_meeting("agm").current.state == VoteState.PUBLISHED, "a result"
             )

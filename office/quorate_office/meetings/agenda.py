@@ -1,7 +1,7 @@
 """A meeting's agenda: adding, rewording and removing a vote. Raises MeetingRefused."""
 
 from quorate_client import ActionOutcome, Client, Meeting, MeetingVote, VoteResult
-from quorate_office.meetings.refusals import require
+from quorate_office.meetings.refusals import MeetingRefused, require
 from quorate_office.meetings.weighting import keep_rule
 from quorate_record.meetings import MAX_MEETING_VOTES, VoteDraft
 
@@ -25,12 +25,26 @@ def add_vote(  # noqa: PLR0913 - a vote and its place
     return put
 
 
-def reword_vote(
-    client: Client, meeting: Meeting, vote: MeetingVote, draft: VoteDraft, *, position: int = 0
+def reword_vote(  # noqa: PLR0913 - a vote, its place, and what the officer saw
+    client: Client,
+    meeting: Meeting,
+    vote: MeetingVote,
+    draft: VoteDraft,
+    *,
+    position: int = 0,
+    seen: str | None = None,
 ) -> VoteResult:
-    """Change or move a vote that has not opened, unless somebody has changed it meanwhile."""
-    position, seen = min(position, MAX_MEETING_VOTES), vote.draft.digest
-    put = client.put_vote(meeting.name, draft, name=vote.name, replaces=seen, position=position)
+    """Change or move a vote that has not opened, unless somebody has changed it meanwhile.
+
+    `seen` is the hexadecimal digest of the draft that the officer began with, if that was earlier.
+    A repeat with it changes nothing.
+    """
+    if seen is not None and vote.draft == draft and not position:
+        return VoteResult(ActionOutcome.DONE, name=vote.name)
+    position, old = min(position, MAX_MEETING_VOTES), vote.draft.digest
+    if seen not in {None, old.hex()} and old != draft.digest:
+        raise MeetingRefused(ActionOutcome.DRAFT_CHANGED)
+    put = client.put_vote(meeting.name, draft, name=vote.name, replaces=old, position=position)
     require(put)
     keep_rule(client, meeting)
     return put

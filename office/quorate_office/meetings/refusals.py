@@ -3,9 +3,9 @@
 from collections.abc import Mapping
 from typing import Protocol
 
-from quorate_client import ActionOutcome, CheckInOutcome, QuorateError
+from quorate_client import ActionOutcome, CastBallotOutcome, CheckInOutcome, QuorateError
 
-Outcome = ActionOutcome | CheckInOutcome
+Outcome = ActionOutcome | CastBallotOutcome | CheckInOutcome
 
 _REASONS: Mapping[str, str] = {
     "ANOTHER_VOTE_OPEN": "another vote is open; close it first",

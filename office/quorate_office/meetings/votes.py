@@ -7,34 +7,49 @@ officer at the same time.
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
 from pathlib import Path
+from typing import NamedTuple
 
 from quorate_client import (
     ActionOutcome,
     ActionResult,
+    CastBallotOutcome,
     Client,
     GetResultsOutcome,
     Meeting,
     MeetingState,
     MeetingVote,
+    SealedStage,
     VoteState,
 )
-from quorate_client.errors import local_error
+from quorate_client.errors import UsageError, local_error
+from quorate_common.messages import Message
 from quorate_counting.decision import runoff_candidates, runoff_question
 from quorate_counting.display import quoted
 from quorate_counting.publishing.publication import Publication
+from quorate_counting.publishing.sentences import Translate, untranslated
 from quorate_counting.questions import Question
 from quorate_counting.rules import Majority
 from quorate_office.i18n import SOURCE_LANGUAGE
-from quorate_office.meetings.guards import Doubt, doubt_about_closing
+from quorate_office.meetings.guards import Doubt, doubt_about_closing, lacks_quorum
 from quorate_office.meetings.refusals import MeetingRefused, require
 from quorate_office.meetings.secret import open_secret_vote, prepare
 from quorate_office.publishing import fetch_publication
 from quorate_office.runoff import require_runoff
 from quorate_office.sealed import actions
+from quorate_record.action_types import MAX_REASON_BYTES
 from quorate_record.meetings import VoteDraft
 
 MAX_TITLE_CHARS = 120
 """For a title that is taken from the question."""
+
+
+class Opening(NamedTuple):
+    """A meeting and its vote, once that is open. `is_new`: it was not open before."""
+
+    meeting: Meeting
+    vote: MeetingVote
+    is_new: bool
+    lacks_quorum: bool
 
 
 def motion(text: str, majority: Majority | None = None) -> Question:
@@ -92,40 +107,96 @@ def find_vote(meeting: Meeting, which: str) -> MeetingVote:
     raise local_error(f"the meeting has no vote {quoted(which)}", code="vote-unknown")
 
 
-def open_vote(client: Client, folder: Path, meeting: str, name: str, seen: bytes = b"") -> None:
-    """Open a vote, unless it has been opened. Raises MeetingRefused and LocalError.
+def current_vote(meeting: Meeting) -> MeetingVote | None:
+    """Return the vote that was opened last. One whose opening was interrupted is not."""
+    announced = (each for each in meeting.votes if each.state == VoteState.OPENING and each.sealed)
+    current = next(announced, meeting.current)
+    return None if current is None or is_unopened(current) else current
 
-    `seen` is the digest of the draft as the chair saw it. `folder` has the key of secret votes. If
-    the meeting has none yet, one is made there.
+
+def upcoming_vote(meeting: Meeting) -> MeetingVote | None:
+    """Return the vote whose opening was interrupted, or else the first that is prepared."""
+    unopened = filter(is_unopened, meeting.votes)
+    return min(unopened, key=lambda each: each.state != VoteState.OPENING, default=None)
+
+
+def opened_vote(meeting: Meeting, which: str = "") -> MeetingVote:
+    """Return a vote that has been opened, by default the latest. Raises MeetingRefused."""
+    vote = find_vote(meeting, which) if which else meeting.current
+    if vote is None or is_unopened(vote):
+        what = "no vote has" if vote is None else f"{vote.name} has not"
+        because = Message(f"{what} been opened", code="vote-not-opened")
+        raise MeetingRefused(CastBallotOutcome.ELECTION_NOT_OPEN, because)
+    return vote
+
+
+def _still_opening(vote: MeetingVote) -> MeetingRefused:
+    because = Message(f"{vote.name} is not open yet; wait, or annul it", code="vote-opening")
+    return MeetingRefused(CastBallotOutcome.ELECTION_NOT_OPEN, because)
+
+
+def _due_vote(meeting: Meeting) -> MeetingVote:
+    """Return the vote that is open or opening, or else the upcoming one."""
+    running = (it for it in meeting.votes if it.state in {VoteState.OPEN, VoteState.OPENING})
+    if vote := next(running, upcoming_vote(meeting)):
+        return vote
+    because = "no vote is left to open; add one with `quorate meeting add`"
+    raise MeetingRefused(ActionOutcome.DRAFT_NOT_FOUND, because)
+
+
+def open_vote(
+    client: Client, folder: Path, meeting: str, which: str = "", seen: str | None = None
+) -> Opening:
+    """Open a vote, by default the next, unless it is open. Raises MeetingRefused and LocalError.
+
+    `seen` is the hexadecimal digest of the draft as the chair saw it. `folder` has the key of
+    secret votes. If the meeting has none yet, one is made there.
     """
     found = client.get_meeting(meeting)
-    vote = find_vote(found, name)
-    if not is_unopened(vote):
-        return
-    if seen not in {b"", vote.draft.digest}:
+    vote = find_vote(found, which) if which else _due_vote(found)
+    if seen not in {None, vote.draft.digest.hex()}:
         raise MeetingRefused(ActionOutcome.DRAFT_CHANGED)
+    if is_new := is_unopened(vote):
+        _open(client, folder, found, vote)
+    elif vote.state == VoteState.OPENING:
+        definition = client.get_sealed_election(vote.name, e=vote.sealed).definition
+        if actions.await_signatures(client, definition) is SealedStage.ANNOUNCED:
+            raise _still_opening(vote)
+    elif vote.state != VoteState.OPEN:
+        text = f"{vote.name} is over; `quorate meeting repeat` repeats it"
+        raise MeetingRefused(ActionOutcome.VOTE_OPENED, Message(text, code="vote-over"))
+    found = client.get_meeting(meeting)
+    vote = find_vote(found, vote.name)
+    return Opening(found, vote, is_new, lacks_quorum(found, vote))
+
+
+def _open(client: Client, folder: Path, meeting: Meeting, vote: MeetingVote) -> None:
     act: ActionResult
-    if vote.draft.secret and found.state == MeetingState.OPEN:
-        if not found.terms.charter:
-            prepare(client, folder, meeting)
-        act = open_secret_vote(client, folder, meeting, vote.name, vote.draft.digest)
+    if vote.draft.secret and meeting.state == MeetingState.OPEN:
+        if not meeting.terms.charter:
+            prepare(client, folder, meeting.name)
+        act = open_secret_vote(client, folder, meeting.name, vote.name, vote.draft.digest)
     else:
-        act = client.open_vote(meeting, vote.name, draft=vote.draft.digest)
+        act = client.open_vote(meeting.name, vote.name, draft=vote.draft.digest)
     if act.outcome != ActionOutcome.VOTE_OPENED:
         require(act)
 
 
 def close_vote(
-    client: Client, name: str, accepts: Callable[[Doubt], bool] | None = None
+    client: Client, vote: MeetingVote, accepts: Callable[[Doubt], bool] | None = None
 ) -> Doubt | None:
-    """Close a vote, unless it is closed. Raises MeetingRefused.
+    """Close an `opened_vote`, unless it is over. Raises MeetingRefused.
 
     If there is a doubt that the officer does not accept, return that instead. Without `accepts`,
     there is no check. A secret vote then needs `secret.count_vote`.
     """
-    if accepts and (doubt := doubt_about_closing(client, name)) and not accepts(doubt):
+    if vote.state == VoteState.OPENING:
+        raise _still_opening(vote)
+    if vote.state != VoteState.OPEN:
+        return None
+    if accepts and (doubt := doubt_about_closing(client, vote.name)) and not accepts(doubt):
         return doubt
-    act = client.close_election(name)
+    act = client.close_election(vote.name)
     if act.outcome != ActionOutcome.ELECTION_CLOSED:
         require(act)
     return None
@@ -133,6 +204,10 @@ def close_vote(
 
 def annul_vote(client: Client, name: str, reason: str) -> None:
     """Annul a vote. A plain one without ballots is prepared again. Raises MeetingRefused."""
+    reason = reason.strip()
+    if not 0 < len(reason.encode(errors="replace")) <= MAX_REASON_BYTES:
+        text = f"give a reason of 1 to {MAX_REASON_BYTES} bytes"
+        raise UsageError(Message(text, code="vote-reason"))
     if e := client.get_election(name).sealed:
         act = client.submit_action_once(*actions.annulment(e, reason))
     else:
@@ -159,10 +234,12 @@ def repeat_name(vote: str) -> str:
     return f"{vote}-repeat"
 
 
-def add_runoff(client: Client, meeting: str, name: str, title: str = "") -> str:
-    """Put a vote's run-off after it, and return its name. Raises LocalError and MeetingRefused."""
+def open_runoff(
+    client: Client, folder: Path, meeting: str, which: str, gettext: Translate = untranslated
+) -> Opening:
+    """Put a vote's run-off after it, and open that. Raises LocalError and MeetingRefused."""
     found = client.get_meeting(meeting)
-    first = find_vote(found, name)
+    first = _closed_vote(found, which)
     publication = read_result(client, first.name) if first.state == VoteState.PUBLISHED else None
     if publication is None:
         raise local_error(f"{first.name} has no result yet", code="vote-uncounted")
@@ -172,26 +249,41 @@ def add_runoff(client: Client, meeting: str, name: str, title: str = "") -> str:
         for question, result in zip(first.draft.questions, publication.results, strict=True)
         if runoff_candidates(question, result)
     )
-    draft = replace(first.draft, questions=questions)
-    title = title or f"Run-off: {title_for(first.draft.title)}"
-    return _add_after(client, found, first, runoff_name(first.name), replace(draft, title=title))
+    title = gettext("Run-off: %(title)s") % {"title": title_for(first.draft.title)}
+    draft = replace(first.draft, title=title, questions=questions)
+    name = _add_after(client, found, first, runoff_name(first.name), draft)
+    return open_vote(client, folder, meeting, name)
 
 
-def add_repeat(
-    client: Client, meeting: str, name: str, title: str = "", *, count_every_ballot: bool = False
-) -> str:
-    """Put a copy of a vote after it, and return its name. The first vote keeps its result.
+def open_repeat(  # noqa: PLR0913 - those of a run-off, and one choice
+    client: Client,
+    folder: Path,
+    meeting: str,
+    which: str,
+    gettext: Translate = untranslated,
+    *,
+    count_every_ballot: bool = False,
+) -> Opening:
+    """Put a copy of a vote after it, and open that. The first vote keeps its result.
 
     With `count_every_ballot`, the copy of a weighted secret vote withholds no rare weights.
     """
     found = client.get_meeting(meeting)
-    first = find_vote(found, name)
-    if is_unopened(first):
-        raise local_error(f"{first.name} has not been opened", code="vote-not-opened")
-    draft = replace(first.draft, title=title or f"Repeat: {title_for(first.draft.title)}")
+    first = _closed_vote(found, which)
+    title = gettext("Repeat: %(title)s") % {"title": title_for(first.draft.title)}
+    draft = replace(first.draft, title=title)
     if count_every_ballot:
         draft = replace(draft, count_every_ballot=True)
-    return _add_after(client, found, first, repeat_name(first.name), draft)
+    name = _add_after(client, found, first, repeat_name(first.name), draft)
+    return open_vote(client, folder, meeting, name)
+
+
+def _closed_vote(meeting: Meeting, which: str) -> MeetingVote:
+    vote = opened_vote(meeting, which)
+    if vote.state == VoteState.OPEN:
+        because = Message(f"{vote.name} is open; close it first", code="vote-open")
+        raise MeetingRefused(ActionOutcome.ELECTION_OPEN, because)
+    return vote
 
 
 def _add_after(

@@ -155,7 +155,8 @@ class Hall:
 
     async def close_vote(self, name: str, *, is_secret: bool) -> None:
         """Close a vote, and open the ballots of a secret one."""
-        await self.chair(lambda client: votes.close_vote(client, name))
+        vote = await self.chair(lambda client: votes.opened_vote(client.get_meeting(MEETING), name))
+        await self.chair(lambda client: votes.close_vote(client, vote))
 
         async def open_ballots() -> None:
             while not await self.chair(  # noqa: ASYNC110 - the cluster is polled

@@ -2,7 +2,7 @@
 
 import json
 import time
-from collections.abc import Callable
+from contextlib import AbstractContextManager
 from functools import partial
 from pathlib import Path
 from typing import Annotated
@@ -29,7 +29,7 @@ from quorate_cli.output.meetings import (
 )
 from quorate_cli.output.outcomes import Rejected
 from quorate_cli.output.results import require_available, result_lines
-from quorate_client import Client, Meeting, MeetingState, MeetingVote, VoteState
+from quorate_client import Client, MeetingState, MeetingVote, VoteState
 from quorate_counting.publishing.export import write_json
 from quorate_office.meetings import chairing, guards, secret, votes
 from quorate_office.publishing import fetch_publication
@@ -75,35 +75,21 @@ def open_(
 
     Example: quorate meeting open agm
     """
-    with settings.client() as client:
-        meeting = client.get_meeting(name)
-        vote = votes.find_vote(meeting, which) if which else _next_vote(meeting)
-        _open(settings, client, name, vote, officer_folder(codes))
+    with settings.client() as client, _hint(settings, name):
+        _report(settings, votes.open_vote(client, officer_folder(codes), name, which or ""))
 
 
-def _next_vote(meeting: Meeting) -> MeetingVote:
-    """Return the vote that is open, or else the first that has not been."""
-    for states in ({VoteState.OPEN, VoteState.OPENING}, {VoteState.PREPARED}):
-        if found := next((vote for vote in meeting.votes if vote.state in states), None):
-            return found
-    raise Rejected("DRAFT_NOT_FOUND", "no vote is left to open; add one with `quorate meeting add`")
+def _hint(settings: Settings, name: str) -> AbstractContextManager[object]:
+    return interrupt_hint(["meeting", "show", name, *settings.flags()])
 
 
-def _open(settings: Settings, client: Client, name: str, vote: MeetingVote, folder: Path) -> None:
-    is_new = votes.is_unopened(vote)
-    if not is_new and vote.state == VoteState.OPENING:
-        raise Rejected("ELECTION_NOT_OPEN", f"{vote.name} is not open yet; wait, or annul it")
-    if not is_new and vote.state != VoteState.OPEN:
-        raise Rejected("VOTE_OPENED", f"{vote.name} is over; `quorate meeting repeat` repeats it")
-    with interrupt_hint(["meeting", "show", name, *settings.flags()]):
-        votes.open_vote(client, folder, name, vote.name, vote.draft.digest)
-    meeting = client.get_meeting(name)
-    vote = votes.find_vote(meeting, vote.name)
-    if guards.lacks_quorum(meeting, vote):
+def _report(settings: Settings, opening: votes.Opening) -> None:
+    meeting, vote, is_new, lacks_quorum = opening
+    if lacks_quorum:
         console.warn("this vote opened without a quorum, so it decides nothing")
     console.print_result(
         {
-            "meeting": name,
+            "meeting": meeting.name,
             "outcome": "DONE" if is_new else "UNCHANGED",
             **attendance_json(meeting),
             **vote_json(vote),
@@ -132,16 +118,12 @@ def close(
 
     Example: quorate meeting close agm
     """
-    with settings.client() as client:
-        vote = _opened_vote(client.get_meeting(name), which)
-        if vote.state == VoteState.OPENING:
-            raise Rejected("ELECTION_NOT_OPEN", f"{vote.name} is not open yet; wait, or annul it")
-        with interrupt_hint(["meeting", "show", name, *settings.flags()]):
-            if vote.state == VoteState.OPEN:
-                votes.close_vote(client, vote.name, partial(_accept, vote.name, yes=yes))
-            if vote.draft.secret and vote.state != VoteState.ANNULLED:
-                _open_ballots(client, officer_folder(codes), name, vote.name)
-            _show_result(settings, client, vote, wait=True)
+    with settings.client() as client, _hint(settings, name):
+        vote = votes.opened_vote(client.get_meeting(name), which or "")
+        votes.close_vote(client, vote, partial(_accept, vote.name, yes=yes))
+        if vote.draft.secret and vote.state != VoteState.ANNULLED:
+            _open_ballots(client, officer_folder(codes), name, vote.name)
+        _show_result(settings, client, vote, wait=True)
 
 
 def _accept(vote: str, doubt: guards.Doubt, *, yes: bool) -> bool:
@@ -176,18 +158,10 @@ def result(settings: Settings, name: MeetingArgument, which: OptionalVote = None
     Example: quorate meeting result agm 2
     """
     with settings.client() as client:
-        vote = _opened_vote(client.get_meeting(name), which)
+        vote = votes.opened_vote(client.get_meeting(name), which or "")
         if vote.state == VoteState.OPEN:
             raise Rejected("ELECTION_OPEN", f"{vote.name} is open, with {ballots_of(vote)} ballots")
         _show_result(settings, client, vote, wait=False)
-
-
-def _opened_vote(meeting: Meeting, which: str | None) -> MeetingVote:
-    vote = votes.find_vote(meeting, which) if which else meeting.current
-    if vote is None or votes.is_unopened(vote):
-        what = "no vote has" if vote is None else f"{vote.name} has not"
-        raise Rejected("ELECTION_NOT_OPEN", f"{what} been opened")
-    return vote
 
 
 def _show_result(settings: Settings, client: Client, vote: MeetingVote, *, wait: bool) -> None:
@@ -208,7 +182,8 @@ def runoff(
 
     Example: quorate meeting runoff agm 3
     """
-    _follow_up(settings, name, which, codes, votes.add_runoff)
+    with settings.client() as client, _hint(settings, name):
+        _report(settings, votes.open_runoff(client, officer_folder(codes), name, which))
 
 
 @with_settings
@@ -232,24 +207,9 @@ def repeat(
 
     Example: quorate meeting repeat agm 3
     """
-    add = partial(votes.add_repeat, count_every_ballot=count_every_ballot)
-    _follow_up(settings, name, which, codes, add)
-
-
-def _follow_up(
-    settings: Settings,
-    name: str,
-    which: str,
-    codes: Path | None,
-    add: Callable[[Client, str, str], str],
-) -> None:
-    with settings.client() as client:
-        first = _opened_vote(client.get_meeting(name), which)
-        if first.state == VoteState.OPEN:
-            raise Rejected("ELECTION_OPEN", f"{first.name} is open; close it first")
-        added = add(client, name, first.name)
-        vote = votes.find_vote(client.get_meeting(name), added)
-        _open(settings, client, name, vote, officer_folder(codes))
+    repeat_vote = partial(votes.open_repeat, count_every_ballot=count_every_ballot)
+    with settings.client() as client, _hint(settings, name):
+        _report(settings, repeat_vote(client, officer_folder(codes), name, which))
 
 
 @with_settings
@@ -271,7 +231,7 @@ def annul(
     Example: quorate meeting annul agm 2 --reason "The wrong text was shown"
     """
     with settings.client() as client:
-        vote = _opened_vote(client.get_meeting(name), which)
+        vote = votes.opened_vote(client.get_meeting(name), which)
         confirm(f"Annul {vote.name}, {vote.draft.title}? This cannot be undone.", yes=yes)
         votes.annul_vote(client, vote.name, reason)
     document = {"meeting": name, "vote": vote.name, "outcome": "DONE"}

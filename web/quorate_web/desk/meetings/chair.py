@@ -4,41 +4,35 @@ Both pages are made from the cluster's state alone, so any officer's desk can ta
 has a figure of an open vote but the number of ballots: the nodes give out no other.
 """
 
-from collections.abc import Callable, Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping
 from functools import partial
-from typing import NamedTuple
+from pathlib import Path
 
 from starlette.responses import Response
 
 from quorate_client import (
     Client,
     GetResultsOutcome,
+    LocalError,
     Meeting,
     MeetingState,
     MeetingVote,
-    SealedElection,
     VoteState,
 )
 from quorate_counting.decision import awaits_casting_vote
-from quorate_counting.publishing.publication import Publication
-from quorate_counting.publishing.rules import describe_rules, describe_tie_rule
-from quorate_counting.publishing.sections import Section, sections
-from quorate_counting.publishing.sentences import display_names
-from quorate_counting.questions import Question
-from quorate_office.meetings import chairing, guards, secret, votes, weighting
+from quorate_office.meetings import chairing, guards, secret, votes
+from quorate_office.meetings.overview import CountedVote, Item, describe_vote
 from quorate_office.meetings.refusals import require
-from quorate_office.publishing import describe_irregularities, read_publication
+from quorate_office.publishing import read_publication
 from quorate_office.roll.credentials import CodeList
-from quorate_office.runoff import needs_runoff
-from quorate_record.action_types import MAX_REASON_BYTES
 from quorate_record.formats.charter import Charter
 from quorate_web.desk.mail.mail_state import mail_state, site_for
 from quorate_web.desk.meetings.meeting_request import (
-    CHANGED,
     back_to,
     meeting_action,
     meeting_name,
     read_meeting,
+    require_confirmed,
     show,
 )
 from quorate_web.desk.meetings.secret_count import counts_of
@@ -50,86 +44,15 @@ from quorate_web.server.i18n import lazy
 from quorate_web.server.i18n.errors import error_text
 
 MAX_KEPT_RESULTS = 500
-_UNCONFIRMED = lazy("Tick the box to confirm. This cannot be undone.")
-
-
-class CountedVote(NamedTuple):
-    """The result of a meeting's vote, and its sealed election if it was secret."""
-
-    publication: Publication
-    sealed: SealedElection | None
 
 
 class _Results(dict[tuple[str, int], CountedVote]):
     """Published results, by the vote's name and the time of its opening."""
 
 
-class Item(NamedTuple):
-    """A vote as the pages show it.
-
-    Attributes:
-        number: its place in the list, from 1.
-        label: what its title says beyond the wording, such as "Run-off".
-        lacks_quorum: too few attended when it opened, so it cannot decide anything.
-        counted_by: by weight or by heads; empty if no member has a weight.
-        irregularities: sentences on secret ballots that did not count.
-        tied: the motions that wait for the casting vote.
-        needs_repeat: withheld ballots left it undecided, and it has not been repeated.
-        has_rare_weights: they were withheld for their weight, so a repeat could count them.
-    """
-
-    number: int
-    vote: MeetingVote
-    label: str
-    rules: Sequence[str]
-    lacks_quorum: bool
-    counted_by: str
-    sorts_by_weight: bool
-    outcomes: Sequence[Section] = ()
-    irregularities: Sequence[str] = ()
-    tied: Sequence[Question] = ()
-    needs_runoff: bool = False
-    needs_repeat: bool = False
-    has_rare_weights: bool = False
-
-
 async def _item(ctx: DeskContext, meeting: Meeting, vote: MeetingVote) -> Item:
-    names = [each.name for each in meeting.votes]
-    rules = [
-        sentence
-        for each in vote.draft.questions
-        for sentence in describe_rules(
-            each,
-            weighted=vote.draft.weighted if each.weighted is None else each.weighted,
-            gettext=ctx.gettext,
-            names=display_names(each, ctx.gettext),
-        )
-        + describe_tie_rule(each, ctx.gettext)
-    ]
-    label = vote.draft.title
-    if len(vote.draft.questions) == 1:
-        label = label.removesuffix(votes.title_for(vote.draft.questions[0].text)).rstrip(": ")
-    item = Item(
-        names.index(vote.name) + 1,
-        vote,
-        label,
-        rules,
-        guards.lacks_quorum(meeting, vote),
-        weighting.describe_weighting(meeting, vote, ctx.gettext),
-        weighting.sorts_by_weight(meeting, vote.draft),
-    )
-    found = await _result(ctx, vote) if vote.state == VoteState.PUBLISHED else None
-    if found is None:
-        return item
-    publication, sealed = found
-    return item._replace(
-        outcomes=sections(publication, ctx.gettext),
-        irregularities=list(describe_irregularities(sealed, ctx.gettext)) if sealed else (),
-        tied=[each[0] for each in publication.counted if awaits_casting_vote(*each)],
-        needs_runoff=needs_runoff(publication) and votes.runoff_name(vote.name) not in names,
-        has_rare_weights=bool(publication.undecided and sealed and sealed.definition.classes[1:]),
-        needs_repeat=bool(publication.undecided) and votes.repeat_name(vote.name) not in names,
-    )
+    counted = await _result(ctx, vote) if vote.state == VoteState.PUBLISHED else None
+    return describe_vote(meeting, vote, counted, ctx.gettext)
 
 
 async def _result(ctx: DeskContext, vote: MeetingVote) -> CountedVote | None:
@@ -160,19 +83,6 @@ async def _names(ctx: DeskContext, numbers: Collection[int]) -> Mapping[int, str
     return {number: known[number] for number in numbers}
 
 
-def _current(meeting: Meeting) -> MeetingVote | None:
-    """Return the vote that was opened last. One whose opening was interrupted is not."""
-    announced = (each for each in meeting.votes if each.state == VoteState.OPENING and each.sealed)
-    current = next(announced, meeting.current)
-    return None if current is None or votes.is_unopened(current) else current
-
-
-def _upcoming(meeting: Meeting) -> MeetingVote | None:
-    """Return the vote whose opening was interrupted, or else the first that is prepared."""
-    unopened = [each for each in meeting.votes if votes.is_unopened(each)]
-    return min(unopened, key=lambda each: each.state != VoteState.OPENING, default=None)
-
-
 def _fingerprint(meeting: Meeting) -> str:
     return Charter.read(meeting.terms.charter).fingerprint if meeting.terms.charter else ""
 
@@ -182,7 +92,7 @@ async def chair(ctx: DeskContext) -> Response:
     """Show the current vote with the chair's next step, and the list of votes."""
     meeting = await read_meeting(ctx)
     items = {vote.name: await _item(ctx, meeting, vote) for vote in meeting.votes}
-    current, upcoming = _current(meeting), _upcoming(meeting)
+    current, upcoming = votes.current_vote(meeting), votes.upcoming_vote(meeting)
     is_planned = meeting.state == MeetingState.PLANNED
     return show(
         ctx,
@@ -203,7 +113,7 @@ async def chair(ctx: DeskContext) -> Response:
 async def projector(ctx: DeskContext) -> Response:
     """Show the hall the question, the number of ballots, the quorum, and then the outcome."""
     meeting = await read_meeting(ctx)
-    current = _current(meeting)
+    current = votes.current_vote(meeting)
     return show(
         ctx,
         "projector.html",
@@ -225,44 +135,34 @@ async def begin(ctx: DeskContext) -> Response | None:
 @meeting_action("/meeting")
 async def end(ctx: DeskContext) -> None:
     """End the meeting, and make its secret votes final."""
-    if not confirmed(ctx):
-        raise DeskError(_UNCONFIRMED)
+    require_confirmed(ctx)
     desk, name = ctx.desk, meeting_name(ctx)
     await desk.run(lambda it: chairing.end_meeting(it, desk.folder, CodeList(desk.letters), name))
-
-
-async def open_now(ctx: DeskContext, vote: str, seen: bytes = b"") -> None:
-    """Open a vote of the request's meeting. Raises MeetingRefused and LocalError."""
-    name, folder = meeting_name(ctx), ctx.desk.folder
-    await ctx.desk.run(lambda client: votes.open_vote(client, folder, name, vote, seen))
 
 
 @meeting_action("/meeting")
 async def open_vote(ctx: DeskContext) -> None:
     """Open a vote, if its wording is still the one that the chair saw."""
-    vote = votes.find_vote(await read_meeting(ctx), form_value(ctx.filled, "vote"))
-    if vote.draft.digest.hex() != form_value(ctx.filled, "seen"):
-        raise DeskError(CHANGED)
-    await open_now(ctx, vote.name, vote.draft.digest)
+    await _on_vote(ctx, partial(votes.open_vote, seen=form_value(ctx.filled, "seen")))
 
 
 @meeting_action("/meeting")
 async def close_vote(ctx: DeskContext) -> Response | None:
     """Close a vote, after a warning if that withholds ballots. Its result follows by itself."""
     meeting = await read_meeting(ctx)
-    vote = votes.find_vote(meeting, form_value(ctx.filled, "vote"))
+    vote = votes.opened_vote(meeting, _vote_name(ctx))
 
     def accepts(doubt: guards.Doubt) -> bool:
         return confirmed(ctx) and not doubt.is_objection
 
     counts = counts_of(ctx.desk)
-    if vote.state not in {VoteState.CLOSED, VoteState.PUBLISHED}:
+    if vote.state == VoteState.OPEN:
         counts.closed_by[vote.name] = ctx.officer
-        if doubt := await ctx.desk.run(lambda it: votes.close_vote(it, vote.name, accepts)):
-            counts.closed_by.pop(vote.name, None)
-            if doubt.is_objection:
-                raise DeskError(error_text(doubt.message))
-            return show(ctx, "close.html", meeting, vote=vote, warning=error_text(doubt.message))
+    if doubt := await ctx.desk.run(lambda client: votes.close_vote(client, vote, accepts)):
+        counts.closed_by.pop(vote.name, None)
+        if doubt.is_objection:
+            raise LocalError(doubt.message)
+        return show(ctx, "close.html", meeting, vote=vote, warning=error_text(doubt.message))
     counts.start(await read_meeting(ctx))
     return None
 
@@ -276,13 +176,9 @@ async def publish(ctx: DeskContext) -> None:
 @meeting_action("/meeting")
 async def annul(ctx: DeskContext) -> None:
     """Annul a vote, with a reason."""
-    name = votes.find_vote(await read_meeting(ctx), form_value(ctx.filled, "vote")).name
-    reason = form_value(ctx.filled, "reason").strip()
-    if not 0 < len(reason.encode()) <= MAX_REASON_BYTES:
-        raise DeskError(lazy("Enter a reason in one or two sentences. Voters will see it."))
-    if not confirmed(ctx):
-        raise DeskError(_UNCONFIRMED)
-    await ctx.desk.run(lambda client: votes.annul_vote(client, name, reason))
+    require_confirmed(ctx)
+    name = votes.opened_vote(await read_meeting(ctx), _vote_name(ctx)).name
+    await ctx.desk.run(lambda it: votes.annul_vote(it, name, form_value(ctx.filled, "reason")))
 
 
 @meeting_action("/meeting")
@@ -299,20 +195,19 @@ async def casting_vote(ctx: DeskContext) -> None:
 @meeting_action("/meeting")
 async def runoff(ctx: DeskContext) -> None:
     """Add a vote's run-off, and open it."""
-    await _follow(ctx, votes.add_runoff, ctx.gettext("Run-off: %(title)s"))
+    await _on_vote(ctx, partial(votes.open_runoff, gettext=ctx.gettext))
 
 
 @meeting_action("/meeting")
 async def repeat(ctx: DeskContext) -> None:
     """Add a vote once more, and open it for those who are present now."""
-    add = partial(votes.add_repeat, count_every_ballot=bool(form_value(ctx.filled, "count_all")))
-    await _follow(ctx, add, ctx.gettext("Repeat: %(title)s"))
+    every = bool(form_value(ctx.filled, "count_all"))
+    await _on_vote(ctx, partial(votes.open_repeat, gettext=ctx.gettext, count_every_ballot=every))
 
 
-async def _follow(
-    ctx: DeskContext, add: Callable[[Client, str, str, str], str], title: str
-) -> None:
-    meeting = await read_meeting(ctx)
-    first = votes.find_vote(meeting, form_value(ctx.filled, "vote"))
-    title %= {"title": votes.title_for(first.draft.title)}
-    await open_now(ctx, await ctx.desk.run(lambda it: add(it, meeting.name, first.name, title)))
+def _vote_name(ctx: DeskContext) -> str:
+    return form_value(ctx.filled, "vote")
+
+
+async def _on_vote(ctx: DeskContext, step: Callable[[Client, Path, str, str], object]) -> None:
+    await ctx.desk.run(lambda it: step(it, ctx.desk.folder, meeting_name(ctx), _vote_name(ctx)))

@@ -26,10 +26,11 @@ from quorate_web.desk.meetings.meeting_request import (
     meeting_action,
     meeting_name,
     read_meeting,
+    require_confirmed,
     show,
 )
 from quorate_web.desk.refusals import DeskError, describe_error
-from quorate_web.desk.request import DeskContext, confirmed, desk_page
+from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.server.forms import form_value
 from quorate_web.server.i18n import lazy
 
@@ -140,8 +141,7 @@ async def restore(ctx: DeskContext) -> Response:
 @meeting_action(PATH)
 async def delete_key(ctx: DeskContext) -> None:
     """Make the votes of a meeting that has ended final, and delete the key from this machine."""
-    if not confirmed(ctx):
-        raise DeskError(lazy("Tick the box to confirm. This cannot be undone."))
+    require_confirmed(ctx)
     name, folder = meeting_name(ctx), ctx.desk.folder
     if await ctx.desk.run(lambda client: secret.finish(client, folder, name)):
         raise DeskError(lazy("A secret vote is not counted yet. Wait for it, or annul it."))

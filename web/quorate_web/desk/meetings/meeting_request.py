@@ -16,17 +16,16 @@ from quorate_office.meetings.attendance import members_of
 from quorate_office.meetings.refusals import MeetingRefused
 from quorate_office.roll.members import Member
 from quorate_web.desk.members.roll import all_members
-from quorate_web.desk.refusals import ACTION_ERRORS, describe_error
-from quorate_web.desk.request import DeskContext, desk_page
+from quorate_web.desk.refusals import ACTION_ERRORS, DeskError, describe_error
+from quorate_web.desk.request import DeskContext, confirmed, desk_page
 from quorate_web.desk.state import keep_recent
 from quorate_web.server.forms import form_value
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.i18n.errors import error_text
 from quorate_web.server.request import Endpoint, redirect
 
-CHANGED = lazy("Somebody has changed this since you saw it. Check it again.")
 _REFUSALS: Mapping[str, Text] = {each.name: text for each, text in ACTION_ERRORS.items()} | {
-    "DRAFT_CHANGED": CHANGED,
+    "DRAFT_CHANGED": lazy("Somebody has changed this since you saw it. Check it again."),
     "DRAFT_NOT_FOUND": lazy("This vote has been deleted."),
 }
 """By name, since check-ins have outcomes of the same names."""
@@ -65,6 +64,12 @@ async def read_meeting(ctx: DeskContext, *, numbers: bool = False) -> Meeting:
 async def read_members(ctx: DeskContext, meeting: Meeting) -> list[Member]:
     """Return the meeting's members, by name."""
     return members_of(await all_members(ctx), meeting.terms)
+
+
+def require_confirmed(ctx: DeskContext) -> None:
+    """Raise DeskError unless the confirmation box is ticked."""
+    if not confirmed(ctx):
+        raise DeskError(lazy("Tick the box to confirm. This cannot be undone."))
 
 
 def show(

@@ -18,7 +18,7 @@ from quorate_counting.definition import MAX_TITLE_BYTES
 from quorate_office.meetings import agenda, weighting
 from quorate_office.meetings.attendance import find_member, unique_names
 from quorate_office.meetings.refusals import MeetingRefused
-from quorate_office.meetings.votes import find_vote, is_unopened, title_for
+from quorate_office.meetings.votes import find_vote, is_unopened, open_vote, title_for
 from quorate_office.roll.members import Member
 from quorate_record.meetings import VoteDraft
 from quorate_web.desk.elections.election_form import (
@@ -31,7 +31,6 @@ from quorate_web.desk.elections.election_form import (
 )
 from quorate_web.desk.elections.question_form import question_fields
 from quorate_web.desk.fields import FieldError, FormError, read_lines, read_number
-from quorate_web.desk.meetings.chair import open_now
 from quorate_web.desk.meetings.meeting_request import (
     after_saving,
     back_to,
@@ -39,11 +38,12 @@ from quorate_web.desk.meetings.meeting_request import (
     read_meeting,
     read_members,
     refusal_text,
+    require_confirmed,
     show,
 )
 from quorate_web.desk.meetings.meetings import WEIGHTED, check_length, read_weighted
-from quorate_web.desk.refusals import DeskError, describe_error
-from quorate_web.desk.request import DeskContext, confirmed
+from quorate_web.desk.refusals import describe_error
+from quorate_web.desk.request import DeskContext
 from quorate_web.server.forms import FormFields, form_value
 from quorate_web.server.i18n import lazy
 
@@ -123,20 +123,17 @@ async def save(ctx: DeskContext) -> Response:
     old = meeting.vote(form_value(filled, "vote"))
     try:
         draft = _read_weighting(filled, meeting, _read_draft(filled, members, old))
-        if old and old.draft.digest.hex() not in {
-            draft.digest.hex(),
-            form_value(filled, "replaces"),
-        }:
-            filled = {**filled, "replaces": [old.draft.digest.hex()]}
-            return _show(ctx, meeting, filled, [FieldError("save", _CHANGED)])
         put = await ctx.desk.run(lambda client: _put(ctx, client, meeting, draft, old))
     except FormError as invalid:
         return _show(ctx, meeting, filled, invalid.errors)
     except (MeetingRefused, LocalError) as error:
+        if old and getattr(error, "outcome", None) is ActionOutcome.DRAFT_CHANGED:
+            filled = {**filled, "replaces": [old.draft.digest.hex()]}
+            return _show(ctx, meeting, filled, [FieldError("save", _CHANGED)])
         return _show(ctx, meeting, filled, [FieldError("save", refusal_text(error))])
     if form_value(filled, "do") == "open":
         try:
-            await open_now(ctx, put.name)
+            await ctx.desk.run(lambda it: open_vote(it, ctx.desk.folder, meeting.name, put.name))
         except (MeetingRefused, LocalError) as error:
             texts = [lazy("The vote is saved, but not open"), refusal_text(error)]
             return back_to(ctx, "/meeting", "bad", texts)
@@ -151,9 +148,8 @@ def _put(
     if old is None:
         name, act = f"{meeting.name}-{ctx.action_id.hex()[:6]}", ctx.action_id
         return agenda.add_vote(client, meeting, draft, name=name, position=position, act_id=act)
-    if old.draft == draft and not position:
-        return VoteResult(ActionOutcome.DONE, name=old.name)
-    return agenda.reword_vote(client, meeting, old, draft, position=position)
+    seen = form_value(ctx.filled, "replaces")
+    return agenda.reword_vote(client, meeting, old, draft, position=position, seen=seen)
 
 
 def _read_draft(
@@ -193,7 +189,6 @@ def _read_weighting(filled: FormFields, meeting: Meeting, draft: VoteDraft) -> V
 @meeting_action("/meeting")
 async def delete(ctx: DeskContext) -> None:
     """Delete a vote that has not been opened."""
-    if not confirmed(ctx):
-        raise DeskError(lazy("Tick the box to confirm. This cannot be undone."))
+    require_confirmed(ctx)
     meeting, vote = await read_meeting(ctx), form_value(ctx.filled, "vote")
     await ctx.desk.run(lambda client: agenda.remove_vote(client, meeting, vote))

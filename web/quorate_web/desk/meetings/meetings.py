@@ -41,9 +41,9 @@ from quorate_web.desk.meetings.meeting_request import (
     meeting_name,
     read_meeting,
     refusal_text,
+    require_confirmed,
 )
-from quorate_web.desk.refusals import DeskError
-from quorate_web.desk.request import DeskContext, confirmed, desk_page
+from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.server.forms import FormFields, form_value
 from quorate_web.server.i18n import lazy
 from quorate_web.server.i18n.errors import error_text
@@ -202,8 +202,7 @@ def _read_quorum(filled: FormFields) -> Quorum | None:
 @meeting_action("/meeting")
 async def delete(ctx: DeskContext) -> Response:
     """Delete a meeting that has not begun."""
-    if not confirmed(ctx):
-        raise DeskError(lazy("Tick the box to confirm. This cannot be undone."))
+    require_confirmed(ctx)
     await ctx.desk.run(lambda client: delete_meeting(client, ctx.desk.folder, meeting_name(ctx)))
     return redirect("/meetings")
 
