@@ -136,8 +136,8 @@ def test_no_disk_file_or_later_backup_has_an_erased_member(cluster, client, offi
 
     down = next(name for name in cluster.processes if name != cluster.leader())
     cluster.kill(down)
-    with closing(sqlite3.connect("mail/queue.sqlite")) as reader:  # keeps the write-ahead log
-        reader.execute("UPDATE deliveries SET attempts = 2")
+    with closing(sqlite3.connect("office.sqlite")) as reader:  # keeps the write-ahead log
+        reader.execute("UPDATE mail_deliveries SET attempts = 2")
         reader.commit()
         report = officer.ask("roll", "erase", "Zoë Xyzzington", "--yes")
         leaks = files_with(Path(), *traces)
@@ -170,7 +170,7 @@ def test_no_disk_file_or_later_backup_has_an_erased_member(cluster, client, offi
     officer.type("backup", "after.qbackup")
     assert files_with(Path(), *traces) == {"members.csv"}
     assert files_with(Path(), "Bob Stays") >= {
-        *("after.qbackup", "letters.csv", "copy of codes.bak", "roll.csv", "mail/queue.sqlite"),
+        *("after.qbackup", "letters.csv", "copy of codes.bak", "roll.csv", "office.sqlite"),
         *("letters/letters.html", "letters/merge.csv"),
     }
     assert list(CodeList(Path("letters.csv"))) == [codes["Bob Stays"]]

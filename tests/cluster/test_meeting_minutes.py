@@ -5,6 +5,7 @@ from hashlib import sha256
 import pytest
 
 from quorate_client import Client
+from quorate_office.erasure.stores import StoredPeople
 from quorate_office.meetings import chairing, votes
 from quorate_office.meetings.attendance import give_proxy
 from quorate_office.meetings.minutes import read_minutes
@@ -109,7 +110,7 @@ def test_erasure_takes_the_name_and_leaves_the_weight(client, club, is_here):
     club.change_roll()
     remove_member(client, club.cyn.login_id)
     if is_here:
-        Store(club.folder).erase(club.ben.login_id)
+        StoredPeople(club.folder, (), ()).erase(club.ben.login_id)
     else:
         client.erase_voter(club.ben.login_id)
     assert club.listed() == [EVERYBODY[0], *EVERYBODY[2:], (str(club.ben.number), 3)]

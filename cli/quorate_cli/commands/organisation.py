@@ -100,7 +100,7 @@ def set_(  # noqa: PLR0913 - one for each setting
     folder = folder or Path()
     change(Organisation.load(folder))  # before a password is asked for
     password = _new_password(password_from, ask=ask_password)
-    picture = logo and (logo.name, read_file(logo, limit=MAX_LOGO_BYTES))
+    picture = (logo.name, read_file(logo, limit=MAX_LOGO_BYTES)) if logo else None
     with as_option_error():
         change_settings(folder, change, logo=picture, password=password)
     _print(folder, as_json=as_json)

@@ -19,6 +19,8 @@ _REMAINS = {
     Kind.MORE: "perhaps more places on the nodes; only the first {amount:,} are listed",
     Kind.NODE: "the disk of {where}, which is down or still at work; it cleans itself when it runs",
     Kind.FILE: "{where} has the name or the e-mail address; check it, and edit or delete it",
+    Kind.STORED: "{where}, which is kept in that folder's office.sqlite, has the name or the "
+    "e-mail address; change it at the desk",
     Kind.UNSEARCHED: "{where} was not searched; check it yourself",
     Kind.BACKUP_FILE: "{where} is a backup from before; make a new one, and delete this one",
     Kind.CODE_LIST: "the codes file, which was not found; repeat this with --codes FILE.csv",
@@ -34,7 +36,7 @@ _REMAINS = {
     "roll's signed log, which audits need; the salt is on their letter",
     Kind.HASHED_ROWS: "without the name: a salted hash in {amount:,} row{s} of the audit log",
 }
-_FILES = {Kind.FILE, Kind.UNSEARCHED, Kind.BACKUP_FILE}
+_FILES = {Kind.FILE, Kind.STORED, Kind.UNSEARCHED, Kind.BACKUP_FILE}
 
 
 def erasure_lines(erasure: Erasure, *, done: bool) -> Iterator[str]:

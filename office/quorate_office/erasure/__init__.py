@@ -1,7 +1,8 @@
 """Erasing a person from the cluster and from the officer's files.
 
 `eraser` plans and carries out the steps. `own_files` removes the person from the files that Quorate
-writes, and `other_files` searches the rest of the officer's folders, which it never changes.
+writes, `stores` from the store among them, and `other_files` searches the rest of the officer's
+folders, which it never changes.
 """
 
 from quorate_office.erasure.eraser import (

@@ -9,7 +9,7 @@ Rule 5. A display name stands for a person only if no namesake has it. The login
         shows that there was one: the command that erased `Ann Lee` may be being repeated.
 """
 
-from collections.abc import Generator, Iterator, Sequence
+from collections.abc import Collection, Generator, Iterator, Sequence
 from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass, replace
 from enum import StrEnum
@@ -31,6 +31,7 @@ from quorate_client.purging import TIMEOUT_S, wait_for_purge
 from quorate_counting.display import quoted
 from quorate_office.erasure.other_files import Finding, read_heads, search_files
 from quorate_office.erasure.own_files import OwnFiles, Traces, read_people
+from quorate_office.mail.mailer import QUEUE_FOLDER
 from quorate_office.mail.queue import sender_lock
 from quorate_office.roll.credentials import CodeList, lock_code_list
 from quorate_office.roll.members import remove_member
@@ -71,10 +72,13 @@ class RemnantKind(StrEnum):
     ATTENDANCE = "attendance"
     ROLL_LOG = "roll_log"
     HASHED_ROWS = "hashed_rows"
+    STORED = "stored"
+    """A document or a table in a store. `where` is the store's folder, and then its name."""
 
 
 _FINDINGS = {
     Finding.MENTION: RemnantKind.FILE,
+    Finding.STORED: RemnantKind.STORED,
     Finding.BACKUP: RemnantKind.BACKUP_FILE,
     Finding.UNSEARCHED: RemnantKind.UNSEARCHED,
 }
@@ -183,7 +187,10 @@ class Eraser:
     def plan(self, login: str) -> Erasure:
         """Return what `erase` would do. Nothing changes."""
         survey = self._survey(login)
-        return _describe(survey, self._in_files(survey, skip=list(survey.own.steps)))
+        return _describe(
+            survey,
+            self._in_files(survey, skip=survey.own.steps.keys() - survey.own.databases.keys()),
+        )
 
     def erase(self, login: str, *, wait_s: float | None = TIMEOUT_S) -> Erasure:
         """Erase a person, and wait up to `wait_s` for the nodes to clean their disks.
@@ -201,12 +208,12 @@ class Eraser:
     def _erase(self, survey: _Survey) -> None:
         nodes, own, login = survey.nodes, survey.own, survey.traces.login
         _require_no_obstacles(nodes)
-        with _no_sending(own.queues), _changing(login):
+        with _no_sending(own.senders), _changing(login):
             if nodes.registered and nodes.number:
                 remove_member(self._client, login)
                 _require_no_obstacles(self._client.plan_erasure(login))
-            for queue in set(own.queues) - own.steps.keys():
-                own.clean_queue(queue)
+            for path in own.databases.keys() - own.steps.keys():
+                own.databases[path]()
             for step in own.steps.values():
                 step()
             if nodes.known:
@@ -249,7 +256,7 @@ class Eraser:
             nodes = self._client.plan_erasure(login, spellings=others[:MAX_SPELLINGS])
         return _Survey(nodes, own, traces)
 
-    def _in_files(self, survey: _Survey, skip: Sequence[Path] = ()) -> list[Remnant]:
+    def _in_files(self, survey: _Survey, skip: Collection[Path] = ()) -> list[Remnant]:
         heads, unread = read_heads(self._folders, self._code_lists)
         searched = {path: head for path, head in heads.items() if path not in skip}
         found = search_files(searched, survey.traces)
@@ -275,10 +282,10 @@ def _require_no_obstacles(nodes: PlanErasureResponse) -> None:
 
 
 @contextmanager
-def _no_sending(queues: Sequence[Path]) -> Generator[None]:
+def _no_sending(folders: Collection[Path]) -> Generator[None]:
     """Keep senders out: one that has begun would write the person into the queue again."""
     with ExitStack() as locks:
-        if not all(locks.enter_context(sender_lock(queue.parent)) for queue in queues):
+        if not all(locks.enter_context(sender_lock(each / QUEUE_FOLDER)) for each in folders):
             problem = "mail is being sent from this folder already; wait until that has ended"
             raise local_error(problem, code="mail-busy")
         yield
@@ -321,7 +328,7 @@ def _counted(survey: _Survey) -> Iterator[Remnant]:
         RemnantKind.CODE_LIST: int(bool(nodes.number) and not own.has_code_list),
         RemnantKind.MEMBER_LIST: int(bool(traces.numbers)),
         RemnantKind.BACKUPS: 1,
-        RemnantKind.MAILS: traces.mails,
+        RemnantKind.MAILS: len(traces.mails),
         RemnantKind.LETTERS: traces.letters,
         RemnantKind.BALLOTS: nodes.ballots,
         RemnantKind.ATTENDANCE: nodes.meetings,

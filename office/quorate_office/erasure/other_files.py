@@ -14,7 +14,9 @@ from quorate_client.files.io import read_file
 from quorate_counting.formats.table import read_tables
 from quorate_counting.formats.text import InputError
 from quorate_office.erasure.own_files import HEAD_BYTES, Traces
+from quorate_office.erasure.stores import stored_texts
 from quorate_office.mail.queue import QUEUE_FILE, open_queue
+from quorate_office.store.database import STORE_FILE
 from quorate_proto.signing.name_search import NameSearch
 
 MAX_DEPTH = 3
@@ -22,6 +24,8 @@ MAX_FILES = 20_000
 MAX_FILE_BYTES = 64 << 20
 _TABLES = frozenset({".csv", ".tsv", ".xlsx", ".xls", ".ods"})
 _PACKED = frozenset({".pdf", ".doc", ".docx", ".odt", ".zip", ".gz", ".tgz", ".7z", ".tar"})
+_DATABASES = {name + end for name in (STORE_FILE, QUEUE_FILE) for end in ("", "-wal", "-shm")}
+_SQLITE = b"SQLite format 3"
 _UTF_16 = (codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)
 
 
@@ -29,6 +33,7 @@ class Finding(Enum):
     """What a search says about a file."""
 
     MENTION = auto()
+    STORED = auto()
     BACKUP = auto()
     UNSEARCHED = auto()
 
@@ -41,7 +46,7 @@ def read_heads(
     for path in (*files, *(path for folder in folders for path in _walk(folder, unread))):
         try:
             # Closing any descriptor of a database or a lock would drop this process's lock on it.
-            is_locked = path.name.startswith(QUEUE_FILE) or path.suffix == ".lock"
+            is_locked = path.name in _DATABASES or path.suffix == ".lock"
             heads[path] = b"" if is_locked else _head(path)
         except FileNotFoundError:
             continue
@@ -94,33 +99,57 @@ def search_files(heads: dict[Path, bytes], traces: Traces) -> Iterator[tuple[Pat
     """Yield the files that have a name or an address of the person, or may have one."""
     search = NameSearch((*traces.names, *traces.addresses))
     for path, head in heads.items():
-        if head.startswith(MAGIC):
-            yield path, Finding.BACKUP
-        elif search.is_in(path.name):
-            yield path, Finding.MENTION
-        elif path.suffix.lower() in _PACKED:
-            yield path, Finding.UNSEARCHED
-        else:
-            try:
-                if _has_person(path, head, search):
-                    yield path, Finding.MENTION
-            except LocalError:
-                if path.exists():
-                    yield path, Finding.UNSEARCHED
+        try:
+            if path.name == STORE_FILE:
+                yield from dict(_search_store(path.parent, search)).items()
+            elif finding := _search_file(path, head, search):
+                yield path, finding
+        except LocalError:
+            if path.exists():
+                yield path, Finding.UNSEARCHED
+
+
+def _search_store(folder: Path, search: NameSearch) -> Iterator[tuple[Path, Finding]]:
+    for name, content in stored_texts(folder):
+        if search.is_in(name) or (_is_text(content[:HEAD_BYTES]) and _is_in_text(content, search)):
+            yield folder / name, Finding.STORED
+        elif Path(name).suffix.lower() in _PACKED:
+            yield folder / name, Finding.UNSEARCHED
+
+
+def _search_file(path: Path, head: bytes, search: NameSearch) -> Finding | None:
+    if head.startswith(MAGIC):
+        return Finding.BACKUP
+    if search.is_in(path.name):
+        return Finding.MENTION
+    if path.suffix.lower() in _PACKED:
+        return Finding.UNSEARCHED
+    return Finding.MENTION if _has_person(path, head, search) else None
 
 
 def _has_person(path: Path, head: bytes, search: NameSearch) -> bool:
     if path.name == QUEUE_FILE:
-        with open_queue(path.parent, create=False) as queue:
+        with open_queue(path.parent) as queue:
             return search.is_in(*queue.all_words())
     is_table = path.suffix.lower() in _TABLES
-    if not head or (b"\0" in head and not is_table and not head.startswith(_UTF_16)):
+    is_database = head.startswith(_SQLITE) or STORE_FILE in path.name  # a copy, or a damaged one
+    if not head or not (is_table or is_database or _is_text(head)):
         return False
     content = read_file(path, limit=MAX_FILE_BYTES)
+    if is_database:  # nothing separates the values of a row
+        return search.may_be_in(content.decode(errors="replace"))
     if is_table:
         with suppress(InputError):
             rows = (row for table in read_tables(content) for row in table.rows)
             return any(search.is_spread_over(row.cells) for row in rows)
+    return _is_in_text(content, search)
+
+
+def _is_text(head: bytes) -> bool:
+    return b"\0" not in head or head.startswith(_UTF_16)
+
+
+def _is_in_text(content: bytes, search: NameSearch) -> bool:
     return search.is_in(html.unescape(_decode(content)))
 
 

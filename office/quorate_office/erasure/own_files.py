@@ -1,7 +1,8 @@
 """Finds and removes a person in the files that Quorate writes on the officer's machine.
 
-These are code lists, exports of the roll, letters, their tables for a mail merge, the mail queue
-and kept mail. A file is recognised by its content, so copies and renamed files are found too.
+These are the store and what was written from it: code lists, exports of the roll, letters, their
+tables for a mail merge and kept mail. These are recognised by their content, so copies and renamed
+files are found too. The mail queue of an earlier release is cleaned with its folder's store.
 
 Rule 1. A table is changed only if it has a number or a key of this cluster's roll. Another
         organisation's list may have the same name for somebody else.
@@ -13,20 +14,24 @@ import csv
 import io
 import re
 import unicodedata
-from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from email.parser import BytesHeaderParser
 from email.utils import parseaddr
 from functools import partial
 from itertools import chain
 from pathlib import Path
+from typing import Any
 
 from quorate_client import LocalError
 from quorate_client.files.io import read_error, write_file, writing
 from quorate_common.files.writing import AtomicFile
-from quorate_office.mail.queue import QUEUE_FILE, State, open_queue
+from quorate_office.erasure.stores import StoredPeople
+from quorate_office.mail.queue import State, open_queue
 from quorate_office.roll.credentials import COLUMNS, FIRST_NUMBER
 from quorate_office.roll.csv_table import escape_formulas, read_rows
+from quorate_office.store.database import STORE_FILE
+from quorate_office.store.schema.mail import RELEASED_QUEUE
 
 HEAD_BYTES = 8192
 """The start of a file, by which its kind is recognised."""
@@ -47,7 +52,8 @@ class Traces:
     numbers: set[int] = field(default_factory=set[int])
     """Their numbers on the signed roll."""
     letters: int = 0
-    mails: int = 0
+    mails: set[str] = field(default_factory=set[str])
+    """The tokens of the mails that were handed over."""
 
     def note(self, name: str = "", address: str = "", number: int = 0) -> None:
         """Add what is given."""
@@ -57,6 +63,13 @@ class Traces:
             self.addresses.add(address.lower())
         if number:
             self.numbers.add(number)
+
+    def note_row(self, row: Mapping[str, Any]) -> None:
+        """Add what one of their rows in a database has."""
+        name = row.get("shown_as") or row.get("display_name") or row.get("name", "")
+        self.note(name, row.get("email") or row.get("address", ""), row.get("number", 0))
+        if "token" in row and row.get("state") in _HANDED_OVER:
+            self.mails.add(row["token"])
 
 
 @dataclass(frozen=True, slots=True)
@@ -119,11 +132,22 @@ class OwnFiles:
     ) -> None:
         self._traces = traces
         tables = _own_tables(heads, code_lists, marks)
-        self.has_code_list = any(each.is_code_list for each in tables)
-        homes = {each.path.parent for each in tables} | {path.parent for path in code_lists}
-        self.queues = [p for p in heads if p.name == QUEUE_FILE and p.parent.parent in homes]
+        stores = _own_stores(heads, code_lists, marks, tables)
+        self.has_code_list = any(t.is_code_list for t in tables) or any(s.lists for s in stores)
+        homes = {path.parent for path in (*code_lists, *(each.path for each in (*tables, *stores)))}
+        queues = [path for home in sorted(homes) if (path := home / RELEASED_QUEUE) in heads]
+        self.senders = {path.parent.parent for path in queues} | {each.folder for each in stores}
+        """The folders from which mail may be sent."""
+        self.databases: dict[Path, Callable[[], None]] = {
+            **{path: partial(self._clean_queue, path) for path in queues},
+            **{each.path: partial(each.erase, traces.login) for each in stores},
+        }
+        """What cleans each database. One without the person may still have deleted rows."""
         listing = [each for each in tables if self._read_table(each)]
-        queues = [path for path in self.queues if self._read_queue(path)]
+        rows = {path: self._read_queue(path) for path in queues}
+        rows |= {each.path: each.rows_of(traces.login) for each in stores}
+        for row in chain.from_iterable(rows.values()):
+            traces.note_row(row)
         self.steps: dict[Path, Callable[[], None]] = {}
         """By file, what removes the person from it, in the order of doing."""
         for path, head in heads.items():
@@ -131,7 +155,7 @@ class OwnFiles:
                 self.steps[path] = partial(self._remove_letters, path)
             elif path.parent.name.startswith("outbox-") and self._is_their_mail(head):
                 self.steps[path] = partial(_delete, path)
-        self.steps.update((path, partial(self.clean_queue, path)) for path in queues)
+        self.steps.update((path, clean) for path, clean in self.databases.items() if rows[path])
         for table in sorted(listing, key=lambda each: each.path in code_lists):
             self.steps[table.path] = partial(table.remove, traces.login, keeps_number=keeps_number)
 
@@ -142,17 +166,12 @@ class OwnFiles:
             self._traces.note(name, address, table.number(row))
         return bool(rows)
 
-    def _read_queue(self, path: Path) -> bool:
-        with open_queue(path.parent, create=False) as queue:
-            deliveries = queue.deliveries_to(self._traces.login)
-        for each in deliveries:
-            self._traces.note(each.name, each.address)
-            self._traces.mails += each.state in _HANDED_OVER
-        return bool(deliveries)
+    def _read_queue(self, path: Path) -> list[dict[str, Any]]:
+        with open_queue(path.parent) as queue:
+            return [each._asdict() for each in queue.deliveries_to(self._traces.login)]
 
-    def clean_queue(self, path: Path) -> None:
-        """Remove the person from a mail queue, with the traces of rows that were deleted before."""
-        with open_queue(path.parent, create=False) as queue:
+    def _clean_queue(self, path: Path) -> None:
+        with open_queue(path.parent) as queue:
             queue.erase(self._traces.login)
 
     def _is_their_mail(self, head: bytes) -> bool:
@@ -186,10 +205,29 @@ def read_people(
     heads: dict[Path, bytes], code_lists: Collection[Path], marks: set[int | str]
 ) -> Iterator[tuple[str, str]]:
     """Yield the login id and the display name of each row in this cluster's tables."""
-    for table in _own_tables(heads, code_lists, marks):
+    tables = _own_tables(heads, code_lists, marks)
+    for store in _own_stores(heads, code_lists, marks, tables):
+        yield from store.names()
+    for table in tables:
         for row in table.rows:
             if login := table.cell(row, "name"):
                 yield login, table.cell(row, "display_name")
+
+
+def _own_stores(
+    heads: dict[Path, bytes],
+    code_lists: Collection[Path],
+    marks: set[int | str],
+    tables: Sequence[_Table],
+) -> list[StoredPeople]:
+    """Return the stores that have a list of this cluster, or lie beside one (rule 1)."""
+    own = [*code_lists, *(each.path for each in tables)]
+    stores = (
+        StoredPeople(path.parent, [each.name for each in own if each.parent == path.parent], marks)
+        for path in heads
+        if path.name == STORE_FILE
+    )
+    return [each for each in stores if each.lists]
 
 
 def _own_tables(

@@ -95,8 +95,7 @@ def _leave_out(copy: Store) -> None:
     """Apply rule 3."""
     with copy.transaction() as database:
         for table in TABLES:
-            columns = database.execute("SELECT name FROM pragma_table_info(?)", (table.name,))
-            if ("list",) in columns.fetchall():
+            if "list" in copy.columns(table):
                 database.execute(f"DELETE FROM {table.name} WHERE list != ?", (CODES_FILE,))  # noqa: S608
         for table in reversed(TABLES):  # a trigger may write to an earlier table
             if Holds.DERIVED in table.holds or table.is_carried:

@@ -21,7 +21,8 @@ from quorate_client.errors import LocalError, local_error
 from quorate_client.files.io import writing
 from quorate_common.files.locking import lock_file
 from quorate_common.files.writing import PRIVATE
-from quorate_office.store.schema import MIGRATIONS, TABLES
+from quorate_office.store.schema import MIGRATIONS
+from quorate_office.store.schema.table import Table
 
 STORE_FILE = "office.sqlite"
 BUSY_TIMEOUT_S = 60
@@ -85,13 +86,10 @@ class Store:
             with self._within("BEGIN IMMEDIATE") as database:
                 yield database
 
-    def erase(self, login: str) -> None:
-        """Delete a member's rows from every table, and leave no trace of any deleted row."""
-        with self.transaction() as database:
-            for table in TABLES:
-                if table.person:
-                    database.execute(f"DELETE FROM {table.name} WHERE {table.person} = ?", (login,))  # noqa: S608
-        self.scrub()
+    def columns(self, table: Table) -> list[str]:
+        """Return the names of a table's columns."""
+        rows = self.query("SELECT name FROM pragma_table_info(?)", (table.name,))
+        return [name for (name,) in rows]
 
     def scrub(self) -> None:
         """Remove the copies of deleted rows from unused space and from the write-ahead log."""

@@ -67,6 +67,11 @@ class Documents:
             found.update(name for (name,) in self.store.query(f"SELECT name FROM {table.name}"))  # noqa: S608
         return sorted(name for name in found if is_document(table, name))
 
+    def refresh(self) -> None:
+        """Take up the changes to the files of all stored documents."""
+        for (name,) in self.store.query(f"SELECT name FROM {self._table.name}"):  # noqa: S608
+            self.get(name)
+
     def _path(self, name: str) -> Path:
         return self.store.folder / name
 
