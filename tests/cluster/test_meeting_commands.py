@@ -234,6 +234,29 @@ def test_tellers_keep_their_links_and_must_make_keys_first(run):
     ]
     assert run.json(invite)["tellers"] == tellers
     assert "keys yet: Tess, Tom" in run("meeting key tellers", 6)
+    assert not list(Path().glob("keys/*.tellers"))
+
+
+def test_an_interrupted_invitation_of_tellers_is_finished_by_the_next(run):
+    run.create("halfway")
+    invite = f"meeting key halfway --teller Tess --url {SITE}"
+    [teller] = run.json(invite)["tellers"]
+    run.client.put_relay(run.client.get_meeting("halfway").terms.meeting_id, [])
+    assert run.json(invite)["tellers"] == [teller]
+    assert run.client.get_relay(teller["link"].partition("#")[2]).draft
+
+
+def test_the_tellers_file_of_an_earlier_release_is_read_and_goes_with_the_meeting(run):
+    run.create("earlier")
+    meeting_id = run.client.get_meeting("earlier").terms.meeting_id.hex()
+    file, token = Path(f"keys/{meeting_id}.tellers"), "t" * 43
+    file.parent.mkdir()
+    kept = {"site": f"{SITE}/", "election_id": meeting_id, "trustees": {"Tess": {"token": token}}}
+    file.write_text(json.dumps(kept))
+    [teller] = run.json(f"meeting key earlier --teller Tess --url {SITE}")["tellers"]
+    assert teller["link"] == f"{SITE}/trustee/#{token}"
+    run("meeting delete earlier --yes")
+    assert not file.exists()
 
 
 @pytest.mark.long

@@ -25,6 +25,9 @@ from quorate_office.sealed.election_key import (
     unlock_file,
 )
 from quorate_office.sealed.passphrase import forget_passphrases
+from quorate_office.store.database import Store
+from quorate_office.store.released import Documents
+from quorate_office.store.schema.documents import TELLERS
 from quorate_record.formats.charter import Charter
 from quorate_record.formats.definition import MAX_NAME_BYTES, Trustee
 from quorate_record.formats.meeting_vote import MAX_TELLERS
@@ -159,15 +162,32 @@ def _locked(seed: bytes, file: KeyFile, words: str) -> bytes:
     return KeyFile.lock(seed, file.election_id, file.title, file.trustee.name, words).written
 
 
-def invite_tellers(
-    client: Client, folder: Path, meeting: str, names: Sequence[str], site: str
+def invite_tellers(  # noqa: PLR0913 - the tellers, and where their links lead
+    client: Client,
+    folder: Path,
+    meeting: str,
+    names: Sequence[str],
+    site: str,
+    *,
+    renew: bool = False,
 ) -> list[Teller]:
     """Make a link for each teller, in the order in which they open ballots. Raises LocalError.
 
-    `site` is the address of the voting site. Links made before stop working. With no `names`, the
-    meeting has no tellers.
+    `site` is the address of the voting site. The same tellers keep their links, unless `renew` is
+    set. Otherwise the links made before stop working. With no `names`, there are no tellers.
     """
-    terms = client.get_meeting(meeting).terms
+    terms, names = client.get_meeting(meeting).terms, [" ".join(each.split()) for each in names]
+    contacts = _read_contacts(folder, terms)
+    if renew or not names or list(contacts.trustees) != names:
+        contacts = _new_contacts(terms, names, site)
+        with Store(folder) as store:
+            Documents(store, TELLERS).put(_contacts_name(terms), contacts.written)
+    if not terms.charter:
+        _put_relay(client, meeting, terms, contacts)
+    return list_tellers(client, folder, terms)
+
+
+def _new_contacts(terms: MeetingTerms, names: Sequence[str], site: str) -> Contacts:
     if terms.charter:
         raise local_error(
             "the meeting's trustees are fixed, since members' links depend on them",
@@ -180,18 +200,14 @@ def invite_tellers(
             code="tellers-invalid",
             most=MAX_TELLERS,
         )
-    contacts = Contacts(
+    return Contacts(
         f"{site.rstrip('/')}/", terms.meeting_id.hex(), {name: Contact() for name in names}
     )
-    ElectionKey.at(folder, terms.meeting_id).make_folder()
-    contacts.save(_contacts_file(folder, terms))
-    _put_relay(client, meeting, terms, contacts)
-    return list_tellers(client, folder, terms)
 
 
 def list_tellers(client: Client, folder: Path, terms: MeetingTerms) -> list[Teller]:
     """Return the tellers who were invited from this folder. Raises LocalError."""
-    contacts = Contacts.load(_contacts_file(folder, terms))
+    contacts = _read_contacts(folder, terms)
     sent: dict[str, Trustee] = {}
     with suppress(NotFound):  # the invitation was interrupted; making new links repeats it
         for file in client.get_relay(contacts.tokens[0]).files if contacts.trustees else ():
@@ -203,11 +219,10 @@ def list_tellers(client: Client, folder: Path, terms: MeetingTerms) -> list[Tell
 
 def retire(client: Client, folder: Path, meeting: str, terms: MeetingTerms) -> None:
     """Delete the meeting's key from this machine, and close the tellers' relay."""
-    file = _contacts_file(folder, terms)
-    if (contacts := Contacts.load(file)).trustees:
+    if (contacts := _read_contacts(folder, terms)).trustees:
         _put_relay(client, meeting, terms, contacts, closed=True)
-    with writing(file):
-        file.unlink(missing_ok=True)
+    with Store(folder, create=False) as store:
+        Documents(store, TELLERS).delete(_contacts_name(terms))
     forget_backup(folder, terms)
     ElectionKey.at(folder, terms.meeting_id).delete()
 
@@ -220,5 +235,12 @@ def _put_relay(
     client.put_relay(terms.meeting_id, contacts.tokens, draft=draft.written, closed=closed)
 
 
-def _contacts_file(folder: Path, terms: MeetingTerms) -> Path:
-    return ElectionKey.at(folder, terms.meeting_id).path.with_suffix(".tellers")
+def _read_contacts(folder: Path, terms: MeetingTerms) -> Contacts:
+    name = _contacts_name(terms)
+    with Store(folder, create=False) as store:
+        content = Documents(store, TELLERS).get(name)
+    return Contacts() if content is None else Contacts.read(content, folder / name)
+
+
+def _contacts_name(terms: MeetingTerms) -> str:
+    return f"keys/{terms.meeting_id.hex()}.tellers"

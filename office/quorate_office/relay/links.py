@@ -46,10 +46,13 @@ class Contacts:
     @classmethod
     def load(cls, file: Path) -> Self:
         """Read the file, if there is one. Raises LocalError."""
-        if not file.exists():
-            return cls()
+        return cls.read(read_file(file), file) if file.exists() else cls()
+
+    @classmethod
+    def read(cls, content: bytes, file: Path) -> Self:
+        """Parse what `written` gave. Raises LocalError, which names `file`."""
         try:
-            stored = loads(read_file(file))
+            stored = loads(content)
             trustees = {name: Contact(**each) for name, each in stored["trustees"].items()}
             return cls(**stored | {"trustees": trustees})
         except (AttributeError, KeyError, TypeError, ValueError):
@@ -57,9 +60,13 @@ class Contacts:
 
     def save(self, file: Path) -> None:
         """Write the file, for its owner only, if it has changed. Raises LocalError."""
-        content = dumps(asdict(self), indent=1).encode()
-        if not file.exists() or read_file(file) != content:
-            write_file(file, content)
+        if not file.exists() or read_file(file) != self.written:
+            write_file(file, self.written)
+
+    @property
+    def written(self) -> bytes:
+        """The stored form."""
+        return dumps(asdict(self), indent=1).encode()
 
     @property
     def tokens(self) -> list[str]:

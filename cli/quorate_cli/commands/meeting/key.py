@@ -15,9 +15,10 @@ from quorate_cli.options.meeting import (
     organisation_of,
 )
 from quorate_cli.output import console
-from quorate_client import Client, LocalError
+from quorate_client import LocalError
 from quorate_client.files.io import read_file_or_pipe, write_file
 from quorate_office.meetings import secret
+from quorate_office.meetings.meeting_key import Teller
 from quorate_record.trustees.files import MAX_BYTES
 
 
@@ -63,7 +64,8 @@ def key(  # noqa: PLR0913 - one argument per option
     words = "" if words_from is None else prompts.read_line(words_from, "the copy's passphrase")
     with settings.client() as client:
         if tellers:
-            _invite(settings, client, folder, name, tellers, organisation_of(codes, url).site)
+            site = organisation_of(codes, url).site
+            _print_links(settings, name, secret.invite_tellers(client, folder, name, tellers, site))
             return
         if restore is not None:
             content, terms = read_file_or_pipe(restore, MAX_BYTES), client.get_meeting(name).terms
@@ -102,13 +104,7 @@ def key(  # noqa: PLR0913 - one argument per option
     console.print_result(document, *lines, as_json=settings.json)
 
 
-def _invite(  # noqa: PLR0913, PLR0917 - the command's options
-    settings: Settings, client: Client, folder: Path, name: str, names: list[str], site: str
-) -> None:
-    """Print the tellers' links. The same names keep their links."""
-    tellers = secret.list_tellers(client, folder, client.get_meeting(name).terms)
-    if [each.name for each in tellers] != names:
-        tellers = secret.invite_tellers(client, folder, name, names, site)
+def _print_links(settings: Settings, name: str, tellers: list[Teller]) -> None:
     listed = [{"name": t.name, "link": t.link, "has_key": t.keys is not None} for t in tellers]
     again = console.command_line("quorate", "meeting", "key", name, *settings.flags())
     console.print_result(

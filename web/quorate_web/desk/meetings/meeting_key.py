@@ -88,11 +88,10 @@ async def set_up(ctx: DeskContext) -> None:
 @meeting_action(PATH)
 async def invite_tellers(ctx: DeskContext) -> None:
     """Make a link for each teller. Without names, do without tellers."""
-    lines = form_value(ctx.filled, "tellers").splitlines()
-    names = [" ".join(line.split()) for line in lines if line.strip()]
+    names = [line for line in form_value(ctx.filled, "tellers").splitlines() if line.strip()]
     site = parse_root_url(form_value(ctx.filled, "site").strip()) if names else ""
     name, folder = meeting_name(ctx), ctx.desk.folder
-    await ctx.desk.run(lambda client: secret.invite_tellers(client, folder, name, names, site))
+    await ctx.desk.run(lambda it: secret.invite_tellers(it, folder, name, names, site, renew=True))
 
 
 @meeting_action(PATH)
