@@ -190,6 +190,22 @@ def test_a_pause_outlasts_the_desk_and_a_run_and_a_schedule_continue(folder, ser
     assert server.recipients[4:] == [BEN, CYN]
 
 
+def test_an_unreadable_mailbox_is_shown_on_saving_and_on_every_mail_page(folder, server, election):
+    about, warning = {"election": election}, "cannot see which e-mails came back"
+    account = {"provider": "other", "server": server.url, "sender": "vote@example.org"}
+    not_imap = {"read_bounces": "yes", "bounces": server.url.replace("smtp://", "imaps://")}
+    with browser_at_desk(folder) as desk:
+        desk.post("/mail/write", data=about | {"do": "send", "sure": "yes"})
+        await_page(desk, about, "The invitations are sent")
+        saved = desk.post("/settings/mail", data=account | not_imap).text
+        assert "saved, but the test failed" in saved
+        assert "Returned mail cannot be read" in saved
+        for path in ("/mail", f"/mail?election={election}", "/settings/mail"):
+            assert warning in desk.get(path).text
+        desk.post("/settings/mail", data=account)
+        assert warning not in desk.get("/mail").text
+
+
 def test_a_corrected_address_gets_a_new_code(folder, client, server, election):
     about = {"election": election}
     with browser_at_desk(folder) as desk:

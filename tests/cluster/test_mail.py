@@ -318,6 +318,13 @@ def test_reminders_skip_who_has_voted_and_are_not_repeated_by_accident(
     assert (server.recipients, mailer.reminders(election)) == ([CYN, DAN], [tomorrow])
 
 
+def test_a_reminder_is_scheduled_only_for_the_time_of_voting(officer, election):
+    for at, why in (("2020-01-01T00:00Z", "has passed"), ("2999-01-01T00:00Z", "is too late")):
+        assert why in officer.type("mail", "schedule", election, "--at", at, exit_code=2)
+    assert Mailer(Path()).reminders(election) == []
+    assert "no invitation has been sent" in officer.type("mail", "remind", election, "--dry-run")
+
+
 def test_only_the_registrar_learns_who_has_voted(cluster, client, election):
     assert client.who_has_voted("no such election") is None
     as_operator = cluster.officer_channel("n1", "operator")

@@ -1,7 +1,7 @@
 """`quorate letters`: write voters' letters from the codes file."""
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from dataclasses import replace
+from contextlib import nullcontext
 from enum import StrEnum
 from pathlib import Path
 from typing import Annotated
@@ -21,31 +21,24 @@ from quorate_cli.options.locale import Language, check_zone
 from quorate_cli.options.mail_account import as_option_error
 from quorate_cli.options.prompts import read_text
 from quorate_cli.output import console
+from quorate_cli.output.mail import print_unverified, warn_of_local_links
 from quorate_cli.output.progress import count_progress
 from quorate_cli.output.roll import print_skipped
 from quorate_client import LocalError
-from quorate_office.letters.mailing import (
-    FILES,
-    LetterElection,
-    Mailing,
-    Recipients,
-    election_from_cluster,
-    election_from_file,
-    find_recipients,
-    in_groups,
-    parse_root_url,
+from quorate_office.letters.mailing import FILES, election_from_file
+from quorate_office.letters.printing import (
+    PAGES_FILE,
+    TABLE_FILE,
+    Letters,
+    NoLettersError,
+    Order,
+    prepare_letters,
 )
-from quorate_office.letters.render import (
-    MAX_OWN_LINES,
-    fits_letter,
-    write_folder,
-    write_pages,
-    write_table,
-)
-from quorate_office.mail import Kind, Mailer, Words
+from quorate_office.letters.render import MAX_OWN_LINES, write_folder
+from quorate_office.mail import Words
+from quorate_office.mail_account import SettingError
 from quorate_office.organisation import Organisation
 from quorate_office.roll.credentials import CodeList, Letter
-from quorate_proto.signing.confusables import spellings
 
 
 class Paper(StrEnum):
@@ -137,53 +130,38 @@ def letters(  # noqa: PLR0913 - what letters differ in
     --contact "Ada, 030 1234567" --site https://vote.example.org
     """
     stored = Organisation.load(codes.parent)
-    organisation, contact = organisation or stored.name, contact or stored.contact
     if not site and (default := stored.with_hosted_site(codes.parent).site):
         site = [default]
     if not site:
         raise typer.BadParameter("--site is missing")
     if not codes.exists():
         raise LocalError(f"{codes}: no such file; `quorate roll import --codes {codes}` writes it")
-    everybody = CodeList(codes)
-    only = [_as_listed(everybody, name) for name in only or ()]
-    listed = [letter for letter in everybody if not only or letter.name in only]
-    ballot, found = _ballot_and_recipients(settings, election, listed)
-    mailer, name = Mailer(codes.parent, stored), None if ballot is None else ballot.name
-    if not_mailed:
-        found = replace(found, letters=mailer.unreachable(name, found.letters))
     with as_option_error():
         words = Words(text=read_text(text_from)) if text_from else None
-    if not found.letters:
-        print_skipped("letter", found.others, only)
-        raise LocalError(f"{codes}: nobody on this list gets a letter; nothing was written")
-    occasion = Mailing(
-        organisation=organisation,
-        contact=contact,
-        sites=tuple(map(parse_root_url, site)),
+    is_file = election is not None and election.endswith(FILES)
+    order = Order(
+        organisation=organisation or stored.name,
+        contact=contact or stored.contact,
+        sites=site,
+        election=election_from_file(file_name(election)) if election and is_file else election,
+        only=only or (),
+        not_mailed=not_mailed,
+        words=words,
+        language=language or stored.language,
+        paper=paper.value,
         zone=stored.zone if zone is None else ZoneInfo(zone),
-        ballot=ballot,
-        text=(words or mailer.words(name or "", Kind.INVITATION)).text,
     )
-    if not fits_letter(occasion.text):
-        console.warn(
-            f"your own words have more than {MAX_OWN_LINES} printed lines, and are left out; "
-            "give shorter ones with --text-from"
-        )
-    target = folder or codes.with_suffix("")
+    done = _prepare(settings, codes, order)
+    found, target = done.found, folder or codes.with_suffix("")
     with count_progress("letters", len(found.letters), shown=not settings.json) as progress:
         parts = _parts(found.letters, split or len(found.letters), progress)
-        files = {
-            name: write_pages(
-                occasion, part, language=language or stored.language, paper=paper.value
-            )
-            for name, part in parts.items()
-        }
-        write_folder(target, {**files, "merge.csv": write_table(occasion, found.letters)})
-    print_skipped("letter", found.others, only)
-    e = "" if ballot is None else ballot.e
+        files = {name: done.pages(part) for name, part in parts.items()}
+        write_folder(target, {**files, TABLE_FILE: done.table()})
+    print_skipped("letter", found.others)
+    e = done.mailing.ballot.e if done.mailing.ballot else ""
     document = {
         "folder": str(target),
-        "files": [*files, "merge.csv"],
+        "files": [*files, TABLE_FILE],
         "letters": len(found.letters),
         "e": e,
     }
@@ -197,38 +175,33 @@ def letters(  # noqa: PLR0913 - what letters differ in
     )
 
 
-def _as_listed(listed: CodeList, typed: str) -> str:
-    """Return a voter's name as it is on the list."""
-    for name in spellings(typed):
-        if listed.get(name) is not None:
-            return name
-    raise LocalError(f"{typed!r} is not on the list {listed.path}")
-
-
-def _ballot_and_recipients(
-    settings: Settings, election: str | None, listed: list[Letter]
-) -> tuple[LetterElection | None, Recipients]:
-    """Return the election's ballot, and the voters who get a letter."""
-    if election is None:
-        return None, Recipients(listed)
-    if election.endswith(FILES):
-        ballot = election_from_file(file_name(election))
-        letters = in_groups(listed, ballot.groups)
-        if ballot.sealed and len(letters) > sum(of.holders for of in ballot.sealed.classes):
-            console.warn(
-                "this list has more members than the election's frozen roll; to leave out those "
-                "who cannot vote, give --election the election's name instead of its file"
-            )
-        return ballot, Recipients(letters)
-    with settings.client() as client:
-        ballot, is_known = election_from_cluster(client, election)
-        found = find_recipients(client, listed, ballot)
-    if not is_known:
-        console.print_note(
-            f"fingerprint  {ballot.e}: compare it with the one that `quorate election announce` "
-            "showed"
+def _prepare(settings: Settings, codes: Path, order: Order) -> Letters:
+    """Prepare the letters, and print their warnings. Only an election's name needs the cluster."""
+    try:
+        with settings.client() if isinstance(order.election, str) else nullcontext() as client:
+            done = prepare_letters(client, CodeList(codes), order)
+    except NoLettersError as error:
+        print_skipped("letter", error.others)
+        raise
+    except SettingError as error:
+        if option := {"organisation": "--from", "contact": "--contact"}.get(error.field):
+            raise typer.BadParameter(str(error), param_hint=option) from None
+        raise
+    if done.mailing.ballot and not done.is_verified:
+        print_unverified(done.mailing.ballot.e)
+    if done.has_local_links:
+        warn_of_local_links(done.mailing.sites[0])
+    if done.exceeds_frozen_roll:
+        console.warn(
+            "this list has more members than the election's frozen roll; to leave out those "
+            "who cannot vote, give --election the election's name instead of its file"
         )
-    return ballot, found
+    if done.omits_words:
+        console.warn(
+            f"your own words have more than {MAX_OWN_LINES} printed lines, and are left out; "
+            "give shorter ones with --text-from"
+        )
+    return done
 
 
 def _parts(
@@ -243,6 +216,6 @@ def _parts(
 
     begins = range(0, len(letters), most)
     if len(begins) == 1:
-        return {"letters.html": taken(0)}
+        return {PAGES_FILE: taken(0)}
     digits = len(str(len(begins)))
     return {f"letters-{at:0{digits}}.html": taken(first) for at, first in enumerate(begins, 1)}

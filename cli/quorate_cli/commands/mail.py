@@ -25,7 +25,6 @@ from quorate_cli.output.roll import print_skipped
 from quorate_cli.output.times import format_iso, format_time
 from quorate_client import LocalError, NotDone, Unknown
 from quorate_client.validation import parse_time
-from quorate_common.address import is_local_url
 from quorate_office.mail import FAILED, Ending, Kind, Mailer, Plan, Report, Request, State, Words
 from quorate_office.mail.planning import REMINDER_GAP_S
 from quorate_office.roll.credentials import CodeList
@@ -183,17 +182,15 @@ def send_test(  # noqa: PLR0913 - its options
 
     Example: quorate mail test board --to ada@example.org
     """
-    mailer, plan = options.mailer(), None
-    if election is not None:
+    mailer, outbox = options.mailer(), None
+    if election is None:
+        address = mailer.send_test(to or "")
+    else:
         words = _words(mailer.words(election, kind), subject, text_from)
+        request = Request(election, kind, words=words)
         with settings.client() as client:
-            plan = mailer.plan(client, Request(election, kind, words=words))
-        if words is not None:
-            mailer.set_words(plan.audience.election.name, kind, words)
-    address = mailer.send_test(to or "", plan)
-    line = f"sent: a test mail to {address}"
-    if plan is not None and plan.is_practice:
-        line = f"kept: a test mail in {mailer.outbox(plan.audience.election.name).folder}"
+            address, outbox = mailer.send_preview(client, request, to or "")
+    line = f"kept: a test mail in {outbox.folder}" if outbox else f"sent: a test mail to {address}"
     console.print_result({"to": address}, line, as_json=settings.json)
 
 
@@ -270,14 +267,11 @@ def schedule(  # noqa: PLR0913 - its options
     Example: quorate mail schedule board --at 2030-01-30T09:00+01:00
     """
     mailer = options.mailer(may_ask=run)
-    if at or clear:
-        times = [*(() if clear else mailer.reminders(election)), *map(_future_time, at or ())]
-        if at:
-            with settings.client() as client:
-                ends = client.get_election(election).end_time.ToDatetime(UTC)
-            if max(times) >= ends:
-                raise typer.BadParameter(f"voting ends at {format_time(ends)}", param_hint="--at")
-        mailer.set_reminders(election, set(times))
+    if at:
+        with settings.client() as client:
+            mailer.add_reminders(client, election, [*map(_time, at)], clear=clear)
+    elif clear:
+        mailer.set_reminders(election, ())
     if run:
         with settings.client() as client:
             due = [each for each in mailer.due_reminders(client) if each.election == election]
@@ -353,14 +347,13 @@ def _send(  # noqa: PLR0913 - the options
 def _warn(mailer: Mailer, plan: Plan) -> None:
     print_skipped("mail", plan.audience.skipped)
     if not plan.audience.is_verified:
-        console.print_note(
-            f"fingerprint  {plan.audience.election.e}: compare it with the one that `quorate "
-            "election announce` showed"
-        )
+        mail.print_unverified(plan.audience.election.e)
     if plan.ends_too_late:
         console.warn("at this rate and daily limit, voting ends before the last mail is sent")
-    if is_local_url(mailer.organisation.site) and not plan.is_practice:
-        console.warn(f"the links lead to {mailer.organisation.site}, which only this machine opens")
+    if plan.lacks_invitation:
+        console.warn("no invitation has been sent; `quorate mail invite` sends it")
+    if mailer.has_local_links(plan.audience.election.groups):
+        mail.warn_of_local_links(mailer.organisation.site)
 
 
 def _report(
@@ -419,11 +412,8 @@ def _login_id(codes: CodeList, typed: str) -> str:
     return found[0]
 
 
-def _future_time(typed: str) -> datetime:
+def _time(typed: str) -> datetime:
     try:
-        time = parse_time(typed)
+        return parse_time(typed)
     except ValueError as problem:
         raise typer.BadParameter(f"{typed!r} {problem}", param_hint="--at") from None
-    if time <= datetime.now(UTC):
-        raise typer.BadParameter(f"{typed!r} has passed", param_hint="--at")
-    return time

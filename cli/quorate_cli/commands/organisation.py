@@ -12,8 +12,10 @@ from quorate_cli.options.mail_account import as_option_error, with_given
 from quorate_cli.options.prompts import ask_secret, in_terminal, read_line
 from quorate_cli.output import console
 from quorate_client.files.io import read_file
+from quorate_common.commands import command_output
+from quorate_office.mail.account import save_account
 from quorate_office.mail_account import check_line
-from quorate_office.organisation import MAX_LOGO_BYTES, Organisation, change_settings, load_password
+from quorate_office.organisation import MAX_LOGO_BYTES, Organisation, load_password
 
 app = typer.Typer(help="Set your organisation's name, voting site and mail account once.")
 
@@ -102,7 +104,11 @@ def set_(  # noqa: PLR0913 - one for each setting
     password = _new_password(password_from, ask=ask_password)
     picture = (logo.name, read_file(logo, limit=MAX_LOGO_BYTES)) if logo else None
     with as_option_error():
-        change_settings(folder, change, logo=picture, password=password)
+        problem = save_account(
+            folder, change, logo=picture, password=password, run_command=command_output
+        )
+    if problem:
+        console.warn(f"the settings are saved, but {problem}")
     _print(folder, as_json=as_json)
 
 

@@ -5,6 +5,7 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from datetime import UTC, datetime
 
+from quorate_cli.output import console
 from quorate_cli.output.times import format_iso, format_time
 from quorate_office.mail import Batch, Delivery, Ending, Kind, Plan, Report, State, describe_reason
 
@@ -38,6 +39,19 @@ def plan_lines(plan: Plan, kind: Kind) -> Iterator[str]:
         yield "  everybody is reminded, since this election does not tell who has voted"
     elif plan.audience.voted:
         yield f"  left out, since they have voted: {plan.audience.voted:,}"
+
+
+def print_unverified(fingerprint: str) -> None:
+    """Ask the officer to compare a sealed election's fingerprint."""
+    console.print_note(
+        f"fingerprint  {fingerprint}: compare it with the one that `quorate election announce` "
+        "showed"
+    )
+
+
+def warn_of_local_links(site: str) -> None:
+    """Warn that voters cannot open their links."""
+    console.warn(f"the links lead to {site}, which only this machine opens")
 
 
 def ending_line(report: Report) -> str:

@@ -6,8 +6,9 @@ Rule 2. Runs take turns at the queue's lock, and wait while the cluster does not
 Rule 3. Scheduled reminders begin, and bounces are read, only after `schedule`.
 """
 
+import logging
 import time
-from collections.abc import Callable, Generator
+from collections.abc import Callable, Collection, Generator
 from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
 from functools import partial
@@ -15,13 +16,14 @@ from itertools import count
 from pathlib import Path
 from threading import Event, RLock
 
-from quorate_client import Client, LocalError, NotDone, QuorateError
+from quorate_client import Client, ElectionState, LocalError, NotDone, QuorateError
 from quorate_common.messages import message_of
 from quorate_office.jobs.runner import Runner
 from quorate_office.letters.mailing import election_or_meeting
 from quorate_office.mail.mailer import Mailer, Request, describe_reason
 from quorate_office.mail.queue import Kind, MailQueue
 from quorate_office.mail.sending import Ending, Progress
+from quorate_office.roll.cards import unended_meetings
 
 POLL_S = 30
 BOUNCE_POLL_S = 600
@@ -29,6 +31,8 @@ BOUNCE_WINDOW_S = 7 * 86_400
 """Bounces are looked for this long after a batch began."""
 RETRY_S = 2
 _serials = count()
+
+log = logging.getLogger(__name__)
 
 
 @dataclass(slots=True)
@@ -78,6 +82,25 @@ class BackgroundSender:
             ended = [id(each) for each in runs if each.ended.is_set()]
             self._runs = [*(each for each in self._runs if id(each) not in ended), run]
         return run
+
+    def send_new_codes(self, logins: Collection[str]) -> bool:
+        """Start to resend the current invitations that are out. Returns whether there are any.
+
+        A failure is only logged: the codes are in force, and the invitations show as unsent.
+        """
+        try:
+            with self._connect() as client:
+                requests = [
+                    request
+                    for name, groups in _under_way(client)
+                    if (request := self._mailer(groups).new_code_request(client, name, logins))
+                ]
+            for request in requests:
+                self.start(request)
+        except QuorateError as error:
+            log.warning("new codes were not sent: %s", error.code)
+            return False
+        return bool(requests)
 
     def runs(self, election: str, kind: Kind | None = None) -> list[Run]:
         """Return an election's runs that are active, or have ended since the last one began."""
@@ -159,3 +182,11 @@ class BackgroundSender:
     def _note(self, request: Request, *, is_running: bool) -> None:
         with MailQueue.open(self._folder) as queue:
             queue.note_run(request.election, request.kind, is_running=is_running)
+
+
+def _under_way(client: Client) -> list[tuple[str, list[str]]]:
+    """Return the name and the groups of each election and meeting that has not ended."""
+    listed = client.list_elections(page_size=1000)
+    current = {ElectionState.OPEN, ElectionState.ANNOUNCED}
+    found = [(e.name, list(e.groups)) for e in listed if e.state in current and not e.meeting]
+    return found + [(each.name, list(each.groups)) for each in unended_meetings(client)]

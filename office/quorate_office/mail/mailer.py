@@ -13,9 +13,10 @@ from typing import NamedTuple
 
 from quorate_client import Client, ElectionState, NotDone
 from quorate_client.errors import LocalError, local_error
+from quorate_common.address import is_local_url
 from quorate_common.messages import Message, message_of
 from quorate_common.sample_members import is_practice
-from quorate_office.letters.mailing import LetterElection
+from quorate_office.letters.mailing import LetterElection, election_or_meeting
 from quorate_office.letters.wording import Wording
 from quorate_office.mail.audience import Audience, find_audience, identity_of
 from quorate_office.mail.bounces import check_imap, read_bounces, unreadable
@@ -39,7 +40,7 @@ from quorate_office.mail.queue import (
 from quorate_office.mail.replies import Outcome
 from quorate_office.mail.sending import Ending, Progress, SendLoop, Transport
 from quorate_office.mail.smtp import SmtpTransport
-from quorate_office.mail_account import MailAccount, parse_email
+from quorate_office.mail_account import MailAccount, SettingError, parse_email
 from quorate_office.organisation import Organisation, load_password
 from quorate_office.roll.credentials import CodeList, Letter
 from quorate_office.roll.renewal import check_renewal, renew_codes
@@ -95,6 +96,7 @@ class Plan:
         preview: the mail, for a sample voter with a code that does not work.
         composer: writes each voter's mail.
         renews_codes: sending begins by replacing the voters' codes.
+        lacks_invitation: it is a reminder, and no invitation has been sent.
     """
 
     audience: Audience
@@ -105,6 +107,7 @@ class Plan:
     preview: Mail
     composer: Composer = field(repr=False)
     renews_codes: bool
+    lacks_invitation: bool = False
 
     @property
     def counts(self) -> Counter[State]:
@@ -225,6 +228,39 @@ class Mailer:
         """Raise LocalError if the plan needs a mail account, and none is set up."""
         self._transport(plan.audience.election)
 
+    def has_account(self, groups: Sequence[str]) -> bool:
+        """Return whether there is a way to send mail to these groups. A practice needs none."""
+        return is_practice(groups) or self.organisation.mail.is_set_up
+
+    def has_local_links(self, groups: Sequence[str]) -> bool:
+        """Return whether real members would get links that only this machine can open."""
+        site = self.organisation.site
+        return bool(site) and is_local_url(site) and not is_practice(groups)
+
+    def send_preview(
+        self, client: Client, request: Request, address: str = ""
+    ) -> tuple[str, Outbox | None]:
+        """Store a request's words, and `send_test` its mail with a sample code.
+
+        Returns the address, and the outbox if that has kept the mail.
+        """
+        plan = self.plan(client, request)
+        name = plan.audience.election.name
+        if request.words is not None:
+            self.set_words(name, request.kind, request.words)
+        return self.send_test(address, plan), self.outbox(name) if plan.is_practice else None
+
+    def new_code_request(
+        self, client: Client, name: str, logins: Collection[str]
+    ) -> Request | None:
+        """Return the resend that brings voters their new codes, if the invitations are out."""
+        batches = self.batches(election_or_meeting(client, name))
+        if all(each.kind != Kind.INVITATION for each in batches):
+            return None
+        letters = self._audience(client, Request(name)).letters
+        due = tuple(each.name for each in letters if each.email and each.name in logins)
+        return Request(name, resend=due) if due else None
+
     def send_test(self, address: str = "", plan: Plan | None = None) -> str:
         """Send a plan's preview, or else a mail that tests the account. Returns the address.
 
@@ -297,11 +333,36 @@ class Mailer:
 
     def set_reminders(self, election: str, times: Collection[datetime]) -> None:
         """Replace an election's scheduled reminders. The times must have a zone."""
-        if len(times) > MAX_REMINDERS:
-            problem = f"at most {MAX_REMINDERS} reminders can be scheduled"
-            raise local_error(problem, code="mail-too-many-reminders", most=MAX_REMINDERS)
-        with MailQueue.open(self._folder) as queue:
-            queue.set_reminders(election, [each.timestamp() for each in times])
+        self._change_reminders(election, lambda _: {each.timestamp() for each in times})
+
+    def add_reminders(
+        self, client: Client, election: str, times: Collection[datetime], *, clear: bool = False
+    ) -> None:
+        """Schedule reminders, with `clear` instead of the others. Raises SettingError too."""
+        ends = client.get_election(election).end_time.ToDatetime(UTC)
+        for at in times:
+            if not (now := datetime.now(UTC)) < at < ends:
+                why = (
+                    "has passed" if at <= now else f"is too late: voting ends at {ends.isoformat()}"
+                )
+                problem = Message(f"{at.isoformat()} {why}", code="mail-reminder-time")
+                raise SettingError("at", problem)
+        added = {each.timestamp() for each in times}
+        self._change_reminders(election, lambda known: added if clear else known | added)
+
+    def drop_reminder(self, election: str, at: datetime) -> None:
+        """Take one reminder off the schedule."""
+        self._change_reminders(
+            election, lambda known: {due for due in known if datetime.fromtimestamp(due, UTC) != at}
+        )
+
+    def _change_reminders(self, election: str, change: Callable[[set[float]], set[float]]) -> None:
+        with MailQueue.open(self._folder) as queue, queue.store.transaction():
+            times = change({due for name, due in queue.reminders() if name == election})
+            if len(times) > MAX_REMINDERS:
+                problem = f"at most {MAX_REMINDERS} reminders can be scheduled"
+                raise local_error(problem, code="mail-too-many-reminders", most=MAX_REMINDERS)
+            queue.set_reminders(election, sorted(times))
 
     def due_reminders(self, client: Client) -> list[Request]:
         """Return the reminders to `send` now. Several that were missed become one.
@@ -431,7 +492,8 @@ class Mailer:
         preview = composer.compose(Letter(10**11, name, "", 1, _SAMPLE_CODE, ""), "")
         seconds = estimate_s(self._account(election), queue.handovers(now), len(pending), now)
         renews = request.fresh_codes and batch is None and kind in {Kind.NOTICE, Kind.INVITATION}
-        return Plan(audience, batch, deliveries, pending, seconds, preview, composer, renews)
+        lacks = kind == Kind.REMINDER and all(each.kind != Kind.INVITATION for each in batches)
+        return Plan(audience, batch, deliveries, pending, seconds, preview, composer, renews, lacks)
 
     def _send_for_a_while(
         self, loop: SendLoop, request: Request, audience: Audience, batch: int | None

@@ -168,3 +168,20 @@ def test_saving_tests_imap_and_the_last_failure_is_shown_until_it_works(tls, tmp
         trusting = replace(account, ca=tls.ca)
         assert save_account(tmp_path, lambda old: replace(old, mail=trusting)) is None
     assert Mailer(tmp_path).mailbox_failure() is None
+
+
+def test_the_command_that_saves_the_account_tests_imap_too(tls, tmp_path, capsys):
+    (password := tmp_path / "typed").write_text("secret")
+    words = ["organisation", "set", "--folder", str(tmp_path)]
+    with socket.create_server(("127.0.0.1", 0)) as listener, ThreadPoolExecutor(1) as thread:
+        listener.settimeout(60)
+        url = f"imaps://127.0.0.1:{listener.getsockname()[1]}"
+        thread.submit(serve_imap, listener, tls.context)
+        login = ["--user", "vote", "--password-from", str(password)]
+        assert main([*words, *login, "--bounces", url]) == 0
+        assert "certificate" in capsys.readouterr().err
+        session = thread.submit(serve_imap, listener, tls.context)
+        assert main([*words, "--smtp-ca", str(tls.ca)]) == 0
+    assert (b"EXAMINE", b'"INBOX"') in session.result()
+    assert not capsys.readouterr().err
+    assert Mailer(tmp_path).mailbox_failure() is None

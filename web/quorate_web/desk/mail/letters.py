@@ -9,38 +9,23 @@ import asyncio
 import re
 import secrets
 from collections.abc import Iterator
-from dataclasses import replace
-from datetime import UTC, datetime
-from itertools import chain, count, islice
-from pathlib import Path
-from typing import NamedTuple
+from itertools import islice
 from zoneinfo import ZoneInfo
 
 from starlette.responses import FileResponse, Response, StreamingResponse
 
-from quorate_client import Client, LocalError, NotFound
-from quorate_common.address import is_local_url
+from quorate_client import LocalError, NotFound
 from quorate_office import practice
 from quorate_office.accounts.store import AccountStore
 from quorate_office.i18n import LANGUAGES
-from quorate_office.letters.mailing import (
-    PAPERS,
-    Mailing,
-    Recipients,
-    election_from_cluster,
-    find_recipients,
-    parse_root_url,
-)
-from quorate_office.letters.render import fits_letter, write_folder, write_pages, write_table
-from quorate_office.mail import Kind, Mailer
-from quorate_office.mail_account import SettingError, check_line, checking
-from quorate_office.organisation import MAX_NAME_CHARS, Organisation
+from quorate_office.letters.mailing import PAPERS
+from quorate_office.letters.printing import PAGES_FILE, TABLE_FILE, Letters, Order, prepare_letters
+from quorate_office.mail_account import SettingError
 from quorate_office.roll.credentials import CodeList
-from quorate_proto.signing.confusables import spellings
 from quorate_web.desk.fields import FieldError
 from quorate_web.desk.mail.mail_state import site_for, subject_of
 from quorate_web.desk.paging import current_elections
-from quorate_web.desk.refusals import DeskError, describe_error
+from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.desk.state import DeskSite, keep_recent
 from quorate_web.server.forms import FormFields, form_value
@@ -51,28 +36,9 @@ REQUIRED = {
     "organisation": lazy("Enter your organisation's name."),
     "entrances": lazy("Enter the address of the voting site."),
 }
-PAGES_FILE, TABLE_FILE = "letters.html", "merge.csv"
 _PARTS_PER_CHUNK = 1000
 _FOLDER = re.compile(r"letters-[0-9]{8}-[0-9]{6}(-[0-9]{1,9})?")
 _LETTER_POLICY = "default-src 'none'; style-src 'unsafe-inline'; frame-ancestors 'none'"
-
-
-class Letters(NamedTuple):
-    """The letters' settings and recipients."""
-
-    mailing: Mailing
-    found: Recipients
-    language: str
-    paper: str
-
-    def pages(self) -> Iterator[str]:
-        """Yield the letters as HTML."""
-        letters = self.found.letters
-        return write_pages(self.mailing, letters, language=self.language, paper=self.paper)
-
-    def table(self) -> Iterator[str]:
-        """Yield the letters as CSV."""
-        return write_table(self.mailing, self.found.letters)
 
 
 @desk_page
@@ -115,16 +81,15 @@ async def write(ctx: DeskContext) -> Response:
     if missing := [name for name in REQUIRED if not form_value(filled, name).strip()]:
         return await _form(ctx, filled, *(FieldError(name, REQUIRED[name]) for name in missing))
     try:
-        done = await desk.run(lambda client: _prepare(client, desk, filled))
-        async with desk.state.codes_lock:
-            folder = None if desk.hosted else await asyncio.to_thread(_write, desk, done)
+        done, folder = await _prepare(desk, filled), None
+        if not desk.hosted:
+            async with desk.state.codes_lock:
+                folder = await asyncio.to_thread(done.write_new_folder, desk.folder)
     except LocalError as failure:
         field = failure.field if isinstance(failure, SettingError) else "who"
-        return await _form(ctx, filled, FieldError(field, describe_error(failure)))
-    ballot, site = done.mailing.ballot, done.mailing.sites[0]
-    is_practice = ballot is not None and practice.is_practice(ballot.groups)
-    if not is_practice:
-        _remember(desk, done.mailing)
+        error = FieldError("entrances" if field == "sites" else field, describe_error(failure))
+        return await _form(ctx, filled, error)
+    await asyncio.to_thread(done.remember_sender, desk.folder)
     keep_recent(ctx.own.letter_forms, batch := secrets.token_urlsafe(9), filled)
     return ctx.render_desk(
         "mail/printed.html",
@@ -132,62 +97,25 @@ async def write(ctx: DeskContext) -> Response:
         done=done,
         folder=folder,
         election=form_value(filled, "election"),
-        has_words=fits_letter(done.mailing.text),
-        local_address=site if is_local_url(site) and not is_practice else "",
         others=[(error_text(reason), names) for reason, names in done.found.others.items()],
     )
 
 
-def _prepare(client: Client, desk: DeskSite, filled: FormFields) -> Letters:
+async def _prepare(desk: DeskSite, filled: FormFields) -> Letters:
     """Return the letters that a form asks for. Raises LocalError."""
-    name, only = form_value(filled, "election"), form_value(filled, "only").strip()
-    sender, contact = (form_value(filled, field).strip() for field in ("organisation", "contact"))
-    check_line("organisation", sender, MAX_NAME_CHARS)
-    check_line("contact", contact)
-    with checking("entrances"):
-        sites = tuple(map(parse_root_url, form_value(filled, "entrances").split()))
-    ballot = election_from_cluster(client, name)[0] if name else None
-    mailer = Mailer(desk.folder, desk.organisation)
-    listed = [each for each in CodeList(desk.letters) if not only or each.name in spellings(only)]
-    found = find_recipients(client, listed, ballot)
-    if only:
-        found = Recipients(found.letters)
-    elif form_value(filled, "who") == "not-mailed" and found.letters:
-        found = replace(found, letters=mailer.unreachable(name or None, found.letters))
-        if not found.letters:
-            raise DeskError(lazy("Everybody can be reached by e-mail, so nobody needs a letter."))
-    if not found.letters:
-        raise DeskError(lazy("Nobody on this list gets a letter: %(file)s", file=str(desk.letters)))
-    zone, text = ZoneInfo(desk.settings.time_zone), mailer.words(name, Kind.INVITATION).text
-    mailing = Mailing(sender, contact, sites, zone, ballot, text=text)
-    language, paper = form_value(filled, "language"), form_value(filled, "paper")
-    language, paper = (
-        language if language in LANGUAGES else "en",
-        paper if paper in PAPERS else "a4",
+    only, language, paper = (form_value(filled, name) for name in ("only", "language", "paper"))
+    order = Order(
+        organisation=form_value(filled, "organisation").strip(),
+        contact=form_value(filled, "contact").strip(),
+        sites=form_value(filled, "entrances").split(),
+        election=form_value(filled, "election") or None,
+        only=[only.strip()] if only.strip() else [],
+        not_mailed=not only.strip() and form_value(filled, "who") == "not-mailed",
+        language=language if language in LANGUAGES else "en",
+        paper=paper if paper in PAPERS else "a4",
+        zone=ZoneInfo(desk.settings.time_zone),
     )
-    return Letters(mailing, found, language, paper)
-
-
-def _write(desk: DeskSite, letters: Letters) -> Path:
-    """Write the letters into a new folder, and return it."""
-    stem = f"letters-{datetime.now(UTC):%Y%m%d-%H%M%S}"
-    names = chain([stem], (f"{stem}-{serial}" for serial in count(2)))  # for a double click
-    folder = next(desk.folder / name for name in names if not (desk.folder / name).exists())
-    write_folder(folder, {PAGES_FILE: letters.pages(), TABLE_FILE: letters.table()})
-    return folder
-
-
-def _remember(desk: DeskSite, mailing: Mailing) -> None:
-    """Keep the sender, the contact and a public address, where the settings have none yet."""
-    known, site = Organisation.load(desk.folder), mailing.sites[0]
-    learned = replace(
-        known,
-        name=known.name or mailing.organisation,
-        contact=known.contact or mailing.contact,
-        site=known.site or ("" if is_local_url(site) else site.rstrip("/")),
-    )
-    if learned != known:
-        learned.save(desk.folder)
+    return await desk.run(lambda client: prepare_letters(client, CodeList(desk.letters), order))
 
 
 @desk_page
@@ -214,7 +142,7 @@ async def _batch(ctx: DeskContext) -> Letters:
     filled = ctx.own.letter_forms.get(ctx.query("batch"))
     if filled is None:
         raise NotFound("the form was kept for a while only")
-    prepared = await ctx.desk.run(lambda client: _prepare(client, ctx.desk, filled))
+    prepared = await _prepare(ctx.desk, filled)
     await _record_download(ctx)
     return prepared
 

@@ -12,7 +12,6 @@ from typing import NamedTuple
 from starlette.responses import Response
 
 from quorate_client import ElectionState, LocalError
-from quorate_common.address import is_local_url
 from quorate_office import practice
 from quorate_office.mail import FAILED, PENDING, Delivery, Kind, Mailer, Plan, Request, State, Words
 from quorate_office.mail.background import Run
@@ -67,7 +66,7 @@ class Topic(NamedTuple):
     @property
     def has_account(self) -> bool:
         """Whether there is a way to send it."""
-        return self.is_practice or self.mailer.organisation.mail.is_set_up
+        return self.mailer.has_account(self.election.groups)
 
     @property
     def is_ready(self) -> bool:
@@ -77,7 +76,7 @@ class Topic(NamedTuple):
     @property
     def is_local(self) -> bool:
         """Whether real members would get links that only this machine can open."""
-        return not self.is_practice and bool(self.site) and is_local_url(self.site)
+        return self.mailer.has_local_links(self.election.groups)
 
     def page(self, **query: str) -> Response:
         """Redirect to its page."""
@@ -231,9 +230,7 @@ async def _test(ctx: DeskContext, topic: Topic) -> Response:
     address = form_value(ctx.filled, "test").strip()
     request = Request(topic.election.name, topic.kind)
     try:
-        await ctx.desk.run(
-            lambda client: topic.mailer.send_test(address, topic.mailer.plan(client, request))
-        )
+        await ctx.desk.run(lambda client: topic.mailer.send_preview(client, request, address))
     except LocalError as error:
         return await _show(ctx, topic, FieldError("test", describe_error(error)), editing=True)
     return await _show(ctx, topic, tested=address, editing=True)
@@ -269,26 +266,20 @@ async def resend(ctx: DeskContext) -> Response:
 async def schedule(ctx: DeskContext) -> Response:
     """Schedule a reminder for the time `at`, or take the one at `drop` off the schedule."""
     topic = await _topic(ctx)
-    election, _, mailer, _ = topic
-    times = await asyncio.to_thread(mailer.reminders, election.name)
+    name, mailer, dropped = topic.election.name, topic.mailer, form_value(ctx.filled, "drop")
     try:
-        if dropped := form_value(ctx.filled, "drop"):
-            times = [each for each in times if each.isoformat() != dropped]
+        if dropped:
+            for at in await asyncio.to_thread(mailer.reminders, name):
+                if at.isoformat() == dropped:
+                    await asyncio.to_thread(mailer.drop_reminder, name, at)
         else:
-            times.append(_reminder_time(ctx, election))
-        await asyncio.to_thread(mailer.set_reminders, election.name, set(times))
+            at = datetime.fromisoformat(moment_of("at", form_value(ctx.filled, "at"), ctx.zone))
+            await ctx.desk.run(lambda client: mailer.add_reminders(client, name, [at]))
     except FormError as failure:
         return await _show(ctx, topic, *failure.errors)
     except LocalError as failure:
         return await _show(ctx, topic, FieldError("at", describe_error(failure)))
     return topic.page()
-
-
-def _reminder_time(ctx: DeskContext, election: Election) -> datetime:
-    at = datetime.fromisoformat(moment_of("at", form_value(ctx.filled, "at"), ctx.zone))
-    if not datetime.now(UTC) < at < election.end_time.ToDatetime(UTC):
-        raise FormError(FieldError("at", lazy("Choose a time between now and the end of voting.")))
-    return at
 
 
 @desk_page

@@ -45,6 +45,7 @@ TEXTS = {
     "mail-not-a-recipient": lazy(
         "%(name)s has no e-mail address or no valid code, or may not vote in this election."
     ),
+    "mail-reminder-time": lazy("Choose a time between now and the end of voting."),
     "mail-too-many-reminders": lazy("You can schedule at most %(most)s reminders."),
     "mail-bounces-unreadable": lazy("Returned mail cannot be read from %(mailbox)s: %(reason)s"),
     "mail-queue-unusable": lazy("The mail queue %(file)s cannot be used: %(reason)s"),
@@ -73,6 +74,8 @@ TEXTS = {
         "%(address)s has a path. Give the voting site a host name of its own, such as "
         "https://vote.example.org."
     ),
+    "letter-nobody": lazy("Nobody on this list gets a letter: %(file)s"),
+    "letter-all-mailed": lazy("Everybody can be reached by e-mail, so nobody needs a letter."),
     "letter-voter-removed": lazy("not on the roll any more"),
     "letter-code-replaced": lazy("has a newer code, which is on another list"),
     "letter-voter-late": lazy("added too late to vote in this election"),
