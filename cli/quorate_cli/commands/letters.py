@@ -26,7 +26,9 @@ from quorate_cli.output.progress import count_progress
 from quorate_cli.output.roll import print_skipped
 from quorate_client import LocalError
 from quorate_office.letters.mailing import FILES, election_from_file
-from quorate_office.letters.printing import (
+from quorate_office.letters.render import MAX_OWN_LINES, write_folder
+from quorate_office.mail import Words
+from quorate_office.mail.printing import (
     PAGES_FILE,
     TABLE_FILE,
     Letters,
@@ -34,8 +36,6 @@ from quorate_office.letters.printing import (
     Order,
     prepare_letters,
 )
-from quorate_office.letters.render import MAX_OWN_LINES, write_folder
-from quorate_office.mail import Words
 from quorate_office.mail_account import SettingError
 from quorate_office.organisation import Organisation
 from quorate_office.roll.credentials import CodeList, Letter

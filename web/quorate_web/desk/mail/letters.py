@@ -19,7 +19,7 @@ from quorate_office import practice
 from quorate_office.accounts.store import AccountStore
 from quorate_office.i18n import LANGUAGES
 from quorate_office.letters.mailing import PAPERS
-from quorate_office.letters.printing import PAGES_FILE, TABLE_FILE, Letters, Order, prepare_letters
+from quorate_office.mail.printing import PAGES_FILE, TABLE_FILE, Letters, Order, prepare_letters
 from quorate_office.mail_account import SettingError
 from quorate_office.roll.credentials import CodeList
 from quorate_web.desk.fields import FieldError

@@ -21,7 +21,9 @@ from quorate_office.letters.mailing import (
     parse_root_url,
 )
 from quorate_office.letters.render import fits_letter, write_folder, write_pages, write_table
-from quorate_office.mail import Kind, Mailer, Words
+from quorate_office.mail.compose import Words
+from quorate_office.mail.mailer import Mailer
+from quorate_office.mail.queue import Kind
 from quorate_office.mail_account import check_line, checking
 from quorate_office.organisation import MAX_NAME_CHARS, Organisation, change_settings
 from quorate_office.roll.credentials import CodeList, Letter
