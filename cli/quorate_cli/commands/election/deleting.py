@@ -18,7 +18,7 @@ from quorate_client import ActionOutcome, Client, ElectionState, QuorateError
 from quorate_client.api.deletion import SECOND, retention_seconds
 from quorate_client.purging import wait_for_purge
 from quorate_client.validation import parse_duration
-from quorate_office.deleting import expiring_at_once, takes_attendance
+from quorate_office.elections.deleting import expiring_at_once, takes_attendance
 from quorate_proto.v1.election_pb2 import Election
 
 _RUNNING = {ElectionState.ANNOUNCED, ElectionState.OPEN}

@@ -8,7 +8,7 @@ from starlette.responses import Response
 
 from quorate_client import ActionOutcome
 from quorate_client.api.deletion import SECOND
-from quorate_office.deleting import expiring_at_once
+from quorate_office.elections.deleting import expiring_at_once
 from quorate_record.action_types import MAX_RETENTION_S
 from quorate_web.desk.elections.elections import ask_to_confirm
 from quorate_web.desk.fields import FieldError
