@@ -29,6 +29,7 @@ from quorate_cli.output.console import command_line
 from quorate_cli.output.outcomes import CommandInterrupted, Rejected, RetryableError
 from quorate_cli.streams import INTERRUPTED
 from quorate_client import LocalError, NotDone, QuorateError, Unknown, UsageError
+from quorate_office.elections.refusals import Refused
 from quorate_office.meetings.refusals import MeetingRefused
 
 DEBUG_VARIABLE = "QUORATE_DEBUG"
@@ -91,7 +92,7 @@ def _report(error: QuorateError, args: list[str]) -> int:
             if _REQUEST_ID not in retry:
                 message = message.removesuffix(" under the same request id")
             message = f"{message}: {retry}"
-        case Rejected():
+        case Refused() | Rejected():
             document["outcome"] = error.outcome
         case MeetingRefused():
             document["outcome"] = error.outcome.name

@@ -21,11 +21,13 @@ from quorate_client import (
     LocalError,
     PutRollBatchOutcome,
     RollChanged,
+    WrittenElection,
     validation,
 )
 from quorate_client.errors import local_error
 from quorate_common.sample_members import GROUP, is_practice
 from quorate_counting.definition import Definition
+from quorate_office.elections import drafting
 from quorate_office.i18n import SOURCE_LANGUAGE, translations
 from quorate_office.mail import Mailer
 from quorate_office.roll.apply import RollUpdater
@@ -91,9 +93,9 @@ def begin(client: Client, folder: Path, *, language: str = SOURCE_LANGUAGE) -> s
     drafts = {draft.name: draft for draft in client.list_drafts()}
     taken |= {name for name in drafts if not _is_practice_draft(client, name)}
     name = next(name for name in names if name not in taken)
-    replaces = drafts[name].definition_hash if name in drafts else b""
-    _check_action(client.put_draft(name, definition, replaces=replaces).outcome)
-    _check_action(client.announce_election(name, definition).outcome)
+    saved = drafting.save_draft(client, folder, WrittenElection(name, definition))
+    _check_action(saved.act.outcome)
+    _check_action(drafting.announce(client, name, drafting.hash_of(definition)).outcome)
     return name
 
 

@@ -11,7 +11,15 @@ from dataclasses import replace
 from datetime import UTC, tzinfo
 from typing import cast
 
-from quorate_client import Client, ElectionDetails, LocalError, Results, SealedElection, SealedStage
+from quorate_client import (
+    Client,
+    ElectionDetails,
+    GetResultsOutcome,
+    LocalError,
+    Results,
+    SealedElection,
+    SealedStage,
+)
 from quorate_client.sealed.withheld import apply_withholding
 from quorate_client.sync import download_record
 from quorate_client.validation import from_microseconds
@@ -33,6 +41,16 @@ from quorate_record.audit.reader import Record
 from quorate_record.formats import archive, ballots
 from quorate_record.formats.definition import needs_weights
 from quorate_record.formats.tally import Outcome, is_weighted
+
+
+def find_publication(
+    client: Client, name: str, *, language: str = SOURCE_LANGUAGE
+) -> Publication | None:
+    """Return an election's result, if it is published. Raises LocalError."""
+    results = client.get_results(name)
+    if results.outcome != GetResultsOutcome.AVAILABLE:
+        return None
+    return fetch_publication(client, name, results, language=language)
 
 
 def fetch_publication(

@@ -138,8 +138,9 @@ class OfficeStandIn:
         return self._act(act_id, "drop", replaces, lambda: self.drafts.pop(name))
 
     async def announce_election(
-        self, name: str, definition: bytes, *, act_id: bytes
+        self, name: str, definition: bytes, *, act_id: bytes | None
     ) -> ActionResult:
+        act_id = act_id or secrets.token_bytes(ID_BYTES)
         if not self._is_there(name, definition, act_id):
             return ActionResult(ActionOutcome.DRAFT_CHANGED)
         return self._act(

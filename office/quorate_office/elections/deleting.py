@@ -1,10 +1,68 @@
-"""What a deletion or a retention period would remove, for the officer to see beforehand."""
+"""Deleting ballots: those of one election, or all after a retention period."""
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from datetime import UTC, datetime, timedelta
+from typing import NamedTuple
 
-from quorate_client import Meeting
+from quorate_client import ActionOutcome, ActionResult, Client, ElectionState, Meeting
+from quorate_common.messages import Message
+from quorate_office.elections.refusals import Refused
 from quorate_proto.v1.election_pb2 import Election
+
+_RUNNING = {ElectionState.ANNOUNCED, ElectionState.OPEN}
+_PAGE_SIZE = 1000
+
+
+class Deletion(NamedTuple):
+    """What deleting an election's ballots means. `takes_attendance`: its meeting's lists go too."""
+
+    election: Election
+    takes_attendance: bool
+
+    def remains(self) -> Iterator[str]:
+        """Yield what it does not remove."""
+        election = self.election
+        if not election.annulled_because:
+            yield "the result and the turnout"
+        yield "the questions, and the audit log"
+        if election.sealed:
+            yield "every copy of the published record; an audit now needs one of those"
+        if election.meeting and election.sealed:
+            yield (
+                "the roll numbers of those who could vote, which are part of the vote's definition"
+            )
+        yield "earlier backups, until they are pruned (35 days by default), and your exported files"
+        yield "the list of reminders that you have sent, which went to those who had not voted yet"
+
+
+def plan_deletion(client: Client, name: str) -> Deletion:
+    """Return what `delete` would do. Raises Refused while the election is running."""
+    election = client.get_election(name)
+    if election.state in _RUNNING:
+        ends = election.end_time.ToDatetime(UTC)
+        problem = f"it is not finished: voting ends {ends:%Y-%m-%dT%H:%M:%SZ}"
+        raise Refused("ELECTION_OPEN", Message(problem, "not-finished"))
+    meeting = client.get_meeting(election.meeting) if election.meeting else None
+    return Deletion(election, meeting is not None and takes_attendance(meeting, name))
+
+
+def delete(client: Client, name: str, *, act_id: bytes | None = None) -> tuple[ActionResult, bool]:
+    """Delete a finished election's ballots. Also returns whether that was done before.
+
+    Raises Refused while the election is running.
+    """
+    act = client.delete_election(name, act_id=act_id)
+    if act.outcome == ActionOutcome.ELECTION_OPEN:  # it is running, or being counted
+        plan_deletion(client, name)
+    if act.outcome == ActionOutcome.ELECTION_DELETED:
+        return ActionResult(ActionOutcome.DONE), True
+    return act, False
+
+
+def plan_retention(client: Client, period: timedelta) -> list[Election]:
+    """Return the elections whose ballots `client.set_retention(period)` deletes at once."""
+    elections = client.list_elections(page_size=_PAGE_SIZE)
+    return expiring_at_once(elections, period, client.cluster_clock())
 
 
 def expiring_at_once(

@@ -1,7 +1,8 @@
 """Creating elections: `quorate election create`, `draft`, `drafts`, `announce` and `creators`."""
 
+from collections.abc import Generator, Sequence
+from contextlib import contextmanager
 from datetime import UTC, datetime
-from hashlib import sha256
 from pathlib import Path
 from typing import Annotated
 
@@ -11,7 +12,6 @@ from quorate_cli.commands.election.key_holder import PassphraseOption, announce_
 from quorate_cli.commands.election.sealed_setup import (
     announce_sealed,
     draft_sealed,
-    election_or_empty,
 )
 from quorate_cli.options.actions import (
     action_id,
@@ -48,29 +48,29 @@ from quorate_cli.output.elections import definition_lines, voting_period
 from quorate_cli.output.outcomes import (
     CommandInterrupted,
     Rejected,
-    outcome_message,
+    rejected,
     require_outcome,
 )
 from quorate_cli.output.results import counts_of, show_counts
-from quorate_cli.output.times import format_iso, format_time
+from quorate_cli.output.times import format_iso
 from quorate_client import (
     Client,
     CreateElectionOutcome,
     LocalError,
-    NotFound,
     VoterKey,
     WrittenElection,
     validation,
 )
-from quorate_client.validation import from_microseconds
 from quorate_counting.definition import Definition
 from quorate_counting.pitfalls import find_pitfalls
 from quorate_counting.questions import Question
 from quorate_office.election_toml import example as written_example
 from quorate_office.election_toml import format_election_file, read_election_file
+from quorate_office.elections import drafting
+from quorate_office.elections.drafting import definition_of, draft_or_empty
+from quorate_office.elections.refusals import EndPassedError
 from quorate_office.sealed.setup_folder import SetupFolder
-from quorate_office.weighting import count_weights, state_weighting
-from quorate_proto.signing.encoding import from_json, to_base64, to_json
+from quorate_proto.signing.encoding import to_base64
 from quorate_proto.v1.office_pb2 import Draft
 
 PAGE = 1000
@@ -102,16 +102,15 @@ def draft(
     if file is None:
         raise typer.BadParameter("give the election's file; --example prints one to start from")
     wanted = read_election_file(file)
-    with settings.client() as client:
-        _check_end(client, file, wanted.definition)
+    with settings.client() as client, _about(file):
         if wanted.sealed is not None:
+            drafting.require_future_end(client, wanted.definition)
             draft_sealed(settings, client, file, wanted)
             return
-        if wanted.ignores_weights:
-            wanted = state_weighting(wanted, count_weights(client, wanted.definition.groups))
         with interrupt_hint(["election", "drafts", *settings.flags()]):
-            is_new, put = _save_draft(client, wanted)
-        warnings = list(put.warnings)
+            act, put, is_new = drafting.save_draft(client, file.parent, wanted)
+    require_done(act)
+    warnings = list(put.warnings)
     document = {
         "election": wanted.name,
         "outcome": "DONE" if is_new else "UNCHANGED",
@@ -122,32 +121,23 @@ def draft(
     message = (
         f"{'drafted' if is_new else 'unchanged'}: {wanted.name}; to announce it: {announce_it}"
     )
-    console.print_preview(
-        *definition_lines(wanted.definition), "", NOT_SEALED, as_json=settings.json
-    )
-    print_warnings(warnings)
+    show_preview(settings, definition_of(put), warnings)
     console.print_result(document, message, as_json=settings.json)
 
 
-def draft_or_none(client: Client, name: str) -> Draft | None:
-    """Return the draft of that name, if there is one."""
+@contextmanager
+def _about(file: Path) -> Generator[None]:
+    """Name the file in the error about its end."""
     try:
-        return client.get_draft(name)
-    except NotFound:
-        return None
+        yield
+    except EndPassedError as error:
+        raise LocalError(f"{file}: {error}") from None
 
 
-def _save_draft(client: Client, wanted: WrittenElection) -> tuple[bool, Draft]:
-    """Save the draft; return whether it changed, and the draft. Raises Rejected."""
-    new = sha256(to_json(wanted.definition.as_json())).digest()
-    present = draft_or_none(client, wanted.name) or Draft()
-    if present.definition_hash == new:
-        return False, present
-    for content in wanted.attachments.values():
-        client.put_attachment(content)
-    replaced = present.definition_hash
-    require_done(client.put_draft(wanted.name, wanted.definition, replaces=replaced))
-    return True, client.get_draft(wanted.name)
+def show_preview(settings: Settings, definition: Definition, warnings: Sequence[str] = ()) -> None:
+    """Show a plain election as voters will read it."""
+    console.print_preview(*definition_lines(definition), "", NOT_SEALED, as_json=settings.json)
+    print_warnings(warnings)
 
 
 @with_settings
@@ -179,7 +169,7 @@ def drafts(
                 as_json=settings.json,
             )
             return
-    definition = _definition(found)
+    definition = definition_of(found)
     if settings.json:
         console.print_json(_document(found) | {"definition": definition.as_json()})
     else:
@@ -217,32 +207,26 @@ def announce(
     if name.endswith(".toml"):
         _announce_file(settings, file_name(name), words_from, yes=yes)
         return
-    repeated, warnings = action_id(request_id_hex), list[str]()
+    repeated, outcome = action_id(request_id_hex), "UNCHANGED"
     with settings.client() as client:
-        found = draft_or_none(client, name)
-        if found is None:
-            definition_hash = _announced(client, name)
-        else:
-            definition, definition_hash = _definition(found), found.definition_hash
-            warnings += found.warnings
-            console.print_preview(
-                *definition_lines(definition), "", NOT_SEALED, as_json=settings.json
-            )
-            print_warnings(warnings)
+        found = draft_or_empty(client, name)
+        seen = found.definition_hash or drafting.election_or_empty(client, name).definition_hash
+        if not seen:
+            raise rejected("DRAFT_NOT_FOUND", name)
+        if found.name:
+            show_preview(settings, definition_of(found), found.warnings)
             confirm(f"Announce {name}? It can't be changed afterwards.", yes=yes)
-        outcome = "UNCHANGED"
-        if found is not None or repeated is not None:
+        if found.name or repeated is not None:
             with interrupt_hint(settings.election_command("show", name)):
-                act = client.announce_election(name, definition_hash, act_id=repeated)
-                outcome = require_done(act)
+                outcome = require_done(drafting.announce(client, name, seen, act_id=repeated))
         election = client.get_election_details(name, as_officer=True).election
     ends = election.end_time.ToDatetime(UTC)
     document = {
         "election": name,
         "outcome": outcome,
-        "definition_hash": to_base64(definition_hash),
+        "definition_hash": to_base64(seen),
         "end_time": format_iso(ends),
-        "warnings": warnings,
+        "warnings": list(found.warnings),
     }
     message = f"{'already ' * (outcome == 'UNCHANGED')}announced: {name}, {voting_period(election)}"
     console.print_result(document, message, as_json=settings.json)
@@ -263,27 +247,11 @@ def _announce_file(settings: Settings, file: Path, words_from: Path | None, *, y
         raise LocalError(f"{file} names no trustees, so its draft is announced by name: {by_name}")
     if written.sealed.key_holder:
         if SetupFolder(file).definition() is None:
-            with settings.client() as client:
-                _check_end(client, file, written.definition)
+            with settings.client() as client, _about(file):
+                drafting.require_future_end(client, written.definition)
         announce_held(settings, file, written, words_from, yes=yes)
     else:
         announce_sealed(settings, file, yes=yes)
-
-
-def _announced(client: Client, name: str) -> bytes:
-    """Return the definition hash of an election that is already announced. Raises Rejected."""
-    announced = election_or_empty(client, name).definition_hash
-    if not announced:
-        raise Rejected("DRAFT_NOT_FOUND", f"{outcome_message('DRAFT_NOT_FOUND')}: {name}")
-    return announced
-
-
-def _check_end(client: Client, file: Path, definition: Definition) -> None:
-    now, ends = client.cluster_clock(), from_microseconds(definition.ends_us)
-    if ends <= now:
-        raise LocalError(
-            f"{file}: ends ({format_time(ends)}) has passed, so nobody could vote; nothing was sent"
-        )
 
 
 def _document(found: Draft) -> dict[str, object]:
@@ -410,33 +378,29 @@ def _create_as_officer(
 ) -> str:
     """Draft and announce the election. A repeated command resumes where it stopped."""
     name, definition = wanted.name, wanted.definition
-    present = election_or_empty(client, name).definition_hash
-    mine = sha256(to_json(definition.as_json())).digest()
-    if present == mine:
+    done = progress_of(settings, client, wanted)
+    if done.is_announced:
         return "CREATED"
-    draft = draft_or_none(client, name)
-    if draft is not None and draft.definition_hash != mine:
-        raise draft_conflict(settings, draft)
-    was_asked = draft is None and _confirm_warnings(client, wanted, None, yes=yes)
+    was_asked = not done.is_drafted and _confirm_warnings(client, wanted, None, yes=yes)
     if pitfalls := [each.text for each in find_pitfalls(definition, {})]:
         print_warnings([*pitfalls, "such rules need a file: quorate election draft --example"])
     options = [f"--group={group}" for group in definition.groups]
     options += [f"--choice={choice}" for choice in definition.questions[0].choices]
     again = with_names([*options, "--end", format_iso(ends), *["--yes"] * was_asked], name)
     with retry_hint(settings, ["election", "list"], "election", "create", *again):
-        if draft is None:
-            require_done(client.put_draft(name, definition))
-        require_done(client.announce_election(name, definition))
+        require_done(drafting.create(client, wanted))
     return "CREATED"
 
 
-def draft_conflict(settings: Settings, draft: Draft) -> Rejected:
-    """Return the rejection of a name that a draft has, which says what to do."""
-    options = with_names(settings.flags(), draft.name)
+def progress_of(settings: Settings, client: Client, wanted: WrittenElection) -> drafting.Progress:
+    """Return how far creating it has come. Raises Rejected if a different draft has its name."""
+    if not (done := drafting.progress(client, wanted)).is_blocked:
+        return done
+    options = with_names(settings.flags(), wanted.name)
     announce = command_line("quorate", "election", "announce", *options)
     discard = command_line("quorate", "election", "drafts", "--discard", *options)
     advice = f"`{announce}` announces it, `{discard}` deletes it"
-    return Rejected("NAME_TAKEN", f"a draft has that name: {advice}")
+    raise Rejected("NAME_TAKEN", f"a draft has that name: {advice}")
 
 
 def _await_result(
@@ -499,7 +463,3 @@ def creators(
         whose = f"voters of {', '.join(groups)}" if groups else "officers only"
     document = {"groups": list(groups or ()), "everyone": groups is None}
     console.print_result(document, f"elections may be created by {whose}", as_json=settings.json)
-
-
-def _definition(found: Draft) -> Definition:
-    return Definition.from_json(from_json(found.definition))

@@ -13,15 +13,13 @@ from quorate_cli.options.prompts import YesOption, confirm
 from quorate_cli.output import console
 from quorate_cli.output.console import command_line, with_names
 from quorate_cli.output.outcomes import CommandInterrupted, Rejected
-from quorate_cli.output.times import format_time
-from quorate_client import ActionOutcome, Client, ElectionState, QuorateError
+from quorate_client import ActionOutcome, Client, QuorateError
 from quorate_client.api.deletion import SECOND, retention_seconds
 from quorate_client.purging import wait_for_purge
 from quorate_client.validation import parse_duration
-from quorate_office.elections.deleting import expiring_at_once, takes_attendance
+from quorate_office.elections import deleting
 from quorate_proto.v1.election_pb2 import Election
 
-_RUNNING = {ElectionState.ANNOUNCED, ElectionState.OPEN}
 _UNITS = {"day": 86_400, "hour": 3_600, "minute": 60, "second": 1}
 
 
@@ -41,40 +39,24 @@ def delete(
     """
     repeated = action_id(request_id_hex)
     with settings.client() as client:
-        election = client.get_election(name)
-        meeting = client.get_meeting(election.meeting) if election.meeting else None
-        is_last = meeting is not None and takes_attendance(meeting, name)
+        plan = deleting.plan_deletion(client, name)
+        election, is_last = plan
         if not (yes or repeated or election.HasField("delete_time")):
-            if election.state in _RUNNING:
-                raise _not_counted(election)
             console.print_note(*_warnings(settings, election, is_last=is_last))
             confirm(f"Delete the ballots of {name}? This cannot be undone.", yes=False)
         with interrupt_hint(settings.election_command("show", name)):
-            act = client.delete_election(name, act_id=repeated)
+            act, was_done = deleting.delete(client, name, act_id=repeated)
         if act.outcome == ActionOutcome.ELECTION_OPEN:
-            raise _not_counted(election)
-        is_new = act.outcome != ActionOutcome.ELECTION_DELETED
-        if is_new:
-            require_done(act)
-        remains = [*_remains(election), *_on_disks(client, name)]
-    lines = [f"{'deleted' if is_new else 'already deleted'}: the ballots of {name}, and who voted"]
+            raise Rejected("ELECTION_OPEN", "it is not counted yet; try again in a moment")
+        require_done(act)
+        remains = [*plan.remains(), *_on_disks(client, name)]
+    lines = [f"{'already ' * was_done}deleted: the ballots of {name}, and who voted"]
     if is_last:
         lines.append(f"deleted: the attendance and the proxies of the meeting {election.meeting}")
-    document = {
-        "election": name,
-        "outcome": "DELETED" if is_new else "ALREADY_DELETED",
-        "remains": remains,
-    }
+    outcome = "ALREADY_DELETED" if was_done else "DELETED"
+    document = {"election": name, "outcome": outcome, "remains": remains}
     lines += ["What remains:", *(f"  - {each}" for each in remains)]
     console.print_result(document, *lines, as_json=settings.json)
-
-
-def _not_counted(election: Election) -> Rejected:
-    if election.state in _RUNNING:
-        why = f"it is not finished: voting ends {format_time(election.end_time.ToDatetime(UTC))}"
-    else:
-        why = "it is not counted yet; try again in a moment"
-    return Rejected("ELECTION_OPEN", why)
 
 
 def _warnings(settings: Settings, election: Election, *, is_last: bool) -> Iterator[str]:
@@ -88,19 +70,6 @@ def _warnings(settings: Settings, election: Election, *, is_last: bool) -> Itera
         words = with_names([*settings.flags(), "--output", "minutes.html"], election.meeting)
         yield "This is the meeting's last vote, so its attendance and proxies go too. To save them:"
         yield f"  {command_line('quorate', 'meeting', 'minutes', *words)}"
-
-
-def _remains(election: Election) -> Iterator[str]:
-    """Yield what a deletion does not remove."""
-    if not election.annulled_because:
-        yield "the result and the turnout"
-    yield "the questions, and the audit log"
-    if election.sealed:
-        yield "every copy of the published record; an audit now needs one of those"
-    if election.meeting and election.sealed:
-        yield "the roll numbers of those who could vote, which are part of the vote's definition"
-    yield "earlier backups, until they are pruned (35 days by default), and your exported files"
-    yield "the list of reminders that you have sent, which went to those who had not voted yet"
 
 
 def _on_disks(client: Client, name: str) -> list[str]:
@@ -143,7 +112,7 @@ def retention(
             wanted = client.get_retention()
         else:
             if wanted is not None:
-                due = expiring_at_once(client.list_elections(), wanted, client.cluster_clock())
+                due = deleting.plan_retention(client, wanted)
             if wanted is not None and not (yes or repeated):
                 console.print_note(*_due_lines("This deletes the ballots of these at once:", due))
                 question = f"Delete every election's ballots {_in_words(wanted)} after it finishes?"

@@ -7,11 +7,10 @@ from pathlib import Path
 
 import pytest
 
-from quorate_cli.commands.election import create
 from quorate_cli.options import prompts
 from quorate_cli.options.actions import require_done
 from quorate_cli.output.outcomes import Rejected
-from quorate_client import ActionOutcome, ActionResult, Client
+from quorate_client import ActionOutcome, ActionResult, Client, NotFound
 from quorate_client.models import ElectionDetails
 from quorate_proto.v1 import ballot_pb2, election_pb2, roll_pb2
 from support.terminal import AS_ALICE, Terminal
@@ -79,13 +78,13 @@ def test_announce_shows_eligible_voters_even_if_turnout_is_hidden(
         return now
 
     def no_draft(*_: object) -> None:
-        return None
+        raise NotFound("there is no such draft")
 
     terminal.cluster.state.elections["board"] = election_pb2.Election(
         name="board", choices=["a"], definition_hash=b"hash"
     )
     monkeypatch.setattr(Client, "get_election_details", with_turnout)
-    monkeypatch.setattr(create, "draft_or_none", no_draft)
+    monkeypatch.setattr(Client, "get_draft", no_draft)
     assert terminal.ask("election", "announce", "board")[0].endswith("; 35 may vote\n")
 
 

@@ -3,16 +3,15 @@
 import re
 from collections.abc import Sequence
 from datetime import timedelta
+from functools import partial
 
 from starlette.responses import Response
 
-from quorate_client import ActionOutcome
 from quorate_client.api.deletion import SECOND
-from quorate_office.elections.deleting import expiring_at_once
+from quorate_office.elections import deleting
 from quorate_record.action_types import MAX_RETENTION_S
 from quorate_web.desk.elections.elections import ask_to_confirm
 from quorate_web.desk.fields import FieldError
-from quorate_web.desk.paging import PAGE_SIZE
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
 from quorate_web.server.forms import form_value
 from quorate_web.server.i18n import lazy
@@ -29,9 +28,7 @@ async def delete(ctx: DeskContext) -> Response:
     if not confirmed(ctx):
         return await ask_to_confirm(ctx)
     name = form_value(ctx.filled, "name")
-    act = await ctx.client.delete_election(name, act_id=ctx.action_id)
-    if act.outcome == ActionOutcome.ELECTION_DELETED:
-        return redirect("/election", name=name)
+    act, _ = await ctx.desk.run(lambda client: deleting.delete(client, name, act_id=ctx.action_id))
     return ctx.after_action(act, lambda: redirect("/election", name=name))
 
 
@@ -52,8 +49,7 @@ async def set_retention(ctx: DeskContext) -> Response:
             return await _form(ctx, [FieldError("days", error)])
         period = int(days) * DAY
         if not confirmed(ctx):
-            elections = await ctx.client.list_elections(page_size=PAGE_SIZE)
-            due = expiring_at_once(elections, period, await ctx.client.cluster_clock())
+            due = await ctx.desk.run(partial(deleting.plan_retention, period=period))
             return ctx.render_desk("elections/retention_review.html", days=int(days), due=due)
     act = await ctx.client.set_retention(period, act_id=ctx.action_id)
     return ctx.after_action(act, lambda: redirect("/settings/retention", saved="yes"))

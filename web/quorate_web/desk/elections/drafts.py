@@ -6,6 +6,7 @@ The preview uses the voters' own templates. It can be filled in and reviewed, an
 from collections import Counter
 from collections.abc import Sequence
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 from types import SimpleNamespace
 from urllib.parse import urlencode
@@ -14,14 +15,16 @@ from starlette.responses import Response
 
 from quorate_client import ActionOutcome, LocalError, NotFound, QuorateError, WrittenElection
 from quorate_counting.definition import Definition
-from quorate_counting.questions import attachments_of
 from quorate_office import practice
-from quorate_office.election_toml import Table, read_attachment, write_attachments
+from quorate_office.election_toml import Table, write_attachments
+from quorate_office.elections import drafting
+from quorate_office.elections.drafting import definition_of
+from quorate_office.elections.refusals import EndPassedError, Refused
 from quorate_office.runoff import questions_to_repeat, sealed_terms
-from quorate_proto.signing.encoding import digest, from_base64, from_json, to_base64, to_json
+from quorate_proto.signing.encoding import from_base64, to_base64
 from quorate_proto.v1.election_pb2 import Election
 from quorate_proto.v1.office_pb2 import Draft
-from quorate_web.desk.elections.attachments import find_attachments, long_statements, take_photos
+from quorate_web.desk.elections.attachments import long_statements, take_photos
 from quorate_web.desk.elections.ballot_preview import preview_ballot
 from quorate_web.desk.elections.election_form import (
     METHOD_FIELDS,
@@ -36,12 +39,12 @@ from quorate_web.desk.elections.election_form import (
 )
 from quorate_web.desk.elections.home import list_elections
 from quorate_web.desk.elections.question_form import details_in
-from quorate_web.desk.elections.sealed import FILE_SUFFIX, load_setup, save_election
+from quorate_web.desk.elections.sealed import FILE_SUFFIX, load_setup
 from quorate_web.desk.elections.stated_rules import stated_rules
-from quorate_web.desk.elections.status import find_election, read_status
+from quorate_web.desk.elections.status import read_status
 from quorate_web.desk.fields import LABELS, FieldError, FormError
 from quorate_web.desk.paging import PAGE_SIZE
-from quorate_web.desk.refusals import ACTION_ERRORS, action_error
+from quorate_web.desk.refusals import action_error, describe_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
 from quorate_web.desk.settings.organisation import zone_options
 from quorate_web.server.forms import (
@@ -155,14 +158,15 @@ async def write(ctx: DeskContext) -> Response:
         return await _form(ctx, filled, focus=focus)
     try:
         wanted, table = read_form(await _named(ctx, filled))
-        await check_end(ctx, wanted)
+        return await (
+            _save_sealed(ctx, wanted, table) if wanted.sealed else _save_draft(ctx, wanted)
+        )
     except FormError as invalid:
         return await _form(ctx, filled, 422, errors=invalid.errors)
-    if wanted.sealed is not None:
-        named = set(attachments_of(wanted.definition.questions)) - wanted.attachments.keys()
-        write_attachments(ctx.desk.folder, await find_attachments(ctx, named))
-        return await _save_sealed(ctx, wanted, table)
-    return await _save_draft(ctx, wanted)
+    except Refused as taken:
+        return await _form(ctx, filled, 409, errors=[FieldError("title", describe_error(taken))])
+    except EndPassedError as error:
+        return await _form(ctx, filled, 422, errors=[FieldError("ends", describe_error(error))])
 
 
 async def _named(ctx: DeskContext, filled: FormFields) -> FormFields:
@@ -178,43 +182,23 @@ async def _named(ctx: DeskContext, filled: FormFields) -> FormFields:
 
 async def _save_draft(ctx: DeskContext, wanted: WrittenElection) -> Response:
     """Save the draft, unless that would replace one that the officer has not seen."""
-    name, mine = wanted.name, to_base64(digest(to_json(wanted.definition.as_json())))
-    there = await _hash_of(ctx, name)
-    if there != mine and there in {"", form_value(ctx.filled, "replaces")}:
-        for each in attachments_of(wanted.definition.questions):
-            if content := wanted.attachments.get(each) or read_attachment(ctx.desk.folder, each):
-                await ctx.client.put_attachment(content)
-        replaced = from_base64(there)
-        act = await ctx.client.put_draft(name, wanted.definition, replaces=replaced)
-        if act.outcome not in {ActionOutcome.DONE, ActionOutcome.DRAFT_CHANGED}:
-            return await _form(
-                ctx, ctx.filled, 409, errors=[FieldError("name", action_error(act)[1])]
-            )
-        there = await _hash_of(ctx, name)  # matches after a double submission too
-    if there == mine:
-        return redirect("/draft", name=name)
+    save = partial(drafting.save_draft, replaces=_seen_hash(ctx.filled, "replaces"))
+    act, there, _ = await ctx.desk.run(lambda client: save(client, ctx.desk.folder, wanted))
+    if act.outcome == ActionOutcome.DONE:
+        return redirect("/draft", name=wanted.name)
+    if act.outcome != ActionOutcome.DRAFT_CHANGED:
+        return await _form(ctx, ctx.filled, 409, errors=[FieldError("name", action_error(act)[1])])
     field = "name" if form_value(ctx.filled, "name").strip() else "title"
-    seen, other = {**ctx.filled, "replaces": [there]}, f"/draft?{urlencode({'name': name})}"
+    seen = {**ctx.filled, "replaces": [to_base64(there.definition_hash)]}
+    other = f"/draft?{urlencode({'name': wanted.name})}"
     return await _form(ctx, seen, 409, errors=[FieldError(field, _OTHER)], other=other)
-
-
-async def _hash_of(ctx: DeskContext, name: str) -> str:
-    """Return the hash of the draft of a name, as forms have it; "" if there is none."""
-    try:
-        return to_base64((await ctx.client.get_draft(name)).definition_hash)
-    except NotFound:
-        return ""
 
 
 async def _save_sealed(ctx: DeskContext, wanted: WrittenElection, table: Table) -> Response:
     """Write a sealed election into the officer's folder, where the trustees' files go too."""
-    if await find_election(ctx, wanted.name) is not None:
-        taken = FieldError("title", ACTION_ERRORS[ActionOutcome.NAME_TAKEN])
-        return await _form(ctx, ctx.filled, 409, errors=[taken])
+    save = partial(drafting.save_sealed, table=table, file=form_value(ctx.filled, "file"))
     try:
-        file = save_election(
-            ctx.desk.folder, wanted.name, table, file=form_value(ctx.filled, "file")
-        )
+        file = await ctx.desk.run(lambda client: save(client, ctx.desk.folder, wanted))
     except FileExistsError as error:
         return await _show_conflict(ctx, error.args[0])
     return redirect("/sealed", file=file.name)
@@ -236,13 +220,6 @@ async def _show_conflict(ctx: DeskContext, there: Path) -> Response:
     return await _form(ctx, seen, 409, errors=[FieldError("title", _OTHER)], other=other)
 
 
-async def check_end(ctx: DeskContext, wanted: WrittenElection) -> None:
-    """Raise FormError if the end has passed, by the cluster's clock."""
-    clock = await ctx.client.cluster_clock()
-    if wanted.definition.ends_us <= clock.timestamp() * 1_000_000:
-        raise FormError(FieldError("ends", lazy("The end has passed: nobody could vote.")))
-
-
 @desk_page
 async def draft(ctx: DeskContext) -> Response:
     """Show a draft with its warnings."""
@@ -257,7 +234,7 @@ async def announce(ctx: DeskContext) -> Response:
     if not confirmed(ctx):
         return await _draft(ctx, await ctx.client.get_draft(name), 422)
     seen = _seen_hash(ctx.filled)
-    act = await ctx.client.announce_election(name, seen, act_id=ctx.action_id)
+    act = await ctx.desk.run(partial(drafting.announce, name=name, seen=seen, act_id=ctx.action_id))
     return ctx.after_action(act, lambda: redirect("/election", name=name))
 
 
@@ -269,18 +246,13 @@ async def discard(ctx: DeskContext) -> Response:
     return ctx.after_action(act, lambda: redirect("/"))
 
 
-def _seen_hash(filled: FormFields) -> bytes:
+def _seen_hash(filled: FormFields, field: str = "hash") -> bytes:
     """Return the hash of the draft that the officer saw, or zeros if the field is malformed."""
     try:
-        seen = from_base64(form_value(filled, "hash"))
+        seen = from_base64(form_value(filled, field))
     except ValueError:
         seen = b""
     return seen if len(seen) == HASH_BYTES else bytes(HASH_BYTES)
-
-
-def definition_of(found: Draft) -> Definition:
-    """Return a draft's definition."""
-    return Definition.from_json(from_json(found.definition))
 
 
 async def find_definition(ctx: DeskContext, name: str) -> tuple[Definition, str]:

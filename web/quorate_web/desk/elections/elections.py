@@ -23,6 +23,7 @@ from quorate_counting.publishing.rules import describe_withdrawal
 from quorate_counting.publishing.sections import sections
 from quorate_counting.questions import Question
 from quorate_counting.result import QuorumCheck
+from quorate_office.elections.decisions import standing
 from quorate_office.jobs.turnout import history
 from quorate_office.meetings.guards import objection_to_closing
 from quorate_office.runoff import default_name
@@ -135,12 +136,9 @@ def _standing(
     ctx: DeskContext, now: ElectionDetails
 ) -> list[tuple[Question, dict[str, str], list[str]]]:
     """Return each question with who can withdraw, by their value in the form, and the effects."""
-    if not (now.election.definition_hash or now.election.sealed):  # created by a voter
-        return []
     found = list[tuple[Question, dict[str, str], list[str]]]()
     for number, question in enumerate(now.definition.questions):
-        gone = now.withdrawn.get(question.id, ())
-        if left := [choice for choice in question.candidates if choice not in gone]:
+        if left := standing(now, question):
             names = {f"{number}.{at}": question.choices[at] for at in left}
             found.append((question, names, describe_withdrawal(question, ctx.gettext)))
     return found

@@ -1,6 +1,6 @@
 """Desk views of a published result: in full, and as a certificate."""
 
-from dataclasses import replace
+from functools import partial
 
 from starlette.responses import Response
 
@@ -9,8 +9,7 @@ from quorate_counting.publishing.certificate import MAX_ORGANISATION_LENGTH
 from quorate_counting.publishing.certificate import certificate as word_certificate
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.sections import sections
-from quorate_office.publishing import describe_sealed
-from quorate_web.desk.elections.status import read_status
+from quorate_office.publishing import find_publication
 from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.server.request import redirect
 
@@ -51,8 +50,4 @@ async def certificate(ctx: DeskContext) -> Response:
 
 
 async def _publication(ctx: DeskContext, name: str) -> Publication | None:
-    status = await read_status(ctx, name)
-    if status.publication is None or status.sealed is None:
-        return status.publication
-    about = tuple(describe_sealed(status.sealed, ctx.gettext))
-    return replace(status.publication, about_sealed=about)
+    return await ctx.desk.run(partial(find_publication, name=name, language=ctx.language))

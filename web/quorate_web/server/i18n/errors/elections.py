@@ -9,6 +9,14 @@ TEXTS = {
     ),
     "practice-group": lazy("Nobody can join or leave the group of the sample members."),
     "practice-refused": lazy("A step of the practice failed (%(outcome)s). Try again."),
+    # An officer's actions
+    "end-passed": lazy("The end has passed: nobody could vote."),
+    "not-finished": lazy("Voting has not ended yet."),
+    "not-a-candidate": lazy("No candidate on the ballot has this name."),
+    "question-unknown": lazy("The election has no such question."),
+    "no-casting-vote": lazy("The rules do not give the chair a casting vote here."),
+    "tie-undecided": lazy("Withheld ballots could break the tie. Repeat the vote."),
+    "runoff-file-taken": lazy("This name is taken by the file %(file)s. Choose another one."),
     # A field of the election form, or a name
     "text-missing": lazy("Fill in this field."),
     "too-long": lazy("This is too long: it has %(size)s bytes, and %(most)s are allowed."),

@@ -1,0 +1,154 @@
+"""From a written election to an announced one. Every step is safe to repeat."""
+
+from pathlib import Path
+from typing import NamedTuple
+
+from quorate_client import ActionOutcome, ActionResult, Client, NotFound, WrittenElection
+from quorate_client.validation import from_microseconds
+from quorate_common.messages import Message
+from quorate_counting.definition import Definition
+from quorate_counting.questions import attachments_of
+from quorate_office.election_toml import Table, read_attachment, write_attachments
+from quorate_office.elections.refusals import EndPassedError, Refused
+from quorate_office.sealed.election_files import save_election
+from quorate_office.weighting import count_weights, state_weighting
+from quorate_proto.signing.encoding import digest, from_json, to_json
+from quorate_proto.v1.election_pb2 import Election
+from quorate_proto.v1.office_pb2 import Draft
+
+_DONE = ActionResult(ActionOutcome.DONE)
+_TAKEN = Message("there is an election of that name already", "election-name-taken")
+
+
+def hash_of(definition: Definition) -> bytes:
+    """Return the hash that identifies a draft, and the election that it becomes."""
+    return digest(to_json(definition.as_json()))
+
+
+def definition_of(draft: Draft) -> Definition:
+    """Return a draft's definition."""
+    return Definition.from_json(from_json(draft.definition))
+
+
+def draft_or_empty(client: Client, name: str) -> Draft:
+    """Return a draft, or one without a name if there is none."""
+    try:
+        return client.get_draft(name)
+    except NotFound:
+        return Draft()
+
+
+def election_or_empty(client: Client, name: str) -> Election:
+    """Return an election, or one without a name if there is none."""
+    try:
+        return client.get_election(name)
+    except NotFound:
+        return Election()
+
+
+def require_free_name(client: Client, name: str) -> None:
+    """Raise Refused if an election has this name."""
+    if election_or_empty(client, name).name:
+        raise Refused("NAME_TAKEN", _TAKEN)
+
+
+def require_future_end(client: Client, definition: Definition) -> None:
+    """Raise EndPassedError if the end has passed, by the cluster's clock."""
+    if (ends := from_microseconds(definition.ends_us)) <= client.cluster_clock():
+        problem = f"ends ({ends:%Y-%m-%dT%H:%M:%SZ}) has passed, so nobody could vote"
+        raise EndPassedError(Message(f"{problem}; nothing was sent", "end-passed"))
+
+
+class SavedDraft(NamedTuple):
+    """The outcome of saving, and the draft that has the name now, with its warnings."""
+
+    act: ActionResult
+    draft: Draft
+    is_new: bool = False
+
+
+def save_draft(
+    client: Client, folder: Path, written: WrittenElection, *, replaces: bytes | None = None
+) -> SavedDraft:
+    """Save the draft of a plain election, with its photos and statements. Raises LocalError.
+
+    `replaces` is the hash of the draft that the officer has seen. Any other one stays, and the
+    outcome is DRAFT_CHANGED. None replaces whichever there is.
+    """
+    require_future_end(client, written.definition)
+    if written.ignores_weights:
+        written = state_weighting(written, count_weights(client, written.definition.groups))
+    name, definition = written.name, written.definition
+    there = draft_or_empty(client, name)
+    if there.definition_hash == hash_of(definition):
+        return SavedDraft(_DONE, there)
+    if there.name and replaces not in {None, there.definition_hash}:
+        return SavedDraft(ActionResult(ActionOutcome.DRAFT_CHANGED), there)
+    for each in attachments_of(definition.questions):
+        if content := written.attachments.get(each) or read_attachment(folder, each):
+            client.put_attachment(content)
+    act = client.put_draft(name, definition, replaces=there.definition_hash)
+    there = draft_or_empty(client, name)
+    if there.definition_hash == hash_of(definition):  # also if it was sent twice at once
+        return SavedDraft(_DONE, there, is_new=True)
+    return SavedDraft(act, there)
+
+
+def save_sealed(
+    client: Client, folder: Path, written: WrittenElection, table: Table, *, file: str = ""
+) -> Path:
+    """Write a sealed election's file as `save_election` does, and keep its attachments with it."""
+    require_future_end(client, written.definition)
+    require_free_name(client, written.name)
+    for each in attachments_of(written.definition.questions):
+        if each not in written.attachments and not read_attachment(folder, each):
+            write_attachments(folder, {each: client.get_attachment(each)})
+    return save_election(folder, written.name, table, file=file)
+
+
+def announce(
+    client: Client, name: str, seen: bytes, *, act_id: bytes | None = None
+) -> ActionResult:
+    """Announce the draft whose hash the officer has seen, unless somebody has just done that."""
+    act = client.announce_election(name, seen, act_id=act_id)
+    is_gone = act.outcome in {ActionOutcome.DRAFT_NOT_FOUND, ActionOutcome.NAME_TAKEN}
+    return _DONE if is_gone and election_or_empty(client, name).definition_hash == seen else act
+
+
+class Progress(NamedTuple):
+    """How far `create` has come before. `is_blocked`: a different draft has the name."""
+
+    is_announced: bool = False
+    is_drafted: bool = False
+    is_blocked: bool = False
+
+
+def progress(client: Client, written: WrittenElection) -> Progress:
+    """Return what is left for `create` to do. Raises Refused if another election has the name."""
+    mine, present = hash_of(written.definition), election_or_empty(client, written.name)
+    if present.definition_hash == mine:
+        return Progress(is_announced=True)
+    if present.name:
+        raise Refused("NAME_TAKEN", _TAKEN)
+    drafted = draft_or_empty(client, written.name).definition_hash
+    return Progress(is_drafted=drafted == mine, is_blocked=drafted not in {b"", mine})
+
+
+def create(client: Client, written: WrittenElection) -> ActionResult:
+    """Draft and announce a plain election without attachments, or finish doing so.
+
+    The outcome is DRAFT_CHANGED if a different draft has the name. The result has the draft's
+    warnings. Raises Refused.
+    """
+    done, put = progress(client, written), _DONE
+    if done.is_announced:
+        return _DONE
+    if done.is_blocked:
+        return ActionResult(ActionOutcome.DRAFT_CHANGED)
+    if not done.is_drafted:
+        put = client.put_draft(written.name, written.definition, replaces=b"")
+    raced = {ActionOutcome.DRAFT_CHANGED, ActionOutcome.NAME_TAKEN}  # it may be the same one
+    if put.outcome not in {ActionOutcome.DONE, *raced}:
+        return put
+    act = announce(client, written.name, hash_of(written.definition))
+    return ActionResult(act.outcome, warnings=put.warnings)
