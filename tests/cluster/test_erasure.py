@@ -110,6 +110,8 @@ def write_and_send_everything(officer, login):
         account = ("--smtp", server.url, "--from", "club@example.org", "--organisation", "Club")
         officer.type("mail", "invite", "plain", *account, "--url", site[-1], "--yes")
     shutil.copy("letters.csv", "copy of codes.bak")
+    cut = Path("letters.csv").read_bytes()[20:]  # as a killed writer leaves it
+    Path(".letters.csv.0123456789ab.tmp").write_bytes(cut)
     edit = ("--name", "Zoë Xyzzington", "--email", "zx@example.org", "--codes", "letters.csv")
     officer.type("roll", "edit", login, *edit)
     officer.type("roll", "export", "roll.csv")

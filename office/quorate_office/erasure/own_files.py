@@ -15,6 +15,7 @@ import io
 import re
 import unicodedata
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field
 from email.parser import BytesHeaderParser
 from email.utils import parseaddr
@@ -32,12 +33,14 @@ from quorate_office.roll.credentials import COLUMNS, FIRST_NUMBER
 from quorate_office.roll.csv_table import escape_formulas, read_rows
 from quorate_office.store.database import STORE_FILE
 from quorate_office.store.schema.mail import RELEASED_QUEUE
+from quorate_proto.signing.name_search import NameSearch
 
 HEAD_BYTES = 8192
 """The start of a file, by which its kind is recognised."""
 _CODE_COLUMNS = {"number", "name", "code", "salt"}
 _EXPORT_COLUMNS = {"name", "roll number", "login key", "ballot key"}
 _LETTER_START, _LETTER_END = b'<article class="letter">', b"</article>"
+_UNFINISHED = re.compile(r"\..+\.[0-9a-f]{12}\.tmp")  # as `AtomicFile` names them
 _HANDED_OVER = frozenset({State.SENDING, State.UNKNOWN, State.SENT, State.BOUNCED})
 
 
@@ -134,7 +137,8 @@ class OwnFiles:
         tables = _own_tables(heads, code_lists, marks)
         stores = _own_stores(heads, code_lists, marks, tables)
         self.has_code_list = any(t.is_code_list for t in tables) or any(s.lists for s in stores)
-        homes = {path.parent for path in (*code_lists, *(each.path for each in (*tables, *stores)))}
+        homes = {path.parent for path in (*code_lists, *(each.path for each in tables))}
+        homes |= {each.folder for each in stores}
         queues = [path for home in sorted(homes) if (path := home / RELEASED_QUEUE) in heads]
         self.senders = {path.parent.parent for path in queues} | {each.folder for each in stores}
         """The folders from which mail may be sent."""
@@ -151,13 +155,16 @@ class OwnFiles:
         self.steps: dict[Path, Callable[[], None]] = {}
         """By file, what removes the person from it, in the order of doing."""
         for path, head in heads.items():
-            if _LETTER_START in head and self._count_letters(path):
+            if _UNFINISHED.fullmatch(path.name) and self._is_their_leftover(path, homes):
+                self.steps[path] = partial(_delete, path)
+            elif _LETTER_START in head and self._count_letters(path):
                 self.steps[path] = partial(self._remove_letters, path)
             elif path.parent.name.startswith("outbox-") and self._is_their_mail(head):
                 self.steps[path] = partial(_delete, path)
         self.steps.update((path, clean) for path, clean in self.databases.items() if rows[path])
         for table in sorted(listing, key=lambda each: each.path in code_lists):
-            self.steps[table.path] = partial(table.remove, traces.login, keeps_number=keeps_number)
+            remove = partial(table.remove, traces.login, keeps_number=keeps_number)
+            self.steps.setdefault(table.path, remove)
 
     def _read_table(self, table: _Table) -> bool:
         rows = [row for row in table.rows if table.has(row, self._traces.login)]
@@ -173,6 +180,15 @@ class OwnFiles:
     def _clean_queue(self, path: Path) -> None:
         with open_queue(path.parent) as queue:
             queue.erase(self._traces.login)
+
+    def _is_their_leftover(self, path: Path, homes: Collection[Path]) -> bool:
+        """A killed writer leaves a temporary file, which may end anywhere."""
+        if path.parent not in homes and path.parent.parent not in homes:
+            return False
+        search = NameSearch((*self._traces.names, *self._traces.addresses))
+        with suppress(FileNotFoundError), path.open(errors="replace", encoding="utf-8") as lines:
+            return any(map(search.may_be_in, lines))
+        return False
 
     def _is_their_mail(self, head: bytes) -> bool:
         _, address = parseaddr(str(BytesHeaderParser().parsebytes(head).get("To", "")))

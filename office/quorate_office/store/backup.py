@@ -28,7 +28,6 @@ from quorate_office.store.schema.table import Holds
 CODES_FILE = "letters.csv"
 _MAX_CODES_BYTES = 256 * MIB
 _OTHER_FILES = (STORE_FILE, CODES_FILE, "mail/queue.sqlite")  # the last is of earlier releases
-_FORMAT_VERSIONS, _WAL_MODE = slice(18, 20), b"\x02\x02"  # in the header of an SQLite file
 
 
 def backup_files(folder: Path) -> Iterator[tuple[str, bytes]]:
@@ -40,7 +39,7 @@ def backup_files(folder: Path) -> Iterator[tuple[str, bytes]]:
             yield CODES_FILE, codes
         _leave_out(copy)
         if any(copy.query(f"SELECT 1 FROM {table.name} LIMIT 1") for table in TABLES):  # noqa: S608
-            yield STORE_FILE, _serialize(copy)
+            yield STORE_FILE, copy.content()
 
 
 def is_backed_up(name: str) -> bool:
@@ -103,14 +102,6 @@ def _leave_out(copy: Store) -> None:
         for name, content in database.execute(f"SELECT * FROM {ACCOUNTS.name}").fetchall():  # noqa: S608
             values = (name, _without_invitations(content))
             database.execute(f"REPLACE INTO {ACCOUNTS.name} VALUES (?, ?)", values)  # noqa: S608
-
-
-def _serialize(copy: Store) -> bytes:
-    copy.query("VACUUM")
-    with copy.reading() as database:
-        content = bytearray(database.serialize())
-    content[_FORMAT_VERSIONS] = _WAL_MODE  # which a copy in memory cannot have
-    return bytes(content)
 
 
 def _is_linked(path: Path) -> bool:

@@ -6,26 +6,38 @@ Rule 2. Any number of threads and processes may use a store. Writers take turns,
 Rule 3. Only SQLite opens the store's files: closing any other descriptor of one would drop this
         process's locks on it.
 Rule 4. Deleted rows are overwritten, and no temporary file is used.
+Rule 5. A store's file appears whole, so an empty one is damaged. It is written under another name,
+        and whoever finds that file puts it in place.
+Rule 6. An open store notices that its file was replaced, and goes on with the new one.
 """
 
 import os
+import shutil
 import sqlite3
 import weakref
 from collections.abc import Generator, Mapping, Sequence
-from contextlib import AbstractContextManager, closing, contextmanager
+from contextlib import AbstractContextManager, closing, contextmanager, suppress
+from itertools import count
 from pathlib import Path
 from threading import RLock
 from typing import Any, Self
 
 from quorate_client.errors import LocalError, local_error
-from quorate_client.files.io import writing
+from quorate_client.files.io import write_file, writing
 from quorate_common.files.locking import lock_file
-from quorate_common.files.writing import PRIVATE
+from quorate_common.files.writing import sync_folder
+from quorate_common.messages import Message
 from quorate_office.store.schema import MIGRATIONS
 from quorate_office.store.schema.table import Table
 
 STORE_FILE = "office.sqlite"
+KEPT_PREFIX = f"{STORE_FILE}.damaged-"
 BUSY_TIMEOUT_S = 60
+_REPLACEMENT = f".{STORE_FILE}.new"
+_MIN_FILE_BYTES = 512
+_MIN_FREE_BYTES = 64 << 10
+_FORMAT_VERSIONS, _WAL_MODE = slice(18, 20), b"\x02\x02"  # in the file's header
+_OTHER_DAMAGE = ("Could not decode", "unsupported file format", "no such table")
 _COPY_ATTEMPTS = 5
 _SETTINGS = """
     PRAGMA foreign_keys = ON; PRAGMA secure_delete = ON; PRAGMA temp_store = MEMORY;
@@ -33,6 +45,10 @@ _SETTINGS = """
 """
 
 Values = Sequence[object] | Mapping[str, object]
+
+
+class StoreDamagedError(LocalError):
+    """A store's file is damaged. `salvage` replaces it."""
 
 
 class Store:
@@ -45,13 +61,12 @@ class Store:
     def __init__(self, folder: Path, *, create: bool = True, copy: bool = False) -> None:
         self.folder, self.path = folder, folder / STORE_FILE
         self._lock = RLock()
+        self._identity: tuple[int, ...] | None = None  # of the file, while it is open
+        if not copy and (folder / _REPLACEMENT).exists() and os.access(folder, os.W_OK):
+            with replacing(folder):  # finishes what was begun
+                pass
         self.is_on_disk = not copy and (create or _is_writable(self.path))
-        with self._errors():
-            self._database = self._open() if self.is_on_disk else _copy(self.path)
-            # Not at exit, when a daemon thread may still be using it.
-            weakref.finalize(self, self._database.close).atexit = False
-            self._database.executescript(_SETTINGS)
-        self._migrate()
+        self._open()
 
     def __enter__(self) -> Self:
         return self
@@ -62,11 +77,13 @@ class Store:
     def close(self) -> None:
         """Close it now, and not only when it is dropped."""
         with self._lock:
+            self._identity = None
             self._database.close()
 
     def query(self, sql: str, values: Values = ()) -> list[Any]:
         """Return the rows of one statement."""
         with self._lock, self._errors():
+            self._follow_replacement()
             return self._database.execute(sql, values).fetchall()
 
     def reading(self) -> AbstractContextManager[sqlite3.Connection]:
@@ -80,16 +97,19 @@ class Store:
         Without `sync`, the change survives a kill at once, and a power cut from the next synced
         transaction on.
         """
-        with self._lock:
-            if not self._database.in_transaction:
-                self.query(f"PRAGMA synchronous = {'FULL' if sync else 'NORMAL'}")
-            with self._within("BEGIN IMMEDIATE") as database:
-                yield database
+        synchronous = f"PRAGMA synchronous = {'FULL' if sync else 'NORMAL'}"
+        with self._within(synchronous, "BEGIN IMMEDIATE") as database:
+            yield database
 
     def columns(self, table: Table) -> list[str]:
         """Return the names of a table's columns."""
         rows = self.query("SELECT name FROM pragma_table_info(?)", (table.name,))
         return [name for (name,) in rows]
+
+    def content(self) -> bytes:
+        """Return a stand-in as a store's file."""
+        with self._lock, self._errors():
+            return _serialize(self._database)
 
     def scrub(self) -> None:
         """Remove the copies of deleted rows from unused space and from the write-ahead log."""
@@ -99,24 +119,41 @@ class Store:
             raise _busy(self.path)
 
     @contextmanager
-    def _within(self, begin: str) -> Generator[sqlite3.Connection]:
+    def _within(self, *begin: str) -> Generator[sqlite3.Connection]:
         with self._lock, self._errors():
             if self._database.in_transaction:
                 yield self._database
                 return
+            while not self._database.in_transaction:
+                for statement in begin:
+                    self.query(statement)
+                if self._is_replaced():  # while this waited for its turn
+                    self._database.rollback()
             with self._database:
-                self._database.execute(begin)
                 yield self._database
 
-    def _open(self) -> sqlite3.Connection:
-        if not self.path.exists() or not self.path.stat().st_size:
-            # SQLite does not wait for another process that is changing the journal's mode too.
-            with writing(self.path), lock_file(self.folder / f".{STORE_FILE}.lock", BUSY_TIMEOUT_S):
-                if not self.path.exists():
-                    self.path.touch(PRIVATE)
-                with closing(_connect(self.path)) as database:
-                    database.execute("PRAGMA journal_mode = WAL")
-        return _connect(self.path)
+    def _is_replaced(self) -> bool:
+        return self._identity is not None and self._identity != identity(self.path)
+
+    def _follow_replacement(self) -> None:
+        if not self._database.in_transaction and self._is_replaced():
+            former = self._database
+            self._open()
+            former.close()
+
+    def _open(self) -> None:
+        if self.is_on_disk and (not self.path.exists() or (self.folder / _REPLACEMENT).exists()):
+            _create(self.folder)
+        if is_too_short(self.path):  # SQLite would delete its log
+            raise _damaged(self.path)
+        found = identity(self.path) if self.is_on_disk else None
+        with self._errors():
+            database = connect(self.path) if self.is_on_disk else _copy(self.path)
+            # Not at exit, when a daemon thread may still be using it.
+            weakref.finalize(self, database.close).atexit = False
+            database.executescript(_SETTINGS)
+        self._database, self._identity = database, found
+        self._migrate()
 
     def _migrate(self) -> None:
         if self._version() < len(MIGRATIONS):
@@ -140,10 +177,74 @@ class Store:
             raise _store_error(self.path, error) from error
 
 
-def _connect(path: Path | str, *, uri: bool = False) -> sqlite3.Connection:
+def connect(path: Path | str) -> sqlite3.Connection:
+    """Open a file that exists, or else a URI or `:memory:`."""
+    name = f"{path.absolute().as_uri()}?mode=rw" if isinstance(path, Path) else path
     return sqlite3.connect(
-        path, BUSY_TIMEOUT_S, isolation_level=None, check_same_thread=False, uri=uri
+        name, BUSY_TIMEOUT_S, isolation_level=None, check_same_thread=False, uri=True
     )
+
+
+def identity(path: Path) -> tuple[int, ...]:
+    """Return what tells a file from its replacement. It is empty if there is no file."""
+    with suppress(OSError):
+        status = path.stat()
+        return status.st_dev, status.st_ino
+    return ()
+
+
+def is_too_short(path: Path) -> bool:
+    """Return whether there is a file that SQLite may take for a new database."""
+    with suppress(OSError):
+        return path.stat().st_size < _MIN_FILE_BYTES
+    return False
+
+
+def _serialize(database: sqlite3.Connection) -> bytes:
+    """Return a database in memory as a store's file, without any trace of a deleted row."""
+    database.execute("VACUUM")
+    content = bytearray(database.serialize())
+    content[_FORMAT_VERSIONS] = _WAL_MODE  # which a database in memory cannot have
+    return bytes(content)
+
+
+def kept_path(folder: Path) -> Path:
+    """Return the name that a store's file gets when it is replaced."""
+    paths = (folder / f"{KEPT_PREFIX}{number}" for number in count(1))
+    return next(path for path in paths if not path.exists())
+
+
+@contextmanager
+def replacing(folder: Path) -> Generator[None]:
+    """Keep others from replacing a store. It first finishes an interrupted replacement."""
+    lock = lock_file(folder / f".{STORE_FILE}.lock", BUSY_TIMEOUT_S)
+    with writing(folder / STORE_FILE), lock:
+        _put_in_place(folder)
+        yield
+
+
+def replace_store(folder: Path, database: sqlite3.Connection) -> None:
+    """Make a database in memory the folder's store, and keep any other. Hold `replacing`."""
+    write_file(folder / _REPLACEMENT, _serialize(database))
+    _put_in_place(folder)
+
+
+def _put_in_place(folder: Path) -> None:
+    if (new := folder / _REPLACEMENT).exists():
+        path, kept = folder / STORE_FILE, kept_path(folder)
+        Path(f"{path}-shm").unlink(missing_ok=True)
+        for end in ("-wal", ""):
+            with suppress(FileNotFoundError):
+                Path(f"{path}{end}").replace(f"{kept}{end}")
+        new.replace(path)
+        sync_folder(folder)
+
+
+def _create(folder: Path) -> None:
+    with replacing(folder), closing(connect(":memory:")) as empty:
+        if not (folder / STORE_FILE).exists():
+            empty.execute("PRAGMA user_version = 0")  # writes the first page
+            replace_store(folder, empty)
 
 
 def _is_writable(path: Path) -> bool:
@@ -158,13 +259,13 @@ def _copy(path: Path) -> sqlite3.Connection:
     """
     log = path.with_name(f"{path.name}-wal")
     for attempts_left in reversed(range(_COPY_ATTEMPTS)):
-        copy = _connect(":memory:")
+        copy = connect(":memory:")
         if not path.exists():
             return copy
         in_use, before = log.exists(), path.stat().st_mtime_ns
         uri = f"{path.absolute().as_uri()}?{'mode=ro' if in_use else 'immutable=1'}"
         try:
-            with closing(_connect(uri, uri=True)) as source:
+            with closing(connect(uri)) as source:
                 source.backup(copy)
         except sqlite3.Error:
             copy.close()
@@ -182,16 +283,27 @@ def _busy(path: Path) -> LocalError:
     return local_error(problem, code="store-busy")
 
 
+def _damaged(path: Path) -> LocalError:
+    problem = f"{path}: is damaged; run `quorate doctor --repair` in its folder"
+    return StoreDamagedError(Message(problem, code="store-damaged", file=path))
+
+
+def _is_full(folder: Path) -> bool:
+    with suppress(OSError):
+        return shutil.disk_usage(folder).free < _MIN_FREE_BYTES
+    return False
+
+
 def _store_error(path: Path, error: sqlite3.DatabaseError) -> LocalError:
-    match getattr(error, "sqlite_errorcode", 0) & 0xFF:
-        case sqlite3.SQLITE_BUSY:
-            return _busy(path)
-        case sqlite3.SQLITE_FULL:
-            problem = f"{path}: the disk is full; free some space, and try again"
-            return local_error(problem, code="store-full")
-        case sqlite3.SQLITE_CORRUPT | sqlite3.SQLITE_NOTADB:
-            problem = f"{path}: is damaged; run `quorate doctor` in its folder"
-            return local_error(problem, code="store-damaged", file=path)
-        case _:
-            problem = f"{path}: cannot be used: {error}; check its permissions and the free space"
-            return local_error(problem, code="store-unusable", file=path, reason=str(error))
+    code = getattr(error, "sqlite_errorcode", 0) & 0xFF
+    if code == sqlite3.SQLITE_BUSY:
+        return _busy(path)
+    is_failed_write = code in {sqlite3.SQLITE_IOERR, sqlite3.SQLITE_CANTOPEN}
+    if code == sqlite3.SQLITE_FULL or (is_failed_write and _is_full(path.parent)):
+        problem = f"{path}: the disk is full; free some space, and try again"
+        return local_error(problem, code="store-full")
+    is_corrupt = code in {sqlite3.SQLITE_CORRUPT, sqlite3.SQLITE_NOTADB}
+    if is_corrupt or str(error).startswith(_OTHER_DAMAGE):  # such a text may quote a code
+        return _damaged(path)
+    problem = f"{path}: cannot be used: {error}; check its permissions and the free space"
+    return local_error(problem, code="store-unusable", file=path, reason=str(error))

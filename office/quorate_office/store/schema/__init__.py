@@ -4,17 +4,29 @@ import sqlite3
 from collections.abc import Callable
 from pathlib import Path
 
-from quorate_office.store.schema import documents, imports, mail, meetings, members
+from quorate_office.store.schema import documents, imports, mail, meetings, members, repairs
 
-TABLES = (*documents.TABLES, *members.TABLES, *imports.TABLES, *mail.TABLES, *meetings.TABLES)
+TABLES = (
+    *documents.TABLES,
+    *members.TABLES,
+    *imports.TABLES,
+    *mail.TABLES,
+    *meetings.TABLES,
+    *repairs.TABLES,
+)
 
 
-def _create(database: sqlite3.Connection, folder: Path) -> None:
+def create_tables(database: sqlite3.Connection) -> None:
+    """Create every table, as the newest version has it."""
     statement = ""
     for line in "\n".join(table.sql for table in TABLES).splitlines(keepends=True):
         if sqlite3.complete_statement(statement := statement + line):
             database.execute(statement)  # `executescript` would end the transaction
             statement = ""
+
+
+def _create(database: sqlite3.Connection, folder: Path) -> None:
+    create_tables(database)
     mail.import_released(database, folder)
 
 
