@@ -13,8 +13,9 @@ from support.mail_server import MailServer, text_of
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 
-@pytest.fixture(params=RELEASES[1:])
+@pytest.fixture(params=[*RELEASES[1:], "c8ffd9a"])
 def user(request, tmp_path):
+    """c8ffd9a is the last commit whose officers have loose files instead of a store."""
     return unpack(KEPT_DESKS / f"{request.param}.tar.gz", tmp_path)
 
 
