@@ -87,6 +87,7 @@ class FakeRoll(roll_pb2_grpc.RollServiceServicer):
         self, request: roll_pb2.ListVotersRequest, context: grpc.ServicerContext
     ) -> roll_pb2.ListVotersResponse:
         voters = self.roll.everybody().values()
+        voters = [v for v in voters if not request.numbers or v.number in request.numbers]
         reply = roll_pb2.ListVotersResponse(voters=voters)
         return self._answer(request, context, lambda: reply)
 
@@ -109,6 +110,8 @@ class FakeRoll(roll_pb2_grpc.RollServiceServicer):
             cluster=self.roll.cluster,
             seq=log.seq,
             before=log.before,
+            rows=len(log.rows),
+            checksum=None if self.roll.voters else self.roll.state.roll.checksum,
             takes_details=self.roll.takes_details,
         )
         return self._answer(request, context, lambda: reply)

@@ -1,7 +1,7 @@
 """Officers' calls: signed actions on elections, voter registration and cluster status."""
 
 import secrets
-from collections.abc import AsyncGenerator, Mapping, Sequence
+from collections.abc import AsyncGenerator, Iterable, Mapping, Sequence
 from contextlib import asynccontextmanager, suppress
 from datetime import datetime
 from hashlib import sha256
@@ -326,38 +326,52 @@ class AdminApi(ClientBase):
         )
         return answer.voter
 
-    def list_voters(self, *, page_size: int = 100) -> Listing[Voter]:
-        """Return every voter on the roll, in name order (any officer)."""
+    def list_voters(
+        self, *, page_size: int = 100, numbers: Iterable[int] | None = None
+    ) -> Listing[Voter]:
+        """Return every voter on the roll, in name order (any officer).
+
+        With `numbers`, at most 1,000, return only the voters who have one of these.
+        """
         size = validation.page_size(page_size)
+        wanted = None if numbers is None else set(numbers)
 
         async def fetch(token: str) -> tuple[Sequence[Voter], str]:
+            if wanted == set():
+                return (), ""
             page = await self._query(
                 lambda channel: RollServiceStub(channel).ListVoters,
-                roll_pb2.ListVotersRequest(page_size=size, page_token=token),
+                roll_pb2.ListVotersRequest(page_size=size, page_token=token, numbers=wanted),
                 as_officer=True,
             )
-            return page.voters, page.next_page_token
+            return _among(page.voters, wanted), page.next_page_token
 
         return Listing(fetch)
 
-    async def who_has_voted(self, election: str) -> frozenset[str] | None:
+    async def who_has_voted(
+        self, election: str, *, numbers: Iterable[int] = ()
+    ) -> frozenset[str] | None:
         """Return the login ids of the voters who have voted in a plain election (registrar).
 
         Returns None if the election is sealed, deleted or unknown, or if a node is too old to tell.
+        With `numbers`, at most 1,000, only the voters who have one of these are considered.
         """
         request = roll_pb2.ListVotersRequest(
-            page_size=1000, voted_in=validation.text(election, "election")
+            page_size=1000, voted_in=validation.text(election, "election"), numbers=numbers
         )
         return await self._filtered_voters(request)
 
-    async def who_is_excluded(self, election: str) -> frozenset[str]:
+    async def who_is_excluded(
+        self, election: str, *, numbers: Iterable[int] = ()
+    ) -> frozenset[str]:
         """Return the login ids that an election refuses despite their group (registrar, operator).
 
         They were not on the signed roll when a sealed election froze it. The set is empty for
-        other elections, after the end, and if a node is too old to tell.
+        other elections, after the end, and if a node is too old to tell. `numbers` is as in
+        `who_has_voted`.
         """
         request = roll_pb2.ListVotersRequest(
-            page_size=1000, excluded_from=validation.text(election, "election")
+            page_size=1000, excluded_from=validation.text(election, "election"), numbers=numbers
         )
         return await self._filtered_voters(request) or frozenset()
 
@@ -370,7 +384,7 @@ class AdminApi(ClientBase):
             )
             if not (page.only_voted or page.only_excluded):
                 return None
-            names.update(voter.name for voter in page.voters)
+            names.update(voter.name for voter in _among(page.voters, set(request.numbers)))
             if not page.next_page_token:
                 return frozenset(names)
             request.page_token = page.next_page_token
@@ -432,3 +446,8 @@ def _warnings_of(answer: office_pb2.ActResponse) -> tuple[str, ...]:
         return tuple(answer.warnings)
     coded = zip(answer.warnings, answer.warning_codes, strict=True)
     return tuple(Message(text, detail.code, **detail.params) for text, detail in coded)
+
+
+def _among(voters: Sequence[Voter], numbers: set[int] | None) -> Sequence[Voter]:
+    """Apply a request's `numbers`, which an older node ignores."""
+    return [each for each in voters if each.number in numbers] if numbers else voters

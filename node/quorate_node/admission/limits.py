@@ -112,7 +112,6 @@ _KINDS = {
     CostClass.LISTING: (
         "ListElections",
         "ListMyElections",
-        "ListVoters",
         "ListRollLog",
         "ListActions",
         "ListDrafts",
@@ -152,6 +151,7 @@ _RULES["Act"] = MethodLimits(
 )
 for _name in ("PutRollBatch", "PutVoterDetails"):
     _RULES[_name] = MethodLimits(CostClass.LARGE_WRITE, MAX_LARGE_MESSAGE_BYTES)
+_RULES["ListVoters"] = MethodLimits(CostClass.LISTING, 6 * MAX_MESSAGE_BYTES)  # 1,000 numbers
 _RULES["PlanErasure"] = MethodLimits(CostClass.LISTING, 4 * MAX_MESSAGE_BYTES)
 _RULES["PutAttachment"] = MethodLimits(
     CostClass.LARGE_WRITE, MAX_ATTACHMENT_BYTES + MAX_MESSAGE_BYTES

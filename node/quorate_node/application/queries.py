@@ -44,13 +44,13 @@ from quorate_replication.state import limits
 from quorate_replication.state.ballot_box import BoxSummary
 from quorate_replication.state.ballot_box.contest import ContestBox, CountFacts
 from quorate_replication.state.ballot_box.sealed import SealedBox
-from quorate_replication.state.collections import SortedView
+from quorate_replication.state.collections import Page, SortedView
 from quorate_replication.state.commands.decisions import withdrawn_from
 from quorate_replication.state.commands.deletion import check_deletion, expire_us, finish_us
 from quorate_replication.state.commands.erasure import has_erased_ballot
 from quorate_replication.state.commands.sealed import may_vote
 from quorate_replication.state.election import Election, holds
-from quorate_replication.state.roll.voters import Voter
+from quorate_replication.state.roll.voters import Voter, is_listed
 
 
 class SealedResult(NamedTuple):
@@ -216,6 +216,14 @@ def find(state: Elections, name: str) -> ElectionView | None:
         withdrawn=withdrawn_from(state, election),
         announced_us=state.audit_log.time_of(election.request_id) if is_announced else 0,
     )
+
+
+def list_voters(state: Elections, after: str, size: int, numbers: Sequence[int]) -> Page[Voter]:
+    """Return a page of the roll by name. With `numbers`, it has all who have one of them."""
+    if not numbers:
+        return state.roll.page(after, size)
+    found = filter(None, map(state.signed.voters.voter, set(numbers)))
+    return Page(sorted(filter(is_listed, found)), "")
 
 
 def is_excluded(state: Elections, election: Election, voter: Voter) -> bool:

@@ -32,6 +32,7 @@ class RollHead(NamedTuple):
     before: bytes
     rows: int
     root: bytes
+    checksum: int
 
 
 class SignedRollApplication:
@@ -66,7 +67,9 @@ class SignedRollApplication:
         def query(state: Elections) -> RollHead:
             log = state.signed.log
             cluster = log.cluster or self._cluster
-            return RollHead(cluster, log.seq, log.before, len(log.rows), log.root)
+            return RollHead(
+                cluster, log.seq, log.before, len(log.rows), log.root, state.roll.checksum
+            )
 
         return await self._replica.read_latest(query, timeout_s)
 

@@ -370,14 +370,16 @@ class Application(AdminApplication):
             election = await self._replica.read_latest(lambda state: state.sealed(e), timeout_s)
         return None if election is None else election.annulled_because
 
-    async def voters(self, after: str, size: int, timeout_s: float) -> Page[Voter]:
-        """Return a page of the roll by name. Raises NotCommitted."""
+    async def voters(
+        self, after: str, size: int, timeout_s: float, numbers: Sequence[int] = ()
+    ) -> Page[Voter]:
+        """Return a page of the roll by name, or the voters with `numbers`. Raises NotCommitted."""
         return await self._replica.read_latest(
-            lambda state: state.roll.page(after, size), timeout_s
+            lambda state: queries.list_voters(state, after, size, numbers), timeout_s
         )
 
     async def participants(
-        self, name: str, after: str, size: int, timeout_s: float
+        self, name: str, after: str, size: int, timeout_s: float, numbers: Sequence[int] = ()
     ) -> Page[Voter] | None:
         """Like `voters`, but only those who have voted. None if it is sealed, or deleted."""
 
@@ -385,20 +387,22 @@ class Application(AdminApplication):
             election = state.elections.get(name)
             if election is None or election.box.is_sealed or election.deletion is not None:
                 return None
-            page = state.roll.page(after, size)
+            page = queries.list_voters(state, after, size, numbers)
             voted = [voter for voter in page.records if voter.name in election.participation]
             return Page(voted, page.next_after)
 
         return await self._replica.read_latest(query, timeout_s)
 
-    async def excluded(self, name: str, after: str, size: int, timeout_s: float) -> Page[Voter]:
+    async def excluded(
+        self, name: str, after: str, size: int, timeout_s: float, numbers: Sequence[int] = ()
+    ) -> Page[Voter]:
         """Like `voters`, but only those whom an election refuses despite their group."""
 
         def query(state: Elections) -> Page[Voter]:
             election = state.elections.get(name)
             if election is None or not election.box.is_sealed:
                 return Page([], "")
-            page = state.roll.page(after, size)
+            page = queries.list_voters(state, after, size, numbers)
             found = [each for each in page.records if queries.is_excluded(state, election, each)]
             return Page(found, page.next_after)
 

@@ -18,6 +18,7 @@ from quorate_node.services.common import (
 )
 from quorate_proto.internal import command_pb2 as commands
 from quorate_proto.signing.erasure import MAX_SPELLINGS
+from quorate_proto.signing.roll import MAX_LISTED_NUMBERS
 from quorate_proto.v1 import roll_pb2 as pb
 from quorate_proto.v1 import roll_pb2_grpc
 from quorate_replication.state.roll.voters import Voter
@@ -89,13 +90,15 @@ class RollService(roll_pb2_grpc.RollServiceServicer):
     ) -> pb.ListVotersResponse:
         self._officers.check(context, REGISTRAR, OPERATOR)
         size, after = check_page(request.page_size, request.page_token)
-        voted, excluded, timeout_s = None, None, call_timeout(context)
+        if len(request.numbers) > MAX_LISTED_NUMBERS:
+            raise invalid_field("numbers", f"may have at most {MAX_LISTED_NUMBERS} entries")
+        voted, excluded, asked = None, None, (after, size, call_timeout(context), request.numbers)
         if request.voted_in:
             self._officers.check(context, REGISTRAR)
-            voted = await self._application.participants(request.voted_in, after, size, timeout_s)
+            voted = await self._application.participants(request.voted_in, *asked)
         elif name := request.excluded_from:
-            excluded = await self._application.excluded(name, after, size, timeout_s)
-        page = voted or excluded or await self._application.voters(after, size, timeout_s)
+            excluded = await self._application.excluded(name, *asked)
+        page = voted or excluded or await self._application.voters(*asked)
         return pb.ListVotersResponse(
             only_excluded=excluded is not None,
             only_voted=voted is not None,

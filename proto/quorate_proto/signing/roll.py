@@ -22,6 +22,8 @@ SIGNER_BYTES = 16
 """A certificate's id is this prefix of its SHA-256."""
 EMPTY_HASH = digest(b"")
 """The predecessor of the first batch."""
+MAX_LISTED_NUMBERS = 1000
+"""In one `ListVotersRequest`."""
 
 
 class Add(NamedTuple):

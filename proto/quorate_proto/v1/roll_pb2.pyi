@@ -346,6 +346,7 @@ class ListVotersRequest(_message.Message):
     PAGE_TOKEN_FIELD_NUMBER: _builtins.int
     VOTED_IN_FIELD_NUMBER: _builtins.int
     EXCLUDED_FROM_FIELD_NUMBER: _builtins.int
+    NUMBERS_FIELD_NUMBER: _builtins.int
     page_size: _builtins.int
     """1 to 1000; 0 means 100. A page may have fewer, even none: go on until there is no next one."""
     page_token: _builtins.str
@@ -358,6 +359,12 @@ class ListVotersRequest(_message.Message):
     """The name of an election: list only the voters for whom `MyElection.excluded` is set. It has no effect
     together with `voted_in`, or on a node before 0.4.0.
     """
+    @_builtins.property
+    def numbers(self) -> _containers.RepeatedScalarFieldContainer[_builtins.int]:
+        """At most 1,000 numbers on the signed roll: consider only these voters, on one page. A node whose
+        GetRollHeadResponse has no `checksum` ignores it.
+        """
+
     def __init__(
         self,
         *,
@@ -365,10 +372,11 @@ class ListVotersRequest(_message.Message):
         page_token: _builtins.str = ...,
         voted_in: _builtins.str = ...,
         excluded_from: _builtins.str = ...,
+        numbers: _abc.Iterable[_builtins.int] | None = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["excluded_from", b"excluded_from", "page_size", b"page_size", "page_token", b"page_token", "voted_in", b"voted_in"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["excluded_from", b"excluded_from", "numbers", b"numbers", "page_size", b"page_size", "page_token", b"page_token", "voted_in", b"voted_in"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -434,6 +442,7 @@ class GetRollHeadResponse(_message.Message):
     ROOT_FIELD_NUMBER: _builtins.int
     TAKES_DETAILS_FIELD_NUMBER: _builtins.int
     DATA_FORMAT_FIELD_NUMBER: _builtins.int
+    CHECKSUM_FIELD_NUMBER: _builtins.int
     cluster: _builtins.bytes
     """16 bytes by which the roll names its cluster, for ever: in what is signed, and in the seeds of
     codes. It is the cluster's id when the first batch came.
@@ -450,6 +459,8 @@ class GetRollHeadResponse(_message.Message):
     """PutVoterDetails is enabled: every node supports data format 5"""
     data_format: _builtins.int
     """that the cluster has enabled; 0 from a node before version 0.4"""
+    checksum: _builtins.int
+    """Of all that ListVoters lists, as in `quorate_proto.signing.roll_checksum`. Older nodes leave it unset."""
     def __init__(
         self,
         *,
@@ -460,12 +471,15 @@ class GetRollHeadResponse(_message.Message):
         root: _builtins.bytes = ...,
         takes_details: _builtins.bool = ...,
         data_format: _builtins.int = ...,
+        checksum: _builtins.int | None = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["_checksum", b"_checksum", "checksum", b"checksum"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["before", b"before", "cluster", b"cluster", "data_format", b"data_format", "root", b"root", "rows", b"rows", "seq", b"seq", "takes_details", b"takes_details"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["_checksum", b"_checksum", "before", b"before", "checksum", b"checksum", "cluster", b"cluster", "data_format", b"data_format", "root", b"root", "rows", b"rows", "seq", b"seq", "takes_details", b"takes_details"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
-    def WhichOneof(self, oneof_group: _Never) -> None: ...
+    _WhichOneofReturnType__checksum: _TypeAlias = _typing.Literal["checksum"]  # noqa: Y015
+    _WhichOneofArgType__checksum: _TypeAlias = _typing.Literal["_checksum", b"_checksum"]  # noqa: Y015
+    def WhichOneof(self, oneof_group: _WhichOneofArgType__checksum) -> _WhichOneofReturnType__checksum | None: ...
 
 Global___GetRollHeadResponse: _TypeAlias = GetRollHeadResponse  # noqa: Y015
 

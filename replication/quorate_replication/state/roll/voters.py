@@ -2,8 +2,8 @@
 
 Each voter is stored as the bytes of their snapshot record. Compared with a dozen objects, that
 takes a third of the memory, gives the garbage collector nothing to walk, and needs no encoding for
-a snapshot. The group counts, the Bloom filter and the index of codes follow from the roll, so
-snapshots omit them.
+a snapshot. The group counts, the checksum, the Bloom filter and the index of codes follow from the
+roll, so snapshots omit them.
 
 A meeting's voting cards are entries too, but no group counts them and no page lists them.
 """
@@ -18,6 +18,7 @@ from typing import NamedTuple
 from quorate_counting.rules import Headcount
 from quorate_proto.internal import snapshot_pb2 as pb
 from quorate_proto.internal.snapshot_pb2 import VoterState
+from quorate_proto.signing.roll_checksum import checksum_term
 from quorate_record.meetings import is_card_group
 from quorate_replication.state import limits
 from quorate_replication.state.collections import Page, SortedMap, SortedView, paginate
@@ -276,6 +277,25 @@ class KeyBloomFilter:
 _entitlement = attrgetter("registered", "group", "weight")
 
 
+def is_listed(voter: Voter | VoterState) -> bool:
+    """Return whether pages of the roll have an entry."""
+    return voter.registered and not is_card_group(voter.group)
+
+
+def _checksum_term(voter: Voter | VoterState | None) -> int:
+    if voter is None or not is_listed(voter):
+        return 0
+    return checksum_term(
+        voter.name,
+        voter.group,
+        voter.weight,
+        voter.number,
+        voter.public_key,
+        voter.display_name,
+        bool(voter.code_lookup),
+    )
+
+
 class Roll:
     """All voters by name, each packed."""
 
@@ -287,6 +307,8 @@ class Roll:
         self.groups = GroupCounts()
         self.signed_groups = GroupCounts()
         """Counts only the signed roll, whose voters can cast sealed ballots."""
+        self.checksum = 0
+        """Of the listed voters; see `quorate_proto.signing.roll_checksum`."""
         self.on_change: Callable[[Voter, Voter], None] | None = None
         """Called with the old and the new entry when a name's entitlement changes."""
         self.erased: list[str] = []
@@ -313,6 +335,7 @@ class Roll:
         if voter.code_lookup:
             self._by_code[voter.code_lookup[:1]][voter.code_lookup] = voter.name
         self._voters[voter.name] = pack(voter)
+        self.checksum += _checksum_term(voter) - _checksum_term(former)
         self._keys.add(voter.public_key)
         if voter.registered:
             self.groups.add(voter.group, voter.weight)
@@ -342,6 +365,7 @@ class Roll:
     ) -> None:
         """Load voters from a snapshot. Their names are sorted and follow all existing ones."""
         self._voters.extend(names, packed)
+        self.checksum += sum(map(_checksum_term, voters))
         self._keys.add(*map(attrgetter("public_key"), voters))
         for name, lookup in zip(names, map(attrgetter("code_lookup"), voters), strict=True):
             if lookup:
@@ -398,7 +422,7 @@ class Roll:
         return paginate(
             ((voter.name, voter, len(packed)) for packed, voter in entries),
             size,
-            lambda voter: voter.registered and not is_card_group(voter.group),
+            is_listed,
         )
 
     def register(  # noqa: PLR0913 - two are rules of former versions

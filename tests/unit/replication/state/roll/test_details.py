@@ -44,6 +44,16 @@ def test_a_lookup_key_ends_with_its_key_pair(machine) -> None:
     assert machine.state.roll.name_by_code(LOOKUP) == ""
 
 
+def test_the_checksum_follows_each_change_and_survives_a_snapshot(machine) -> None:
+    seen = {machine.state.roll.checksum}
+    for command in (details(of(1)), details(of(2, "Bob B", b"")), replace_keys("ada", 1, 2)):
+        machine.given(command)
+        assert machine.state.roll.checksum not in seen
+        seen.add(machine.state.roll.checksum)
+        loaded = snapshot.load(snapshot.dump(machine.state))
+        assert loaded.roll.checksum == machine.state.roll.checksum
+
+
 @pytest.mark.parametrize("wrong", [of(2, "x" * 257), of(2, lookup=b"short")])
 def test_one_malformed_entry_refuses_all(machine, wrong) -> None:
     assert machine.do(details(of(1), wrong)) is Outcome.MALFORMED
