@@ -5,7 +5,6 @@ import secrets
 from collections.abc import AsyncIterator, Callable, Iterable, Mapping
 from datetime import UTC, datetime
 from pathlib import Path
-from types import SimpleNamespace
 from typing import Any, Self, cast
 
 from quorate_client import (
@@ -32,7 +31,7 @@ from quorate_proto.v1.cluster_pb2 import GetClusterStatusResponse, NodeStatus
 from quorate_proto.v1.election_pb2 import Election, ElectionState
 from quorate_proto.v1.office_pb2 import Draft
 from quorate_proto.v1.record_pb2 import SEALED_STAGE_OPENING, GetSealedElectionResponse
-from quorate_proto.v1.roll_pb2 import Voter
+from quorate_proto.v1.roll_pb2 import GetRollHeadResponse, Voter
 from quorate_record.formats import archive
 from quorate_record.formats.definition import Definition as SealedDefinition
 from quorate_web.desk.state import DeskSite
@@ -281,8 +280,8 @@ class _Threaded:
     def get_roll_log(self) -> list[bytes]:
         return []
 
-    def list_voters(self, **_: object) -> list[Voter]:
-        return list(self._of.voters.values())
+    def list_voters(self, numbers: Iterable[int] | None = None, **_: object) -> list[Voter]:
+        return [v for v in self._of.voters.values() if numbers is None or v.number in numbers]
 
     def list_elections(self, **options: object) -> Any:
         return self.__getattr__("list_elections")(**options)
@@ -303,7 +302,7 @@ class _Threaded:
         return self._of.voters[name]
 
     def get_roll_head(self) -> Any:
-        return SimpleNamespace(cluster=bytes(16), takes_details=False, data_format=0)
+        return GetRollHeadResponse(cluster=bytes(16))
 
     def change_roll(
         self, changes: Iterable[RollChange], *, progress: Callable[[int], None] = lambda _: None

@@ -14,10 +14,9 @@ from quorate_cli.output.outcomes import Rejected, outcome_message
 from quorate_cli.output.roll import exposed_codes_warning, group_change_warning, latecomers_warning
 from quorate_client import LocalError
 from quorate_office.roll import members
-from quorate_office.roll.apply import open_elections
-from quorate_office.roll.credentials import CodeList
+from quorate_office.roll.credentials import CodeList, open_codes
+from quorate_office.roll.directory import Directory
 from quorate_office.roll.latecomers import find_latecomers
-from quorate_office.roll.plan import leaves_address
 
 _CODES_HELP = "The codes file from `quorate roll import`, which also has the addresses."
 RequiredCodesOption = Annotated[Path, file_option("--codes", _CODES_HELP, "FILE.csv")]
@@ -58,7 +57,7 @@ def add(  # noqa: PLR0913 - a member has that many properties
     with settings.client() as client, _changing(settings):
         member = members.add_member(
             client,
-            CodeList(codes),
+            open_codes(codes),
             name,
             group=group or "",
             weight=1 if weight is None else weight,
@@ -98,11 +97,9 @@ def edit(  # noqa: PLR0913 - a member has that many properties
     if all(value is None for value in (name, email, member_number, group, weight)):
         raise typer.BadParameter("give --name, --email, --member-number, --group or --weight")
     with settings.client() as client, _changing(settings):
-        letters = existing_codes(codes)
-        former = members.get_member(client, letters, login)
-        member = members.edit_member(
+        member, is_exposed, elections = members.correct_member(
             client,
-            letters,
+            existing_codes(codes),
             login,
             display_name=name,
             email=email,
@@ -110,9 +107,9 @@ def edit(  # noqa: PLR0913 - a member has that many properties
             group=group,
             weight=weight,
         )
-        if former.has_code and leaves_address(former.email, member.email):
+        if is_exposed:
             console.print_note(exposed_codes_warning([client.get_voter(login)]))
-        for election in open_elections(client, {former.group} ^ {member.group}):
+        for election in elections:
             console.print_note(group_change_warning(election))
     console.print_result(member._asdict(), f"saved: {_describe(member)}", as_json=settings.json)
 
@@ -132,8 +129,8 @@ def list_(
     """
     letters = None if codes is None else existing_codes(codes)
     with settings.client() as client:
-        everybody = members.list_members(client, letters)
-    found = members.search_members(everybody, text, group=group or "")
+        directory = Directory(client, letters)
+    found = directory.search(text, group=group or "").members
     counts = members.count_by_group(found)
     if settings.json:
         console.print_json({"members": [each._asdict() for each in found], "groups": counts})
@@ -144,14 +141,14 @@ def list_(
     ]
     console.print_table(("name", "login id", "group", "weight", "member number", "e-mail"), rows)
     groups = "".join(f", {count:,} in {name}" for name, count in counts.items())
-    console.print_line(f"{len(found):,} of {len(everybody):,}{groups}")
+    console.print_line(f"{len(found):,} of {directory.counts().total:,}{groups}")
 
 
 def existing_codes(path: Path) -> CodeList:
     """Read a codes file. Raises LocalError if there is none."""
-    if not path.exists():
+    if not (letters := open_codes(path)).exists:
         raise LocalError(f"{path}: no such file; `quorate roll import --codes` creates it")
-    return CodeList(path)
+    return letters
 
 
 def _describe(member: members.Member) -> str:

@@ -27,7 +27,7 @@ from quorate_client import (
 )
 from quorate_client.keys import PUBLIC_SUFFIX, read_public_keys
 from quorate_office.roll.apply import RollUpdater, open_elections
-from quorate_office.roll.credentials import CodeList
+from quorate_office.roll.credentials import open_codes
 from quorate_proto.signing.confusables import spellings
 from quorate_proto.v1.roll_pb2 import Voter
 
@@ -185,7 +185,7 @@ def reissue(
     Example: quorate code reissue "Ada Lovelace" --codes letters.csv
     """
     with settings.client() as client:
-        letters, name = CodeList(codes), client.get_voter(name).name
+        letters, name = open_codes(codes), client.get_voter(name).name
         with interrupt_hint(["roll", "export", *settings.flags()]):
             result = RollUpdater(client, letters, lambda _: None).reissue(name)
     require_outcome(result.outcome, PutRollBatchOutcome.DONE)

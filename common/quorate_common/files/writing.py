@@ -70,7 +70,7 @@ class AtomicFile:
         self._temporary: Path | None = None
         if not replace:
             _check_absent(path)
-        elif _is_stream(path):
+        elif is_stream(path):
             self.file = tempfile.SpooledTemporaryFile(_SPOOL_BYTES)  # noqa: SIM115 - see discard
             return
         else:
@@ -157,7 +157,8 @@ def folder_entries(folder: Path) -> list[Path]:
     return sorted(path for path in folder.iterdir() if path.name != LOST_AND_FOUND)
 
 
-def _is_stream(path: Path) -> bool:
+def is_stream(path: Path) -> bool:
+    """Return whether a path is a pipe, a device or a descriptor, which cannot be replaced."""
     try:
         kind = path.stat().st_mode
     except FileNotFoundError:

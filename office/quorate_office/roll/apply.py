@@ -10,8 +10,6 @@ from contextlib import AbstractContextManager, nullcontext
 from dataclasses import dataclass
 from functools import partial
 
-from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
-
 from quorate_client import (
     Client,
     ElectionState,
@@ -24,15 +22,18 @@ from quorate_client import (
 )
 from quorate_client.api.roll import MAX_BATCH_CHANGES
 from quorate_common import sample_members
-from quorate_office.roll.cards import end_proxies, renew_cards
+from quorate_office.roll import intents
+from quorate_office.roll.cards import end_proxies
 from quorate_office.roll.credentials import CodeList, Letter
 from quorate_office.roll.csv_import import Entry
 from quorate_office.roll.plan import Plan
-from quorate_proto.signing.codes import derive_lookup, derive_seeds
+from quorate_office.roll.roll_copy import CodeState, accepts, code_state, voters_by_number
+from quorate_office.roll.stored_codes import Intent
 from quorate_proto.signing.roll import Add, Change, Reissue, Remove, hash_name
-from quorate_proto.v1.roll_pb2 import Voter, VoterDetails
+from quorate_proto.v1.roll_pb2 import Voter
 
 _ALREADY_ISSUED = (PutRollBatchOutcome.NUMBER_TAKEN, PutRollBatchOutcome.KEY_TAKEN)
+_WITHOUT_CODE = (CodeState.UNLISTED, CodeState.REPLACED)
 
 
 @dataclass(frozen=True, slots=True)
@@ -51,7 +52,9 @@ class RollUpdater:
 
     def locked(self) -> AbstractContextManager[None]:
         """Lock the code list. Hold this from making a plan until it is applied."""
-        return nullcontext() if self.letters is None else self.letters.locked()
+        return (
+            nullcontext() if self.letters is None else intents.changing(self.client, self.letters)
+        )
 
     @property
     def _code_list(self) -> CodeList:
@@ -81,7 +84,11 @@ class RollUpdater:
             result = self._change(others)
             if result.outcome == PutRollBatchOutcome.DONE:
                 result = self._add(plan.new, cluster, len(others))
-            if self.letters is not None or plan.renamed:
+            else:
+                self._withdraw(plan.new)
+            if self.letters is not None:
+                intents.settle(self.client, self.letters)
+            if (self.letters is not None and plan.known) or plan.renamed:
                 self.publish(names={entry.name: entry.display_name for _, entry in plan.renamed})
             return result
 
@@ -107,7 +114,7 @@ class RollUpdater:
                 If it is already replaced, nothing changes, and the outcome is VERSION_WRONG
                 unless this list has the new code.
         """
-        with self._code_list.locked():
+        with self.locked():
             voter = self.client.get_voter(name)
             if not voter.number:
                 return RollChanged(PutRollBatchOutcome.NUMBER_UNKNOWN, 0)
@@ -116,16 +123,15 @@ class RollUpdater:
             if replaces in {0, voter.key_pairs}:
                 return self.replace_codes([voter])
             known = self._code_list.get(name)
-            if known is None or not _is_valid(known, voter, self.client.get_roll_head().cluster):
+            if known is None or not accepts(voter, known, self.client.get_roll_head().cluster):
                 return RollChanged(PutRollBatchOutcome.VERSION_WRONG, 0)
-            self._activate([voter])
             return RollChanged(PutRollBatchOutcome.DONE, 0)
 
     def replace_codes(self, voters: Iterable[Voter]) -> RollChanged:
         """Give voters new codes. Where the cluster refuses, the list keeps the old ones.
 
-        After Unknown, the list has the new codes of the batch in doubt. A code that the roll lacks
-        is never sent, and `without_code` finds its voter.
+        After Unknown, the codes of the batch in doubt are intents: the next use of the list takes
+        those that the roll accepts.
         """
         letters, ordered = self._code_list, sorted(voters, key=lambda voter: voter.number)
         if not ordered:
@@ -137,33 +143,28 @@ class RollUpdater:
             done = applied
             self.progress(applied)
 
-        def undo_from(first: int) -> None:
-            if rest := former[first:]:
-                unlisted = [name for name, letter in rest if letter is None]
-                letters.restore((letter for _, letter in rest if letter), drop=unlisted)
-
-        with letters.locked():
-            former = [(voter.name, letters.get(voter.name)) for voter in ordered]
-            renewed = [_with_code(each, letters.reissue_code(each), cluster) for each in ordered]
-            changes = [
-                RollChange(Reissue(v.number, v.key_pairs, v.public_key, v.ballot_key), v.name)
-                for v in renewed
-            ]
-            letters.save()
+        with self.locked():
+            renewed = [letters.with_new_code(voter) for voter in ordered]
+            with letters.saving() as rows:
+                rows.intend(Intent.CODE, renewed)
+            changes = (
+                RollChange(
+                    Reissue(v.number, v.key_pairs + 1, *public_keys_of(new, cluster)), v.name
+                )
+                for v, new in zip(ordered, renewed, strict=True)
+            )
+            in_doubt = MAX_BATCH_CHANGES
             try:
                 result = self.client.change_roll(changes, progress=count)
+                done, in_doubt = result.done, 0
             except QuorateError as error:
-                undo_from(done + MAX_BATCH_CHANGES if isinstance(error, Unknown) else done)
+                in_doubt = in_doubt if isinstance(error, Unknown) else 0
                 raise
-            undo_from(result.done)
-            if result.done:
-                self._activate(renewed[: result.done])
+            finally:
+                letters.restore(renewed[:done])
+                intents.withdraw(letters, renewed[done + in_doubt :])
+            intents.settle(self.client, letters)
             return result
-
-    def _activate(self, voters: Sequence[Voter]) -> None:
-        """Let new codes log in without a name, and use their holders' voting cards."""
-        self.publish(voters)
-        renew_cards(self.client, [self._code_list[voter.name] for voter in voters])
 
     def without_code(self, plan: Plan, roll: Iterable[Voter], *, remove: bool) -> list[Voter]:
         """Return the voters who stay on the roll, and whose valid code is not in the code list."""
@@ -177,9 +178,7 @@ class RollUpdater:
             voter
             for voter in voters
             if voter.group != sample_members.GROUP
-            if (letter := self.letters.get(voter.name)) is None
-            or letter.number != voter.number
-            or (letter.code and not _is_valid(letter, voter, cluster))
+            if code_state(voter, self.letters.get(voter.name), cluster) in _WITHOUT_CODE
         ]
 
     def replace_after(self, plan: Plan, voters: Iterable[Voter]) -> RollChanged:
@@ -188,8 +187,8 @@ class RollUpdater:
         A code that somebody has replaced since `voters` were read is kept.
         """
         seen, letters = {voter.number: voter.key_pairs for voter in voters}, self._code_list
-        with letters.locked():
-            roll = self.client.list_voters(page_size=1000)
+        with self.locked():
+            roll = voters_by_number(self.client, seen)
             result = self.replace_codes(v for v in roll if seen.get(v.number) == v.key_pairs)
             if _store_details(letters, plan.known):
                 letters.save()
@@ -197,9 +196,8 @@ class RollUpdater:
 
     def _is_overtaken(self, new: Iterable[Entry]) -> bool:
         """Return whether another writer has added one of a plan's new voters since."""
-        listed = {entry.name for entry in new if self._code_list.get(entry.name)}
-        roll = self.client.list_voters(page_size=1000) if listed else ()
-        return any(voter.number and voter.name in listed for voter in roll)
+        listed = (letter.number for entry in new if (letter := self._code_list.get(entry.name)))
+        return any(True for _ in voters_by_number(self.client, listed))
 
     def publish(
         self,
@@ -216,33 +214,37 @@ class RollUpdater:
             voters: whom to check; by default the whole roll.
             names: display names by login id, which take precedence over the code list.
         """
-        head = self.client.get_roll_head()
-        if not head.takes_details:
-            return None
-        missing = list[VoterDetails]()
-        for voter in self.client.list_voters(page_size=1000) if voters is None else voters:
-            letter = None if self.letters is None else self.letters.get(voter.name)
-            letter = letter if letter and letter.number == voter.number else None
-            name = (names or {}).get(voter.name) or (letter.shown_as if letter else "")
-            details = VoterDetails(number=voter.number, key_pairs=voter.key_pairs)
-            if name != (voter.display_name or voter.name):
-                details.display_name = name
-            if letter and not voter.has_code_lookup and _is_valid(letter, voter, head.cluster):
-                details.code_lookup = derive_lookup(letter.code)
-            if voter.number and (details.display_name or details.code_lookup):
-                missing.append(details)
-        self.client.put_voter_details(missing)
-        return len(missing)
+        roll = self.client.list_voters(page_size=1000) if voters is None else voters
+        return intents.send_details(self.client, self.letters, roll, names)
 
     def _save(self, plan: Plan, letters: CodeList) -> None:
-        """Store the new voters and the corrections in the code list."""
-        for entry in plan.new:
-            letters.issue(entry.name, entry.group, entry.weight or 1, with_code=entry.keys is None)
+        """Store the new voters and the corrections in the code list, with their intents."""
         corrected = (entry for _, entry in (*plan.renamed, *plan.readdressed, *plan.renumbered))
-        changes = letters.set_emails(plan.emails)
-        changes += _store_details(letters, (*plan.new, *corrected))
+        changes = letters.set_emails(plan.emails) + _store_details(letters, corrected)
         if changes or plan.new:
-            letters.save()
+            with letters.saving() as rows:
+                self._issue(plan.new)
+                renamed = (letters.get(entry.name) for _, entry in plan.renamed)
+                rows.intend(Intent.DETAILS, filter(None, renamed))
+
+    def _issue(self, new: Sequence[Entry], *, fresh: bool = False) -> None:
+        """Give entries to new voters. Those who were listed before stay listed in any case."""
+        letters = self._code_list
+        returning = {entry.name for entry in new if intents.is_established(letters, entry.name)}
+        if fresh:
+            intents.forget(letters, (letters[entry.name] for entry in new))
+        for entry in new:
+            with_code = entry.keys is None
+            letters.issue(
+                entry.name, entry.group, entry.weight or 1, with_code=with_code, fresh=fresh
+            )
+        _store_details(letters, new)
+        letters.rows.intend(Intent.ADD, (letters[e.name] for e in new if e.name not in returning))
+        letters.rows.intend(Intent.DETAILS, map(letters.__getitem__, returning))
+
+    def _withdraw(self, refused: Sequence[Entry]) -> None:
+        if refused:
+            intents.withdraw(self._code_list, (self._code_list[entry.name] for entry in refused))
 
     def _add(self, new: Sequence[Entry], cluster: bytes, before: int) -> RollChanged:
         """Add voters. `before` is the number of other changes already applied."""
@@ -253,19 +255,16 @@ class RollUpdater:
             result = self.client.change_roll(self._additions(new, cluster), progress=progress)
             done, new = done + result.done, new[result.done :]
             refused = result.refused
-            if result.outcome not in _ALREADY_ISSUED or refused is None or self.letters is None:
-                return result._replace(done=before + done)
-            letter = self.letters.get(refused.name)
+            is_issued = result.outcome in _ALREADY_ISSUED and refused is not None
+            letter = self._code_list.get(refused.name) if is_issued and refused else None
             if letter is None or (result.outcome != _ALREADY_ISSUED[0] and not letter.code):
+                self._withdraw(new)
                 return result._replace(done=before + done)
-            if self._is_overtaken(new):
+            if self._is_overtaken(new):  # a batch that was in doubt has arrived
                 return RollChanged(PutRollBatchOutcome.NAME_TAKEN, before + done)
             # The number or code was a removed voter's. Others may be returning too, so renew all.
-            for entry in new:
-                self.letters.issue(
-                    entry.name, entry.group, entry.weight or 1, with_code=not entry.keys, fresh=True
-                )
-            self.letters.save()
+            with self._code_list.saving():
+                self._issue(new, fresh=True)
 
     def _report_progress(self, before: int, done: int) -> None:
         self.progress(before + done)
@@ -297,27 +296,9 @@ def _store_details(letters: CodeList, entries: Iterable[Entry]) -> int:
     )
 
 
-def _with_code(voter: Voter, letter: Letter, cluster: bytes) -> Voter:
-    """Return a voter as the roll has them once it has accepted a new code."""
-    renewed = Voter()
-    renewed.CopyFrom(voter)
-    renewed.public_key, renewed.ballot_key = public_keys_of(letter, cluster)
-    renewed.key_pairs, renewed.has_code_lookup = voter.key_pairs + 1, False
-    return renewed
-
-
 def public_keys_of(letter: Letter, cluster: bytes) -> tuple[bytes, bytes]:
     """Return the public keys that a letter's code derives."""
     return VoterKey.from_code(letter.name, letter.code, cluster).public_pair
-
-
-def _is_valid(letter: Letter, voter: Voter, cluster: bytes) -> bool:
-    """Return whether a letter's code derives the voter's current login key."""
-    if not letter.code:
-        return False
-    seed = derive_seeds(letter.code, cluster, letter.name).login
-    key = Ed25519PrivateKey.from_private_bytes(seed).public_key()
-    return key.public_bytes_raw() == voter.public_key
 
 
 def open_elections(client: Client, moved: AbstractSet[str]) -> Iterator[str]:

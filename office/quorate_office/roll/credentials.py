@@ -1,77 +1,50 @@
-"""The registrar's code list: a CSV file with each voter's number, code, salt and address.
+"""The registrar's code list: each voter's number, code, salt and address.
 
-It is the only place, besides the letters, that has the codes. It has the columns `email`,
-`display_name` and `member_number` only if some voter needs them.
+It is kept in the store beside its CSV file. Those are the only places, besides the letters, that
+have the codes.
 
 Rule 1. An entry is synced to disk before anything derived from it is sent. An interrupted import
         resumes with the same numbers and codes.
-Rule 2. The file has mode 0600 and is replaced atomically.
-Rule 3. A voter who is on the list keeps their number and code.
-Rule 4. A row with nothing but a number is an erased person's. It stays, because auditors compare
-        the list with the roll in a sealed election's record.
-Rule 5. A writer holds the lock from reading the list until the cluster has answered.
+Rule 2. A voter who is on the list keeps their number and code.
+Rule 3. A writer holds the lock from reading the list until the cluster has answered.
 """
 
-import csv
-import io
-import re
+import os
 import secrets
 import threading
 from collections.abc import Generator, Iterable, Iterator, Mapping
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
-from typing import NamedTuple
 
-from quorate_client import LocalError
 from quorate_client.errors import local_error
-from quorate_client.files.io import read_file_or_pipe, write_error, write_file
+from quorate_client.files.io import read_error, write_error, write_file
 from quorate_common.files.locking import lock_file
-from quorate_common.messages import Message
-from quorate_office.roll.csv_table import MAX_BYTES, escape_formulas, format_roll_number, parse_rows
-from quorate_proto.signing.codes import RANDOM_BYTES, format_code, make_code, read_code
+from quorate_common.files.writing import is_stream
+from quorate_office.roll.codes_file import COLUMNS as COLUMNS  # noqa: PLC0414
+from quorate_office.roll.codes_file import Letter as Letter  # noqa: PLC0414
+from quorate_office.roll.stored_codes import StoredCodes
+from quorate_office.store.database import Store
+from quorate_proto.signing.codes import RANDOM_BYTES, make_code
 from quorate_proto.signing.roll import SALT_BYTES
 from quorate_proto.v1.roll_pb2 import Voter
 
-COLUMNS = ("number", "name", "group", "weight", "code", "salt")
-_ALL_COLUMNS = (*COLUMNS, "email", "display_name", "member_number")
+CODES_FILE = "letters.csv"
+"""The code list of an officer's folder."""
 FIRST_NUMBER, END_OF_NUMBERS = 10**11, 10**12
 """Twelve digits: enough that a former voter's number is hardly ever drawn again."""
 LOCK_TIMEOUT_S = 60.0
-_NUMBER = re.compile(r"[0-9-]+")
-_ROUNDED = re.compile(r"\d([.,]\d+)?E\+\d+")
-
-
-class Letter(NamedTuple):
-    """One voter's entry. `code` is empty if they have their own keys; `salt` is hexadecimal.
-
-    `name` is the login id, which never changes. Address the voter by `display_name`.
-    """
-
-    number: int
-    name: str
-    group: str
-    weight: int
-    code: str
-    salt: str
-    email: str = ""
-    shown_as: str = ""
-    """The display name, if it differs from the login id."""
-    member_number: str = ""
-    """The organisation's own number. Like the address, it is never sent to a node."""
-
-    @property
-    def display_name(self) -> str:
-        """The voter's name as people should see it."""
-        return self.shown_as or self.name
+MAX_WRITTEN_AT_ONCE = 1000
+"""With `background`, the file of a longer list waits for `flush`."""
 
 
 @contextmanager
-def lock_code_list(path: Path) -> Generator[None]:
+def lock_code_list(path: Path, timeout_s: float | None = None) -> Generator[None]:
     """Wait for other writers of a code list, and keep them out. Raises LocalError."""
     target = path.resolve()
+    timeout_s = LOCK_TIMEOUT_S if timeout_s is None else timeout_s
     with ExitStack() as stack:
         try:
-            stack.enter_context(lock_file(target.parent / f".{target.name}.lock", LOCK_TIMEOUT_S))
+            stack.enter_context(lock_file(target.parent / f".{target.name}.lock", timeout_s))
         except TimeoutError as error:
             problem = f"{path}: another command or desk is changing it; try again when that is done"
             raise local_error(problem, code="code-list-busy", file=path) from error
@@ -81,81 +54,110 @@ def lock_code_list(path: Path) -> Generator[None]:
 
 
 class CodeList:
-    """The code list, by login id. Nothing is written until `save`."""
+    """The code list, by login id. Nothing is written until `save`. Everything raises LocalError.
 
-    def __init__(self, path: Path) -> None:
-        """Read the list, or begin one. Raises LocalError."""
-        self.path = path
+    Args:
+        path: its file, which need not exist.
+        live: read each entry from the store when it is needed. Otherwise the whole list is read
+            now, and again when it is locked.
+        background: somebody else calls `flush` soon, so `save` need not write a long file.
+        store: the folder's store, if it is open already. Only changes create one.
+    """
+
+    def __init__(
+        self,
+        path: Path,
+        *,
+        live: bool = False,
+        background: bool = False,
+        store: Store | None = None,
+    ) -> None:
+        self.path, self._is_live, self._background = path, live, background
+        self._is_stream, self._has_given_store = _is_stream(path), store is not None
         self._writer: int | None = None
-        self._load(self._read())
+        self._unsaved = dict[str, Letter]()
+        self._new_numbers = set[int]()
+        self._open(store or Store(path.parent, create=False, copy=self._is_stream))
+
+    @property
+    def store(self) -> Store:
+        """The store that has the list."""
+        return self.rows.store
+
+    @property
+    def exists(self) -> bool:
+        """Whether it has a file, or entries for one."""
+        sql = "SELECT 1 FROM intents WHERE list = ? LIMIT 1"
+        return (
+            self.path.exists()
+            or self.rows.has_rows()
+            or bool(self.store.query(sql, (self.rows.name,)))
+        )
+
+    @property
+    def is_locked(self) -> bool:
+        """Whether this thread holds the lock."""
+        return self._writer == threading.get_ident()
 
     @contextmanager
-    def locked(self) -> Generator[None]:
+    def locked(self, timeout_s: float | None = None) -> Generator[None]:
         """Keep other writers out, and take up what they have saved. Calls may be nested."""
-        is_device = self.path.exists() and not self.path.is_file()
-        if is_device or self._writer == threading.get_ident():
+        if self.is_locked:
             yield
             return
-        with lock_code_list(self.path):
-            if (content := self._read()) != self._saved:
-                self._load(content)
+        with ExitStack() as stack:
+            if not self._is_stream:
+                stack.enter_context(lock_code_list(self.path, timeout_s))
+                if self.store.path.exists():
+                    self._open_on_disk()
+                self.rows.take_up()
+                self._load()
             self._writer = threading.get_ident()
             try:
                 yield
             finally:
                 self._writer = None
 
-    def _read(self) -> bytes:
-        return read_file_or_pipe(self.path, MAX_BYTES) if self.path.exists() else b""
+    def _open(self, store: Store) -> None:
+        self.rows = StoredCodes(store, self.path)
+        self.rows.take_up()
+        self._loaded: int | None = None
+        self._load()
 
-    def _load(self, content: bytes) -> None:
-        path = self.path
-        self._letters: dict[str, Letter] = {}
-        self._numbers: set[int] = set()
-        self._erased: list[str] = []
-        rows = parse_rows(content, path, marked=False) if content else []
-        if rows and tuple(rows[0].cells) != _ALL_COLUMNS[: max(len(rows[0].cells), len(COLUMNS))]:
-            raise LocalError(
-                Message(
-                    f"{path}: not a list of codes from `quorate roll import --codes`",
-                    code="code-list-invalid",
-                    file=path,
-                )
-            )
-        for row in rows[1:]:
-            if _NUMBER.fullmatch(row.cells[0]) and len(row.filled) == 1:
-                self._erased.append(row.cells[0])
-                continue
-            try:
-                self._store(_parse_letter(row.cells, len(rows[0].cells)))
-            except ValueError as error:
-                raise LocalError(
-                    Message(
-                        f"{path}: line {row.line}: was changed: {error}",
-                        code="code-list-changed",
-                        file=path,
-                        line=row.line,
-                    )
-                ) from error
-        self._saved: bytes = content
+    def _open_on_disk(self) -> None:
+        if not (self.store.is_on_disk or self._is_stream or self._has_given_store):
+            self._open(Store(self.path.parent))
+
+    def _load(self) -> None:
+        if self._is_live:
+            self._saved: dict[str, Letter] | StoredCodes = self.rows
+            return
+        with self.store.reading():
+            if (revision := self.rows.status.revision) != self._loaded:
+                self._saved, self._loaded = {each.name: each for each in self.rows}, revision
 
     def __iter__(self) -> Iterator[Letter]:
         """Iterate in the order of the file."""
-        return iter(self._letters.values())
+        unsaved = dict(self._unsaved)
+        for each in [*self._saved.values()] if isinstance(self._saved, dict) else self._saved:
+            yield unsaved.pop(each.name, each)
+        yield from unsaved.values()
 
     def __getitem__(self, name: str) -> Letter:
         """Return the letter of a listed voter."""
-        return self._letters[name]
+        if (letter := self.get(name)) is None:
+            raise KeyError(name)
+        return letter
 
     def get(self, name: str) -> Letter | None:
         """Return a voter's letter."""
-        return self._letters.get(name)
+        return self._unsaved.get(name) or self._saved.get(name)
 
     def issue(
         self, name: str, group: str, weight: int, *, with_code: bool, fresh: bool = False
     ) -> Letter:
         """Return a voter's entry, creating it if needed. With `fresh`, replace any existing one."""
-        known = self._letters.get(name)
+        known = self.get(name)
         if known is None:
             known = Letter(self._new_number(), name, group, weight, "", _new_salt())
         elif fresh:
@@ -164,11 +166,15 @@ class CodeList:
         return self._store(known._replace(group=group, weight=weight, code=code))
 
     def reissue_code(self, voter: Voter) -> Letter:
-        """Give a voter on the roll a new code.
+        """Give a voter on the roll a new code."""
+        return self._store(self.with_new_code(voter))
+
+    def with_new_code(self, voter: Voter) -> Letter:
+        """Return a voter's entry with a new code, and leave the list as it is.
 
         The salt is left empty if the voter's first letter came from a different list.
         """
-        known = self._letters.get(voter.name)
+        known = self.get(voter.name)
         salt = "" if known is None or known.number != voter.number else known.salt
         code = make_code(_random(RANDOM_BYTES))
         letter = Letter(
@@ -184,7 +190,7 @@ class CodeList:
             letter = letter._replace(
                 email=known.email, shown_as=known.shown_as, member_number=known.member_number
             )
-        return self._store(letter)
+        return letter
 
     def update(
         self,
@@ -195,7 +201,7 @@ class CodeList:
         member_number: str | None = None,
     ) -> bool:
         """Change the given details of a listed voter. Returns whether anything changed."""
-        known = self._letters.get(name)
+        known = self.get(name)
         if known is None:
             return False
         shown = known.display_name if display_name is None else display_name
@@ -208,28 +214,22 @@ class CodeList:
 
     def other_emails(self, emails: Mapping[str, str]) -> dict[str, str]:
         """Return those addresses, by name, that differ from a listed voter's."""
-        known = self._letters
         return {
-            name: at for name, at in emails.items() if name in known and known[name].email != at
+            name: at for name, at in emails.items() if (old := self.get(name)) and old.email != at
         }
 
     def set_emails(self, emails: Mapping[str, str]) -> int:
         """Store the addresses of the voters who are on this list. Returns how many changed."""
         changed = self.other_emails(emails)
         for name, email in changed.items():
-            self._store(self._letters[name]._replace(email=email))
+            self._store(self[name]._replace(email=email))
         return len(changed)
 
     def restore(self, letters: Iterable[Letter], *, drop: Iterable[str] = ()) -> None:
         """Put back entries, remove those named in `drop`, and save. An empty list is deleted."""
-        for name in drop:
-            del self._letters[name]
-        for letter in letters:
-            self._store(letter)
-        if self._letters or self._erased:
-            self.save()
-        elif self.path.is_file():
-            self.path.unlink()
+        with self.saving(drop):
+            for letter in letters:
+                self._store(letter)
 
     def drop_group(self, group: str) -> None:
         """Remove a group's entries, and save the list. A list that is left empty is deleted."""
@@ -237,55 +237,91 @@ class CodeList:
             if names := [letter.name for letter in self if letter.group == group]:
                 self.restore((), drop=names)
 
+    def erase(self, login: str) -> None:
+        """Replace a person's entry by its number, in the store and in the file."""
+        with self.saving() as rows:
+            rows.erase(login)
+        self.flush()
+
     def save(self) -> None:
-        """Write the list atomically, and sync it."""
-        text = io.StringIO()
-        writer = csv.writer(text)
-        used = (at for letter in self for at, value in enumerate(letter, 1) if value)
-        columns = _ALL_COLUMNS[: max(len(COLUMNS), max(used, default=0))]
-        writer.writerow(columns)
-        for letter in self._letters.values():
-            code = letter.code and format_code(letter.code)
-            others = letter.name, letter.group, str(letter.weight), code, letter.salt
-            details = letter.email, letter.shown_as, letter.member_number
-            cells = [format_roll_number(letter.number), *others, *details]
-            writer.writerow(escape_formulas(cells[: len(columns)]))
-        writer.writerows([number, *[""] * (len(columns) - 1)] for number in self._erased)
-        content = text.getvalue().encode("utf-8-sig")
-        write_file(self.path, content)
-        self._saved = content
+        """Store the changes, sync them, and write the file."""
+        is_new = not self._unsaved and not self.exists
+        with self.saving():
+            pass
+        if is_new:
+            write_file(self.path, self.content())
+
+    @contextmanager
+    def saving(self, drop: Iterable[str] = ()) -> Generator[StoredCodes]:
+        """Save at the end, in one transaction with whatever else is stored meanwhile."""
+        self._open_on_disk()
+        with self.store.transaction():
+            yield self.rows
+            is_loaded = self._loaded == self.rows.status.revision
+            if (dropped := list(drop)) or self._unsaved:
+                self.rows.change(self._unsaved.values(), dropped)
+            revision = self.rows.status.revision
+        if is_loaded and isinstance(self._saved, dict):
+            for login in dropped:
+                self._saved.pop(login, None)
+            self._saved.update(self._unsaved)
+            self._loaded = revision
+        self._unsaved.clear()
+        self._new_numbers.clear()
+        self._load()
+        self.flush_soon()
+
+    @contextmanager
+    def flushing_once(self) -> Generator[None]:
+        """Write a long file at the end only, however often the list is saved meanwhile."""
+        background, self._background = self._background, True
+        try:
+            yield
+        finally:
+            self._background = background
+            self.flush_soon()
+
+    def flush_soon(self) -> None:
+        """Like `flush`, unless the file is long and is written in the background."""
+        if not (self._background and self.rows.has_rows(MAX_WRITTEN_AT_ONCE)):
+            self.flush()
+
+    def flush(self) -> None:
+        """Give the file the saved changes that it lacks."""
+        if self.store.is_on_disk or self._is_stream:
+            self.rows.write()
+
+    def content(self) -> bytes:
+        """Return the saved list as a file."""
+        return self.rows.content()
 
     def _store(self, letter: Letter) -> Letter:
-        self._letters[letter.name] = letter
-        self._numbers.add(letter.number)
+        if letter != self.get(letter.name):
+            self._unsaved[letter.name] = letter
         return letter
 
     def _new_number(self) -> int:
         while True:
             number = FIRST_NUMBER + secrets.randbelow(END_OF_NUMBERS - FIRST_NUMBER)
-            if number not in self._numbers:
+            if number not in self._new_numbers and not self.rows.has_number(number):
+                self._new_numbers.add(number)
                 return number
 
 
-def _parse_letter(cells: list[str], width: int) -> Letter:
-    """Parse a row of the list. Raises ValueError."""
-    if not len(COLUMNS) <= len(cells) <= width:
-        raise ValueError(f"it has {len(cells)} cells, not {width}")
-    number, name, group, weight, code, salt, *details = cells
-    if _ROUNDED.fullmatch(number):
-        raise ValueError(
-            f"a spreadsheet has rounded the number to {number}; `quorate roll export` has it"
-        )
-    bytes.fromhex(salt)
-    whole, votes = _parse_int("number", number.replace("-", "")), _parse_int("weight", weight)
-    return Letter(whole, name, group, votes, code and read_code(code), salt, *details)
+def open_codes(path: Path, *, background: bool = False) -> CodeList:
+    """Return a live list. A file of an earlier release is taken into the store, if that can be."""
+    can_store = path.is_file() and not _is_stream(path) and os.access(path.parent, os.W_OK)
+    store = Store(path.parent) if can_store else None
+    return CodeList(path, live=True, background=background, store=store)
 
 
-def _parse_int(column: str, cell: str) -> int:
+def _is_stream(path: Path) -> bool:
     try:
-        return int(cell)
-    except ValueError:
-        raise ValueError(f"the column {column!r} does not have a whole number") from None
+        return is_stream(path)
+    except NotADirectoryError:
+        return False
+    except OSError as error:
+        raise read_error(path, error) from error
 
 
 def _new_salt() -> str:

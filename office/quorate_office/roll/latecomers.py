@@ -4,7 +4,7 @@ from collections.abc import Iterable
 from contextlib import suppress
 from typing import NamedTuple
 
-from quorate_client import Client, ElectionState, NotDone
+from quorate_client import Client, ElectionState, NotDone, NotFound
 from quorate_proto.v1.election_pb2 import Election
 
 _CURRENT = {ElectionState.ANNOUNCED, ElectionState.OPEN}
@@ -23,10 +23,12 @@ def find_latecomers(client: Client, logins: Iterable[str]) -> list[Latecomers]:
     It is a warning after a change of the roll, so a cluster that stops answering is no error.
     """
     asked, found = set(logins), list[Latecomers]()
-    with suppress(NotDone):
+    with suppress(NotDone, NotFound):
         for election in client.list_elections(page_size=1000) if asked else ():
             if not election.sealed or election.state not in _CURRENT:
                 continue
-            if late := asked & client.who_is_excluded(election.name):
+            one = client.get_voter(*asked).number if len(asked) == 1 else 0
+            excluded = client.who_is_excluded(election.name, numbers=[one] if one else ())
+            if late := asked & excluded:
                 found.append(Latecomers(election, sorted(late)))
     return found

@@ -7,7 +7,7 @@ refuses. Nothing is changed then.
 
 from collections import Counter
 from collections.abc import Iterable
-from typing import NamedTuple
+from typing import NamedTuple, TypedDict, Unpack
 
 from quorate_client import (
     Client,
@@ -20,7 +20,8 @@ from quorate_client import (
 from quorate_common import sample_members
 from quorate_common.messages import Message
 from quorate_counting.display import quoted
-from quorate_office.roll.apply import RollUpdater
+from quorate_office.roll import intents
+from quorate_office.roll.apply import RollUpdater, open_elections
 from quorate_office.roll.credentials import CodeList, Letter
 from quorate_office.roll.csv_import import (
     MAX_WEIGHT,
@@ -29,35 +30,39 @@ from quorate_office.roll.csv_import import (
     member_number_key,
     text_problem,
 )
-from quorate_office.roll.matching import (
-    LoginIds,
-    Matcher,
-    Person,
-    known_people,
-    person_of,
-    typo_variants,
-)
-from quorate_office.roll.plan import DEFAULT_GROUP, Plan
+from quorate_office.roll.directory import Directory
+from quorate_office.roll.directory import Member as Member  # noqa: PLC0414
+from quorate_office.roll.matching import Matcher, Person, person_of, typo_variants
+from quorate_office.roll.plan import DEFAULT_GROUP, Plan, leaves_address
+from quorate_office.roll.roll_copy import search_text
+from quorate_office.roll.stored_codes import Intent
 from quorate_proto.signing.confusables import name_key, tidy
 from quorate_proto.signing.roll import Change
 from quorate_proto.v1.roll_pb2 import Voter
 
-_PAGE_SIZE = 1000
+
+class Changes(TypedDict, total=False):
+    """The arguments of `edit_member`."""
+
+    display_name: str | None
+    email: str | None
+    member_number: str | None
+    group: str | None
+    weight: int | None
 
 
-class Member(NamedTuple):
-    """A voter. `number` is that on the signed roll, or 0. `has_code`: the code list has one."""
+class Edited(NamedTuple):
+    """A member after a change, and what the officer should be warned of.
 
-    login_id: str
-    display_name: str
-    group: str
-    weight: int
-    number: int
-    email: str
-    member_number: str
-    own_keys: bool
-    key_pairs: int
-    has_code: bool
+    Attributes:
+        member: as they are now.
+        is_code_exposed: their code may have gone to an address that is no longer theirs.
+        elections: the open ones in which their new group gives or takes a vote.
+    """
+
+    member: Member
+    is_code_exposed: bool
+    elections: list[str]
 
 
 class MemberError(LocalError):
@@ -82,12 +87,13 @@ class RollRefused(QuorateError):  # noqa: N818 - an outcome's name
 
 def list_members(client: Client, letters: CodeList | None) -> list[Member]:
     """Return everybody on the roll, by display name."""
-    members = (_member(voter, letters) for voter in client.list_voters(page_size=_PAGE_SIZE))
-    return sorted(members, key=lambda each: [name_key(w) for w in each.display_name.split()])
+    return Directory(client, letters).search().members
 
 
 def get_member(client: Client, letters: CodeList | None, login: str) -> Member:
     """Return the member with a login id. Raises NotFound."""
+    if letters is not None:
+        intents.settle_if_idle(client, letters)
     return _member(client.get_voter(login), letters)
 
 
@@ -96,7 +102,7 @@ def search_members(members: Iterable[Member], text: str = "", *, group: str = ""
     words = name_key(text).split()
 
     def matches(each: Member) -> bool:
-        known = name_key(f"{each.display_name} {each.login_id} {each.email} {each.member_number}")
+        known = search_text(each.display_name, each.login_id, each.email, each.member_number)
         return all(word in known or word.replace("-", "") == str(each.number) for word in words)
 
     return [each for each in members if group in ("", each.group) and (not words or matches(each))]
@@ -127,16 +133,16 @@ def add_member(  # noqa: PLR0913 - a member has that many properties
     name, group, email, number = tidy(name), tidy(group), email.strip(), tidy(member_number)
     _check(name, email, number, group or None, weight)
     _check_no_samples(group)
-    with letters.locked():
-        roll = client.list_voters(page_size=_PAGE_SIZE)
-        if not group and any(v.group not in {DEFAULT_GROUP, sample_members.GROUP} for v in roll):
+    with intents.changing(client, letters):
+        directory = Directory(client, letters)
+        if not group and directory.counts().by_group.keys() - {DEFAULT_GROUP, sample_members.GROUP}:
             text = f"{quoted(name)} is new, and has no group; see --group"
             raise MemberError(Message(text, code="group-missing", name=name), "group")
         entry = Entry(0, name, group or DEFAULT_GROUP, weight, member_number=number, email=email)
-        people = known_people(roll, letters)
+        people = directory.similar(name, email, number)
         _check_is_new(entry, [person for person in people if person.voter], namesake=namesake)
         former = Matcher([entry], [person for person in people if not person.voter]).found.get(0)
-        login = former.login_id if former else LoginIds(each.login_id for each in people).make(name)
+        login = former.login_id if former else directory.unused_login_id(name)
         entry = entry.with_login_id(login)
         _require_done(RollUpdater(client, letters).apply(Plan(new=[entry])))
     return get_member(client, letters, login)
@@ -158,7 +164,7 @@ def edit_member(  # noqa: PLR0913 - a member has that many properties
     The login id and the code stay the same. While the roll is frozen, only the group and the weight
     cannot change.
     """
-    with letters.locked():
+    with intents.changing(client, letters):
         voter = client.get_voter(login)
         before = _member(voter, letters)
         name = before.display_name if display_name is None else tidy(display_name)
@@ -179,15 +185,34 @@ def edit_member(  # noqa: PLR0913 - a member has that many properties
                 name=name,
             )
             raise MemberError(message, "email" if email else "member_number")
+        edited = list[Letter]()
+        if letter := letters.get(voter.name):
+            shown_as = "" if name == voter.name else name
+            details = letter._replace(shown_as=shown_as, email=email, member_number=number)
+            edited.append(details._replace(group=group, weight=weight))
+        is_in_step = all(each.number == voter.number for each in edited)
+        with letters.saving() as rows:
+            rows.intend(Intent.EDIT, edited if is_in_step else ())
         if (group, weight) != (before.group, before.weight):
             change = RollChange(Change(voter.number, group, weight), voter.name)
-            _require_done(client.change_roll([change]))
-        if letter := letters.get(voter.name):
-            letters.issue(voter.name, group, weight, with_code=bool(letter.code))
-            letters.update(voter.name, display_name=name, email=email, member_number=number)
-            letters.save()
+            if (result := client.change_roll([change])).outcome != PutRollBatchOutcome.DONE:
+                intents.withdraw(letters, edited)
+                raise RollRefused(result)
+        letters.restore(edited)
         RollUpdater(client, letters).publish([voter], names={voter.name: name})
+        intents.forget(letters, edited)
     return get_member(client, letters, voter.name)
+
+
+def correct_member(
+    client: Client, letters: CodeList, login: str, **changes: Unpack[Changes]
+) -> Edited:
+    """Like `edit_member`, with its warnings."""
+    with intents.changing(client, letters):
+        before = get_member(client, letters, login)
+        member = edit_member(client, letters, login, **changes)
+    is_exposed = before.has_code and leaves_address(before.email, member.email)
+    return Edited(member, is_exposed, [*open_elections(client, {before.group} ^ {member.group})])
 
 
 def remove_member(client: Client, login: str) -> None:

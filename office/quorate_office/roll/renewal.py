@@ -1,7 +1,6 @@
 """Fresh codes for one election's voters, so that the codes in old mail stop working.
 
-The new codes are saved before they are submitted. After an interruption some may not be on the
-roll; they are never sent, and running it again replaces them.
+After an interruption the list has the codes that the roll accepts, old or new.
 """
 
 from collections.abc import Collection
@@ -11,6 +10,7 @@ from quorate_client.errors import local_error
 from quorate_office.roll.apply import RollUpdater
 from quorate_office.roll.cards import unended_meetings
 from quorate_office.roll.credentials import CodeList
+from quorate_office.roll.intents import changing
 
 _PAGE_SIZE = 1000
 
@@ -45,7 +45,7 @@ def renew_codes(client: Client, letters: CodeList, election: str, groups: Collec
     Voters with their own keys keep them.
     """
     check_renewal(client, election, groups)
-    with letters.locked():
+    with changing(client, letters):
         listed = {letter.number for letter in letters}
         voters = [
             voter

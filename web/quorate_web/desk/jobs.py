@@ -3,6 +3,7 @@
 from collections.abc import Generator
 from contextlib import closing, contextmanager
 
+from quorate_office.jobs import code_list
 from quorate_web.desk.elections import relay_state, turnout
 from quorate_web.desk.mail.mail_state import sender_of
 from quorate_web.desk.meetings import secret_count
@@ -13,6 +14,7 @@ from quorate_web.desk.state import DeskSite
 def running(desk: DeskSite) -> Generator[None]:
     """Run the periodic jobs while the context lasts, and then stop every job."""
     with closing(desk.state.jobs), sender_of(desk).running():
+        code_list.schedule(desk.state.jobs, desk.letters, desk.connect)
         relay_state.schedule(desk)
         turnout.schedule(desk)
         secret_count.schedule(desk)

@@ -1,6 +1,6 @@
 """Pages of long tables, and of the cluster's lists."""
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import Generic, NamedTuple, TypeVar
 
 from quorate_client import ElectionState
@@ -25,10 +25,19 @@ class TablePage(NamedTuple, Generic[T]):
 
 def paginate(ctx: DeskContext, rows: Sequence[T]) -> TablePage[T]:
     """Return the page that the query asks for, or the nearest one."""
-    asked, last = ctx.query("page")[:9], max(1, -(-len(rows) // ROWS_SHOWN))
-    number = min(max(1, int(asked) if asked.isdecimal() else 1), last)
-    start = (number - 1) * ROWS_SHOWN
-    return TablePage(rows[start : start + ROWS_SHOWN], number, last, len(rows))
+    return fetch_page(ctx, lambda offset, limit: (rows[offset : offset + limit], len(rows)))
+
+
+def fetch_page(
+    ctx: DeskContext, fetch: Callable[[int, int], tuple[Sequence[T], int]]
+) -> TablePage[T]:
+    """Like `paginate`. `fetch` gets an offset and a limit, and returns those rows and the total."""
+    asked = ctx.query("page")[:9]
+    number = max(1, int(asked) if asked.isdecimal() else 1)
+    rows, total = fetch((number - 1) * ROWS_SHOWN, ROWS_SHOWN)
+    if number > (last := max(1, -(-total // ROWS_SHOWN))):
+        number, (rows, total) = last, fetch((last - 1) * ROWS_SHOWN, ROWS_SHOWN)
+    return TablePage(rows, number, last, total)
 
 
 async def current_elections(ctx: DeskContext) -> list[Election]:

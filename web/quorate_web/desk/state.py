@@ -19,6 +19,8 @@ from quorate_counting.publishing.publication import Publication
 from quorate_office.jobs.runner import Runner
 from quorate_office.mail.background import BackgroundSender
 from quorate_office.organisation import Organisation
+from quorate_office.roll.credentials import CODES_FILE, CodeList, open_codes
+from quorate_office.roll.directory import Directory
 from quorate_office.roll.plan import Plan
 from quorate_proto.v1.roll_pb2 import Voter
 from quorate_web.server.forms import FormFields
@@ -30,7 +32,6 @@ from quorate_web.server.request import (
 from quorate_web.server.settings import Language, Settings
 
 T = TypeVar("T")
-CODES_FILE = "letters.csv"
 MAX_RESPONSES = 30
 _ZONES = "/zoneinfo/"
 
@@ -204,6 +205,14 @@ class DeskSite(Site):
     def letters(self) -> Path:
         """The file with the voters' codes."""
         return self.folder / CODES_FILE
+
+    def codes(self) -> CodeList:
+        """Open the code list. Call it in a thread: it may have a changed file to take up."""
+        return open_codes(self.letters, background=True)
+
+    async def members(self, work: Callable[[Directory], T]) -> T:
+        """Like `run`, with the members as they are now."""
+        return await self.run(lambda client: work(Directory(client, self.codes())))
 
     async def run(self, work: Callable[[Client], T]) -> T:
         """Run `work` with a client in a thread, and return its result."""

@@ -24,12 +24,19 @@ CODE_LISTS = Table(
     );
     """,
 )
+_MARK = """
+    INSERT INTO stale_members SELECT list, {row}.login FROM roll_heads WHERE list = {row}.list
+    ON CONFLICT DO NOTHING;
+"""
 CODES = Table(
     "codes",
     Holds.SECRET | Holds.PERSONAL,
     f"""
     CREATE TABLE codes ({_ENTRY}, revision INTEGER NOT NULL, UNIQUE (login, list));
     CREATE INDEX codes_number ON codes (number);
+    CREATE TRIGGER codes_insert AFTER INSERT ON codes BEGIN {_MARK.format(row="new")} END;
+    CREATE TRIGGER codes_update AFTER UPDATE ON codes BEGIN {_MARK.format(row="new")} END;
+    CREATE TRIGGER codes_delete AFTER DELETE ON codes BEGIN {_MARK.format(row="old")} END;
     """,
     person="login",
 )
@@ -53,6 +60,7 @@ INTENTS = Table(
         seq INTEGER,  -- the roll's last batch when it was first found to lack the change
         UNIQUE (login, list, number, code)
     );
+    CREATE INDEX intents_seq ON intents (list, seq);
     """,
     person="login",
 )
@@ -62,10 +70,19 @@ ROLL_HEADS = Table(
     """
     CREATE TABLE roll_heads (
         list TEXT PRIMARY KEY, cluster BLOB NOT NULL,
-        log_rows INTEGER NOT NULL,  -- of the roll's log, that `members` has followed
-        checksum BLOB NOT NULL      -- of the voters in `members`, as the nodes compute it
+        log_rows INTEGER NOT NULL  -- of the roll's log, that `members` has followed
     );
     """,
+)
+STALE_MEMBERS = Table(
+    "stale_members",
+    Holds.DERIVED | Holds.PERSONAL,
+    """
+    CREATE TABLE stale_members (  -- their rows in `members` are out of date, or missing
+        list TEXT NOT NULL, login TEXT NOT NULL, PRIMARY KEY (list, login)
+    ) WITHOUT ROWID;
+    """,
+    person="login",
 )
 MEMBER_COUNTS = Table(
     "member_counts",
@@ -75,6 +92,7 @@ MEMBER_COUNTS = Table(
         list TEXT NOT NULL, group_name TEXT NOT NULL, members INTEGER NOT NULL,
         with_email INTEGER NOT NULL, weighted INTEGER NOT NULL,
         without_code INTEGER NOT NULL,  -- they have neither a valid code in the list nor own keys
+        checksum INTEGER NOT NULL,
         PRIMARY KEY (list, group_name)
     );
     """,
@@ -82,11 +100,13 @@ MEMBER_COUNTS = Table(
 _COUNT = """
     INSERT INTO member_counts
     SELECT {row}.list, {row}.group_name, {sign}1, {sign}({row}.email != ''),
-        {sign}({row}.weight > 1), {sign}({row}.code_state IN ('unlisted', 'replaced'))
+        {sign}({row}.weight > 1), {sign}({row}.code_state IN ('unlisted', 'replaced')),
+        {sign}{row}.checksum
     WHERE {row}.voter IS NOT NULL
     ON CONFLICT DO UPDATE SET members = members + excluded.members,
         with_email = with_email + excluded.with_email, weighted = weighted + excluded.weighted,
-        without_code = without_code + excluded.without_code;
+        without_code = without_code + excluded.without_code,
+        checksum = checksum + excluded.checksum;
 """
 MEMBERS = Table(
     "members",
@@ -98,6 +118,7 @@ MEMBERS = Table(
         display_name TEXT NOT NULL, email TEXT NOT NULL, member_number TEXT NOT NULL,
         code_state TEXT NOT NULL,  -- a `CodeState`
         voter BLOB,                -- the roll's `Voter`; NULL for somebody who is not on it
+        checksum INTEGER NOT NULL, -- its `checksum_term`
         sort_key TEXT NOT NULL, search_text TEXT NOT NULL,
         name_hash INTEGER, email_hash INTEGER, number_hash INTEGER, login_hash INTEGER,
         UNIQUE (login, list)
@@ -107,7 +128,7 @@ MEMBERS = Table(
     CREATE INDEX members_email ON members (email_hash) WHERE email_hash IS NOT NULL;
     CREATE INDEX members_member_number ON members (number_hash) WHERE number_hash IS NOT NULL;
     CREATE INDEX members_login ON members (login_hash);
-    CREATE INDEX members_order ON members (list, sort_key, login, group_name, search_text)
+    CREATE INDEX members_order ON members (list, sort_key, login, group_name, number, search_text)
         WHERE voter IS NOT NULL;
     CREATE INDEX members_without_email ON members (list, sort_key, login)
         WHERE voter IS NOT NULL AND email = '';
@@ -124,4 +145,13 @@ MEMBERS = Table(
     person="login",
 )
 
-TABLES = (CODE_LISTS, CODES, ERASED_NUMBERS, INTENTS, ROLL_HEADS, MEMBER_COUNTS, MEMBERS)
+TABLES = (
+    CODE_LISTS,
+    CODES,
+    ERASED_NUMBERS,
+    INTENTS,
+    ROLL_HEADS,
+    STALE_MEMBERS,
+    MEMBER_COUNTS,
+    MEMBERS,
+)

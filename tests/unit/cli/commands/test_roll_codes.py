@@ -42,6 +42,11 @@ def who_logs_in(terminal, letters=None):
     return sorted(filter(None, found))
 
 
+def lose_the_store():
+    for path in Path().glob("office.sqlite*"):
+        path.unlink()
+
+
 def test_a_refused_code_leaves_the_list_as_it_was(terminal, monkeypatch):
     imported(terminal, [ANN])
     before = FILE.read_bytes()
@@ -49,6 +54,7 @@ def test_a_refused_code_leaves_the_list_as_it_was(terminal, monkeypatch):
     run(terminal, "code", "reissue", "Ann", exit_code=3)
     assert FILE.read_bytes() == before
     FILE.unlink()
+    lose_the_store()
     run(terminal, "code", "reissue", "Ann", exit_code=3)
     assert not FILE.exists()
 
@@ -100,6 +106,7 @@ def test_codes_that_an_older_list_lacks_are_named_and_replaced_together(terminal
     imported(terminal, [BEN])
     run(terminal, "code", "reissue", "Ann")
     FILE.write_bytes(older)
+    lose_the_store()
     assert "no valid code for Ann, Ben;" in imported(terminal, [ANN, BEN])
     assert "done: 2 changes" in imported(terminal, [ANN, BEN], "--replace-missing-codes")
     assert who_logs_in(terminal) == ["Ann", "Ben", "Cy"]

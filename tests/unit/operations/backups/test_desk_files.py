@@ -61,7 +61,7 @@ def test_the_store_is_copied_as_committed_and_without_deleted_rows(tmp_path, in_
             INSERT INTO attachments VALUES ('attachments/a', 'a deleted one'),
                 ('attachments/b', '');
             DELETE FROM attachments WHERE name = 'attachments/a';
-            INSERT INTO roll_heads VALUES ('letters.csv', 'a derived one', 0, '');
+            INSERT INTO roll_heads VALUES ('letters.csv', 'a derived one', 0);
             INSERT INTO code_lists (list) VALUES ('another list.csv');
             INSERT INTO election_files VALUES ('a deleted one.toml', 'key_holder = "officer"');
             BEGIN; INSERT INTO attachments VALUES ('attachments/uncommitted', '');

@@ -2,7 +2,7 @@
 
 import re
 from collections.abc import Callable
-from typing import TypeVar
+from typing import Any, TypeVar
 
 from starlette.responses import Response
 
@@ -12,10 +12,10 @@ from quorate_office.roll import members
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.latecomers import find_latecomers
 from quorate_office.roll.members import Member, MemberError, RollRefused
-from quorate_office.roll.plan import DEFAULT_GROUP, leaves_address
+from quorate_office.roll.plan import DEFAULT_GROUP
 from quorate_web.desk.fields import FieldError, FormError, read_number
 from quorate_web.desk.members.new_codes import send_new_codes
-from quorate_web.desk.members.roll import all_members, frozen_until
+from quorate_web.desk.members.roll import frozen_until
 from quorate_web.desk.paging import current_elections
 from quorate_web.desk.refusals import describe_error, roll_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
@@ -28,24 +28,23 @@ T = TypeVar("T")
 _NUMBER = re.compile("[0-9]{1,9}")
 
 
-async def _change(ctx: DeskContext, work: Callable[[Client, CodeList], T]) -> T:
-    return await ctx.desk.run_with_codes(lambda client: work(client, CodeList(ctx.desk.letters)))
+async def _with_codes(ctx: DeskContext, work: Callable[[Client, CodeList], T]) -> T:
+    return await ctx.desk.run(lambda client: work(client, ctx.desk.codes()))
 
 
 async def _get(ctx: DeskContext, login: str) -> Member:
-    file = ctx.desk.letters
-    return await ctx.desk.run(lambda client: members.get_member(client, CodeList(file), login))
+    return await _with_codes(ctx, lambda client, codes: members.get_member(client, codes, login))
 
 
 async def _form(
     ctx: DeskContext, member: Member | None, *errors: FieldError, asks_namesake: bool = False
 ) -> Response:
     """Show a member's page, or with None the form for a new one."""
-    groups = members.count_by_group(await all_members(ctx))
-    groups.pop(practice.GROUP, None)
-    late = await ctx.desk.run(
-        lambda client: find_latecomers(client, [member.login_id] if member else [])
+    logins = [member.login_id] if member else []
+    groups, late = await ctx.desk.members(
+        lambda found: (found.counts().by_group, find_latecomers(found.client, logins))
     )
+    groups.pop(practice.GROUP, None)
     missed = {each.election.name for each in late}
     elections = [each for each in await current_elections(ctx) if each.name not in missed]
     return ctx.render_desk(
@@ -80,9 +79,10 @@ async def new(ctx: DeskContext) -> Response:
 async def save(ctx: DeskContext) -> Response:
     """Add a member, or edit the one whose login id is `name`."""
     login = form_value(ctx.filled, "name")
-    known = await _get(ctx, login) if login else None
     try:
-        member = await _change(ctx, lambda client, letters: _save(ctx, client, letters))
+        member, is_exposed = await _with_codes(
+            ctx, lambda client, letters: _save(ctx, client, letters)
+        )
     except RollRefused as refusal:
         return ctx.show_message(*roll_error(refusal.result), status=409)
     except FormError as failure:
@@ -92,16 +92,16 @@ async def save(ctx: DeskContext) -> Response:
         is_namesake = getattr(failure.args[0], "code", "") == "namesake"
         errors = (FieldError("namesake" if is_namesake else field, describe_error(failure)),)
     else:
-        is_exposed = known is not None and leaves_address(known.email, member.email)
         if is_exposed and form_value(ctx.filled, "replace-code"):
             return await _replace_and_send(ctx, login)
         return redirect("/voter", name=member.login_id, done="saved" if login else "added")
+    known = await _get(ctx, login) if login else None
     return await _form(ctx, known, *errors, asks_namesake=is_namesake)
 
 
 async def _replace_and_send(ctx: DeskContext, login: str) -> Response:
     try:
-        await _change(ctx, lambda client, codes: members.reissue_code(client, codes, login))
+        await _with_codes(ctx, lambda client, codes: members.reissue_code(client, codes, login))
     except RollRefused as refusal:
         reasons = roll_error(refusal.result)[1:]
     except NotDone as error:
@@ -113,33 +113,23 @@ async def _replace_and_send(ctx: DeskContext, login: str) -> Response:
     return ctx.show_message(title, *reasons, status=409)
 
 
-def _save(ctx: DeskContext, client: Client, letters: CodeList) -> Member:
+def _save(ctx: DeskContext, client: Client, letters: CodeList) -> tuple[Member, bool]:
+    """Return the member, and whether their code may have gone to somebody else's address."""
     name, email, number, group = (
         form_value(ctx.filled, field).strip()
         for field in ("display_name", "email", "member_number", "group")
     )
     weight = read_number("weight", form_value(ctx.filled, "weight").strip() or "1")
+    details: dict[str, Any] = {
+        "email": email,
+        "member_number": number,
+        "group": group,
+        "weight": weight,
+    }
     if login := form_value(ctx.filled, "name"):
-        return members.edit_member(
-            client,
-            letters,
-            login,
-            display_name=name,
-            email=email,
-            member_number=number,
-            group=group,
-            weight=weight,
-        )
-    return members.add_member(
-        client,
-        letters,
-        name,
-        email=email,
-        member_number=number,
-        group=group,
-        weight=weight,
-        namesake=bool(form_value(ctx.filled, "namesake")),
-    )
+        return members.correct_member(client, letters, login, display_name=name, **details)[:2]
+    namesake = bool(form_value(ctx.filled, "namesake"))
+    return members.add_member(client, letters, name, namesake=namesake, **details), False
 
 
 @desk_page
@@ -148,7 +138,7 @@ async def reissue(ctx: DeskContext) -> Response:
     login, seen = form_value(ctx.filled, "name"), form_value(ctx.filled, "replaces")
     replaces = int(seen) if _NUMBER.fullmatch(seen) else 0
     try:
-        await _change(
+        await _with_codes(
             ctx, lambda client, codes: members.reissue_code(client, codes, login, replaces=replaces)
         )
     except RollRefused as refusal:

@@ -2,26 +2,28 @@
 
 import asyncio
 from datetime import datetime
+from functools import partial
 
 from starlette.responses import Response
 
 from quorate_office import practice
-from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.csv_table import roll_as_csv
-from quorate_office.roll.members import Member, count_by_group, list_members, search_members
+from quorate_office.roll.directory import Counts, Directory
+from quorate_office.roll.members import Member, list_members
 from quorate_web.desk.elections.freezes import orphaned_freezes
 from quorate_web.desk.elections.sealed import planned_ends
 from quorate_web.desk.paging import (
     CURRENT,
     PAGE_SIZE,
-    paginate,
+    TablePage,
+    fetch_page,
 )
 from quorate_web.desk.request import DeskContext, desk_page
 
 
 async def all_members(ctx: DeskContext) -> list[Member]:
     """Return everybody on the roll, with the addresses in the officer's folder."""
-    return await ctx.desk.run(lambda client: list_members(client, CodeList(ctx.desk.letters)))
+    return await ctx.desk.run(lambda client: list_members(client, ctx.desk.codes()))
 
 
 async def frozen_until(ctx: DeskContext) -> datetime | None:
@@ -38,22 +40,23 @@ async def frozen_until(ctx: DeskContext) -> datetime | None:
 @desk_page
 async def roll(ctx: DeskContext) -> Response:
     """Show the members who match the query, or ask for a list if there are none yet."""
-    members = await all_members(ctx)
     wanted, group = ctx.query("q").strip(), ctx.query("group")
-    if not (wanted or group) and all(each.group == practice.GROUP for each in members):
-        return ctx.render_desk("members/upload.html", is_first=True, samples=members)
-    found = search_members(members, wanted, group=group)
-    if ctx.query("email") == "none":
-        found = [each for each in found if not each.email]
+
+    def read(directory: Directory) -> tuple[Counts, TablePage[Member]]:
+        search = partial(
+            directory.search, wanted, group=group, without_email=ctx.query("email") == "none"
+        )
+        return directory.counts(), fetch_page(ctx, lambda at, most: search(offset=at, limit=most))
+
+    counts, page = await ctx.desk.members(read)
+    if not (wanted or group) and counts.by_group.keys() <= {practice.GROUP}:
+        return ctx.render_desk("members/upload.html", is_first=True, samples=page.rows)
     return ctx.render_desk(
         "members/list.html",
+        counts=counts,
         freezes=await orphaned_freezes(ctx),
         frozen_until=await frozen_until(ctx),
-        groups=count_by_group(members),
-        is_weighted=any(each.weight > 1 for each in members),
-        page=paginate(ctx, found),
-        total=len(members),
-        without_email=sum(not each.email for each in members),
+        page=page,
     )
 
 

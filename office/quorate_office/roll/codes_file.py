@@ -1,0 +1,105 @@
+"""The code list as a CSV file, with each voter's number, code, salt and address.
+
+It has the columns `email`, `display_name` and `member_number` only if some voter needs them. A row
+with nothing but a number is an erased person's. It stays, because auditors compare the list with
+the roll in a sealed election's record.
+"""
+
+import csv
+import io
+import re
+from collections.abc import Iterable
+from contextlib import suppress
+from pathlib import Path
+from typing import NamedTuple
+
+from quorate_client.errors import local_error
+from quorate_office.roll.csv_table import escape_formulas, format_roll_number, parse_rows
+from quorate_proto.signing.codes import format_code, read_code
+
+COLUMNS = ("number", "name", "group", "weight", "code", "salt")
+ALL_COLUMNS = (*COLUMNS, "email", "display_name", "member_number")
+_NUMBER = re.compile(r"-*[0-9](-*[0-9]){0,17}-*")
+_ROUNDED = re.compile(r"\d([.,]\d+)?E\+\d+")
+_MAX_DIGITS = 18  # the store's integers have 63 bits
+
+
+class Letter(NamedTuple):
+    """One voter's entry. `code` is empty if they have their own keys; `salt` is hexadecimal.
+
+    `name` is the login id, which never changes. Address the voter by `display_name`.
+    """
+
+    number: int
+    name: str
+    group: str
+    weight: int
+    code: str
+    salt: str
+    email: str = ""
+    shown_as: str = ""
+    """The display name, if it differs from the login id."""
+    member_number: str = ""
+    """The organisation's own number. Like the address, it is never sent to a node."""
+
+    @property
+    def display_name(self) -> str:
+        """The voter's name as people should see it."""
+        return self.shown_as or self.name
+
+
+def parse_codes(content: bytes, path: Path) -> tuple[dict[str, Letter], list[int]]:
+    """Return a file's entries by login id, and its erased numbers. Raises LocalError."""
+    letters, erased = dict[str, Letter](), list[int]()
+    rows = parse_rows(content, path, marked=False) if content else []
+    if rows and tuple(rows[0].cells) != ALL_COLUMNS[: max(len(rows[0].cells), len(COLUMNS))]:
+        problem = f"{path}: not a list of codes from `quorate roll import --codes`"
+        raise local_error(problem, code="code-list-invalid", file=path)
+    for row in rows[1:]:
+        if _NUMBER.fullmatch(row.cells[0]) and len(row.filled) == 1:
+            erased.append(int(row.cells[0].replace("-", "")))
+            continue
+        try:
+            letter = _parse_letter(row.cells, len(rows[0].cells))
+        except ValueError as error:
+            problem = f"{path}: line {row.line}: was changed: {error}"
+            raise local_error(
+                problem, code="code-list-changed", file=path, line=row.line
+            ) from error
+        letters[letter.name] = letter
+    return letters, erased
+
+
+def format_codes(letters: Iterable[Letter], erased: Iterable[int], width: int) -> bytes:
+    """Return the file's content, with the first `width` of `ALL_COLUMNS`."""
+    content = io.BytesIO()
+    text = io.TextIOWrapper(content, "utf-8-sig", newline="")
+    writer = csv.writer(text)
+    writer.writerow(ALL_COLUMNS[:width])
+    for number, name, group, weight, code, *rest in letters:
+        cells = [format_roll_number(number), name, group, str(weight), code and format_code(code)]
+        writer.writerow(escape_formulas([*cells, *rest][:width]))
+    writer.writerows([format_roll_number(number), *[""] * (width - 1)] for number in erased)
+    text.flush()
+    return content.getvalue()
+
+
+def _parse_letter(cells: list[str], width: int) -> Letter:
+    """Parse a row of the list. Raises ValueError."""
+    if not len(COLUMNS) <= len(cells) <= width:
+        raise ValueError(f"it has {len(cells)} cells, not {width}")
+    number, name, group, weight, code, salt, *details = cells
+    if _ROUNDED.fullmatch(number):
+        raise ValueError(
+            f"a spreadsheet has rounded the number to {number}; `quorate roll export` has it"
+        )
+    bytes.fromhex(salt)
+    whole, votes = _parse_int("number", number.replace("-", "")), _parse_int("weight", weight)
+    return Letter(whole, name, group, votes, code and read_code(code), salt, *details)
+
+
+def _parse_int(column: str, cell: str) -> int:
+    with suppress(ValueError):
+        if len(cell) <= _MAX_DIGITS:
+            return int(cell)
+    raise ValueError(f"the column {column!r} does not have a whole number")

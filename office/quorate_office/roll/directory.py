@@ -1,0 +1,206 @@
+"""Finds and counts members in the store's copy of the roll. A query costs what it returns."""
+
+import json
+import os
+from collections.abc import Collection, Iterable, Iterator
+from pathlib import Path
+from typing import Any, NamedTuple
+
+from quorate_client import Client
+from quorate_office.roll.credentials import CodeList, Letter
+from quorate_office.roll.intents import settle_if_idle
+from quorate_office.roll.matching import LoginIds, Person
+from quorate_office.roll.roll_copy import PAGE_SIZE, CodeState, RollCopy, trait_hashes
+from quorate_office.roll.stored_codes import ENTRY
+from quorate_proto.signing.confusables import name_key
+from quorate_proto.v1.roll_pb2 import Voter
+
+# ruff: noqa: S608 - only constants are put into statements
+
+MAX_SEARCH_WORDS = 20
+_MEMBER = "display_name, email, member_number, code_state, voter"
+_IN_LIST = "IN (SELECT value FROM json_each(?))"
+
+
+class Member(NamedTuple):
+    """A voter. `number` is that on the signed roll, or 0. `has_code`: the code list has one."""
+
+    login_id: str
+    display_name: str
+    group: str
+    weight: int
+    number: int
+    email: str
+    member_number: str
+    own_keys: bool
+    key_pairs: int
+    has_code: bool
+
+
+class Counts(NamedTuple):
+    """Numbers of members. `without_code`: they need a code, and the list has no valid one."""
+
+    total: int
+    by_group: dict[str, int]
+    without_email: int
+    without_code: int
+    is_weighted: bool
+
+
+class Found(NamedTuple):
+    """One page of a search, by display name, and how many match in all."""
+
+    members: list[Member]
+    total: int
+
+
+class Directory:
+    """The members as they are now. Making one finishes open intents, and catches up with the roll.
+
+    Without a code list it has no addresses, and lists the whole roll first. Raises QuorateError.
+    """
+
+    def __init__(self, client: Client, letters: CodeList | None) -> None:
+        self.client = client
+        self.letters = CodeList(Path(os.devnull), live=True) if letters is None else letters
+        settle_if_idle(client, self.letters)
+        self.head = client.get_roll_head()
+        self.store, self.list = self.letters.store, self.letters.rows.name
+        RollCopy(client, self.letters.rows, self.head).catch_up()
+
+    def rebuild(self) -> None:
+        """Make the copy of the roll again from nothing."""
+        RollCopy(self.client, self.letters.rows, self.client.get_roll_head()).rebuild()
+
+    def counts(self, groups: Collection[str] | None = None) -> Counts:
+        """Count the members of some groups, or of all."""
+        sql = """SELECT group_name, members, members - with_email, without_code, weighted
+            FROM member_counts WHERE list = ? AND members ORDER BY 1"""
+        rows = [r for r in self.store.query(sql, (self.list,)) if groups is None or r[0] in groups]
+        total, no_email, no_code, weighted = (sum(row[at] for row in rows) for at in range(1, 5))
+        return Counts(total, {row[0]: row[1] for row in rows}, no_email, no_code, weighted > 0)
+
+    def search(  # noqa: PLR0913 - filters
+        self,
+        text: str = "",
+        *,
+        group: str = "",
+        groups: Collection[str] | None = None,
+        without_email: bool = False,
+        without_code: bool = False,
+        without_numbers: Collection[int] = (),
+        offset: int = 0,
+        limit: int = -1,
+    ) -> Found:
+        """Find those who have every word of `text` in a name, number or address, in any case."""
+        groups = {group}.intersection(groups or [group]) if group else groups
+        where, values = _matching(text)
+        if groups is not None:
+            where += f" AND group_name {_IN_LIST}"
+            values.append(json.dumps([*groups]))
+        if without_numbers:
+            where += f" AND number NOT {_IN_LIST}"
+            values.append(json.dumps([*without_numbers]))
+        index = "members_order"
+        if without_email:
+            where, index = f"{where} AND email = ''", "members_without_email"
+        if without_code:
+            where += " AND code_state IN ('unlisted', 'replaced')"
+            index = "members_without_code"
+        rows = f"FROM members INDEXED BY {index} WHERE list = ? AND voter IS NOT NULL{where}"
+        sql = f"SELECT {_MEMBER} {rows} ORDER BY sort_key, login LIMIT ? OFFSET ?"
+        members = [_member(*r) for r in self.store.query(sql, (self.list, *values, limit, offset))]
+        if len(members) != limit and (members or not offset):
+            return Found(members, offset + len(members))
+        if text or without_numbers or without_code:
+            [(total,)] = self.store.query(f"SELECT count(*) {rows}", (self.list, *values))
+            return Found(members, total)
+        counts = self.counts(groups)
+        return Found(members, counts.without_email if without_email else counts.total)
+
+    def former(self, text: str = "", *, limit: int = -1) -> list[Letter]:
+        """Return the code list's entries of those who are not on the roll, as `search` would."""
+        where, values = _matching(text)
+        sql = f"""SELECT login FROM members INDEXED BY members_former
+            WHERE list = ? AND voter IS NULL{where} ORDER BY sort_key, login LIMIT ?"""
+        rows = self.store.query(sql, (self.list, *values, limit))
+        return [letter for (login,) in rows if (letter := self.letters.rows.get(login))]
+
+    def get(self, login: str) -> Member | None:
+        """Return the member who has exactly this login id."""
+        sql = f"SELECT {_MEMBER} FROM members WHERE login = ? AND list = ? AND voter IS NOT NULL"
+        return next((_member(*row) for row in self.store.query(sql, (login, self.list))), None)
+
+    def by_numbers(self, numbers: Iterable[int]) -> dict[int, Member]:
+        """Return the members who have one of these numbers."""
+        sql = f"""SELECT {_MEMBER} FROM members INDEXED BY members_number
+            WHERE number {_IN_LIST} AND list = ? AND voter IS NOT NULL"""
+        rows = self.store.query(sql, (json.dumps([each for each in numbers if each]), self.list))
+        return {each.number: each for each in (_member(*row) for row in rows)}
+
+    def voters(self, groups: Collection[str] | None = None) -> Iterator[Voter]:
+        """Yield the voters of some groups, or of all, by login id."""
+        return (voter for voter, _, _ in self.entries(groups))
+
+    def entries(
+        self, groups: Collection[str] | None = None
+    ) -> Iterator[tuple[Voter, Letter | None, CodeState]]:
+        """Like `voters`, with what the code list has of each."""
+        letter = ", ".join(f"codes.{column}" for column in ENTRY.split(", "))
+        sql = f"""SELECT members.login, members.group_name, voter, code_state, {letter}
+            FROM members LEFT JOIN codes USING (login, list)
+            WHERE members.login > ? AND +members.list = ? AND voter IS NOT NULL
+            ORDER BY 1 LIMIT ?"""
+        after = ""
+        while rows := self.store.query(sql, (after, self.list, PAGE_SIZE)):
+            for _, group, voter, state, *entry in rows:
+                if groups is None or group in groups:
+                    listed = None if entry[0] is None else Letter(*entry)
+                    yield Voter.FromString(voter), listed, CodeState(state)
+            after = rows[-1][0]
+
+    def similar(self, name: str, email: str = "", member_number: str = "") -> list[Person]:
+        """Return present and former members who may have this name, address or member number."""
+        sql = """SELECT login, display_name, email, member_number, voter FROM members
+            WHERE (name_hash = ? OR email_hash = ? OR number_hash = ? OR login_hash = ?)
+            AND +list = ? ORDER BY +login"""
+        rows = self.store.query(sql, (*trait_hashes(name, email, member_number, name), self.list))
+        return [Person._make((*known, voter and Voter.FromString(voter))) for *known, voter in rows]
+
+    def unused_login_id(self, name: str) -> str:
+        """Return a login id for a new member."""
+        sql, ids = "SELECT 1 FROM members WHERE login_hash = ? AND +list = ?", LoginIds(())
+        while True:
+            login = ids.make(name)
+            if not self.store.query(sql, (trait_hashes("", "", "", login)[-1], self.list)):
+                return login
+
+
+def _matching(text: str) -> tuple[str, list[Any]]:
+    """Return the conditions of a search, and their values."""
+    words = name_key(text).split()[:MAX_SEARCH_WORDS]
+    where, values = "", list[Any]()
+    for word in words:
+        if (digits := word.replace("-", "")).isdecimal():
+            where += " AND (instr(search_text, ?) OR +number = CAST(? AS INTEGER))"
+            values += [word, digits if digits.isascii() else "-1"]
+        else:
+            where += " AND instr(search_text, ?)"
+            values.append(word)
+    return where, values
+
+
+def _member(name: str, email: str, member_number: str, state: str, written: bytes) -> Member:
+    voter = Voter.FromString(written)
+    return Member(
+        login_id=voter.name,
+        display_name=name,
+        group=voter.group,
+        weight=voter.weight or 1,
+        number=voter.number,
+        email=email,
+        member_number=member_number,
+        own_keys=voter.own_keys,
+        key_pairs=voter.key_pairs,
+        has_code=state in {CodeState.VALID, CodeState.REPLACED},
+    )

@@ -1,0 +1,227 @@
+"""A code list's rows in the store, kept in step with its file.
+
+Rule 1. The store is changed first, and then the file is replaced, atomically and with mode 0600.
+Rule 2. A file that somebody else has changed or deleted is taken up, except over rows that it has
+        yet to get. A code that it lacks becomes an intent, and so returns if the roll accepts it.
+Rule 3. An older copy of the file brings back nobody who was erased.
+"""
+
+import sqlite3
+from collections.abc import Iterable, Iterator
+from enum import StrEnum, auto
+from hashlib import sha256
+from pathlib import Path
+from typing import NamedTuple
+
+from quorate_client.files.io import read_error, read_file_or_pipe, writing
+from quorate_common.files.writing import AtomicFile
+from quorate_office.roll.codes_file import ALL_COLUMNS, COLUMNS, Letter, format_codes, parse_codes
+from quorate_office.roll.csv_table import MAX_BYTES
+from quorate_office.store.database import Store
+
+# ruff: noqa: S608 - only constants are put into statements
+
+ENTRY = "number, login, group_name, weight, code, salt, email, shown_as, member_number"
+"""The columns of a `Letter`."""
+_ALWAYS_READ_BYTES = 256 << 10  # a quick edit may leave a file's size and times as they were
+_PAGE_ROWS = 2000
+
+
+class Intent(StrEnum):
+    """Why an entry waits for the roll. `intents` finishes or drops it."""
+
+    ADD = auto()
+    """The entry is in the list, and leaves it unless the roll gets its voter."""
+    DETAILS = auto()
+    """The entry is in the list, and the nodes may lack its name or the lookup key of its code."""
+    EDIT = auto()
+    """It replaces the list's entry once the roll has its group and weight."""
+    CODE = auto()
+    """It replaces the list's entry once the roll accepts its code."""
+
+
+class _Status(NamedTuple):
+    revision: int = 0
+    written: int = 0
+    stamp: str = ""
+    hash: bytes = b""
+
+
+class StoredCodes:
+    """One list in a store. Everything here raises LocalError."""
+
+    def __init__(self, store: Store, path: Path) -> None:
+        self.store, self.path, self.name = store, path, path.name
+
+    @property
+    def status(self) -> _Status:
+        """The list's revision, and what is known of its file."""
+        sql = "SELECT revision, written, stamp, hash FROM code_lists WHERE list = ?"
+        return _Status(*next(iter(self.store.query(sql, (self.name,))), ()))
+
+    def __iter__(self) -> Iterator[Letter]:
+        """Iterate in the order of the file."""
+        sql = f"SELECT rowid, {ENTRY} FROM codes WHERE rowid > ? AND +list = ? ORDER BY 1 LIMIT ?"
+        after = 0
+        while rows := self.store.query(sql, (after, self.name, _PAGE_ROWS)):
+            yield from (Letter(*row[1:]) for row in rows)
+            after = rows[-1][0]
+
+    def get(self, login: str) -> Letter | None:
+        """Return a voter's entry."""
+        sql = f"SELECT {ENTRY} FROM codes WHERE login = ? AND list = ?"
+        return next(map(Letter._make, self.store.query(sql, (login, self.name))), None)
+
+    def has_number(self, number: int) -> bool:
+        """Return whether an entry has a number."""
+        return bool(self.store.query("SELECT 1 FROM codes WHERE number = ?", (number,)))
+
+    def has_rows(self, more_than: int = 0) -> bool:
+        """Return whether the file needs more than so many rows."""
+        sql = """SELECT 1 FROM codes WHERE +list = ?1 UNION ALL
+            SELECT 1 FROM erased_numbers WHERE list = ?1 AND is_listed LIMIT 1 OFFSET ?2"""
+        return bool(self.store.query(sql, (self.name, more_than)))
+
+    def change(self, letters: Iterable[Letter], drop: Iterable[str] = ()) -> None:
+        """Add or replace entries, and delete others by login id."""
+        with self.store.transaction() as database:
+            status = self.status
+            self._put(database, letters, drop, status.revision + 1)
+            self._set(status._replace(revision=status.revision + 1))
+
+    def intend(self, kind: Intent, letters: Iterable[Letter], *, may_arrive: bool = True) -> None:
+        """Store intents. Without `may_arrive`, no batch is under way for them."""
+        columns, seq = f"list, kind, seq, {ENTRY}", None if may_arrive else -1
+        with self.store.transaction() as database:
+            database.executemany(
+                f"REPLACE INTO intents ({columns}) VALUES (?, ?, ?{', ?' * len(ALL_COLUMNS)})",
+                ((self.name, kind, seq, *letter) for letter in letters),
+            )
+
+    def erase(self, login: str) -> None:
+        """Replace a person's entry by its number, and delete their intents."""
+        with self.store.transaction() as database:
+            for table in ("intents", "codes"):
+                database.execute(
+                    f"""REPLACE INTO erased_numbers SELECT list, number, {table == "codes"}
+                    FROM {table} WHERE login = ? AND list = ?""",
+                    (login, self.name),
+                )
+            database.execute("DELETE FROM intents WHERE login = ? AND list = ?", (login, self.name))
+            self.change((), [login])
+
+    def content(self) -> bytes:
+        """Return the list as a file."""
+        with self.store.reading() as database:
+            [used] = database.execute(
+                """SELECT max(email != ''), max(shown_as != ''), max(member_number != '')
+                FROM codes WHERE +list = ?""",
+                (self.name,),
+            )
+            width = len(COLUMNS) + max((at for at, has in enumerate(used, 1) if has), default=0)
+            sql = "SELECT number FROM erased_numbers WHERE list = ? AND is_listed ORDER BY rowid"
+            erased = [number for (number,) in self.store.query(sql, (self.name,))]
+            return format_codes(self, erased, width)
+
+    def write(self) -> None:
+        """Give the file the changes that it lacks. The file of an empty list is deleted."""
+        while (before := self.status).written < before.revision:
+            with self.store.reading():
+                before, content = self.status, self.content() if self.has_rows() else b""
+            with writing(self.path), AtomicFile(self.path) as new:
+                new.file.write(content)
+                new.file.flush()
+                with self.store.transaction(sync=False):
+                    if self.store.is_on_disk:
+                        self.take_up()
+                    if (now := self.status)[1:] != before[1:]:  # the file is no longer the same
+                        continue
+                    if content:
+                        new.commit()
+                    elif self.path.is_file():
+                        self.path.unlink()
+                    self._set(_Status(now.revision, before.revision, self._stamp(), _hash(content)))
+                    return
+
+    def take_up(self) -> None:
+        """Apply rules 2 and 3."""
+        status, stamp = self.status, self._stamp()
+        if stamp == status.stamp and (not stamp or int(stamp.split()[0]) > _ALWAYS_READ_BYTES):
+            return
+        if stamp == status.stamp and _hash(self._read()) == status.hash:
+            return
+        with self.store.transaction() as database:
+            status, stamp, content = self.status, self._stamp(), self._read()
+            if _hash(content) != status.hash:
+                is_whole = self._merge(database, *parse_codes(content, self.path), status.written)
+                is_written = is_whole and status.written == status.revision
+                revision = status.revision + 1
+                status = _Status(revision, revision if is_written else status.written)
+            self._set(status._replace(stamp=stamp, hash=_hash(content)))
+
+    def _merge(
+        self,
+        database: sqlite3.Connection,
+        letters: dict[str, Letter],
+        erased: list[int],
+        written: int,
+    ) -> bool:
+        """Take up a file's rows. Returns whether it has none of an erased person."""
+        sql = "REPLACE INTO erased_numbers VALUES (?, ?, 1)"
+        database.executemany(sql, ((self.name, number) for number in erased))
+        sql = "SELECT number FROM erased_numbers WHERE list = ?"
+        banned = {number for (number,) in database.execute(sql, (self.name,))}
+        revived = [each.name for each in letters.values() if each.number in banned]
+        for login in revived:
+            del letters[login]
+        displaced, dropped = list[Letter](), list[str]()
+        sql = f"SELECT revision, {ENTRY} FROM codes WHERE +list = ?"
+        for revision, *row in database.execute(sql, (self.name,)):
+            ours = Letter(*row)
+            theirs = letters.get(ours.name)
+            if ours.number not in banned and (theirs == ours or revision > written):
+                letters.pop(ours.name, None)
+                continue
+            if theirs is None:
+                dropped.append(ours.name)
+            is_kept = theirs and (theirs.number, theirs.code) == (ours.number, ours.code)
+            if not is_kept and ours.number not in banned:
+                displaced.append(ours)
+        self.intend(Intent.CODE, displaced, may_arrive=False)
+        self._put(database, letters.values(), dropped, 0)
+        return not revived
+
+    def _put(
+        self,
+        database: sqlite3.Connection,
+        letters: Iterable[Letter],
+        drop: Iterable[str],
+        revision: int,
+    ) -> None:
+        sql = "DELETE FROM codes WHERE login = ? AND list = ?"
+        database.executemany(sql, ((login, self.name) for login in drop))
+        values = f"(?1, {', '.join(f'?{at + 3}' for at in range(len(ALL_COLUMNS)))})"
+        database.executemany(
+            f"""INSERT INTO codes (list, revision, {ENTRY}) VALUES (?2, {values[1:]}
+            ON CONFLICT (login, list) DO UPDATE SET (revision, {ENTRY}) = {values}""",
+            ((revision, self.name, *letter) for letter in letters),
+        )
+
+    def _set(self, status: _Status) -> None:
+        self.store.query("REPLACE INTO code_lists VALUES (?, ?, ?, ?, ?)", (self.name, *status))
+
+    def _read(self) -> bytes:
+        return read_file_or_pipe(self.path, MAX_BYTES) if self.path.exists() else b""
+
+    def _stamp(self) -> str:
+        try:
+            found = self.path.stat()
+        except (FileNotFoundError, NotADirectoryError):
+            return ""
+        except OSError as error:
+            raise read_error(self.path, error) from error
+        return f"{found.st_size} {found.st_ino} {found.st_mtime_ns} {found.st_ctime_ns}"
+
+
+def _hash(content: bytes) -> bytes:
+    return content and sha256(content).digest()

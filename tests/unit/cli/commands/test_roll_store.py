@@ -1,0 +1,187 @@
+"""The store, its file and the roll agree after an interruption or a change from outside."""
+
+from pathlib import Path
+
+import pytest
+
+from quorate_client import Client, Unknown
+from quorate_office.jobs import code_list
+from quorate_office.jobs.runner import Runner
+from quorate_office.roll import credentials, intents, members
+from quorate_office.roll.credentials import CodeList, open_codes
+from quorate_office.roll.directory import Directory
+from quorate_proto.signing.codes import derive_lookup
+from quorate_proto.v1.roll_pb2 import ListVotersRequest, VoterDetails
+from quorate_replication.state.outcome import Outcome
+from quorate_replication.state.roll.signed import BatchValidator
+
+FILE = Path("letters.csv")
+
+
+@pytest.fixture
+def client(terminal):
+    with Client(terminal.cluster.profile) as client:
+        for name in ("Ann", "Ben"):
+            members.add_member(client, open_codes(FILE), name, email=f"{name}@example.org")
+        yield client
+
+
+def directory(client):
+    return Directory(client, open_codes(FILE))
+
+
+def who_logs_in(terminal):
+    roll = terminal.cluster.state.roll.state.roll
+    return [roll.name_by_code(derive_lookup(each.code)) for each in CodeList(FILE)]
+
+
+def whole_listings(terminal):
+    seen = [each for node in terminal.cluster.nodes for each in node.seen]
+    return sum(isinstance(each, ListVotersRequest) and not each.numbers for each in seen)
+
+
+def interrupted(monkeypatch, work, *, arrives):
+    """Run a change whose answer is lost. Returns what lets a delayed batch arrive."""
+    change, sent = Client.change_roll, []
+
+    def lose(client, changes, **_):
+        sent.extend(changes)
+        if not sent:
+            return change(client, [])
+        if arrives:
+            change(client, sent)
+        raise Unknown("no answer", b"")
+
+    with monkeypatch.context() as patch:
+        patch.setattr(Client, "change_roll", lose)
+        with pytest.raises(Unknown):
+            work()
+    return lambda client: change(client, sent)
+
+
+CHANGES = {
+    "add": lambda client: members.add_member(client, open_codes(FILE), "Cy"),
+    "code": lambda client: members.reissue_code(client, open_codes(FILE), "Ann"),
+    "edit": lambda client: members.edit_member(
+        client, open_codes(FILE), "Ann", weight=3, display_name="Anne"
+    ),
+}
+
+
+@pytest.mark.parametrize("is_late", [False, True])
+@pytest.mark.parametrize("change", CHANGES)
+def test_the_next_reader_finishes_a_change_whose_answer_was_lost(
+    terminal, client, monkeypatch, change, is_late
+):
+    arrive = interrupted(monkeypatch, lambda: CHANGES[change](client), arrives=not is_late)
+    if is_late:
+        directory(client)
+        arrive(client)
+    found = directory(client).search().members
+    assert who_logs_in(terminal) == [each.login_id for each in found]
+    assert len(found) == (3 if change == "add" else 2)
+    assert intents.count_open(CodeList(FILE)) == 0
+    if change == "edit":
+        assert (CodeList(FILE)["Ann"].weight, client.get_voter("Ann").display_name) == (3, "Anne")
+
+
+@pytest.mark.parametrize("change", CHANGES)
+def test_a_change_that_can_no_longer_arrive_is_dropped(client, monkeypatch, change):
+    before = FILE.read_bytes()
+    interrupted(monkeypatch, lambda: CHANGES[change](client), arrives=False)
+    directory(client)
+    members.remove_member(client, "Ben")
+    directory(client)
+    assert (FILE.read_bytes(), intents.count_open(CodeList(FILE))) == (before, 0)
+
+
+@pytest.mark.parametrize("change", CHANGES)
+def test_a_refusal_leaves_nothing(client, monkeypatch, change):
+    before = FILE.read_bytes()
+    monkeypatch.setattr(BatchValidator, "check", lambda *_: Outcome.ROLL_FULL)
+    with pytest.raises(members.RollRefused):
+        CHANGES[change](client)
+    assert (FILE.read_bytes(), intents.count_open(CodeList(FILE))) == (before, 0)
+
+
+def test_an_older_or_deleted_file_replaces_no_code_that_the_roll_accepts(terminal, client):
+    older = FILE.read_bytes()
+    members.edit_member(client, open_codes(FILE), "Ann", email="new@example.org")
+    CHANGES["code"](client)
+    CHANGES["add"](client)
+    for mishap in (lambda: FILE.write_bytes(older), FILE.unlink):
+        mishap()
+        terminal.ask("roll", "list", "--codes", str(FILE))
+        assert sorted(who_logs_in(terminal)) == ["Ann", "Ben", "Cy"]
+        assert b"new@example.org" in FILE.read_bytes()
+
+
+def test_a_code_from_a_copy_elsewhere_and_an_edited_address_are_taken_up(terminal, client):
+    (elsewhere := Path("stick/letters.csv")).parent.mkdir()
+    elsewhere.write_bytes(FILE.read_bytes())
+    members.reissue_code(client, open_codes(elsewhere), "Ann")
+    assert directory(client).counts().without_code == 1
+    FILE.write_bytes(elsewhere.read_bytes().replace(b"Ben@", b"Bob@"))
+    found = directory(client)
+    assert (found.counts().without_code, found.get("Ben").email) == (0, "Bob@example.org")
+    assert who_logs_in(terminal) == ["Ann", "Ben"]
+
+
+def test_an_older_file_brings_back_nobody_who_was_erased(client):
+    older = FILE.read_bytes()
+    members.remove_member(client, "Ben")
+    open_codes(FILE).erase("Ben")
+    FILE.write_bytes(older)
+    members.add_member(client, open_codes(FILE), "Cy")
+    assert [each.name for each in CodeList(FILE)] == ["Ann", "Cy"]
+    assert b"Ben" not in FILE.read_bytes()
+
+
+def test_the_copy_follows_changes_without_listing_the_roll(terminal, client):
+    directory(client)
+    before = whole_listings(terminal)
+    for change in CHANGES.values():
+        change(client)
+    members.remove_member(client, "Ben")
+    members.edit_member(client, open_codes(FILE), "Cy", display_name="Abe")
+    found = directory(client)
+    assert [(m.display_name, m.weight) for m in found.search().members] == [("Abe", 1), ("Anne", 3)]
+    assert [each.name for each in found.former()] == ["Ben"]
+    assert whole_listings(terminal) == before
+
+
+def test_a_name_that_another_officer_has_changed_is_seen(client):
+    number = directory(client).get("Ben").number
+    client.put_voter_details([VoterDetails(number=number, display_name="Benno")])
+    assert directory(client).search("benno").total == 1
+
+
+def test_a_search_pages_and_counts(client):
+    members.add_member(client, open_codes(FILE), "Zoë Bennett", group="staff", member_number="7%")
+    found = directory(client)
+
+    def names(*text, **filters):
+        page = found.search(*text, **filters)
+        return [each.display_name for each in page.members], page.total
+
+    assert names("BEN", limit=1) == (["Ben"], 2)
+    assert names(offset=2, limit=1) == (names("zoe")[0], 3)
+    assert names("%") == names(without_email=True) == names(group="staff") == (["Zoë Bennett"], 1)
+    assert names(f"{found.get('Ann').number:,}".replace(",", "-")) == (["Ann"], 1)
+    assert names(groups=["members"], without_numbers=[found.get("Ann").number]) == (["Ben"], 1)
+    assert names("9" * 30) == ([], 0)
+
+
+def test_the_desk_writes_a_long_file_in_the_background_and_when_it_stops(
+    terminal, client, monkeypatch
+):
+    monkeypatch.setattr(credentials, "MAX_WRITTEN_AT_ONCE", 1)
+    monkeypatch.setattr(code_list, "POLL_INTERVAL_S", 3600)
+    runner = Runner()
+    code_list.schedule(runner, FILE, lambda: Client(terminal.cluster.profile))
+    members.add_member(client, open_codes(FILE, background=True), "Cy")
+    assert b"Cy," not in FILE.read_bytes()
+    FILE.write_bytes(FILE.read_bytes().replace(b"Ben@", b"Bob@"))
+    runner.close()
+    assert b",Cy," in FILE.read_bytes()
+    assert b"Bob@" in FILE.read_bytes()
