@@ -8,6 +8,7 @@ import pytest
 
 from quorate_client import Client, LocalError, SealedStage, VoterKey
 from quorate_client.sync import download_record
+from quorate_office.elections import manage
 from quorate_office.meetings import secret, votes
 from quorate_office.sealed.actions import publication
 from quorate_record.formats import archive
@@ -83,6 +84,8 @@ def test_the_officer_does_not_publish_a_false_count(client, capsys):
     for _ in range(2):  # the second attempt finds the ballots open and counted
         assert "count differs" in officer.type("election", "open", "chair", "--yes", exit_code=6)
         assert client.get_sealed_election("chair").stage == SealedStage.COUNTED
+    assert "count differs" in officer.type("election", "publish", "chair", exit_code=6)
+    assert client.get_sealed_election("chair").stage == SealedStage.COUNTED
 
 
 def test_a_meetings_chair_does_not_publish_a_false_count(client, tmp_path):
@@ -95,6 +98,8 @@ def test_a_meetings_chair_does_not_publish_a_false_count(client, tmp_path):
     vote_and_close(client, vote, members(client))
     with pytest.raises(LocalError, match="count differs"):
         hall.advance(vote)
+    with pytest.raises(LocalError, match="count differs"):
+        manage.publish(client, vote)
     assert client.get_sealed_election(vote).stage == SealedStage.COUNTED
 
 

@@ -9,10 +9,8 @@ from typing import Any
 
 import pytest
 
-from quorate_cli.commands.election.manage import MAX_REASON_BYTES
 from quorate_client import Client, Unknown, VoterKey, load_private_key
 from quorate_client.keys import write_key_files
-from quorate_replication.state import limits
 from support.cli_user import Desk
 from support.cluster import LocalCluster, eventually
 from support.terminal import Typist, command_in
@@ -125,7 +123,6 @@ def test_a_mistake_in_an_election_has_a_way_out(desk: Desk) -> None:
     told = desk.type(*annul, "--yes")
     assert told == "annulled: slip; nobody had voted, and its name is free again\n"
     assert "has 501 bytes" in desk.type(*annul[:4], "x" * 501, exit_code=2)
-    assert MAX_REASON_BYTES == limits.MAX_REASON_BYTES
     desk.type("election", "create", "slip", *SOUP, "--for", "2d")
     assert "annulled slip: the wrong group" in desk.type("log", "--election", "slip")
 

@@ -1,7 +1,7 @@
 """Turns candidates' photos and long statements into attachments."""
 
 import re
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from hashlib import sha256
 from pathlib import Path
 
@@ -41,6 +41,14 @@ def write_attachments(folder: Path, contents: Mapping[str, bytes]) -> None:
         if not read_attachment(folder, digest):
             with Store(folder) as store:
                 Documents(store, ATTACHMENTS).put(f"attachments/{digest}", content)
+
+
+def delete_attachments(folder: Path, digests: Iterable[str]) -> None:
+    """Delete the stored files with these hashes."""
+    for digest in digests:
+        if read_attachment(folder, digest):
+            with Store(folder) as store:
+                Documents(store, ATTACHMENTS).delete(f"attachments/{digest}")
 
 
 class AttachmentCollector:

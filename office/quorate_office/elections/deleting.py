@@ -2,10 +2,13 @@
 
 from collections.abc import Iterable, Iterator
 from datetime import UTC, datetime, timedelta
+from pathlib import Path
 from typing import NamedTuple
 
 from quorate_client import ActionOutcome, ActionResult, Client, ElectionState, Meeting
 from quorate_common.messages import Message
+from quorate_counting.questions import attachments_of
+from quorate_office.election_toml.details import delete_attachments
 from quorate_office.elections.refusals import Refused
 from quorate_proto.v1.election_pb2 import Election
 
@@ -46,17 +49,21 @@ def plan_deletion(client: Client, name: str) -> Deletion:
     return Deletion(election, meeting is not None and takes_attendance(meeting, name))
 
 
-def delete(client: Client, name: str, *, act_id: bytes | None = None) -> tuple[ActionResult, bool]:
-    """Delete a finished election's ballots. Also returns whether that was done before.
+def delete(
+    client: Client, folder: Path, name: str, *, act_id: bytes | None = None
+) -> tuple[ActionResult, bool]:
+    """Delete a finished election's ballots, and the copies of its attachments in `folder`.
 
-    Raises Refused while the election is running.
+    Also returns whether the ballots were deleted before. Raises Refused while it is running.
     """
     act = client.delete_election(name, act_id=act_id)
     if act.outcome == ActionOutcome.ELECTION_OPEN:  # it is running, or being counted
         plan_deletion(client, name)
-    if act.outcome == ActionOutcome.ELECTION_DELETED:
-        return ActionResult(ActionOutcome.DONE), True
-    return act, False
+    if act.outcome not in {ActionOutcome.DONE, ActionOutcome.ELECTION_DELETED}:
+        return act, False
+    questions = client.get_election_details(name).definition.questions
+    delete_attachments(folder, attachments_of(questions))  # the cluster keeps them
+    return ActionResult(ActionOutcome.DONE), act.outcome == ActionOutcome.ELECTION_DELETED
 
 
 def plan_retention(client: Client, period: timedelta) -> list[Election]:

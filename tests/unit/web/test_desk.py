@@ -50,6 +50,7 @@ from quorate_web.desk.refusals import ACTION_ERRORS, ROLL_ERRORS
 from quorate_web.desk.state import MAX_RESPONSES
 from quorate_web.server.session import Cookies, Session, written
 from quorate_web.server.settings import Settings
+from support.actions import FEE
 from support.cluster import eventually
 from support.fake_admin_cluster import OfficeStandIn
 from support.pages.election_form import shown
@@ -685,6 +686,20 @@ def test_withheld_ballots_lead_to_a_repeat_and_to_no_runoff(
     form = desk.get(link.replace("&amp;", "&")).text
     assert f'value="Repeat: {name}"' in form
     assert "Ann\nBen\nCyn" in form
+
+
+def test_no_casting_vote_decides_a_tie_that_withheld_ballots_could_break(
+    desk: TestClient, cluster: OfficeStandIn, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    async def get_undecided(_: str) -> list[str]:
+        return [FEE.id]
+
+    cluster.elections["fee"] = Definition("Fee", (FEE,), ("g",), ENDS_US)
+    monkeypatch.setattr(cluster, "get_undecided", get_undecided, raising=False)
+    form = {"name": "fee", "question": FEE.id, "vote": "yes", "sure": "yes"}
+    refused = desk.post("/election/casting-vote", data=form)
+    assert refused.status_code == 422
+    assert "Withheld ballots could break the tie" in refused.text
 
 
 def test_a_sealed_runoff_starts_a_setup_with_the_same_trustees(

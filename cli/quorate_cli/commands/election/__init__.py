@@ -58,4 +58,4 @@ for command in (
     restored.resume,
 ):
     app.command(rich_help_panel=SEALED)(command)
-app.command("confirm", rich_help_panel=SEALED)(sealed_tally.confirm_outcome)
+app.command("confirm", rich_help_panel=SEALED)(manage.confirm_outcome)

@@ -3,6 +3,7 @@
 import re
 from collections.abc import Iterator, Sequence
 from datetime import UTC, timedelta
+from pathlib import Path
 from typing import Annotated
 
 import typer
@@ -45,7 +46,7 @@ def delete(
             console.print_note(*_warnings(settings, election, is_last=is_last))
             confirm(f"Delete the ballots of {name}? This cannot be undone.", yes=False)
         with interrupt_hint(settings.election_command("show", name)):
-            act, was_done = deleting.delete(client, name, act_id=repeated)
+            act, was_done = deleting.delete(client, Path(), name, act_id=repeated)
         if act.outcome == ActionOutcome.ELECTION_OPEN:
             raise Rejected("ELECTION_OPEN", "it is not counted yet; try again in a moment")
         require_done(act)

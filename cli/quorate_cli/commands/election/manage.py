@@ -1,16 +1,11 @@
-"""Managing an election: `quorate election extend`, `close`, `publish`, `annul`, `take-over`."""
+"""`quorate election extend`, `close`, `publish`, `annul`, `confirm` and `take-over`."""
 
 from datetime import UTC, datetime
+from pathlib import Path
 from typing import Annotated
 
 import typer
 
-from quorate_cli.commands.election.sealed_setup import election_or_empty
-from quorate_cli.commands.election.sealed_tally import (
-    annul_sealed,
-    extend_sealed,
-    publish_sealed,
-)
 from quorate_cli.options.actions import action_id, interrupt_hint, require_done, retry_hint
 from quorate_cli.options.common import (
     EndOption,
@@ -35,12 +30,18 @@ from quorate_cli.output import console
 from quorate_cli.output.console import command_line, with_names
 from quorate_cli.output.outcomes import Rejected, require_outcome
 from quorate_cli.output.times import format_iso, format_time
-from quorate_client import ActionOutcome, Client, ExtendElectionOutcome, new_request_id
-from quorate_office.meetings.guards import objection_to_closing
-from quorate_office.weighting import withholding_warning
+from quorate_client import (
+    ActionOutcome,
+    ActionResult,
+    Client,
+    ExtendElectionOutcome,
+    UsageError,
+    new_request_id,
+)
+from quorate_office.elections import manage
+from quorate_office.elections.drafting import election_or_empty
+from quorate_office.meetings.guards import doubt_about_closing
 from quorate_proto.signing.actions import ID_BYTES
-
-MAX_REASON_BYTES = 500  # what the cluster takes; a test compares both
 
 
 @with_settings
@@ -69,7 +70,7 @@ def extend(  # noqa: PLR0913 - two ways to say when
         before = election.end_time.ToDatetime(UTC)
         if by is None and election.sealed:
             with interrupt_hint(settings.election_command("status", name)):
-                outcome = extend_sealed(client, election, ends)
+                outcome = _extended(manage.extend(client, name, ends, act_id=repeated))
         elif by is None:
             outcome = _extend_as_officer(client, settings, name, ends, action_id(request_id_hex))
         else:
@@ -100,7 +101,10 @@ def _extend_as_officer(
     with retry_hint(
         settings, settings.election_command("show", name), "election", "extend", *again
     ):
-        act = client.extend_as_officer(name, end_time=ends, act_id=own_id)
+        return _extended(manage.extend(client, name, ends, act_id=own_id))
+
+
+def _extended(act: ActionResult) -> str:
     if act.outcome == ActionOutcome.END_TIME_NOT_LATER:
         return act.outcome.name
     require_done(act)
@@ -123,12 +127,12 @@ def close(
     repeated = action_id(request_id_hex)
     if repeated is None and (yes or in_terminal()):
         with settings.client() as client:
-            if warning := objection_to_closing(client, name) or withholding_warning(client, name):
-                console.warn(warning)
+            if doubt := doubt_about_closing(client, name):
+                console.warn(doubt.message)
     confirm(f"End {name} now? Nobody can vote afterwards.", yes=yes or repeated is not None)
     with settings.client() as client, interrupt_hint(settings.election_command("show", name)):
-        outcome = require_done(client.close_election(name, act_id=repeated))
-    document = {"election": name, "outcome": outcome}
+        act = manage.close(client, name, despite_objection=True, act_id=repeated)
+    document = {"election": name, "outcome": require_done(act)}
     console.print_result(document, f"closed: {name}", as_json=settings.json)
 
 
@@ -137,7 +141,7 @@ def publish(settings: Settings, name: NameArgument, request_id_hex: RequestIdOpt
     """Publish a result that is waiting for an officer.
 
     For the registrar. Needed if the election's file set publish_by_hand, and for a sealed election
-    once the trustees have opened the ballots.
+    once its ballots are opened. If you hold the key, this counts them again first.
 
     Example: quorate election publish board
     """
@@ -145,17 +149,17 @@ def publish(settings: Settings, name: NameArgument, request_id_hex: RequestIdOpt
     lines = [f"published: the result of {name}"]
     with settings.client() as client, interrupt_hint(settings.election_command("show", name)):
         if election_or_empty(client, name).sealed:
-            outcome = publish_sealed(client, name)
             confirm_it = command_line("quorate", *settings.election_command("confirm", name))
             lines.append(f"It is provisional until you confirm it: {confirm_it}")
-        else:
-            outcome = require_done(client.publish_results(name, act_id=repeated))
+        outcome = require_done(manage.publish(client, name, act_id=repeated))
     console.print_result({"election": name, "outcome": outcome}, *lines, as_json=settings.json)
 
 
 def _reason(value: str) -> str:
-    if not 0 < (size := len(value.encode(errors="replace"))) <= MAX_REASON_BYTES:
-        raise typer.BadParameter(f"has {size} bytes, and 1 to {MAX_REASON_BYTES} are allowed")
+    try:
+        manage.check_reason(value)
+    except UsageError as error:
+        raise typer.BadParameter(str(error)) from None
     return value
 
 
@@ -185,10 +189,10 @@ def annul(
     repeated = action_id(request_id_hex)
     confirm(f"Annul {name}? Its ballots will be discarded.", yes=yes or repeated is not None)
     with settings.client() as client, interrupt_hint(settings.election_command("show", name)):
-        if election_or_empty(client, name).sealed:
-            act = annul_sealed(client, name, reason)
-        else:
-            act = client.annul_election(name, reason=reason, act_id=repeated)
+        ended = manage.annul(client, Path(), name, reason, act_id=repeated)
+    act = ended.act
+    if ended.is_key_spent:
+        console.print_note(_key_advice(ended))
     if act.outcome == ActionOutcome.ELECTION_ANNULLED:
         outcome = "ALREADY_ANNULLED"  # the command repeated, or another officer
     else:
@@ -198,6 +202,35 @@ def annul(
         message = f"annulled: {name}; voters will see the reason: {act.annulled_because}"
     document = {"election": name, "outcome": outcome, "annulled_because": act.annulled_because}
     console.print_result(document, message, as_json=settings.json)
+
+
+@with_settings
+def confirm_outcome(settings: Settings, name: NameArgument, yes: YesOption = False) -> None:
+    """Confirm the result of a sealed election, which makes it final.
+
+    For the registrar, once the time for complaints has passed. A confirmed election cannot be
+    annulled, and an annulled one cannot be confirmed.
+
+    Example: quorate election confirm board
+    """
+    with settings.client() as client:
+        for question in manage.plan_confirmation(client, name):
+            console.print_note(
+                f"note: the motion {question} is tied, and stays so unless you first run "
+                "`quorate election casting-vote`"
+            )
+        confirm(f"Confirm the outcome of {name}? This cannot be undone.", yes=yes)
+        with interrupt_hint(settings.election_command("status", name)):
+            ended = manage.confirm(client, Path(), name)
+    document = {"election": name, "outcome": require_done(ended.act)}
+    console.print_result(document, f"confirmed: {name}", _key_advice(ended), as_json=settings.json)
+
+
+def _key_advice(ended: manage.Ended) -> str:
+    if not ended.is_key_spent:
+        return "Trustees can destroy their keys now: quorate trustee destroy"
+    deleted = f"Deleted the key, {ended.deleted_key}. " if ended.deleted_key else ""
+    return f"{deleted}Delete all copies of the key: with one, every vote can still be read."
 
 
 @with_settings

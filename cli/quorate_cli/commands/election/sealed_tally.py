@@ -1,11 +1,5 @@
-"""Tallying a sealed election.
+"""Tallying a sealed election: `hand-in`, `declare-lost`, `proceed` and `extend-opening`."""
 
-The commands are `hand-in`, `declare-lost`, `proceed`, `extend-opening` and `confirm`. The sealed
-variants of `extend`, `publish` and `annul` are here too.
-"""
-
-from dataclasses import replace
-from datetime import datetime
 from pathlib import Path
 from typing import Annotated
 
@@ -22,22 +16,12 @@ from quorate_cli.options.common import (
 )
 from quorate_cli.options.prompts import YesOption, confirm
 from quorate_cli.output import console
-from quorate_cli.output.outcomes import Rejected, rejected
 from quorate_client import (
-    ActionOutcome,
-    ActionResult,
-    Client,
     LocalError,
-    SealedElection,
-    SealedStage,
-    validation,
 )
 from quorate_client.files.io import read_file_or_pipe
 from quorate_client.sealed.files import read_record
 from quorate_client.sync import download_record
-from quorate_counting.decision import awaits_casting_vote
-from quorate_office.publishing import fetch_publication
-from quorate_office.sealed import actions
 from quorate_office.sealed.actions import (
     continuation,
     hash_of_evidence,
@@ -45,9 +29,7 @@ from quorate_office.sealed.actions import (
     read_loss,
     read_trustee_file,
 )
-from quorate_office.sealed.election_key import retire_key
 from quorate_proto.signing.encoding import to_base64
-from quorate_proto.v1.election_pb2 import Election
 from quorate_record.evidence import MAX_BYTES as MAX_EVIDENCE_BYTES
 from quorate_record.trustees.files import MAX_BYTES as MAX_PAPER_BYTES
 from quorate_record.trustees.files import LossObjection
@@ -199,87 +181,3 @@ def _hash_of(file: Path) -> bytes:
         return hash_of_evidence(read_file_or_pipe(file, MAX_EVIDENCE_BYTES))
     except ValueError as error:
         raise LocalError(f"{file}: {error}; is it evidence?") from None
-
-
-@with_settings
-def confirm_outcome(settings: Settings, name: NameArgument, yes: YesOption = False) -> None:
-    """Confirm the result of a sealed election, which makes it final.
-
-    For the registrar, once the time for complaints has passed. A confirmed election cannot be
-    annulled, and an annulled one cannot be confirmed.
-
-    Example: quorate election confirm board
-    """
-    with settings.client() as client:
-        election = sealed_election(client, name)
-        _check_counted(election)
-        if election.stage == SealedStage.COUNTED:
-            raise rejected("NOT_PUBLISHED")
-        for question in _undecided(client, election):
-            console.print_note(
-                f"note: the motion {question} is tied, and stays so unless you first run "
-                "`quorate election casting-vote`"
-            )
-        confirm(f"Confirm the outcome of {name}? This cannot be undone.", yes=yes)
-        with interrupt_hint(settings.election_command("status", name)):
-            outcome = require_done(client.submit_action_once(*actions.confirmation(election)))
-    document = {"election": name, "outcome": outcome}
-    then = "Trustees can destroy their keys now: quorate trustee destroy"
-    if election.definition.key_holder:
-        then = _retire_key(election)
-    console.print_result(document, f"confirmed: {name}", then, as_json=settings.json)
-
-
-def _retire_key(election: SealedElection) -> str:
-    """Delete the officer's key, and return what is left to do."""
-    path = retire_key(Path(), election.definition)
-    deleted = f"Deleted the key, {path}. " if path else ""
-    return f"{deleted}Delete all copies of the key: with one, every vote can still be read."
-
-
-def _undecided(client: Client, election: SealedElection) -> list[str]:
-    """Return the ids of the motions that wait for a casting vote."""
-    name, questions = election.definition.title, election.definition.questions
-    if election.stage == SealedStage.FINAL or not any(each.casting_vote for each in questions):
-        return []
-    counted = fetch_publication(client, name, client.get_results(name)).counted
-    return [question.id for question, result in counted if awaits_casting_vote(question, result)]
-
-
-def extend_sealed(client: Client, election: Election, ends: datetime) -> str:
-    """Postpone the end, and return the outcome's name. Raises Rejected."""
-    ends_us = validation.timestamp(ends, "ends").ToMicroseconds()
-    if ends_us <= election.end_time.ToMicroseconds():
-        return "END_TIME_NOT_LATER"
-    require_done(client.submit_action_once(*actions.extension(election.sealed, ends)))
-    return "EXTENDED"
-
-
-def publish_sealed(client: Client, name: str) -> str:
-    """Publish what a majority of the nodes has counted. Raises Rejected."""
-    election = sealed_election(client, name)
-    _check_counted(election)
-    return require_done(client.submit_action_once(*actions.publication(election)))
-
-
-def annul_sealed(client: Client, name: str, reason: str) -> ActionResult:
-    """Annul an unconfirmed election, with the reason in the record. Raises Rejected."""
-    election = sealed_election(client, name)
-    if election.stage == SealedStage.FINAL:
-        raise Rejected("ACT_REFUSED", "its outcome was confirmed, which cannot be undone")
-    act = client.submit_action_once(*actions.annulment(election.definition.e, reason))
-    if act.outcome != ActionOutcome.DONE:
-        return act
-    if election.definition.key_holder:
-        console.print_note(_retire_key(election))
-    return replace(act, outcome=ActionOutcome.ANNULLED, annulled_because=reason)
-
-
-def _check_counted(election: SealedElection) -> None:
-    """Raise Rejected, naming who must act, if there is no count yet."""
-    if not election.response.outcome:
-        waits = election.response.waits_for
-        whom = f"{waits} has to open the ballots" if waits else "the nodes have yet to count them"
-        if election.stage in {SealedStage.ANNOUNCED, SealedStage.READY, SealedStage.OPEN}:
-            whom = "it is not over"
-        raise Rejected("ELECTION_OPEN", f"there is no outcome yet: {whom}")

@@ -8,7 +8,7 @@ from quorate_client import ActionOutcome, LocalError
 from quorate_client.validation import parse_time
 from quorate_office.elections import decisions, drafting
 from quorate_office.sealed.election_files import file_for
-from quorate_web.desk.elections.elections import ask_to_confirm, show_error
+from quorate_web.desk.elections.elections import ask_to_confirm, show_error, submit
 from quorate_web.desk.fields import FormError, moment_of
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
@@ -31,23 +31,19 @@ async def withdraw(ctx: DeskContext) -> Response:
         return await show_error(ctx, lazy("Choose the candidate who has withdrawn."))
     if not confirmed(ctx):
         return await ask_to_confirm(ctx)
-    act = await ctx.desk.run(
-        partial(decisions.withdraw, name=name, who=chosen, act_id=ctx.action_id)
-    )
-    return ctx.after_action(act, lambda: redirect("/election", name=name))
+    return await submit(ctx, partial(decisions.withdraw, who=chosen, act_id=ctx.action_id))
 
 
 @desk_page
 async def casting_vote(ctx: DeskContext) -> Response:
     """Record the chair's casting vote."""
-    name, question, vote = (form_value(ctx.filled, key) for key in ("name", "question", "vote"))
+    question, vote = form_value(ctx.filled, "question"), form_value(ctx.filled, "vote")
     if vote not in {"yes", "no"}:
         return await show_error(ctx, lazy("Choose how the chair has voted."))
     if not confirmed(ctx):
         return await ask_to_confirm(ctx)
     give = partial(decisions.give_casting_vote, yes=vote == "yes", act_id=ctx.action_id)
-    act = await ctx.desk.run(lambda client: give(client, name, question))
-    return ctx.after_action(act, lambda: redirect("/election", name=name))
+    return await submit(ctx, partial(give, question_id=question))
 
 
 @desk_page

@@ -10,7 +10,7 @@ from starlette.responses import Response
 from quorate_client.api.deletion import SECOND
 from quorate_office.elections import deleting
 from quorate_record.action_types import MAX_RETENTION_S
-from quorate_web.desk.elections.elections import ask_to_confirm
+from quorate_web.desk.elections.elections import ask_to_confirm, submit
 from quorate_web.desk.fields import FieldError
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
 from quorate_web.server.forms import form_value
@@ -27,9 +27,8 @@ async def delete(ctx: DeskContext) -> Response:
     """Delete a finished election's ballots."""
     if not confirmed(ctx):
         return await ask_to_confirm(ctx)
-    name = form_value(ctx.filled, "name")
-    act, _ = await ctx.desk.run(lambda client: deleting.delete(client, name, act_id=ctx.action_id))
-    return ctx.after_action(act, lambda: redirect("/election", name=name))
+    work = partial(deleting.delete, folder=ctx.desk.folder, act_id=ctx.action_id)
+    return await submit(ctx, lambda client, name: work(client, name=name)[0])
 
 
 @desk_page

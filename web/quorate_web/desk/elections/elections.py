@@ -1,7 +1,8 @@
 """Desk views for an announced election: its page, and the officers' actions."""
 
 import asyncio
-from collections.abc import Awaitable, Callable
+from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 from typing import NamedTuple
 
@@ -10,10 +11,10 @@ from starlette.responses import JSONResponse, Response
 from quorate_client import (
     ActionOutcome,
     ActionResult,
+    Client,
     ElectionDetails,
     GetResultsOutcome,
     LocalError,
-    SealedElection,
 )
 from quorate_client.validation import from_microseconds, parse_time
 from quorate_counting.decision import runoff_candidates, runoff_question
@@ -23,27 +24,22 @@ from quorate_counting.publishing.rules import describe_withdrawal
 from quorate_counting.publishing.sections import sections
 from quorate_counting.questions import Question
 from quorate_counting.result import QuorumCheck
+from quorate_office.elections import manage
 from quorate_office.elections.decisions import standing
 from quorate_office.jobs.turnout import history
-from quorate_office.meetings.guards import objection_to_closing
 from quorate_office.runoff import default_name
-from quorate_office.sealed import actions
-from quorate_office.sealed.actions import ActionRequest
-from quorate_office.sealed.election_key import ElectionKey, retire_key
+from quorate_office.sealed.election_key import ElectionKey
 from quorate_web.desk.elections.election_form import usual_end
 from quorate_web.desk.elections.relay_state import progress_of, relay_of, trustee_page_hash
 from quorate_web.desk.elections.status import ElectionStatus, read_status
 from quorate_web.desk.elections.turnout_chart import turnout_chart
 from quorate_web.desk.fields import FormError, moment_of, written
 from quorate_web.desk.mail.mail_state import site_for
-from quorate_web.desk.refusals import DeskError
+from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
 from quorate_web.server.forms import form_value
 from quorate_web.server.i18n import Text, lazy
-from quorate_web.server.i18n.errors import error_text
 from quorate_web.server.request import redirect
-
-MAX_REASON_BYTES = 500
 
 
 @desk_page
@@ -169,12 +165,7 @@ async def extend(ctx: DeskContext) -> Response:
         text = moment_of("ends", form_value(filled, "ends"), form_value(filled, "zone"))
     except FormError as invalid:
         return await show_error(ctx, invalid.errors[0].message)
-    ends = parse_time(text)
-    return await _submit(
-        ctx,
-        lambda name: ctx.client.extend_as_officer(name, end_time=ends, act_id=ctx.action_id),
-        lambda sealed: actions.extension(sealed.definition.e, ends),
-    )
+    return await submit(ctx, partial(manage.extend, ends=parse_time(text), act_id=ctx.action_id))
 
 
 @desk_page
@@ -182,65 +173,22 @@ async def close(ctx: DeskContext) -> Response:
     """Close the election now."""
     if not confirmed(ctx):
         return await ask_to_confirm(ctx)
-    closing = form_value(ctx.filled, "name")
-    if (await ctx.client.get_election(closing)).meeting and (
-        objection := await ctx.desk.run(lambda client: objection_to_closing(client, closing))
-    ):
-        return await show_error(ctx, error_text(objection))
-    return await _submit(ctx, lambda name: ctx.client.close_election(name, act_id=ctx.action_id))
+    return await submit(ctx, partial(manage.close, act_id=ctx.action_id))
 
 
 @desk_page
 async def annul(ctx: DeskContext) -> Response:
     """Annul the election with a reason. One without ballots is deleted."""
-    reason = form_value(ctx.filled, "reason").strip()
-    if not 0 < len(reason.encode()) <= MAX_REASON_BYTES:
-        error = lazy("Enter a reason in one or two sentences. Voters will see it.")
-        return await show_error(ctx, error)
-    if not confirmed(ctx):
-        return await ask_to_confirm(ctx)
-    return await _submit(
-        ctx,
-        lambda name: ctx.client.annul_election(name, reason=reason, act_id=ctx.action_id),
-        lambda sealed: actions.annulment(sealed.definition.e, reason),
-    )
-
-
-@desk_page
-async def publish(ctx: DeskContext) -> Response:
-    """Publish the result."""
-    return await _submit(
-        ctx,
-        lambda name: ctx.client.publish_results(name, act_id=ctx.action_id),
-        actions.publication,
-    )
-
-
-@desk_page
-async def confirm(ctx: DeskContext) -> Response:
-    """Confirm a sealed election's outcome as final."""
-    if not confirmed(ctx):
-        return await ask_to_confirm(ctx)
-    return await _submit(ctx, _not_sealed, actions.confirmation)
-
-
-async def _submit(
-    ctx: DeskContext,
-    plain: Callable[[str], Awaitable[ActionResult]],
-    sealed: Callable[[SealedElection], ActionRequest] | None = None,
-) -> Response:
-    """Submit the plain or the sealed form of an action, and show the election afterwards."""
-    name = form_value(ctx.filled, "name")
-    e = (await ctx.client.get_election(name)).sealed
-    if e and sealed is not None:
-        found = await ctx.client.get_sealed_election(name, e=e)
-        what, fields = sealed(found)
-        act = await ctx.client.submit_action_once(what, fields)
-        if what in {"confirm", "annul"} and act.outcome == ActionOutcome.DONE:
-            retire_key(ctx.desk.folder, found.definition)
-    else:
-        act = await plain(name)
-    if act.outcome == ActionOutcome.DONE and ctx.request.url.path == "/election/annul" and not e:
+    name, reason = form_value(ctx.filled, "name"), form_value(ctx.filled, "reason").strip()
+    work = partial(manage.annul, folder=ctx.desk.folder, reason=reason, act_id=ctx.action_id)
+    try:
+        manage.check_reason(reason)
+        if not confirmed(ctx):
+            return await ask_to_confirm(ctx)
+        act = (await ctx.desk.run(partial(work, name=name))).act
+    except LocalError as error:
+        return await show_error(ctx, describe_error(error))
+    if act.outcome == ActionOutcome.DONE:
         return ctx.show_message(
             lazy("%(name)s is annulled", name=name),
             lazy("Nobody had voted, so the election was deleted. You can use its name again."),
@@ -248,8 +196,28 @@ async def _submit(
     return ctx.after_action(act, lambda: redirect("/election", name=name))
 
 
-async def _not_sealed(name: str) -> ActionResult:
-    raise DeskError(lazy("%(name)s is not sealed, so nothing has to be confirmed.", name=name))
+@desk_page
+async def publish(ctx: DeskContext) -> Response:
+    """Publish the result."""
+    return await submit(ctx, partial(manage.publish, act_id=ctx.action_id))
+
+
+@desk_page
+async def confirm(ctx: DeskContext) -> Response:
+    """Confirm a sealed election's outcome as final."""
+    if not confirmed(ctx):
+        return await ask_to_confirm(ctx)
+    return await submit(ctx, lambda client, name: manage.confirm(client, ctx.desk.folder, name).act)
+
+
+async def submit(ctx: DeskContext, action: Callable[[Client, str], ActionResult]) -> Response:
+    """Do something with the election that the form names, and show it afterwards."""
+    name = form_value(ctx.filled, "name")
+    try:
+        act = await ctx.desk.run(lambda client: action(client, name))
+    except LocalError as error:
+        return await show_error(ctx, describe_error(error))
+    return ctx.after_action(act, lambda: redirect("/election", name=name))
 
 
 async def ask_to_confirm(ctx: DeskContext) -> Response:

@@ -9,11 +9,9 @@ from quorate_client import (
     GetResultsOutcome,
     NotFound,
     SealedElection,
-    SealedStage,
 )
-from quorate_counting.decision import awaits_casting_vote
 from quorate_counting.publishing.publication import Publication
-from quorate_counting.questions import Question
+from quorate_office.elections.state import AnnouncedElection
 from quorate_office.publishing import read_publication
 from quorate_office.runoff import default_name, needs_runoff
 from quorate_office.sealed.actions import signed_pages
@@ -44,28 +42,17 @@ NextStep = Literal[
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class ElectionStatus:
+class ElectionStatus(AnnouncedElection):
     """What the desk knows about an election.
 
     Attributes:
-        state: the name of an `ElectionState`, or COUNTING.
-        publication: the result, once it is published.
         has_runoff: whether its run-off has been announced.
         has_page_changed: whether the signed page hash is not that of this version's booth.
     """
 
-    details: ElectionDetails
-    sealed: SealedElection | None
-    state: str
-    publication: Publication | None
     mail: MailState
     has_runoff: bool
     has_page_changed: bool = False
-
-    @property
-    def stage(self) -> str:
-        """The name of a sealed election's stage, or an empty string."""
-        return self.sealed.stage.name if self.sealed else ""
 
     @property
     def is_invited(self) -> bool:
@@ -74,59 +61,6 @@ class ElectionStatus:
         if election.meeting:  # it needs none
             return True
         return self.mail.invited or (not self.mail.batches and election.turnout.voted > 0)
-
-    @property
-    def is_deleted(self) -> bool:
-        """Whether its ballots are deleted."""
-        return self.details.election.HasField("delete_time")
-
-    @property
-    def is_held(self) -> bool:
-        """Whether it is a secret ballot whose key the officer holds."""
-        return self.sealed is not None and bool(self.sealed.definition.key_holder)
-
-    @property
-    def tied(self) -> list[Question]:
-        """The motions that wait for the chair's casting vote."""
-        if self.publication is None or self.stage == SealedStage.FINAL.name:
-            return []
-        return [each[0] for each in self.publication.counted if awaits_casting_vote(*each)]
-
-    @property
-    def needs_runoff(self) -> bool:
-        """Whether the result calls for a run-off. That of a meeting's vote is the chair's."""
-        if self.details.election.meeting:
-            return False
-        return self.publication is not None and needs_runoff(self.publication)
-
-    @property
-    def allowed(self) -> set[str]:
-        """The actions that the state allows."""
-        if self.sealed is not None and self.sealed.is_on_hold:
-            return set()
-        if self.is_deleted:
-            return self._allowed_by_state & {"publish"}
-        is_finished = self.details.election.HasField("finish_time")
-        return self._allowed_by_state | ({"delete"} if is_finished else set())
-
-    @property
-    def _allowed_by_state(self) -> set[str]:
-        definition, sealed = self.details.definition, self.sealed is not None
-        match self.state:
-            case "ANNOUNCED":
-                return {"extend", "annul"}
-            case "OPEN":
-                by_hand = definition.close_by_hand
-                return {"extend", "annul", *(["close"] if by_hand else [])}
-            case "CLOSED":
-                by_hand = self.stage == "COUNTED" if sealed else definition.publish_by_hand
-                return {"annul", *(["publish"] if by_hand else [])}
-            case "COUNTING":
-                return {"annul"}
-            case "PUBLISHED":
-                return set() if self.stage == "FINAL" else {"annul"}
-            case _:
-                return set()
 
     @property
     def next_step(self) -> NextStep:

@@ -11,6 +11,9 @@ TEXTS = {
     "practice-refused": lazy("A step of the practice failed (%(outcome)s). Try again."),
     # An officer's actions
     "end-passed": lazy("The end has passed: nobody could vote."),
+    "reason-invalid": lazy("Enter a reason in one or two sentences. Voters will see it."),
+    "already-confirmed": lazy("The result is confirmed, so it cannot be annulled any more."),
+    "not-published": lazy("Publish the result first."),
     "not-finished": lazy("Voting has not ended yet."),
     "not-a-candidate": lazy("No candidate on the ballot has this name."),
     "question-unknown": lazy("The election has no such question."),

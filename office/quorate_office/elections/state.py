@@ -1,0 +1,82 @@
+"""An announced election's state, and the actions that it allows."""
+
+from dataclasses import dataclass
+
+from quorate_client import ElectionDetails, SealedElection, SealedStage
+from quorate_counting.decision import awaits_casting_vote
+from quorate_counting.publishing.publication import Publication
+from quorate_counting.questions import Question
+from quorate_office.runoff import needs_runoff
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class AnnouncedElection:
+    """An election as its officers see it.
+
+    Attributes:
+        state: the name of an `ElectionState`, or COUNTING.
+        publication: the result, once it is published.
+    """
+
+    details: ElectionDetails
+    sealed: SealedElection | None
+    state: str
+    publication: Publication | None
+
+    @property
+    def stage(self) -> str:
+        """The name of a sealed election's stage, or an empty string."""
+        return self.sealed.stage.name if self.sealed else ""
+
+    @property
+    def is_deleted(self) -> bool:
+        """Whether its ballots are deleted."""
+        return self.details.election.HasField("delete_time")
+
+    @property
+    def is_held(self) -> bool:
+        """Whether it is a secret ballot whose key the officer holds."""
+        return self.sealed is not None and bool(self.sealed.definition.key_holder)
+
+    @property
+    def tied(self) -> list[Question]:
+        """The motions that wait for the chair's casting vote."""
+        if self.publication is None or self.stage == SealedStage.FINAL.name:
+            return []
+        return [each[0] for each in self.publication.counted if awaits_casting_vote(*each)]
+
+    @property
+    def needs_runoff(self) -> bool:
+        """Whether the result calls for a run-off. That of a meeting's vote is the chair's."""
+        if self.details.election.meeting:
+            return False
+        return self.publication is not None and needs_runoff(self.publication)
+
+    @property
+    def allowed(self) -> set[str]:
+        """The actions that the state allows."""
+        if self.sealed is not None and self.sealed.is_on_hold:
+            return set()
+        if self.is_deleted:
+            return self._allowed_by_state & {"publish"}
+        is_finished = self.details.election.HasField("finish_time")
+        return self._allowed_by_state | ({"delete"} if is_finished else set())
+
+    @property
+    def _allowed_by_state(self) -> set[str]:
+        definition, sealed = self.details.definition, self.sealed is not None
+        match self.state:
+            case "ANNOUNCED":
+                return {"extend", "annul"}
+            case "OPEN":
+                by_hand = definition.close_by_hand
+                return {"extend", "annul", *(["close"] if by_hand else [])}
+            case "CLOSED":
+                by_hand = self.stage == "COUNTED" if sealed else definition.publish_by_hand
+                return {"annul", *(["publish"] if by_hand else [])}
+            case "COUNTING":
+                return {"annul"}
+            case "PUBLISHED":
+                return set() if self.stage == "FINAL" else {"annul"}
+            case _:
+                return set()
