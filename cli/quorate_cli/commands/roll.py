@@ -1,8 +1,8 @@
 """`quorate roll`: import, export and edit the signed roll."""
 
 import sys
-from collections.abc import Generator, Iterable, Sequence
-from contextlib import contextmanager, nullcontext
+from collections.abc import Generator
+from contextlib import contextmanager
 from dataclasses import replace
 from pathlib import Path
 from typing import Annotated
@@ -15,20 +15,10 @@ from quorate_cli.options import prompts
 from quorate_cli.options.actions import interrupt_hint
 from quorate_cli.options.common import Settings, check_name, file_name, with_settings
 from quorate_cli.output import console
+from quorate_cli.output import roll as output
 from quorate_cli.output.outcomes import CommandInterrupted, Rejected, outcome_message
 from quorate_cli.output.progress import count_progress
-from quorate_cli.output.roll import (
-    columns_line,
-    exposed_codes_warning,
-    group_change_warning,
-    latecomers_warning,
-    missing_codes_warning,
-    plan_json,
-    plan_lines,
-    respelled_error,
-    second_ballot_warning,
-    unreplaced_codes_warning,
-)
+from quorate_cli.output.roll import counted
 from quorate_client import (
     Client,
     LocalError,
@@ -41,14 +31,19 @@ from quorate_client import (
 )
 from quorate_client.files.io import read_file_or_pipe, write_file
 from quorate_counting.display import quoted
-from quorate_office.roll.apply import RollUpdater, open_elections, risks_second_ballot
-from quorate_office.roll.credentials import CodeList, Letter
-from quorate_office.roll.csv_import import ListOptions, read_member_list
+from quorate_counting.formats.model import listing
+from quorate_office.roll.apply import RollUpdater
+from quorate_office.roll.credentials import CodeList, open_codes
+from quorate_office.roll.csv_import import ListOptions
 from quorate_office.roll.csv_table import COLUMNS, MAX_BYTES, roll_as_csv, voter_row
 from quorate_office.roll.eligibility import Filter
-from quorate_office.roll.findings import summarize
-from quorate_office.roll.latecomers import find_latecomers
-from quorate_office.roll.plan import Plan, compare, find_respelled
+from quorate_office.roll.importing import (
+    ImportChoices,
+    MemberList,
+    apply_import,
+    preview_import,
+    unused_settings,
+)
 from quorate_proto.v1.roll_pb2 import Voter
 
 PAGE = 1000
@@ -67,10 +62,6 @@ CodesOption = Annotated[
 ]
 
 
-_NOT_UPGRADED = (
-    "until every node runs version 0.3, voters log in with their name and their code; after the "
-    "upgrade, run `quorate roll sync`"
-)
 app.command()(roll_member.add)
 app.command()(roll_member.edit)
 app.command()(roll_erase.erase)
@@ -133,6 +124,9 @@ def import_(  # noqa: PLR0913 - what officers' files differ in
             "Status!=Lapsed. Repeatable.",
         ),
     ] = None,
+    reuse: Annotated[
+        bool, typer.Option("--reuse", help="Add the --map and --where of the last such import.")
+    ] = False,
     sheet: Annotated[
         str,
         typer.Option("--sheet", metavar="NAME", help="The sheet of a workbook that has several."),
@@ -168,11 +162,16 @@ def import_(  # noqa: PLR0913 - what officers' files differ in
     remove_absent: Annotated[
         bool, typer.Option("--remove-absent", help="Remove voters who are not in the file.")
     ] = False,
+    remove_left_out: Annotated[
+        bool, typer.Option("--remove-left-out", help="Remove voters whom --where leaves out.")
+    ] = False,
+    undo_corrections: Annotated[
+        bool,
+        typer.Option("--undo-corrections", help="Let the file undo what was corrected by hand."),
+    ] = False,
     allow_mass_removal: Annotated[
         bool,
-        typer.Option(
-            "--allow-mass-removal", help="Let --remove-absent remove more than half of the roll."
-        ),
+        typer.Option("--allow-mass-removal", help="Allow removing more than half of the roll."),
     ] = False,
     yes: Annotated[
         bool,
@@ -223,101 +222,63 @@ def import_(  # noqa: PLR0913 - what officers' files differ in
         filters=[Filter.parse(value) for value in where or ()],
         number_namesakes=number_namesakes,
     )
-    entries = read_member_list(read_file_or_pipe(file, MAX_BYTES), file, options)
-    letters = None if codes is None else CodeList(codes)
-    lock = nullcontext() if letters is None or dry_run else letters.locked()
-    with settings.client() as client, lock:
-        roll = client.list_voters(page_size=PAGE)
-        plan = compare(entries, roll, letters=letters or (), group=group, only_new=only_new)
-        plan = _without_reread_names(plan) if letters is None else plan
-        _print_notes(() if settings.json else [columns_line(plan)])
-        _print_notes(map(str, summarize(plan.findings)))
-        if plan.wrong:
-            raise LocalError(f"{file}: {_count(len(plan.wrong), 'mistake')}; nothing was done")
-        if remove_absent and not allow_mass_removal:
-            plan.check_removals(roll)
-        _print_notes(map(group_change_warning, open_elections(client, plan.moved)))
-        if risks_second_ballot(client, plan):
-            console.print_note(second_ballot_warning(plan))
-            if not (dry_run or new_people):
-                _require_new_people(client, plan, letters or (), yes=yes)
-        updater = RollUpdater(client, letters)
-        missing = updater.without_code(plan, roll, remove=remove_absent)
-        if missing and not replace_missing:
-            console.print_note(missing_codes_warning(missing))
-        if plan.exposed and not replace_exposed:
-            console.print_note(exposed_codes_warning(plan.exposed))
-        chosen = (*(missing if replace_missing else ()), *(plan.exposed if replace_exposed else ()))
-        recoded, done = sorted({voter.name for voter in chosen}), 0
-        if not dry_run:
-            done = _apply(client, plan, letters, remove=remove_absent, quiet=settings.json)
-            done += _replace_codes(updater, plan, chosen)
-            late = find_latecomers(client, (entry.name for entry in plan.new))
-            _print_notes(map(latecomers_warning, late))
-    lines = plan_lines(plan, remove=remove_absent, whole=dry_run, recoded=recoded)
-    lines.append(
-        "nothing was done" if dry_run else f"done: {_count(done + plan.corrections, 'change')}"
+    choices = ImportChoices(
+        group=group,
+        only_new=only_new,
+        remove_absent=remove_absent,
+        remove_left_out=remove_left_out,
+        allow_mass_removal=allow_mass_removal,
+        undo_corrections=undo_corrections,
     )
-    if (plan.new or recoded) and not dry_run:
-        lines.append(f"for the letters: {codes}; it has the codes, so keep it secret")
-    document = plan_json(plan, done=done, remove=remove_absent)
-    document |= {"without_code": [voter.name for voter in missing], "new_codes": recoded}
-    console.print_result(document, *lines, as_json=settings.json)
+    letters, asks = None if codes is None else open_codes(codes), prompts.in_terminal() and not yes
+    source = MemberList(read_file_or_pipe(file, MAX_BYTES), file, options)
+    source = _with_last_settings(source, letters, reuse=reuse, asks=asks)
+    with settings.client() as client, RollUpdater(client, None if dry_run else letters).locked():
+        preview = preview_import(client, letters, source, choices)
+        if preview.left_on_roll and not preview.refusal:
+            console.print_note(output.left_out_warning(preview.left_on_roll))
+            if asks and not dry_run and prompts.agrees("Remove them?"):
+                choices = replace(choices, remove_left_out=True)
+                preview = preview_import(client, letters, source, choices)
+        output.print_findings(preview.plan, with_columns=not settings.json)
+        if preview.refusal:
+            raise preview.refusal
+        recoded = preview.recoded(replace_missing=replace_missing, replace_exposed=replace_exposed)
+        output.print_warnings(preview, recoded)
+        if preview.risks_second_ballot and asks and not (dry_run or new_people):
+            prompts.confirm("Are they all new people?", yes=False)
+            new_people = True
+        done, total = 0, preview.count - preview.plan.corrections
+        if not dry_run:
+            if addresses := len(preview.plan.readdressed):
+                changes = f"the e-mail address of {counted(addresses, 'voter')} changes"
+                console.print_note(f"note: {codes}: {changes}")
+            with _resume_hint(), count_progress("changes", total, shown=not settings.json) as step:
+                imported = apply_import(
+                    client, letters, preview, recoded, new_people=new_people or None, progress=step
+                )
+            output.print_afterwards(imported, recoded)
+            done = _require_applied(imported.changes, preview.plan.corrections)
+            done += _require_applied(imported.new_codes)
+    output.print_import(preview, recoded, None if dry_run else done, codes, as_json=settings.json)
 
 
-def _without_reread_names(plan: Plan) -> Plan:
-    """Keep names that an earlier release read from another column. Changing them needs --codes."""
-    renamed = [(old, entry) for old, entry in plan.renamed if old not in entry.aliases]
-    changed = {entry.name for _, entry in (*renamed, *plan.changed, *plan.rekeyed)}
-    return replace(plan, renamed=renamed, same=[e for e in plan.known if e.name not in changed])
-
-
-def _replace_codes(updater: RollUpdater, plan: Plan, voters: Sequence[Voter]) -> int:
-    if not voters:
-        return 0
-    try:
-        return _require_applied(updater.replace_after(plan, voters))
-    except (QuorateError, KeyboardInterrupt):
-        console.print_note(unreplaced_codes_warning(voters))
-        raise
-
-
-def _require_new_people(
-    client: Client, plan: Plan, letters: Iterable[Letter], *, yes: bool
-) -> None:
-    """Ask whether the new names are new people, or else refuse those that look corrected."""
-    if prompts.in_terminal() and not yes:
-        prompts.confirm("Are they all new people?", yes=False)
-        return
-    # Other names pass: scripts for earlier releases import lists that some have joined and left.
-    respelled = list(find_respelled(plan, letters))
-    if risks_second_ballot(client, replace(plan, maybe_known=respelled)):
-        raise LocalError(respelled_error([entry.display_name for entry in respelled]))
-
-
-def _apply(
-    client: Client, plan: Plan, letters: CodeList | None, *, remove: bool, quiet: bool
-) -> int:
-    if letters is None and plan.new:
-        raise LocalError(
-            f"{_count(len(plan.new), 'new voter')}: give --codes FILE.csv to save their codes; "
-            "nothing was done"
-        )
-    if letters is None and plan.renamed:
-        raise LocalError(
-            f"{_count(len(plan.renamed), 'corrected name')}: give --codes FILE.csv, which has the "
-            "names for the letters; nothing was done"
-        )
-    if letters is not None and (addresses := len(plan.readdressed)):
+def _with_last_settings(
+    source: MemberList, letters: CodeList | None, *, reuse: bool, asks: bool
+) -> MemberList:
+    """Offer the last import's columns and filters. Unasked, a command means only what it says."""
+    last = unused_settings(letters, source)
+    if last.missing:
         console.print_note(
-            f"note: {letters.path}: the e-mail address of {_count(addresses, 'voter')} changes"
+            f"warning: the last import used {listing(last.missing)}, not in this file"
         )
-    total = plan.count(remove=remove) - plan.corrections
-    with _resume_hint(), count_progress("changes", total, shown=not quiet) as progress:
-        result = RollUpdater(client, letters, progress).apply(plan, remove=remove)
-        if (plan.new or plan.renamed) and not client.get_roll_head().takes_details:
-            console.print_note(f"note: {_NOT_UPGRADED}")
-    return _require_applied(result, plan.corrections)
+    if not (flags := output.as_flags(last)):
+        return source
+    if reuse or (asks and prompts.agrees(f"The last import had {flags}. Use that again?")):
+        console.print_note(f"as in the last import: {flags}")
+        return source._replace(options=last.added_to(source.options))
+    console.print_note(f"warning: not used: the last import's {flags}; add --reuse to use that")
+    return source
 
 
 @app.command()
@@ -333,9 +294,9 @@ def sync(settings: Settings, codes: RequiredCodesOption) -> None:
     with settings.client() as client:
         count = RollUpdater(client, existing_codes(codes)).publish()
     if count is None:
-        raise NotDone(_NOT_UPGRADED)
+        raise NotDone(output.NOT_UPGRADED)
     console.print_result(
-        {"updated": count}, f"updated: {_count(count, 'voter')}", as_json=settings.json
+        {"updated": count}, f"updated: {counted(count, 'voter')}", as_json=settings.json
     )
 
 
@@ -366,7 +327,7 @@ def export(
         return
     content = roll_as_csv(roll).encode("utf-8-sig")  # Excel looks for the byte order mark
     write_file(file, content, mode=None, replace=False)
-    console.print_line(f"written: {file}, {_count(len(roll), 'voter')}")
+    console.print_line(f"written: {file}, {counted(len(roll), 'voter')}")
 
 
 @app.command()
@@ -387,7 +348,7 @@ def remove(
             done = _require_applied(RollUpdater(client, None).remove(voters))
     console.print_result(
         {"struck": [voter.name for voter in voters]},
-        f"removed: {_count(done, 'voter')}",
+        f"removed: {counted(done, 'voter')}",
         as_json=settings.json,
     )
 
@@ -404,21 +365,12 @@ def _require_applied(result: RollChanged, corrections: int = 0) -> int:
     if result.outcome == PutRollBatchOutcome.DONE:
         return result.done
     whose = "" if result.refused is None else f"{quoted(result.refused.name)}: "
-    before = f"; {_count(result.done, 'change')} before it are done" if result.done else ""
+    before = f"; {counted(result.done, 'change')} before it are done" if result.done else ""
     if corrections:
-        before += f"; {_count(corrections, 'correction')} of names and addresses went through"
+        before += f"; {counted(corrections, 'correction')} of names and addresses went through"
     name = str(result.outcome)
     words = outcome_message(name, result.refused_because, of_voter=True)
     raise Rejected(name, f"{whose}{words}{before}")
-
-
-def _print_notes(lines: Iterable[str]) -> None:
-    for line in lines:
-        console.print_note(line)
-
-
-def _count(number: int, what: str) -> str:
-    return f"{number:,} {what}{'' if number == 1 else 's'}"
 
 
 @contextmanager

@@ -101,8 +101,13 @@ def confirm(question: str, *, yes: bool) -> None:
         raise typer.BadParameter(
             "cannot ask for confirmation without a terminal; confirm with --yes"
         )
-    if ask_once(f"{question} [y/N] ").casefold() not in {"y", "yes"}:
+    if not agrees(question):
         raise typer.Abort
+
+
+def agrees(question: str) -> bool:
+    """Ask a question whose default answer is no."""
+    return ask_once(f"{question} [y/N] ").casefold() in {"y", "yes"}
 
 
 OptionalAsOption = Annotated[

@@ -1,10 +1,15 @@
 """Output of `quorate roll import`: the differences between a file and the roll."""
 
 from collections.abc import Iterator, Mapping, Sequence
+from shlex import quote
 
 from quorate_cli.output import console
+from quorate_client import PutRollBatchOutcome
 from quorate_counting.display import quoted
 from quorate_counting.formats.model import listing
+from quorate_office.roll.findings import summarize
+from quorate_office.roll.import_settings import Remembered
+from quorate_office.roll.importing import Imported, Preview
 from quorate_office.roll.latecomers import Latecomers
 from quorate_office.roll.plan import Plan
 from quorate_proto.v1.roll_pb2 import Voter
@@ -12,22 +17,80 @@ from quorate_proto.v1.roll_pb2 import Voter
 MAX_LISTED = 20
 """Lines of one kind; --json has them all."""
 _MAX_NAMES_LISTED = 5
+NOT_UPGRADED = (
+    "until every node runs version 0.3, voters log in with their name and their code; after the "
+    "upgrade, run `quorate roll sync`"
+)
 
 
-def columns_line(plan: Plan) -> str:
-    """Return which columns were read as what."""
-    read = (
-        f"{name} from {' + '.join(map(quoted, titles))}" for name, titles in plan.columns.items()
-    )
-    return f"read: {', '.join(read)}"
+def counted(number: int, what: str) -> str:
+    """Return a number with its noun."""
+    return f"{number:,} {what}{'' if number == 1 else 's'}"
 
 
-def plan_lines(
-    plan: Plan, *, remove: bool, whole: bool = True, recoded: Sequence[str] = ()
-) -> list[str]:
-    """Return the totals, preceded by each changed voter if `whole`."""
-    kinds = _kinds(plan, remove=remove)
-    lines = [line for mark, texts in kinds if whole for line in _truncated(mark, texts)]
+def as_flags(last: Remembered) -> str:
+    """Return remembered columns and filters as options."""
+    flags = [f"--map {quote(f'{field}={title}')}" for field, title in last.named.items()]
+    return " ".join([*flags, *(f"--where {quote(str(each))}" for each in last.filters)])
+
+
+def print_findings(plan: Plan, *, with_columns: bool) -> None:
+    """Print which columns were read as what, and the list's errors and notes."""
+    read = (f"{name} from {' + '.join(map(quoted, at))}" for name, at in plan.columns.items())
+    for line in [f"read: {', '.join(read)}"] * with_columns + summarize(plan.findings):
+        console.print_note(str(line))
+
+
+def print_warnings(preview: Preview, recoded: Sequence[Voter]) -> None:
+    """Print what to know before an import."""
+    plan, chosen = preview.plan, {voter.name for voter in recoded}
+    lines = list(map(group_change_warning, preview.open_elections))
+    if plan.by_hand and not preview.choices.undo_corrections:
+        kept = [
+            f"{each.display_name}: {quoted(each.value)}, not {quoted(each.in_file)}"
+            for each in plan.by_hand
+        ]
+        lines.append("note: corrections by hand are kept; correct the file, or --undo-corrections")
+        lines += _truncated(" ", kept)
+    if preview.risks_second_ballot:
+        new = _first_names([entry.display_name for entry in plan.maybe_known])
+        absent = _first_names([voter.display_name or voter.name for voter in plan.maybe_renamed])
+        lines.append(
+            f"warning: an election is under way, and the list has new names ({new}) while others "
+            f"are missing ({absent}); if a name was only corrected, first correct it with "
+            "`quorate roll edit`, or that person gets a second ballot"
+        )
+    if missing := [voter for voter in preview.without_code if voter.name not in chosen]:
+        lines.append(
+            f"warning: the codes file has no valid code for {_voter_names(missing)}; use the file "
+            "that has their codes, or give them all new ones with --replace-missing-codes"
+        )
+    if exposed := [voter for voter in plan.exposed if voter.name not in chosen]:
+        lines.append(exposed_codes_warning(exposed))
+    for line in lines:
+        console.print_note(line)
+
+
+def print_afterwards(imported: Imported, recoded: Sequence[Voter]) -> None:
+    """Print what is left to do after an import."""
+    if imported.needs_sync:
+        console.print_note(f"note: {NOT_UPGRADED}")
+    if imported.new_codes.outcome != PutRollBatchOutcome.DONE:
+        console.print_note(
+            f"warning: the list is imported, but not all codes are replaced "
+            f"({_voter_names(recoded)}); try each with `quorate code reissue`"
+        )
+    for late in imported.latecomers:
+        console.print_note(latecomers_warning(late))
+
+
+def print_import(
+    preview: Preview, voters: Sequence[Voter], done: int | None, codes: object, *, as_json: bool
+) -> None:
+    """Print the totals. A dry run has no `done`, and lists each change. `voters` get new codes."""
+    plan, recoded = preview.plan, sorted(voter.name for voter in voters)
+    kinds = _kinds(preview) if done is None else []
+    lines = [line for mark, texts in kinds for line in _truncated(mark, texts)]
     counts = {
         "new": len(plan.new),
         "changed": len(plan.changed),
@@ -36,19 +99,20 @@ def plan_lines(
         "with another member number": len(plan.renumbered),
         "with other keys": len(plan.rekeyed),
         "as before": len(plan.same),
-        "removed" if remove else "not in the file, and left as they are": len(plan.absent),
+        "removed": len(preview.removed),
+        "not in the file, and left as they are": len(preview.left_alone),
     }
-    summary = ", ".join(f"{count:,} {what}" for what, count in counts.items() if count)
     if recoded:
-        lines.append(
-            f"new codes, to be sent by mail or letter: {_first_names(recoded, MAX_LISTED)}"
-        )
-    return [*lines, summary or "no voters"]
-
-
-def plan_json(plan: Plan, *, done: int, remove: bool) -> dict[str, object]:
-    """Return the differences as JSON data."""
-    return {
+        names = _first_names(recoded, MAX_LISTED)
+        lines.append(f"new codes, to be sent by mail or letter: {names}")
+    lines.append(", ".join(f"{n:,} {what}" for what, n in counts.items() if n) or "no voters")
+    if done is None:
+        lines.append("nothing was done")
+    else:
+        lines.append(f"done: {counted(done + plan.corrections, 'change')}")
+        if plan.new or recoded:
+            lines.append(f"for the letters: {codes}; it has the codes, so keep it secret")
+    document = {
         "new": [entry.name for entry in plan.new],
         "maybe_known": [entry.name for entry in plan.maybe_known],
         "changed": [entry.name for _, entry in plan.changed],
@@ -58,14 +122,21 @@ def plan_json(plan: Plan, *, done: int, remove: bool) -> dict[str, object]:
         "other_member_number": [entry.name for _, entry in plan.renumbered],
         "same": len(plan.same),
         "absent": [voter.name for voter in plan.absent],
-        "struck": remove and bool(plan.absent),
+        "left_out": [voter.name for voter in plan.left_out],
+        "removed": [voter.name for voter in preview.removed],
+        "struck": preview.choices.remove_absent and bool(plan.absent),
+        "corrected_by_hand": [each._asdict() for each in plan.by_hand],
         "notes": [str(finding) for finding in plan.findings],
         "columns": {name: list(titles) for name, titles in plan.columns.items()},
-        "done": done,
+        "done": done or 0,
+        "without_code": [voter.name for voter in preview.without_code],
+        "new_codes": recoded,
     }
+    console.print_result(document, *lines, as_json=as_json)
 
 
-def _kinds(plan: Plan, *, remove: bool) -> list[tuple[str, list[str]]]:
+def _kinds(preview: Preview) -> list[tuple[str, list[str]]]:
+    plan = preview.plan
     return [
         ("+", [f"{e.name} ({e.group}, weight {e.weight or 1})" for e in plan.new]),
         (
@@ -86,7 +157,8 @@ def _kinds(plan: Plan, *, remove: bool) -> list[tuple[str, list[str]]]:
         ),
         ("~", [f"{e.display_name}: member number {e.member_number}" for _, e in plan.renumbered]),
         ("~", [f"{v.name}: other keys" for v, _ in plan.rekeyed]),
-        ("-" if remove else "=", [f"{v.name} ({v.group})" for v in plan.absent]),
+        ("-", [f"{v.name} ({v.group})" for v in preview.removed]),
+        ("=", [f"{v.name} ({v.group})" for v in preview.left_alone]),
     ]
 
 
@@ -113,31 +185,11 @@ def latecomers_warning(late: Latecomers) -> str:
     )
 
 
-def second_ballot_warning(plan: Plan) -> str:
-    """Warn that a corrected name, if it is taken for a new voter, gives a second ballot."""
-    new = _first_names([entry.display_name for entry in plan.maybe_known])
-    absent = _first_names([voter.display_name or voter.name for voter in plan.maybe_renamed])
+def left_out_warning(voters: Sequence[Voter]) -> str:
+    """Name the voters who no longer pass the filters."""
     return (
-        f"warning: an election is under way, and the list has new names ({new}) while others are "
-        f"missing ({absent}); if a name was only corrected, first correct it with "
-        "`quorate roll edit`, or that person gets a second ballot"
-    )
-
-
-def respelled_error(names: Sequence[str]) -> str:
-    """Refuse new names that resemble missing ones."""
-    return (
-        f"new names resemble missing voters' ({_first_names(names)}); correct those voters with "
-        "`quorate roll edit`, or confirm with --new-people that they are other people; "
-        "nothing was done"
-    )
-
-
-def missing_codes_warning(voters: Sequence[Voter]) -> str:
-    """Name the voters who can get no mail or letter from this codes file."""
-    return (
-        f"warning: the codes file has no valid code for {_voter_names(voters)}; use the file that "
-        "has their codes, or give them all new ones with --replace-missing-codes"
+        f"warning: --where leaves out voters who are on the roll: {_voter_names(voters)}; they can "
+        "still vote, unless you add --remove-left-out"
     )
 
 
@@ -146,14 +198,6 @@ def exposed_codes_warning(voters: Sequence[Voter]) -> str:
     return (
         f"warning: links sent to the former address of {_voter_names(voters)} still work; replace "
         "each code with `quorate code reissue`, and send it with `quorate mail resend`"
-    )
-
-
-def unreplaced_codes_warning(voters: Sequence[Voter]) -> str:
-    """Say what is left to do when an import has succeeded, but its new codes have not."""
-    return (
-        f"warning: the list is imported, but not all codes are replaced ({_voter_names(voters)}); "
-        "try each with `quorate code reissue`"
     )
 
 

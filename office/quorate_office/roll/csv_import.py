@@ -117,11 +117,16 @@ class Entry(NamedTuple):
 
 
 class Entries(NamedTuple):
-    """The voters of a file, in its order. `columns` has the headings that each field came from."""
+    """The voters of a file, in its order. `columns` has the headings that each field came from.
+
+    `headings` are all of the file's. `left_out` are the lines that do not pass the filters.
+    """
 
     voters: list[Entry]
     findings: list[Finding]
     columns: Mapping[str, Sequence[str]] = MappingProxyType({})
+    headings: Sequence[str] = ()
+    left_out: Sequence[Entry] = ()
 
 
 def read_member_list(data: bytes, path: Path, options: ListOptions) -> Entries:
@@ -185,11 +190,12 @@ def _find_entries(rows: Sequence[Row], path: Path, options: ListOptions) -> Entr
     counts_rows = "member number" not in options.named and are_row_numbers(
         header, members, columns.get("member number", ())
     )
-    members, left_out = apply_filters(header, members, options.filters, path)
+    passed, filter_notes = apply_filters(header, members, options.filters, path)
+    left_out = _left_out(members, passed, columns)
     members, repeated = one_row_each(
-        header, members, columns, has_namesakes=options.number_namesakes
+        header, passed, columns, has_namesakes=options.number_namesakes
     )
-    findings += left_out + repeated
+    findings += filter_notes + repeated
     readings = [columns["name"], *former_name_columns(header, columns["name"])]
     voters, mistakes = list[Entry](), 0
     key_folder = path.parent if options.reads_key_files else None
@@ -210,6 +216,7 @@ def _find_entries(rows: Sequence[Row], path: Path, options: ListOptions) -> Entr
     findings += _check_are_people(voters, header.text(columns["name"]))
     if counts_rows:
         voters = [voter._replace(member_number="") for voter in voters]
+        left_out = [each._replace(member_number="") for each in left_out]
     _check_duplicates(voters, findings)
     findings += _check_shared_fields(voters)
     findings += _check_addresses(voters, has_column="email" in columns)
@@ -217,7 +224,14 @@ def _find_entries(rows: Sequence[Row], path: Path, options: ListOptions) -> Entr
     findings += find_lapsed(
         header, members, [*others, *columns.get("group", ())], columns["name"], today
     )
-    return Entries(voters, findings, titles)
+    return Entries(voters, findings, titles, header.filled, left_out)
+
+
+def _left_out(rows: Sequence[Row], passed: Sequence[Row], columns: Columns) -> list[Entry]:
+    """Return the rows that have not passed, to recognise voters by. Their errors do not matter."""
+    lines = {row.line for row in passed}
+    keyless = {name: places for name, places in columns.items() if not name.endswith("key")}
+    return [_parse_entry(row, keyless, None, []) for row in rows if row.line not in lines]
 
 
 def _column_notes(

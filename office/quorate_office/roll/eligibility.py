@@ -59,6 +59,9 @@ class Filter(NamedTuple):
     value: str
     negated: bool = False
 
+    def __str__(self) -> str:
+        return f"{self.column}{'!=' if self.negated else '='}{self.value}"
+
     @classmethod
     def parse(cls, text: str) -> "Filter":
         """Parse a condition. Raises LocalError."""

@@ -28,6 +28,11 @@ class Finding(NamedTuple):
         return f"{where}{'' if self.wrong else 'note: '}{self.text}{more if self.others else ''}"
 
     @property
+    def code(self) -> str:
+        """The kind of finding, if it has a name."""
+        return self.text.code if isinstance(self.text, Message) else ""
+
+    @property
     def other_lines(self) -> str:
         """The first of `others`, as text."""
         shown = ", ".join(map(str, self.others[:_MAX_LINES_SHOWN]))

@@ -5,14 +5,18 @@ It lets an officer map and filter the columns by choosing from what the file has
 
 from collections import Counter
 from collections.abc import Collection, Iterable, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 from datetime import date
+from itertools import islice
 from pathlib import Path
 from typing import NamedTuple
 
 from quorate_client import LocalError
 from quorate_client.errors import local_error
-from quorate_counting.formats.table import Table, fold
+from quorate_counting.formats.table import Table, fold, read_tables
+from quorate_counting.formats.table_limits import TableLimits
+from quorate_counting.formats.text import InputError
 from quorate_office.roll.columns import (
     Columns,
     are_row_numbers,
@@ -23,12 +27,19 @@ from quorate_office.roll.columns import (
     has_header,
 )
 from quorate_office.roll.csv_import import without_remarks
-from quorate_office.roll.csv_table import parse_tables
+from quorate_office.roll.csv_table import parse_rows, parse_tables
 from quorate_office.roll.eligibility import Filter, comparable, lapsed_test
 
 SAMPLE_ROWS = 5
 MAX_VALUES = 12
 """Of a column with more different values, only those of lapsed members are offered."""
+ENCODINGS = ("cp1252", "cp1250", "mac-roman", "cp1251", "cp1253", "cp1254")
+"""What spreadsheets write instead of Unicode, the commonest first."""
+HOSTED_MAX_BYTES = 8 << 20
+HOSTED_LIMITS = TableLimits(
+    lines=60_000, cells=600_000, unpacked_bytes=40 << 20, text_bytes=8 << 20
+)
+"""A hosted desk's container has 512 MiB."""
 
 
 class Value(NamedTuple):
@@ -71,6 +82,17 @@ class ListOverview:
     columns: Sequence[Column]
     fields: Mapping[str, Sequence[str]]
 
+    def left_out(self, filters: Iterable[Filter]) -> dict[Filter, tuple[int, int]]:
+        """Return the filters that leave out an offered value, with its column and place."""
+        return {
+            each: (at, place)
+            for each in filters
+            for at, column in enumerate(self.columns)
+            for place, value in enumerate(column.values)
+            if each.negated and each.column == column.title
+            if fold(each.value) in map(fold, value.spellings)
+        }
+
     def column_with(self, groups: Collection[str]) -> str:
         """Return the heading of a column that has several of these groups, or ""."""
         for column in self.columns:
@@ -105,6 +127,29 @@ def inspect_member_list(
     titles = {name: [header.cells[at] for at in places] for name, places in fields.items()}
     sheets = [each.sheet for each in tables if each.sheet]
     return ListOverview(table.sheet, sheets, len(rows), columns, titles)
+
+
+def exceeds_hosted_limits(data: bytes) -> bool:
+    """Return whether a list is too large for a desk on a server."""
+    if len(data) > HOSTED_MAX_BYTES:
+        return True
+    try:
+        read_tables(data, limits=HOSTED_LIMITS)
+    except InputError as error:  # `inspect_member_list` explains any other
+        return error.kind in {"size", "cells"}
+    return False
+
+
+def possible_readings(data: bytes, line: int) -> dict[str, str]:
+    """Return the different readings of the first doubtful cells, each with its encoding."""
+    readings = dict[str, str]()
+    for encoding in ENCODINGS:
+        with suppress(LocalError):
+            rows = parse_rows(data, Path(), encoding)
+            cells = (c for row in rows if row.line >= line for c in row.cells if not c.isascii())
+            if text := ", ".join(cell[:40] for cell in islice(cells, 4)):
+                readings.setdefault(text, encoding)
+    return readings
 
 
 def _find_header(table: Table, path: Path) -> tuple[int, Columns]:

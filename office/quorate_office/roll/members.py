@@ -22,6 +22,7 @@ from quorate_common.messages import Message
 from quorate_counting.display import quoted
 from quorate_office.roll import intents
 from quorate_office.roll.apply import RollUpdater, open_elections
+from quorate_office.roll.corrections import record_corrections
 from quorate_office.roll.credentials import CodeList, Letter
 from quorate_office.roll.csv_import import (
     MAX_WEIGHT,
@@ -193,6 +194,8 @@ def edit_member(  # noqa: PLR0913 - a member has that many properties
         is_in_step = all(each.number == voter.number for each in edited)
         with letters.saving() as rows:
             rows.intend(Intent.EDIT, edited if is_in_step else ())
+            if letter:
+                record_corrections(rows, letter, edited[0])
         if (group, weight) != (before.group, before.weight):
             change = RollChange(Change(voter.number, group, weight), voter.name)
             if (result := client.change_roll([change])).outcome != PutRollBatchOutcome.DONE:

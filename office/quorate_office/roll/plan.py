@@ -15,6 +15,13 @@ from quorate_client import LocalError
 from quorate_common import sample_members
 from quorate_common.messages import Message
 from quorate_counting.display import quoted
+from quorate_office.roll.corrections import (
+    Correction,
+    Replaced,
+    as_listed,
+    compare_corrections,
+    with_corrections,
+)
 from quorate_office.roll.credentials import Letter
 from quorate_office.roll.csv_import import Entries, Entry, without_leading_zeros
 from quorate_office.roll.findings import Finding, note
@@ -92,6 +99,12 @@ class Plan:
     """Voters whose code may have been sent to an address that the file replaces."""
     doubts: list[Doubt] = field(default_factory=list[Doubt])
     """Lines that agree with somebody only in part, and about which the officer was not asked."""
+    left_out: list[Voter] = field(default_factory=list[Voter])
+    """Those of `absent` whose line is in the file, and does not pass the filters."""
+    by_hand: list[Correction] = field(default_factory=list[Correction])
+    """Corrections by hand that the file lacks. They stay, unless the officer chose otherwise."""
+    ended_corrections: list[tuple[str, str]] = field(default_factory=list[tuple[str, str]])
+    """The login ids and fields for which the file counts again."""
 
     def count(self, *, remove: bool) -> int:
         """Return the number of changes. With `remove`, the absent voters are among them."""
@@ -148,6 +161,8 @@ def compare(  # noqa: PLR0913 - the officer's choices
     group: str = "",
     only_new: bool = False,
     answers: Mapping[int, str] | None = None,
+    replaced: Replaced | None = None,
+    undo_corrections: bool = False,
 ) -> Plan:
     """Return the plan that makes the roll match the file.
 
@@ -159,6 +174,8 @@ def compare(  # noqa: PLR0913 - the officer's choices
             `DEFAULT_GROUP`, unless the roll has others.
         only_new: whether a voter who is already on the roll is an error.
         answers: to the plan's `doubts`, by line: a login id, or "" for another person.
+        replaced: the values that were corrected by hand.
+        undo_corrections: whether the file brings such values back.
     """
     if group != sample_members.GROUP:  # no list of real members has the samples
         roll = [voter for voter in roll if voter.group != sample_members.GROUP]
@@ -171,12 +188,16 @@ def compare(  # noqa: PLR0913 - the officer's choices
     group = DEFAULT_GROUP if uses_default else group
     listed = {letter.name: letter for letter in letters}
     people = known_people(roll, listed.values())
-    matcher = Matcher(entries.voters, people, answers)
+    replaced = replaced or {}
+    matcher = _match(entries.voters, people, replaced, answers)
     doubts = dict(matcher.doubts())
     plan.doubts.extend(matcher.unanswered.values())
     plan.findings.extend(doubts.values())
     identified = _with_login_ids(entries.voters, matcher.found, people)
     voters = list(_with_groups(identified, roll, tidy(group)))
+    for at, person in matcher.found.items() if replaced else ():
+        found = compare_corrections(entries.voters[at], voters[at], person, replaced)
+        voters[at] = _note_corrections(plan, voters[at], *found, undo=undo_corrections)
     for at, entry in enumerate(voters):
         voter = known.get(entry.name)
         if at in doubts and doubts[at].wrong:
@@ -200,12 +221,50 @@ def compare(  # noqa: PLR0913 - the officer's choices
     in_file = {entry.name for entry in voters}
     others = [voter for voter in roll if voter.name not in in_file]
     plan.absent.extend(voter for voter in others if voter.number)
+    plan.left_out.extend(_left_out(entries.left_out, plan.absent, listed, replaced))
     near_misses = list(find_renamed(plan.new, others))
     plan.findings.extend(near_misses)
     plan.maybe_known.extend(_maybe_known(plan, near_misses, listed, roll))
     plan.findings.extend(_similar_groups(voters, roll))
     plan.findings.sort(key=lambda finding: finding.line)
     return plan
+
+
+def _match(
+    entries: Sequence[Entry],
+    people: Sequence[Person],
+    replaced: Replaced,
+    answers: Mapping[int, str] | None = None,
+) -> Matcher:
+    """Match lines with people, also by the values that were corrected by hand."""
+    matcher = Matcher(entries, list(as_listed(people, entries, replaced)), answers)
+    corrected = {each.login_id: each for each in people if each.login_id in replaced}
+    for at, person in matcher.found.items() if corrected else ():
+        matcher.found[at] = corrected.get(person.login_id, person)
+    return matcher
+
+
+def _note_corrections(
+    plan: Plan, entry: Entry, by_hand: list[Correction], ended: list[str], *, undo: bool
+) -> Entry:
+    """Add a voter's corrections by hand to the plan, and return the entry to import."""
+    plan.by_hand.extend(by_hand)
+    undone = [each.field for each in by_hand if undo]
+    plan.ended_corrections.extend((entry.name, name) for name in ended + undone)
+    return entry if undo else with_corrections(entry, by_hand)
+
+
+def _left_out(
+    lines: Sequence[Entry],
+    absent: Sequence[Voter],
+    letters: Mapping[str, Letter],
+    replaced: Replaced,
+) -> list[Voter]:
+    """Return the absent voters who are on these lines beyond doubt."""
+    people = [person_of(voter, letters.get(voter.name)) for voter in absent if lines]
+    matcher = _match(lines, people, replaced)
+    found = (each for at, each in sorted(matcher.found.items()) if at not in matcher.unanswered)
+    return [each.voter for each in found if each.voter]
 
 
 def _empty_cells(

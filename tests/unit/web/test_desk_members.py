@@ -136,7 +136,7 @@ def test_the_desk_asks_who_has_a_reused_number(desk, cluster, answer, logins):
 
 def test_an_import_offers_new_codes_for_those_that_are_lost(desk, tmp_path):
     apply(desk, preview(desk, "14,Di,di@example.org"))
-    (tmp_path / "letters.csv").unlink()
+    CodeList(tmp_path / "letters.csv").drop_group("members")
     plan = preview(desk, "14,Di,di@example.org")
     assert "no valid code for some members" in plan.text
     desk.post("/roll/begin", data=form(plan, "/roll/begin") | {"replace-missing": "yes"})
@@ -156,6 +156,56 @@ def test_a_corrected_address_replaces_the_code_unless_that_is_unticked(desk, tmp
     second = code()
     apply(desk, preview(desk, "14,Di,d@example.org"))
     assert len({first, second, code()}) == 3
+
+
+def upload(desk, content):
+    return desk.post("/roll/upload", files={"file": ("members.csv", content)})
+
+
+@pytest.mark.parametrize(("answer", "logins"), [("keep", {"Al", "Bo"}), ("remove", {"Al"})])
+def test_next_years_import_has_the_same_choices_and_asks_who_drops_out(
+    desk, cluster, answer, logins
+):
+    columns = upload(desk, "Who,Paid\nAl,yes\nBo,yes\nCy,no\n")
+    assert "last import" not in columns.text
+    chosen = form(columns, "/roll/look") | {"column-name": ["Who"], "keep": ["1.0"]}
+    apply(desk, desk.post("/roll/look", data=chosen))
+    columns = upload(desk, "Who,Paid\nAl,yes\nBo,no\nCy,no\n")
+    assert "Your choices of the last import are filled in" in columns.text
+    asked = desk.post("/roll/look", data=form(columns, "/roll/look"))
+    assert re.search("1 member no longer meets your conditions.*<p>Bo</p>", text(asked))
+    plan = desk.post("/roll/look", data=form(asked, "/roll/look") | {"left-out": answer})
+    if answer == "remove":
+        apply(desk, plan)
+    assert cluster.voters.keys() == logins
+    assert "lacks columns that your last import used" in upload(desk, "Who,Fee\nAl,1\n").text
+
+
+def test_a_typed_condition_is_offered_again_and_can_be_unticked(desk):
+    sent = {"file": ("members.csv", "Name,Kind\nAl,full\nBo,junior\n")}
+    apply(desk, desk.post("/roll/look", files=sent, data={"where": "Kind=full"}))
+    columns = desk.post("/roll/upload", files=sent)
+    assert "import only members who have “full” under Kind" in text(columns)
+    filled = form(columns, "/roll/look")
+    assert "nothing to change" in desk.post("/roll/look", data=filled).text
+    filled["keep"].remove("last.0")
+    assert "Import 1 member<" in desk.post("/roll/look", data=filled).text
+
+
+def test_an_import_keeps_a_correction_unless_the_officer_takes_the_lists_value(desk, tmp_path):
+    apply(desk, preview(desk, "14,Di,a@example.org"))
+    outdated = preview(desk, "14,Di,a@example.org\n15,Ed,")
+    filled = form(desk.get("/voter?name=Di"), "/voter/save")
+    desk.post("/voter/save", data=filled | {"email": "b@example.org"})
+    apply(desk, outdated)
+    assert "has been corrected since" in desk.get("/roll/progress").text
+    plan = preview(desk, "14,Di,a@example.org\n15,Ed,")
+    assert "corrected to b@example.org, but your list has a@example.org" in text(plan)
+    apply(desk, plan)
+    assert [each.email for each in CodeList(tmp_path / "letters.csv")] == ["b@example.org", ""]
+    plan = preview(desk, "14,Di,a@example.org")
+    apply(desk, desk.post("/roll/look", data=form(plan, "/roll/look")))
+    assert CodeList(tmp_path / "letters.csv")["Di"].email == "a@example.org"
 
 
 def test_a_file_and_typed_headings_may_come_in_one_form(desk):

@@ -21,8 +21,6 @@ from quorate_office.mail.background import BackgroundSender
 from quorate_office.organisation import Organisation
 from quorate_office.roll.credentials import CODES_FILE, CodeList, open_codes
 from quorate_office.roll.directory import Directory
-from quorate_office.roll.plan import Plan
-from quorate_proto.v1.roll_pb2 import Voter
 from quorate_web.server.forms import FormFields
 from quorate_web.server.i18n import Text
 from quorate_web.server.rendering import Renderer
@@ -41,35 +39,6 @@ class StoredResponse(NamedTuple):
 
     pages: Mapping[Language, str]
     status: int
-
-
-class UploadedList(NamedTuple):
-    """An uploaded voter list, with the form that came with it."""
-
-    name: str
-    content: bytes
-    filled: FormFields
-
-
-@dataclass(slots=True)
-class RollImport:
-    """A previewed import and its progress.
-
-    `total` and `done` count changes of the roll. `messages` has the outcome once it has ended.
-    `recoded` are those whom the officer chose for new codes. `resends`: these are being mailed.
-    """
-
-    id: str
-    plan: Plan
-    strike: bool
-    total: int
-    done: int = 0
-    messages: tuple[Text, ...] = ()
-    task: asyncio.Task[None] | None = None
-    risks_second_ballot: bool = False
-    without_code: Sequence[Voter] = ()
-    recoded: Sequence[Voter] = ()
-    resends: bool = False
 
 
 class Notice(NamedTuple):
@@ -126,8 +95,6 @@ class _TaskStates:
 class OfficerState(_TaskStates):
     """One officer's unfinished work. `letter_forms` has the forms of letters to download."""
 
-    roll: RollImport | None = None
-    uploaded: UploadedList | None = None
     responses: dict[str, StoredResponse] = field(default_factory=dict[str, StoredResponse])
     letter_forms: dict[str, FormFields] = field(default_factory=dict[str, FormFields])
 

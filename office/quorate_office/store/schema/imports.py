@@ -1,5 +1,37 @@
-"""The tables of imports of member lists."""
+"""The tables of imports: what the next import of a member list needs to know of the past."""
 
-from quorate_office.store.schema.table import Table
+from quorate_office.store.schema.table import Holds, Table
 
-TABLES: tuple[Table, ...] = ()
+SETTINGS = Table(
+    "import_settings",
+    Holds.PLAIN,
+    """
+    CREATE TABLE import_settings (  -- of the last import of a file with these headings; all JSON
+        list TEXT NOT NULL, headings TEXT NOT NULL, named TEXT NOT NULL, filters TEXT NOT NULL,
+        UNIQUE (list, headings)
+    );
+    """,
+)
+CORRECTIONS = Table(
+    "corrections",
+    Holds.PERSONAL,
+    """
+    CREATE TABLE corrections (  -- values that an officer has replaced by hand
+        list TEXT NOT NULL, login TEXT NOT NULL, field TEXT NOT NULL, former TEXT NOT NULL,
+        UNIQUE (login, list, field, former)
+    );
+    """,
+    person="login",
+)
+EXPOSED_CODES = Table(
+    "exposed_codes",
+    Holds.PERSONAL,
+    """
+    CREATE TABLE exposed_codes (  -- an import was to replace them, since it changed the address
+        list TEXT NOT NULL, login TEXT NOT NULL, public_key BLOB NOT NULL, UNIQUE (login, list)
+    );
+    """,
+    person="login",
+)
+
+TABLES = (SETTINGS, CORRECTIONS, EXPOSED_CODES)

@@ -117,8 +117,8 @@ def test_a_corrected_address_warns_of_the_old_link_or_ends_it(terminal):
     imported(terminal, [ANN, "Ben,,1"])
     before = CodeList(FILE)
     assert "Ann still work" in run(terminal, "roll", "edit", "Ann", "--email", "a@example.org")
-    assert "of Ann still work" in imported(terminal, [ANN, BEN], "--dry-run")
-    imported(terminal, [ANN, BEN], "--replace-readdressed-codes")
+    assert "of Ann still work" in imported(terminal, [ANN, BEN], "--dry-run", "--undo-corrections")
+    imported(terminal, [ANN, BEN], "--replace-readdressed-codes", "--undo-corrections")
     assert (who_logs_in(terminal), who_logs_in(terminal, before)) == (["Ann", "Ben"], ["Ben"])
 
 

@@ -12,7 +12,7 @@ from quorate_web.desk.fields import FieldError
 from quorate_web.desk.paging import PAGE_SIZE, paginate
 from quorate_web.desk.refusals import describe_error, roll_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
-from quorate_web.desk.state import DeskSite, DeskState, OfficerState
+from quorate_web.desk.state import DeskSite, DeskState
 from quorate_web.server.forms import form_value
 from quorate_web.server.i18n import lazy
 
@@ -91,10 +91,7 @@ async def erase(ctx: DeskContext) -> Response:
 
 def _forget(state: DeskState) -> None:
     """Drop what may have the name. A previewed import would even add it again."""
-    for name, own in state.officers.items():
-        work = own.roll
-        is_running = work is not None and work.task is not None and not work.task.done()
-        state.officers[name] = OfficerState(roll=work if is_running else None)
+    state.officers.clear()
     state.meetings.member_names.clear()
 
 

@@ -1,51 +1,45 @@
 """Desk views that import a member list: upload it, choose its columns, preview, and apply.
 
 The desk keeps each officer's upload until it is imported, so they can go back and choose otherwise.
-The import runs in the background. Codes are saved before anything is sent, so importing the same
-list after an interruption continues with the same codes.
 """
 
 import asyncio
-import logging
 import re
 import secrets
-from collections.abc import Iterator, Sequence
-from contextlib import suppress
-from itertools import islice
+from collections.abc import Callable
+from dataclasses import dataclass, field
 from pathlib import Path
 
 from starlette.responses import JSONResponse, Response
 
-from quorate_client import Client, LocalError, PutRollBatchOutcome, QuorateError, RollChanged
-from quorate_common.messages import Message
-from quorate_counting.formats.table import read_tables
-from quorate_counting.formats.table_limits import TableLimits
-from quorate_counting.formats.text import InputError
+from quorate_client import LocalError, PutRollBatchOutcome
 from quorate_office import practice
-from quorate_office.roll.apply import RollUpdater, open_elections, risks_second_ballot
+from quorate_office.jobs.roll_import import ImportJob
+from quorate_office.roll import importing
 from quorate_office.roll.columns import HeaderError
-from quorate_office.roll.credentials import CodeList
-from quorate_office.roll.csv_import import ListOptions, read_member_list
-from quorate_office.roll.csv_table import EncodingError, parse_rows
+from quorate_office.roll.csv_import import ListOptions
+from quorate_office.roll.csv_table import EncodingError
 from quorate_office.roll.eligibility import Filter
-from quorate_office.roll.findings import Finding, summarize
-from quorate_office.roll.inspection import ListOverview, inspect_member_list
-from quorate_office.roll.latecomers import find_latecomers
-from quorate_office.roll.plan import DEFAULT_GROUP, Plan, compare
-from quorate_proto.v1.roll_pb2 import Voter
+from quorate_office.roll.findings import summarize
+from quorate_office.roll.import_settings import Remembered, recall
+from quorate_office.roll.inspection import (
+    ListOverview,
+    exceeds_hosted_limits,
+    inspect_member_list,
+    possible_readings,
+)
+from quorate_office.roll.plan import DEFAULT_GROUP
 from quorate_web.desk.fields import FieldError
-from quorate_web.desk.members.new_codes import send_new_codes
+from quorate_web.desk.mail.mail_state import sender_of
 from quorate_web.desk.members.roll import frozen_until
-from quorate_web.desk.paging import PAGE_SIZE, current_elections
+from quorate_web.desk.paging import current_elections
 from quorate_web.desk.refusals import describe_error, roll_error
 from quorate_web.desk.request import DeskContext, desk_page
-from quorate_web.desk.state import DeskSite, RollImport, UploadedList
+from quorate_web.desk.state import DeskSite
 from quorate_web.server.forms import FormFields, form_value
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.i18n.errors import error_text
 from quorate_web.server.request import redirect
-
-log = logging.getLogger(__name__)
 
 FIELDS = {
     "name": "column-name",
@@ -55,8 +49,6 @@ FIELDS = {
     "member number": "column-number",
 }
 """The form field that names the column of each field."""
-ENCODINGS = ("cp1252", "cp1250", "mac-roman", "cp1251", "cp1253", "cp1254")
-"""What spreadsheets write instead of Unicode, the commonest first."""
 MAX_SHOWN = 200
 """The most lines of one kind that are listed. The rest are counted."""
 _CHOSEN = frozenset({"csv-unused-columns", "sheet-chosen", "filter-value-unknown", "group-default"})
@@ -64,16 +56,71 @@ _CHOSEN = frozenset({"csv-unused-columns", "sheet-chosen", "filter-value-unknown
 _ROUTINE = frozenset({"csv-remark", "csv-repeated-header", "filter-leaves-out"})
 """Notes that need no checking."""
 _ANSWER = re.compile("line-([0-9]{1,9})")
-HOSTED_MAX_BYTES = 8 << 20
-HOSTED_LIMITS = TableLimits(
-    lines=60_000, cells=600_000, unpacked_bytes=40 << 20, text_bytes=8 << 20
-)
-"""A hosted desk's container has 512 MiB."""
 _TOO_LARGE = lazy(
     "This list is too large for a desk on a server. Copy the rows and columns that you need to a "
     "new file, or ask your operator to import it."
 )
 _NO_FILE = FieldError("file", lazy("Choose the file with your members first."))
+_NO_NAMES = FieldError("column-name", lazy("Choose the column with the names."))
+
+
+@dataclass(slots=True)
+class _Upload:
+    """A member list, with the officer's latest choices for it."""
+
+    name: str
+    content: bytes
+    filled: FormFields = field(default_factory=dict[str, list[str]])
+    _seen: tuple[ListOverview, Remembered] | None = None
+
+    def inspect(self, desk: DeskSite) -> tuple[ListOverview, Remembered]:
+        """Return its columns, and what the last import did with them. Forms refer to both."""
+        if self._seen is None:
+            encoding, sheet = (form_value(self.filled, name) for name in ("encoding", "sheet"))
+            overview = inspect_member_list(
+                self.content, self.path, encoding=encoding or None, sheet=sheet
+            )
+            self._seen = overview, recall(desk.codes(), overview)
+        return self._seen
+
+    def read(self, desk: DeskSite) -> importing.MemberList:
+        """Return it with the options of its form. `keep` has "column.value" by position."""
+        filled = self.filled
+        filters = [Filter.parse(t) for t in form_value(filled, "where").split(";") if t.strip()]
+        if "chosen" in filled:
+            (overview, last), kept = self.inspect(desk), filled.get("keep", ())
+            filters += (each for at, each in enumerate(last.filters) if f"last.{at}" in kept)
+            for at, column in enumerate(overview.columns):
+                values = enumerate(column.values)
+                filters += column.without(v for n, v in values if f"{at}.{n}" not in kept)
+        options = ListOptions(
+            encoding=form_value(filled, "encoding") or None,
+            sheet=form_value(filled, "sheet").strip(),
+            named=_named(filled),
+            filters=filters,
+            number_namesakes=bool(form_value(filled, "namesakes")),
+            reads_key_files=not desk.hosted,
+        )
+        return importing.MemberList(self.content, self.path, options)
+
+    @property
+    def path(self) -> Path:
+        return Path(Path(self.name).name or "list.csv")
+
+
+@dataclass(slots=True)
+class _Importing:
+    """One officer's import. `previews` has at most one, by its form's key; `started` is a key."""
+
+    file: _Upload | None = None
+    previews: dict[str, importing.Preview] = field(default_factory=dict[str, importing.Preview])
+    started: str = ""
+    job: ImportJob | None = None
+
+
+@dataclass(slots=True)
+class _Running:
+    job: ImportJob | None = None
 
 
 @desk_page
@@ -92,182 +139,124 @@ async def upload(ctx: DeskContext) -> Response:
     sent = ctx.files.get("file")
     if sent is None or not sent.name:
         return _ask_for_file(ctx, _NO_FILE)
-    if ctx.desk.hosted and await asyncio.to_thread(_exceeds_hosted_limits, sent.content):
+    if ctx.desk.hosted and await asyncio.to_thread(exceeds_hosted_limits, sent.content):
         return _ask_for_file(ctx, FieldError("file", _TOO_LARGE))
-    ctx.own.uploaded = UploadedList(sent.name, sent.content, {})
+    ctx.own.of(_Importing).file = _Upload(sent.name, sent.content)
     return redirect("/roll/columns")
-
-
-def _exceeds_hosted_limits(content: bytes) -> bool:
-    if len(content) > HOSTED_MAX_BYTES:
-        return True
-    try:
-        read_tables(content, limits=HOSTED_LIMITS)
-    except InputError as error:  # the next page explains any other
-        return error.kind in {"size", "cells"}
-    return False
 
 
 @desk_page
 async def columns(ctx: DeskContext) -> Response:
     """Show the list's columns. The query can choose another sheet or encoding."""
-    file = ctx.own.uploaded
+    file = ctx.own.of(_Importing).file
     if file is None:
         return redirect("/roll/import")
     for name in ("encoding", "sheet"):
         if ctx.query(name) not in {"", form_value(file.filled, name)}:
             filled = {"encoding": file.filled.get("encoding", []), name: [ctx.query(name)]}
-            file = ctx.own.uploaded = file._replace(filled=filled)
+            file = ctx.own.of(_Importing).file = _Upload(file.name, file.content, filled)
     return await _ask_for_columns(ctx, file)
 
 
-async def _ask_for_columns(ctx: DeskContext, file: UploadedList, *errors: FieldError) -> Response:
+async def _ask_for_columns(ctx: DeskContext, file: _Upload, *errors: FieldError) -> Response:
     try:
-        overview = await asyncio.to_thread(_inspect, file)
+        overview, last = await asyncio.to_thread(file.inspect, ctx.desk)
     except EncodingError as error:
-        readings = await asyncio.to_thread(_readings, file, error.line)
-        if readings:
+        if readings := await asyncio.to_thread(possible_readings, file.content, error.line):
             return ctx.render_desk("members/encoding.html", 422, file=file.name, readings=readings)
         unknown = lazy("The letters in this file cannot be read. Save it as .xlsx.")
         return _ask_for_file(ctx, FieldError("file", unknown))
     except LocalError as error:
         return _ask_for_file(ctx, FieldError("file", describe_error(error)))
-    groups = await ctx.desk.run(_groups)
+    counts = await ctx.desk.members(lambda members: members.counts())
+    groups = [group for group in counts.by_group if group != practice.GROUP]
     filled = {"group": [groups[0] if len(groups) == 1 else "" if groups else DEFAULT_GROUP]}
     filled["column-group"] = [overview.column_with(groups)]
-    for field, titles in overview.fields.items():
-        if name := FIELDS.get(field):
+    for key, titles in {**overview.fields, **last.columns(overview)}.items():
+        if name := FIELDS.get(key):
             filled |= {name: list(titles[:1]), f"{name}-2": list(titles[1:2]) or [""]}
+    left_out = overview.left_out(last.filters)
     return ctx.render_desk(
         "members/columns.html",
         422 if errors else 200,
+        conditions=[each for each in enumerate(last.filters) if each[1] not in left_out],
         errors=errors,
         file=file.name,
         filled=filled | {name: values for name, values in file.filled.items() if values},
         groups=groups,
+        last=last,
         overview=overview,
+        unticked=set(left_out.values()),
     )
-
-
-def _groups(client: Client) -> list[str]:
-    groups = {voter.group for voter in client.list_voters(page_size=PAGE_SIZE)}
-    return sorted(groups - {practice.GROUP})
-
-
-def _path(file: UploadedList) -> Path:
-    return Path(Path(file.name).name or "list.csv")
-
-
-def _inspect(file: UploadedList) -> ListOverview:
-    encoding, sheet = form_value(file.filled, "encoding"), form_value(file.filled, "sheet")
-    return inspect_member_list(file.content, _path(file), encoding=encoding or None, sheet=sheet)
-
-
-def _readings(file: UploadedList, line: int) -> dict[str, str]:
-    """Return the different readings of the first doubtful cells, each with its encoding."""
-    readings = dict[str, str]()
-    for encoding in ENCODINGS:
-        with suppress(LocalError):
-            rows = parse_rows(file.content, _path(file), encoding)
-            cells = (c for row in rows if row.line >= line for c in row.cells if not c.isascii())
-            if text := ", ".join(cell[:40] for cell in islice(cells, 4)):
-                readings.setdefault(text, encoding)
-    return readings
 
 
 @desk_page
 async def preview_import(ctx: DeskContext) -> Response:
     """Show a list's errors and what it would change, without changing anything.
 
-    The form comes from the page of columns or of doubts, or brings a file and typed headings.
+    The form has the columns or answers to a question, or brings a file and typed headings.
     """
-    sent, filled, desk = ctx.files.get("file"), ctx.filled, ctx.desk
+    sent, desk, own = ctx.files.get("file"), ctx.desk, ctx.own.of(_Importing)
     if sent is not None and sent.content:
-        ctx.own.uploaded = UploadedList(sent.name, sent.content, filled)
-    if ctx.own.uploaded is None:
+        own.file = _Upload(sent.name, sent.content)
+    if (file := own.file) is None:
         return _ask_for_file(ctx, _NO_FILE)
-    if "answers" in filled:
-        filled = {**ctx.own.uploaded.filled, **filled}
-    file = ctx.own.uploaded = ctx.own.uploaded._replace(filled=filled)
-    is_chosen, remove = "chosen" in filled, bool(form_value(filled, "strike"))
-    if is_chosen and not form_value(filled, "column-name"):
-        missing = FieldError("column-name", lazy("Choose the column with the names."))
-        return await _ask_for_columns(ctx, file, missing)
+    filled = file.filled = {**file.filled, **ctx.filled} if "answers" in ctx.filled else ctx.filled
+    if "chosen" in filled and not form_value(filled, "column-name"):
+        return await _ask_for_columns(ctx, file, _NO_NAMES)
+    choices = importing.ImportChoices(
+        group=form_value(filled, "group").strip(),
+        answers=_answers(filled),
+        remove_absent=bool(form_value(filled, "strike")),
+        remove_left_out=form_value(filled, "left-out") == "remove",
+        allow_mass_removal=bool(form_value(filled, "most")),
+        undo_corrections=bool(form_value(filled, "undo")),
+    )
+    own.previews.clear()
     try:
-        plan, concerned, without_code = await desk.run(lambda client: _compare(client, file, desk))
+        preview = await desk.run(
+            lambda client: importing.preview_import(client, desk.codes(), file.read(desk), choices)
+        )
     except LocalError as failure:
         return await _ask_for_columns(ctx, file, _field_error(failure))
-    doubtful = {each.entry.line for each in plan.doubts}
+    plan, doubtful = preview.plan, {each.entry.line for each in preview.plan.doubts}
     if doubtful and all(each.line in doubtful for each in plan.wrong):
-        answers = _answers(filled)
-        return ctx.render_desk(
-            "members/doubts.html",
-            doubts=plan.doubts[:MAX_SHOWN],
-            is_conflict=any(each.entry.line in answers for each in plan.doubts),
-        )
-    work, count = None, plan.count(remove=remove)
-    if (count or without_code) and not plan.wrong and not _running_import(desk):
-        work = ctx.own.roll = RollImport(secrets.token_hex(16), plan, remove, count)
-        work.without_code = without_code
-        work.risks_second_ballot = await desk.run(lambda client: risks_second_ballot(client, plan))
+        is_conflict = not doubtful.isdisjoint(choices.answers)
+        doubts = plan.doubts[:MAX_SHOWN]
+        return ctx.render_desk("members/doubts.html", doubts=doubts, is_conflict=is_conflict)
+    if preview.refusal and not plan.wrong:
+        return await _ask_for_columns(ctx, file, _field_error(preview.refusal))
+    if preview.left_on_roll and not plan.wrong and "left-out" not in filled:
+        return ctx.render_desk("members/left_out.html", most=MAX_SHOWN, voters=preview.left_on_roll)
+    return await _show_plan(ctx, file, preview)
+
+
+async def _show_plan(ctx: DeskContext, file: _Upload, preview: importing.Preview) -> Response:
+    plan, key = preview.plan, ""
+    if preview.has_work and not _running(ctx):
+        ctx.own.of(_Importing).previews[key := secrets.token_hex(16)] = preview
+    hidden = _CHOSEN if "chosen" in file.filled else ()
     asked_later = {each.finding for each in plan.doubts}
-    findings = summarize(
-        f for f in plan.findings if f not in asked_later and not (is_chosen and _code(f) in _CHOSEN)
-    )
+    found = summarize(f for f in plan.findings if f not in asked_later and f.code not in hidden)
     return ctx.render_desk(
         "members/plan.html",
         422 if plan.wrong else 200,
-        concerned=concerned,
-        count=count,
         file=file.name,
-        findings=[
-            (each, error_text(each.text)) for each in findings if _code(each) not in _ROUTINE
-        ],
-        remarks=[error_text(each.text) for each in findings if _code(each) in _ROUTINE],
+        findings=[(each, error_text(each.text)) for each in found if each.code not in _ROUTINE],
+        remarks=[error_text(each.text) for each in found if each.code in _ROUTINE],
         frozen_until=await frozen_until(ctx),
+        key=key,
         most=MAX_SHOWN,
-        plan=plan,
-        strike=remove,
-        work=work,
+        preview=preview,
     )
-
-
-def _code(finding: Finding) -> str:
-    return finding.text.code if isinstance(finding.text, Message) else ""
 
 
 def _field_error(error: LocalError) -> FieldError:
     """Return why a list cannot be read, at the field that can fix it."""
-    if isinstance(error, HeaderError):
-        return FieldError("column-name", lazy("Choose the column with the names."))
     code = getattr(error.args[0], "code", "")
-    field = {"removes-most-voters": "most", "filter-leaves-nobody": "filters"}.get(code)
-    return FieldError(field or "column-name", describe_error(error))
-
-
-def _compare(
-    client: Client, file: UploadedList, desk: DeskSite
-) -> tuple[Plan, Sequence[str], Sequence[Voter]]:
-    """Return the plan, the open elections that it affects, and the voters without a code."""
-    filled = file.filled
-    letters, remove = CodeList(desk.letters), bool(form_value(filled, "strike"))
-    conditions = [Filter.parse(t) for t in form_value(filled, "where").split(";") if t.strip()]
-    options = ListOptions(
-        encoding=form_value(filled, "encoding") or None,
-        sheet=form_value(filled, "sheet").strip(),
-        named=_named(filled),
-        filters=[*conditions, *_chosen_filters(file)],
-        number_namesakes=bool(form_value(filled, "namesakes")),
-        reads_key_files=not desk.hosted,
-    )
-    entries = read_member_list(file.content, _path(file), options)
-    roll = [v for v in client.list_voters(page_size=PAGE_SIZE) if v.group != practice.GROUP]
-    group = form_value(filled, "group").strip()
-    plan = compare(entries, roll, letters=letters, group=group, answers=_answers(filled))
-    if remove and not plan.doubts and not form_value(filled, "most"):
-        plan.check_removals(roll)
-    without_code = RollUpdater(client, letters).without_code(plan, roll, remove=remove)
-    return plan, list(open_elections(client, plan.moved)), without_code
+    name = {"removes-most-voters": "most", "filter-leaves-nobody": "filters"}.get(code)
+    unread = FieldError(name or "column-name", describe_error(error))
+    return _NO_NAMES if isinstance(error, HeaderError) else unread
 
 
 def _answers(filled: FormFields) -> dict[int, str]:
@@ -282,128 +271,113 @@ def _answers(filled: FormFields) -> dict[int, str]:
 def _named(filled: FormFields) -> dict[str, str]:
     """Return the headings by field. An empty field is no column if chosen, and guessed if typed."""
     named = dict[str, str]()
-    for field, name in FIELDS.items():
+    for key, name in FIELDS.items():
         parts = dict.fromkeys(form_value(filled, each).strip() for each in (name, f"{name}-2"))
         if (title := "+".join(filter(None, parts))) or "chosen" in filled:
-            named[field] = title
+            named[key] = title
     return named
-
-
-def _chosen_filters(file: UploadedList) -> Iterator[Filter]:
-    """Yield filters for the values that are not ticked. `keep` has "column.value" by position."""
-    if "chosen" not in file.filled:
-        return
-    kept = set(file.filled.get("keep", ()))
-    for at, column in enumerate(_inspect(file).columns):
-        yield from column.without(v for n, v in enumerate(column.values) if f"{at}.{n}" not in kept)
 
 
 @desk_page
 async def start_import(ctx: DeskContext) -> Response:
-    """Start the import that was previewed."""
-    desk, work = ctx.desk, ctx.own.roll
-    if work is None or form_value(ctx.filled, "plan") != work.id:
+    """Start the import that was previewed. A second click finds it started."""
+    own, key = ctx.own.of(_Importing), form_value(ctx.filled, "plan")
+    if (preview := own.previews.get(key)) and not _running(ctx):
+        if preview.risks_second_ballot and not form_value(ctx.filled, "new-people"):
+            return ctx.show_message(
+                lazy("Somebody could get a second ballot"),
+                lazy("Nothing was done. Go back, and confirm that the new members are new people."),
+                status=422,
+            )
+        own.file, own.started, own.job = None, key, _start(ctx.desk, preview, ctx.filled)
+        for other in ctx.desk.state.officers.values():  # they no longer show the changes
+            other.of(_Importing).previews.clear()
+    if own.job is None or key != own.started:
         return ctx.show_message(
             lazy("Another list was uploaded in the meantime"),
             lazy("Nothing was done. Choose your file once more."),
             status=409,
         )
-    if work.risks_second_ballot and not form_value(ctx.filled, "new-people"):
-        return ctx.show_message(
-            lazy("Somebody could get a second ballot"),
-            lazy("Nothing was done. Go back, and confirm that the new members are new people."),
-            status=422,
-        )
-    if work.task is None:
-        offers = {"replace-missing": work.without_code, "replace-code": work.plan.exposed}
-        work.recoded = [v for name in offers if form_value(ctx.filled, name) for v in offers[name]]
-        work.task = asyncio.create_task(_run_import(desk, work))
-        ctx.own.uploaded = None
-        for other in desk.state.officers.values():  # their previews no longer show the changes
-            if other.roll is not None and other.roll.task is None:
-                other.roll = None
-    await asyncio.wait([work.task], timeout=1)  # a club's list needs no progress bar
+    await asyncio.to_thread(own.job.ended.wait, 1)  # a club's list needs no progress bar
     return redirect("/roll/progress")
+
+
+def _start(desk: DeskSite, preview: importing.Preview, filled: FormFields) -> ImportJob:
+    new_people = bool(form_value(filled, "new-people"))
+    recoded = preview.recoded(
+        replace_missing=bool(form_value(filled, "replace-missing")),
+        replace_exposed=bool(form_value(filled, "replace-code")),
+    )
+
+    def work(progress: Callable[[int], None]) -> importing.Imported:
+        with desk.connect() as client:
+            done = importing.apply_import(
+                client, desk.codes(), preview, recoded, new_people=new_people, progress=progress
+            )
+        if done.new_codes.done:
+            job.resends = sender_of(desk).send_new_codes({voter.name for voter in recoded})
+        return done
+
+    job = ImportJob(preview.count, len(preview.plan.new), len(recoded))
+    desk.state.of(_Running).job = job
+    job.start(desk.state.jobs, work)
+    return job
 
 
 @desk_page
 async def progress(ctx: DeskContext) -> Response:
     """Show the import's progress, or its outcome."""
-    work = _running_import(ctx.desk) or ctx.own.roll
-    if work is None or work.task is None:
+    if (job := _watched(ctx)) is None:
         return redirect("/roll")
-    elections = await current_elections(ctx) if work.messages and work.plan.new else []
-    new = [entry.name for entry in work.plan.new] if elections else []
-    late = await ctx.desk.run(lambda client: find_latecomers(client, new)) if new else []
-    missed = {each.election.name for each in late if len(each.logins) == len(new)}
-    elections = [each for each in elections if each.name not in missed]
+    messages = _messages(job) if job.ended.is_set() else ()
+    late = job.outcome.latecomers if job.outcome else ()
+    missed = {each.election.name for each in late if len(each.logins) == job.new}
+    elections = await current_elections(ctx) if messages and job.new else []
     return ctx.render_desk(
         "members/progress.html",
-        is_voting=any(not practice.is_practice(each.groups) for each in elections),
+        is_voting=any(
+            e.name not in missed and not practice.is_practice(e.groups) for e in elections
+        ),
         latecomers=late,
         letters=ctx.desk.letters,
-        work=work,
+        messages=messages,
+        work=job,
     )
 
 
 @desk_page
 async def progress_now(ctx: DeskContext) -> Response:
     """Return the import's progress as JSON."""
-    work = _running_import(ctx.desk) or ctx.own.roll
-    if work is None:
+    if (job := _watched(ctx)) is None:
         return JSONResponse({"over": True})
-    return JSONResponse(
-        {"over": bool(work.messages), "texts": {"done": work.done}, "values": {"bar": work.done}}
-    )
+    over = job.ended.is_set()
+    return JSONResponse({"over": over, "texts": {"done": job.done}, "values": {"bar": job.done}})
 
 
-def _running_import(desk: DeskSite) -> RollImport | None:
-    """Return the import that any officer is running. There is at most one."""
-    imports = (each.roll for each in desk.state.officers.values())
-    return next((work for work in imports if work and work.task and not work.messages), None)
+def _running(ctx: DeskContext) -> ImportJob | None:
+    job = ctx.desk.state.of(_Running).job
+    return None if job is None or job.ended.is_set() else job
 
 
-async def _run_import(desk: DeskSite, work: RollImport) -> None:
-    """Run the import, and record its outcome whatever happens."""
+def _watched(ctx: DeskContext) -> ImportJob | None:
+    """Return the import that any officer is running, or else the last that this one has seen."""
+    own = ctx.own.of(_Importing)
+    own.job = _running(ctx) or own.job
+    return own.job
 
-    def count(done: int) -> None:
-        work.done = done
 
-    def apply(client: Client) -> RollChanged:
-        updater = RollUpdater(client, CodeList(desk.letters), count)
-        return updater.apply(work.plan, remove=work.strike)
-
-    interrupted = lazy("The import was interrupted and may be incomplete")
+def _messages(job: ImportJob) -> tuple[Text, ...]:
+    """Return how an import has ended: a title, and what went wrong."""
     again = lazy(
         "Choose the same file again. The import continues where it stopped, with the same codes."
     )
-    try:
-        result = await desk.run_with_codes(apply)
-        is_done = result.outcome == PutRollBatchOutcome.DONE
-        problems = await _replace_codes(desk, work) if work.recoded else ()
-    except QuorateError as error:
-        log.warning("the import failed: %s", error)
-        work.messages = (interrupted, describe_error(error), again)
-    except BaseException:
-        work.messages = (interrupted, again)
-        raise
-    else:
-        if is_done:
-            work.done = work.total
-            work.messages = (lazy("Your members are imported"), *problems)
-        else:
-            work.messages = (*roll_error(result), *problems, again)
-
-
-async def _replace_codes(desk: DeskSite, work: RollImport) -> tuple[Text, ...]:
-    """Replace and send the chosen codes. Returns why that was refused, if it was."""
-
-    def replace(client: Client) -> RollChanged:
-        return RollUpdater(client, CodeList(desk.letters)).replace_after(work.plan, work.recoded)
-
-    result = await desk.run_with_codes(replace)
-    if result.outcome != PutRollBatchOutcome.DONE:
+    if job.outcome is None:
+        reason = [describe_error(job.error)] if job.error else []
+        return lazy("The import was interrupted and may be incomplete"), *reason, again
+    changes, new_codes, problems = job.outcome.changes, job.outcome.new_codes, list[Text]()
+    if new_codes.outcome != PutRollBatchOutcome.DONE:
         kept = lazy("Not all codes were replaced, so old links still work. Try each member's page.")
-        return kept, *roll_error(result)[1:]
-    work.resends = await send_new_codes(desk, {voter.name for voter in work.recoded})
-    return ()
+        problems = [kept, *roll_error(new_codes)[1:]]
+    if changes.outcome != PutRollBatchOutcome.DONE:
+        return *roll_error(changes), *problems, again
+    return lazy("Your members are imported"), *problems

@@ -161,6 +161,12 @@ TEXTS = {
         "person, your operator must unregister that voter first."
     ),
     "keeps-own-keys": lazy("%(name)s has replaced these keys and keeps the new ones."),
+    "import-unconfirmed": lazy(
+        "An election has been announced since your list was checked. Nothing was done."
+    ),
+    "import-outdated": lazy(
+        "A member has been corrected since your list was checked. Nothing was done."
+    ),
     "removes-most-voters": lazy(
         "%(absent)s of %(total)s voters are not in your list and would be removed. Check that the "
         "list is complete. If you mean it, tick this box."

@@ -1,0 +1,300 @@
+"""Imports a member list: `preview_import` changes nothing, and `apply_import` does what it showed.
+
+Rule 1. `apply_import` enforces every guard. A preview has them as data, to show and to ask about.
+Rule 2. Nobody is removed, and no correction by hand is undone, unless the officer chooses that.
+Rule 3. After an interruption, importing the same list again finishes the work with the same codes.
+"""
+
+from collections.abc import Callable, Mapping, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, field, replace
+from pathlib import Path
+from typing import NamedTuple
+
+from quorate_client import Client, LocalError, PutRollBatchOutcome, RollChanged
+from quorate_client.errors import local_error
+from quorate_common import sample_members
+from quorate_counting.formats.model import listing
+from quorate_office.roll import intents
+from quorate_office.roll.apply import RollUpdater, open_elections, risks_second_ballot
+from quorate_office.roll.corrections import Replaced, end_corrections, replaced_values
+from quorate_office.roll.credentials import CodeList
+from quorate_office.roll.csv_import import ListOptions, read_member_list
+from quorate_office.roll.import_settings import (
+    ImportSettings,
+    Remembered,
+    earlier_settings,
+    recall,
+)
+from quorate_office.roll.inspection import inspect_member_list
+from quorate_office.roll.latecomers import Latecomers, find_latecomers
+from quorate_office.roll.plan import Plan, compare, find_respelled
+from quorate_proto.v1.roll_pb2 import Voter
+
+_PAGE_SIZE = 1000
+
+
+class MemberList(NamedTuple):
+    """A file, and how to read it. `path` appears in errors."""
+
+    content: bytes
+    path: Path
+    options: ListOptions = ListOptions()
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ImportChoices:
+    """What an import is to do with a list.
+
+    Attributes:
+        group: of new members who have none in the file.
+        only_new: whether a member who is on the roll already is an error.
+        answers: to the plan's doubts, by line: a login id, or "" for another person.
+        remove_absent: remove the members who are not in the file, or whom a filter leaves out.
+        remove_left_out: remove only those whom a filter leaves out.
+        allow_mass_removal: even if that is more than half of the roll.
+        undo_corrections: take the file's values where it lacks a correction made by hand.
+    """
+
+    group: str = ""
+    only_new: bool = False
+    answers: Mapping[int, str] = field(default_factory=dict[int, str])
+    remove_absent: bool = False
+    remove_left_out: bool = False
+    allow_mass_removal: bool = False
+    undo_corrections: bool = False
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Preview:
+    """What an import would do.
+
+    Attributes:
+        choices: those that it was made with.
+        plan: the differences, errors and notes.
+        removed: those of `plan.absent` who would be removed.
+        refusal: why it cannot be applied: the list has errors, or removes too many.
+        open_elections: in which a member who changes groups may gain or lose a vote.
+        risks_second_ballot: whether one of `plan.maybe_known` could vote twice.
+        without_code: members who stay, and whose valid code is not in the code list.
+        settings: to remember for the next import.
+        replaced: the corrections by hand that the plan knows of.
+    """
+
+    choices: ImportChoices
+    plan: Plan
+    removed: Sequence[Voter]
+    refusal: LocalError | None
+    open_elections: Sequence[str]
+    risks_second_ballot: bool
+    without_code: Sequence[Voter]
+    settings: ImportSettings
+    replaced: Replaced
+
+    @property
+    def count(self) -> int:
+        """The number of changes."""
+        return self.plan.count(remove=False) + len(self.removed)
+
+    @property
+    def has_work(self) -> bool:
+        """Whether it can be applied, and has changes or new codes to offer."""
+        return not self.refusal and bool(self.count or self.without_code or self.plan.exposed)
+
+    @property
+    def left_alone(self) -> list[Voter]:
+        """Those of `plan.absent` who stay on the roll."""
+        removed = {voter.name for voter in self.removed}
+        return [voter for voter in self.plan.absent if voter.name not in removed]
+
+    @property
+    def left_on_roll(self) -> Sequence[Voter]:
+        """The members whom a filter leaves out, and who can still vote. Ask about them."""
+        return () if self.removed else self.plan.left_out
+
+    def recoded(self, *, replace_missing: bool, replace_exposed: bool) -> list[Voter]:
+        """Return the members who get a new code."""
+        voters = [*self.without_code] * replace_missing + self.plan.exposed * replace_exposed
+        return list({voter.name: voter for voter in voters}.values())
+
+
+class Imported(NamedTuple):
+    """The outcome of an import.
+
+    Attributes:
+        changes: of the signed roll. Corrected names and addresses apply even if it refuses.
+        new_codes: the replacement of the codes that the officer chose.
+        latecomers: new members who cannot vote in a secret ballot that is under way.
+        needs_sync: the nodes are too old to take display names, and codes without a name.
+    """
+
+    changes: RollChanged
+    new_codes: RollChanged
+    latecomers: Sequence[Latecomers]
+    needs_sync: bool
+
+
+def unused_settings(letters: CodeList | None, file: MemberList) -> Remembered:
+    """Return the columns and filters of the last such import that the file's options lack."""
+    if letters is not None and any(s.named or s.filters for s in earlier_settings(letters)):
+        content, path, options = file
+        with suppress(LocalError):  # the preview explains it
+            seen = inspect_member_list(
+                content, path, encoding=options.encoding, sheet=options.sheet
+            )
+            return recall(letters, seen).beyond(options)
+    return Remembered({}, [], [])
+
+
+def preview_import(
+    client: Client, letters: CodeList | None, file: MemberList, choices: ImportChoices
+) -> Preview:
+    """Compare a list with the roll. Raises LocalError if it cannot be read at all."""
+    entries = read_member_list(*file)
+    if letters is not None:
+        intents.settle_if_idle(client, letters)
+    roll = client.list_voters(page_size=_PAGE_SIZE)
+    replaced = {} if letters is None else replaced_values(letters)
+    plan = compare(
+        entries,
+        roll,
+        letters=() if letters is None else letters,
+        group=choices.group,
+        only_new=choices.only_new,
+        answers=choices.answers,
+        replaced=replaced,
+        undo_corrections=choices.undo_corrections,
+    )
+    if letters is None:
+        plan = _without_reread_names(plan)
+    removed = plan.absent if choices.remove_absent else plan.left_out * choices.remove_left_out
+    removing = replace(plan, absent=removed)
+    if letters is not None:
+        plan.exposed.extend(_still_exposed(letters, removing, roll))
+    return Preview(
+        choices=choices,
+        plan=plan,
+        removed=removed,
+        refusal=_refusal(removing, roll, file.path, choices),
+        open_elections=list(open_elections(client, plan.moved)),
+        risks_second_ballot=risks_second_ballot(client, plan),
+        without_code=RollUpdater(client, letters).without_code(removing, roll, remove=True),
+        settings=ImportSettings.of(entries, file.options),
+        replaced=replaced,
+    )
+
+
+def apply_import(  # noqa: PLR0913 - the officer's answers
+    client: Client,
+    letters: CodeList | None,
+    preview: Preview,
+    recoded: Sequence[Voter] = (),
+    *,
+    new_people: bool | None = None,
+    progress: Callable[[int], None] = lambda _: None,
+) -> Imported:
+    """Make the changes of a preview. Raises LocalError, before any change, if a guard refuses.
+
+    Args:
+        client: with the registrar's profile.
+        letters: the code list that the preview was made with.
+        preview: what the officer has seen.
+        recoded: the members who get a new code; see `Preview.recoded`.
+        new_people: whether the officer confirms that no new name is a corrected one. With None,
+            nobody could be asked, and only a name that resembles a missing one is refused.
+        progress: called with the number of changes of the signed roll so far.
+    """
+    plan, updater = preview.plan, RollUpdater(client, letters, progress)
+    with updater.locked():
+        _check(client, letters, preview, new_people=new_people)
+        if letters is not None:
+            preview.settings.save(letters)
+            _note_exposed(letters, plan, recoded)
+        changes = updater.apply(replace(plan, absent=list(preview.removed)), remove=True)
+        new_codes = RollChanged(PutRollBatchOutcome.DONE, 0)
+        if recoded:  # also after a refusal, since the addresses have changed all the same
+            new_codes = RollUpdater(client, letters).replace_after(plan, recoded)
+        if letters is not None and plan.ended_corrections:
+            end_corrections(letters, plan.ended_corrections)
+    return Imported(
+        changes,
+        new_codes,
+        find_latecomers(client, (entry.name for entry in plan.new)),
+        bool(plan.new or plan.renamed) and not client.get_roll_head().takes_details,
+    )
+
+
+def _without_reread_names(plan: Plan) -> Plan:
+    """Keep names that an earlier release read from another column. Changing them needs codes."""
+    renamed = [(old, entry) for old, entry in plan.renamed if old not in entry.aliases]
+    changed = {entry.name for _, entry in (*renamed, *plan.changed, *plan.rekeyed)}
+    return replace(plan, renamed=renamed, same=[e for e in plan.known if e.name not in changed])
+
+
+def _refusal(
+    removing: Plan, roll: Sequence[Voter], path: Path, choices: ImportChoices
+) -> LocalError | None:
+    if removing.wrong:
+        return LocalError(f"{path}: {_count(removing.wrong, 'mistake')}; nothing was done")
+    try:
+        if not choices.allow_mass_removal:
+            removing.check_removals([v for v in roll if v.group != sample_members.GROUP])
+    except LocalError as error:
+        return error.with_traceback(None)  # which would keep the roll in memory
+    return None
+
+
+def _check(
+    client: Client, letters: CodeList | None, preview: Preview, *, new_people: bool | None
+) -> None:
+    plan = preview.plan
+    if preview.refusal:
+        raise preview.refusal
+    if not new_people and risks_second_ballot(client, plan):
+        if new_people is not None:
+            problem = "an election is under way; confirm that the new members are new people"
+            raise local_error(problem, code="import-unconfirmed")
+        # Other names pass: released scripts import lists that some have joined and left.
+        respelled = list(find_respelled(plan, () if letters is None else letters))
+        if risks_second_ballot(client, replace(plan, maybe_known=respelled)):
+            names = listing((entry.display_name for entry in respelled), 5)
+            raise LocalError(
+                f"new names resemble missing voters' ({names}); correct those voters with "
+                "`quorate roll edit`, or confirm with --new-people that they are other people; "
+                "nothing was done"
+            )
+    if letters is None and plan.new:
+        raise LocalError(
+            f"{_count(plan.new, 'new voter')}: give --codes FILE.csv to save their codes; "
+            "nothing was done"
+        )
+    if letters is None and plan.renamed:
+        raise LocalError(
+            f"{_count(plan.renamed, 'corrected name')}: give --codes FILE.csv, which has the "
+            "names for the letters; nothing was done"
+        )
+    if letters is not None and replaced_values(letters) != preview.replaced:
+        problem = "a member was corrected after the list was checked; nothing was done"
+        raise local_error(problem, code="import-outdated")
+
+
+def _note_exposed(letters: CodeList, plan: Plan, recoded: Sequence[Voter]) -> None:
+    """Store whose codes are to go. Once their addresses have changed, no plan would find them."""
+    name, chosen = letters.rows.name, {voter.name for voter in recoded}
+    rows = ((name, each.name, each.public_key) for each in plan.exposed if each.name in chosen)
+    with letters.saving(), letters.store.transaction() as database:
+        database.execute("DELETE FROM exposed_codes WHERE list = ?", (name,))
+        database.executemany("INSERT INTO exposed_codes VALUES (?, ?, ?)", rows)
+
+
+def _still_exposed(letters: CodeList, removing: Plan, roll: Sequence[Voter]) -> list[Voter]:
+    """Return the further voters who still have a code that the last import was to replace."""
+    sql = "SELECT login, public_key FROM exposed_codes WHERE list = ?"
+    keys = dict(letters.store.query(sql, (letters.rows.name,)))
+    for voter in (*removing.exposed, *removing.absent):
+        keys.pop(voter.name, None)
+    return [voter for voter in roll if keys.get(voter.name) == voter.public_key] if keys else []
+
+
+def _count(items: Sequence[object], what: str) -> str:
+    return f"{len(items):,} {what}{'' if len(items) == 1 else 's'}"
