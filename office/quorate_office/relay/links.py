@@ -44,13 +44,10 @@ class Contacts:
     finished: bool = False
 
     @classmethod
-    def load(cls, file: Path) -> Self:
-        """Read the file, if there is one. Raises LocalError."""
-        return cls.read(read_file(file), file) if file.exists() else cls()
-
-    @classmethod
-    def read(cls, content: bytes, file: Path) -> Self:
-        """Parse what `written` gave. Raises LocalError, which names `file`."""
+    def read(cls, content: bytes | None, file: Path) -> Self:
+        """Parse what is stored under the name `file`, if anything. Raises LocalError."""
+        if content is None:
+            return cls()
         try:
             stored = loads(content)
             trustees = {name: Contact(**each) for name, each in stored["trustees"].items()}
@@ -58,15 +55,20 @@ class Contacts:
         except (AttributeError, KeyError, TypeError, ValueError):
             raise LocalError(f"{file}: is damaged; delete it, and send new links") from None
 
-    def save(self, file: Path) -> None:
-        """Write the file, for its owner only, if it has changed. Raises LocalError."""
-        if not file.exists() or read_file(file) != self.written:
-            write_file(file, self.written)
-
     @property
     def written(self) -> bytes:
         """The stored form."""
         return dumps(asdict(self), indent=1).encode()
+
+    @classmethod
+    def load(cls, file: Path) -> Self:
+        """Read the file, if there is one. Raises LocalError."""
+        return cls.read(read_file(file) if file.exists() else None, file)
+
+    def save(self, file: Path) -> None:
+        """Write the file, for its owner only, if it has changed. Raises LocalError."""
+        if not file.exists() or read_file(file) != self.written:
+            write_file(file, self.written)
 
     @property
     def tokens(self) -> list[str]:

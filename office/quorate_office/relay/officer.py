@@ -9,7 +9,6 @@ Rule 4. A link is mailed only once it works. A mail is noted after it is sent, s
         one but loses none.
 """
 
-import shutil
 import time
 from collections.abc import Generator, Mapping, Sequence
 from contextlib import contextmanager
@@ -21,34 +20,28 @@ from quorate_client import (
     ActionResult,
     Client,
     LocalError,
-    NotDone,
     NotFound,
     SealedElection,
     SealedStage,
 )
 from quorate_client.errors import local_error
-from quorate_client.files.io import read_file, writing
-from quorate_office.election_toml import read_election_file
+from quorate_client.files.io import read_file
 from quorate_office.letters.mailing import parse_root_url
 from quorate_office.mail import Mailer
-from quorate_office.mail.queue import sender_lock
 from quorate_office.mail_account import parse_email
 from quorate_office.relay.links import Contact, Contacts
 from quorate_office.relay.turn_mail import compose_turn
 from quorate_office.relay.turns import OpeningState, Task, Turn, read_losses, setup_turns
-from quorate_office.sealed import actions
-from quorate_office.sealed.setup_folder import SetupFolder, Step, setup_status
+from quorate_office.sealed import actions, setups
+from quorate_office.sealed.setup_folder import SetupFolder, Step, delete_document, setup_status
 from quorate_proto.v1.relay_pb2 import GetRelayResponse, RelayedFile
 from quorate_record.formats.definition import format_fingerprint
 from quorate_record.trustees.files import MAX_BYTES, Accepted, Checked, Draft, PublicKeys
 from quorate_record.trustees.relay import DEPOSIT, link_hash
 
-SUFFIX = ".trustees"
-"""Of the private folder, beside the election's file, that has the links."""
 RETRY_S = 300
 POLL_S = 3
 """The pause between two calls of `advance` by a program that keeps running."""
-_LOCK_TIMEOUT_S = 60
 _COPIED = (PublicKeys.NAME, Accepted.NAME, Checked.NAME, DEPOSIT)
 _OVER = {SealedStage.FINAL, SealedStage.ANNULLED}
 
@@ -98,23 +91,26 @@ class TrusteeRelay:
 
     def __init__(self, file: Path) -> None:
         self.setup = SetupFolder(file)
-        self._folder = file.with_suffix(SUFFIX)
-        self._file = self._folder / "links.json"
 
     @classmethod
     def all_in(cls, folder: Path) -> "list[TrusteeRelay]":
         """Return the relays of an officer's folder."""
-        found = (cls(each.with_suffix(".toml")) for each in sorted(folder.glob(f"*{SUFFIX}")))
-        return [each for each in found if each.is_used]
+        return [cls(each.file) for each in SetupFolder.with_links(folder)]
+
+    @classmethod
+    def of(cls, folder: Path, election: SealedElection) -> "TrusteeRelay | None":
+        """Return the relay of an announced election, if it was set up in this folder."""
+        wanted = election.definition.election_id.hex()
+        return next((it for it in cls.all_in(folder) if it.contacts().election_id == wanted), None)
 
     @property
     def is_used(self) -> bool:
         """Whether the trustees have been invited."""
-        return self._file.exists()
+        return self.setup.links() is not None
 
     def contacts(self) -> Contacts:
         """Return the trustees' addresses and the state of their mail."""
-        return Contacts.load(self._file)
+        return Contacts.read(self.setup.links(), self.setup.links_file)
 
     def links(self) -> dict[str, str]:
         """Return each trustee's link, by name."""
@@ -134,8 +130,10 @@ class TrusteeRelay:
         """
         site = parse_root_url(site)
         emails = {name: parse_email(typed) if typed else "" for name, typed in addresses.items()}
+        if self.setup.definition() is None:  # until then, the draft follows the election's file
+            self._redraft(client)
         with self._locked() as contacts:
-            draft = self._current_draft(client)
+            draft = self._draft()
             _require_trustees(draft, list(emails))
             self._follow_draft(client, contacts, draft)
             for name, email in emails.items():
@@ -168,9 +166,9 @@ class TrusteeRelay:
 
         With `polling`, a mail that has failed is tried again only after RETRY_S.
         """
-        if not self.is_used:
-            raise LocalError(f"{self.setup.file}: its trustees have no links yet")
         with self._locked() as contacts:
+            if not contacts.site:
+                raise LocalError(f"{self.setup.file}: its trustees have no links yet")
             draft = self.setup.draft()
             self._follow_draft(client, contacts, draft)
             if draft is None:
@@ -197,57 +195,21 @@ class TrusteeRelay:
         files = _fetch(client, contacts).files if is_opening else ()
         return self._progress(client, contacts, election, files)
 
-    def freeze(self, client: Client) -> ActionResult:
-        """Freeze the roll, and publish the definition. Raises NotDone while keys are missing."""
-        if self._wait_for(client, Step.FREEZE, Step.KEYS) != Step.FREEZE:
-            return ActionResult(ActionOutcome.DONE)
-        written = read_election_file(self.setup.file)
-        definition = actions.define(client, self.setup, written)
-        definition, act = actions.freeze(client, self.setup, written, definition)
-        if act.outcome == ActionOutcome.DONE:
-            self.setup.put(self.setup.definition_file, definition.written)
-            self.advance(client)
-        return act
-
-    def announce(self, client: Client) -> ActionResult:
-        """Announce the election. Raises NotDone until all trustees have checked."""
-        self._wait_for(client, Step.ANNOUNCE, Step.KEYS, Step.ACCEPT, Step.CHECK)
-        if (definition := self.setup.definition()) is None:
-            raise NotDone("the roll is not frozen yet")
-        accepts = self.setup.accepts(definition)
-        act = client.announce_sealed(definition, accepts, self.setup.checked(definition, accepts))
-        if act.outcome == ActionOutcome.DONE:
-            actions.await_signatures(client, definition)
-        return act
-
-    def discard(self, client: Client) -> None:
-        """End the links of a setup whose draft was given up."""
-        if self.is_used:
-            self.advance(client)
-            with writing(self._folder):
-                shutil.rmtree(self._folder)
-
     def declare_lost(self, client: Client, offer: actions.Loss) -> ActionResult:
         """Declare a key lost. First ask its owner, in person or by phone."""
         return client.submit_action("lost", offer.takes.payload, act_id=offer.takes.action_id)
 
-    def _wait_for(self, client: Client, step: Step, *earlier: Step) -> Step | None:
-        progress = self.advance(client)
-        if progress.step in earlier:
-            names = ", ".join(progress.awaited)
-            raise NotDone(f"cannot {step.name.lower()} yet: waiting for {names}")
-        return progress.step
-
     @contextmanager
     def _locked(self) -> Generator[Contacts]:
-        """Yield the contacts, and save them if the block ends well."""
-        with sender_lock(self._folder, _LOCK_TIMEOUT_S) as is_free:
-            if not is_free:
-                problem = "mail is being sent from this folder already; wait until that has ended"
-                raise local_error(problem, code="mail-busy")
+        """Yield the contacts under the setup's lock, and save them if the block ends well."""
+        with self.setup.locked():
             contacts = self.contacts()
             yield contacts
-            contacts.save(self._file)
+            self._save(contacts)
+
+    def _save(self, contacts: Contacts) -> None:
+        if contacts.site:
+            self.setup.put_links(contacts.written)
 
     def _draft(self) -> Draft:
         if (draft := self.setup.draft()) is None:
@@ -255,18 +217,12 @@ class TrusteeRelay:
             raise local_error(f"{file}: is missing", code="file-missing", file=file)
         return draft
 
-    def _current_draft(self, client: Client) -> Draft:
-        """Return the draft. Until the roll is frozen, it follows the election's file."""
-        if self.setup.definition() is not None:
-            return self._draft()
-        written = read_election_file(self.setup.file)
-        if written.sealed is None or not written.sealed.trustees:
+    def _redraft(self, client: Client) -> None:
+        if self.setup.is_held:
             raise LocalError(f"{self.setup.file}: names no trustees")
-        try:
-            client.get_election(written.name)
-        except NotFound:
-            return self.setup.write_draft(written.name, written.sealed.trustees)[0]
-        raise LocalError(f"{self.setup.file}: there is an election of that name already")
+        if setups.draft(client, self.setup).act.outcome == ActionOutcome.NAME_TAKEN:
+            problem = f"{self.setup.file}: there is an election of that name already"
+            raise local_error(problem, code="election-name-taken")
 
     def _follow_draft(self, client: Client, contacts: Contacts, draft: Draft | None) -> None:
         """Give each of the draft's trustees a link. An abandoned draft's relay is deleted."""
@@ -280,15 +236,13 @@ class TrusteeRelay:
         if draft is not None:
             known = contacts.trustees
             contacts.trustees = {name: known.get(name) or Contact() for name in draft.trustees}
-        if contacts.site:
-            contacts.save(self._file)  # before the cluster or a trustee learns of a new link
+        self._save(contacts)  # before the cluster or a trustee learns of a new link
 
     def _replace_link(self, contacts: Contacts, name: str) -> None:
         former = contacts.trustees[name]
         if self.setup.definition() is None:
             for kind in _COPIED:
-                with writing(path := self._copy_of(former, kind)):
-                    path.unlink(missing_ok=True)
+                delete_document(self._copy_of(former, kind))
         contacts.trustees[name] = Contact(former.email)
 
     def _announced(self, client: Client) -> SealedElection | None:
@@ -385,7 +339,7 @@ class TrusteeRelay:
                 else:
                     contact.problem = ""
                     contact.mailed.append(key)
-                contacts.save(self._file)
+                self._save(contacts)
 
 
 def _fetch(client: Client, contacts: Contacts) -> GetRelayResponse:

@@ -1,4 +1,4 @@
-"""The signed actions that freeze, extend, annul, unblock and finish a sealed election.
+"""The signed actions that extend, annul, unblock and finish a sealed election.
 
 Each builder returns an action's name and fields, as in `quorate/v1/office.proto`, for
 `Client.submit_action_once`. This module also parses the files that trustees send after the end.
@@ -11,19 +11,13 @@ from hashlib import sha256
 from typing import NamedTuple
 
 from quorate_client import (
-    ActionOutcome,
     ActionResult,
     Client,
     SealedElection,
     SealedStage,
-    WrittenElection,
     validation,
 )
 from quorate_client.errors import local_error
-from quorate_common.messages import Message
-from quorate_counting.pitfalls import find_pitfalls
-from quorate_office.sealed.setup_folder import SetupFolder
-from quorate_office.weighting import count_weights, state_weighting
 from quorate_proto.signing.actions import ID_BYTES
 from quorate_proto.signing.encoding import FieldReader, digest, from_json, to_base64
 from quorate_record import evidence
@@ -151,41 +145,6 @@ def continuation(definition: Definition, record: bytes, known: Iterable[bytes]) 
 SIGNATURE_TIMEOUT_S = 10.0  # until a majority of the nodes has signed that it holds an election
 POLL_INTERVAL_S = 0.2
 MAX_ATTEMPTS = 5  # to freeze: one is lost whenever the roll changes after it was read
-
-
-def define(client: Client, folder: SetupFolder, written: WrittenElection) -> Definition:
-    """Build the election's definition from the current roll. Raises LocalError."""
-    draft = folder.draft()
-    if draft is None:
-        raise local_error(
-            f"{folder.draft_file}: is missing", code="file-missing", file=folder.draft_file
-        )
-    return client.define_sealed(written, draft.election_id, folder.keys(draft))
-
-
-def draft_warnings(client: Client, written: WrittenElection) -> list[Message]:
-    """Return warnings about the rules of an election's file, which no node has seen yet."""
-    weights = count_weights(client, written.definition.groups)
-    asked = state_weighting(written, weights).definition
-    return [Message(it.text, it.code, **it.params) for it in find_pitfalls(asked, weights)]
-
-
-def freeze(
-    client: Client, folder: SetupFolder, written: WrittenElection, definition: Definition
-) -> tuple[Definition, ActionResult]:
-    """Freeze the roll for a definition, rebuilding it if the roll has changed meanwhile.
-
-    Returns the final definition and the action's result.
-    """
-    for content in written.attachments.values():  # the nodes keep them while the roll is frozen
-        client.put_attachment(content)
-    result = client.freeze_roll(definition)
-    for _ in range(MAX_ATTEMPTS - 1):
-        if result.outcome != ActionOutcome.ROLL_DIFFERS:
-            break
-        definition = define(client, folder, written)
-        result = client.freeze_roll(definition)
-    return definition, result
 
 
 def signed_pages(client: Client, definition: Definition) -> list[str]:

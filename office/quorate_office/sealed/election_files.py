@@ -8,9 +8,9 @@ import tomli_w
 
 from quorate_client import LocalError, WrittenElection
 from quorate_client.errors import local_error
-from quorate_client.files.io import read_file, read_toml, write_file
+from quorate_client.files.io import read_file, read_toml
 from quorate_office.election_toml import SEALED_FIELDS, Table, read_election_file
-from quorate_office.sealed.setup_folder import SetupFolder
+from quorate_office.sealed.setup_folder import SetupFolder, put_document
 from quorate_proto.signing.encoding import digest
 from quorate_record.trustees.files import MAX_BYTES, Accepted, Checked, PublicKeys
 
@@ -36,21 +36,22 @@ def save_election(folder: Path, name: str, table: Table, *, file: str = "") -> P
     `file` names an existing file to update; settings that the form lacks are kept. For a new
     election, raises FileExistsError if a file of its name has different content.
     """
-    written = tomli_w.dumps(table).encode()
-    if file:
-        setup, former = load_setup(folder, file)
-        before = read_toml(setup.file)
-        unasked = _ONLY_IN_FILES - {"small"} if former.definition.uses_weights else _ONLY_IN_FILES
-        if "key_holder" in before and "key_holder" in table:
-            unasked = unasked | _WAITS
-        kept = {term: before[term] for term in unasked if term in before}
-        path, written = setup.file, tomli_w.dumps(kept | table).encode()
-    else:
-        path = file_for(folder, name)
-        if path.exists() and read_file(path) != written:
-            raise FileExistsError(path)
-    write_file(path, written)
-    return path
+    setup = load_setup(folder, file)[0] if file else SetupFolder(file_for(folder, name))
+    with setup.locked():
+        written = tomli_w.dumps((_unasked(setup, table) if file else {}) | table).encode()
+        if not file and setup.file.exists() and read_file(setup.file) != written:
+            raise FileExistsError(setup.file)
+        put_document(setup.file, written)
+    return setup.file
+
+
+def _unasked(setup: SetupFolder, table: Table) -> Table:
+    """Return the settings of an election's file that the desk's form lacks."""
+    before, (former, _) = read_toml(setup.file), setup.election()
+    unasked = _ONLY_IN_FILES - {"small"} if former.definition.uses_weights else _ONLY_IN_FILES
+    if "key_holder" in before and "key_holder" in table:
+        unasked = unasked | _WAITS
+    return {term: before[term] for term in unasked if term in before}
 
 
 def unannounced_elections(folder: Path, announced: Collection[str]) -> Sequence[tuple[str, str]]:
@@ -70,10 +71,8 @@ def load_setup(folder: Path, file: str) -> tuple[SetupFolder, WrittenElection]:
     """Return the setup directory and the election of a file. Raises LocalError."""
     if Path(file).name != file or not file.endswith(FILE_SUFFIX):
         raise local_error(f"{file}: is no election's file", code="setup-unknown", file=file)
-    written = read_election_file(folder / file)
-    if written.sealed is None:
-        raise local_error(f"{file}: its ballots are not sealed", code="not-sealed", name=file)
-    return SetupFolder(folder / file), written
+    setup = SetupFolder(folder / file)
+    return setup, setup.election()[0]
 
 
 def save_trustee_file(folder: Path, name: str, content: bytes, *, hosted: bool = False) -> Path:
@@ -96,7 +95,7 @@ def save_trustee_file(folder: Path, name: str, content: bytes, *, hosted: bool =
         elif path.exists() and read_file(path, limit=MAX_BYTES) != content:
             problem = f"{path}: already exists, with different content"
             raise local_error(problem, code="trustee-file-differs", file=path)
-        write_file(path, content)
+        put_document(path, content)
         return path
     problem = f"{name}: is not a file that a trustee makes before an election"
     raise local_error(problem, code="trustee-file-invalid")

@@ -1,14 +1,12 @@
-"""Announcing and opening an election whose key the officer holds.
+"""Opening the ballots of an election whose key the officer holds, and publishing its result.
 
-Both run the ordinary steps of an officer and of a sole trustee, one after the other. Each step
-first looks at what is done, so both can be repeated after an interruption at any point.
+These are the ordinary steps of an officer and of a sole trustee, one after the other. Each first
+looks at what is done, so all can be repeated after an interruption at any point.
 """
 
 import tempfile
 import time
 from collections.abc import Callable
-from contextlib import suppress
-from dataclasses import replace
 from pathlib import Path
 
 from quorate_client import (
@@ -16,28 +14,22 @@ from quorate_client import (
     ActionResult,
     Client,
     NotDone,
-    NotFound,
     SealedElection,
     SealedStage,
-    WrittenElection,
 )
 from quorate_client.errors import local_error
-from quorate_client.sealed.definition import ClusterFacts, build_definition
 from quorate_client.sealed.files import read_record
 from quorate_office.sealed import actions
 from quorate_office.sealed.election_key import ElectionKey
 from quorate_office.sealed.restored import require_resumed
-from quorate_office.sealed.setup_folder import SetupFolder
-from quorate_proto.signing.encoding import digest
+from quorate_office.sealed.setups import find_sealed
 from quorate_record.audit.outcome import count_record
 from quorate_record.audit.report import format_utc
-from quorate_record.crypto.trustee_keys import derive_keys
 from quorate_record.formats import archive
-from quorate_record.formats.definition import ID_BYTES, Definition
+from quorate_record.formats.definition import Definition
 from quorate_record.formats.tally import Outcome, has_many_losses
 from quorate_record.trustees import decrypt, session
 from quorate_record.trustees.decrypt import AuditedRecord, DecryptionContext, LayerKey
-from quorate_record.trustees.files import AllAccepted, Draft, PublicKeys
 from quorate_record.trustees.session import TooEarlyError, TrusteeSession
 
 NODES_TIMEOUT_S = 120.0
@@ -47,109 +39,35 @@ _VOTING = {SealedStage.ANNOUNCED, SealedStage.READY, SealedStage.OPEN}
 _PUBLISHED = {SealedStage.PROVISIONAL, SealedStage.FINAL}
 
 
-def key_of(setup: SetupFolder, election_id: bytes) -> ElectionKey:
-    """Return the key of an election that is being set up."""
-    return ElectionKey.at(setup.file.parent, election_id)
+def find_held(client: Client, folder: Path, name: str) -> tuple[SealedElection, ElectionKey]:
+    """Return an election whose key the officer holds, and the key's place. Raises LocalError."""
+    election = find_sealed(client, name)
+    if election.definition.meeting:
+        problem = f"{name}: is a meeting's vote; count it with `quorate meeting close`"
+        raise local_error(problem, code="key-of-meeting")
+    if not election.definition.key_holder:
+        problem = f"{name}: its trustees open the ballots, with `quorate trustee open`"
+        raise local_error(problem, code="key-not-held")
+    return election, ElectionKey.find(folder, election.definition.election_id)
 
 
-def is_announced(client: Client, definition: Definition) -> bool:
-    """Return whether the cluster has exactly this election."""
-    try:
-        return client.get_election(definition.title).sealed == definition.e
-    except NotFound:
-        return False
-
-
-def review(client: Client, setup: SetupFolder, written: WrittenElection) -> Definition:
-    """Return the definition to show before `announce`. Raises LocalError if it cannot be held.
-
-    Until the roll is frozen, the definition has placeholders for the election's id and key.
-    """
-    begun = setup.definition()
-    if begun is not None and _is_of_another_election(client, begun, written):
-        setup.clear()
-    elif begun is not None:
-        if _describes(client, begun, written):
-            return begun
-        if not is_announced(client, begun):
-            raise local_error(
-                f"{setup.file}: was changed after the roll was frozen for it; "
-                "first run `quorate election thaw` with it",
-                code="changed-after-freeze",
-            )
-    with suppress(NotFound):
-        client.get_election(written.name)
-        raise local_error(
-            f"there is an election named {written.name} already; choose another name",
-            code="election-name-taken",
-        )
-    election_id, name = bytes(ID_BYTES), client.officer_name()
-    placeholder = derive_keys(digest(b""), election_id).public(name)
-    return client.define_sealed(written, election_id, {name: placeholder})
-
-
-def _is_of_another_election(client: Client, begun: Definition, written: WrittenElection) -> bool:
-    """Return whether the file was used before: on another cluster, or under another name."""
-    if begun.cluster != client.get_roll_head().cluster:
-        return True
-    return begun.title != written.name and is_announced(client, begun)
-
-
-def _describes(client: Client, begun: Definition, written: WrittenElection) -> bool:
-    """Return whether the file still gives this definition."""
-    roll = client.get_roll_log()[: begun.roll.count]
-    facts = ClusterFacts(
-        begun.cluster, begun.ca, begun.nodes, roll, begun.opens_us, begun.other_cas
-    )
-    trustees = {each.name: each for each in begun.trustees}
-    again = build_definition(written, begun.election_id, trustees, facts)
-    return replace(again, salt=begun.salt) == begun
-
-
-def make_key(
-    client: Client, setup: SetupFolder, written: WrittenElection, passphrase: str
-) -> ElectionKey:
-    """Return the election's key. It is made under `passphrase` if there is none yet."""
-    if (begun := setup.definition()) is not None:
-        return key_of(setup, begun.election_id)
-    draft, _ = setup.write_draft(written.name, (client.officer_name(),))
-    key = key_of(setup, draft.election_id)
-    key.create(draft, passphrase)
-    return key
-
-
-def announce(
-    client: Client, setup: SetupFolder, written: WrittenElection, trustee: TrusteeSession
+def open_and_publish(
+    client: Client, folder: Path, name: str, passphrase: str, *, never_opened: bool
 ) -> ActionResult:
-    """Freeze the roll, accept the definition with the key, and announce it. Call `review` first."""
-    definition = setup.definition()
-    if definition is None:
-        name = client.officer_name()
-        setup.put(setup.draft_file, Draft(trustee.election_id, written.name, (name,)).written)
-        public = PublicKeys(trustee.election_id, trustee.keys.public(name))
-        setup.put(setup.own_keys_file, public.written)
-        definition = actions.define(client, setup, written)
-        definition, frozen = actions.freeze(client, setup, written, definition)
-        if frozen.outcome != ActionOutcome.DONE:
-            return frozen
-        setup.put(setup.definition_file, definition.written)
-    accepts = (session.accept(trustee, definition).accept,)
-    checked = session.check(trustee, AllAccepted(definition.e, accepts)).checked
-    return client.announce_sealed(definition, accepts, (checked,))
+    """Open the ballots with the officer's key, check the count, and publish it.
 
-
-def abandon(client: Client, setup: SetupFolder) -> ActionResult:
-    """Undo an unfinished setup: unfreeze the roll if need be, and delete the key."""
-    draft, begun = setup.draft(), setup.definition()
-    if draft is not None:
-        thawed = client.unfreeze_roll(draft.election_id)
-        if thawed.outcome not in {ActionOutcome.DONE, ActionOutcome.ACT_REFUSED}:
-            return thawed
-        if begun is not None and is_announced(client, begun):  # asked last, so nothing can race
-            return thawed
-        setup.clear()
-        key_of(setup, draft.election_id).delete()
-    return ActionResult(ActionOutcome.DONE)
+    The outcome is ELECTION_OPEN until voting has ended. Raises LocalError and NotDone.
+    """
+    election, key = find_held(client, folder, name)
+    election = await_board(client, election)
+    if election.stage == SealedStage.ANNULLED:
+        return ActionResult(ActionOutcome.ELECTION_ANNULLED, election.response.annulled_because)
+    if election.stage in _VOTING:
+        return ActionResult(ActionOutcome.ELECTION_OPEN)
+    if election.response.waits_for:
+        with key.unlock(passphrase) as trustee:
+            open_ballots(client, election, trustee, never_opened=never_opened)
+    return check_and_publish(client, election)
 
 
 def await_board(client: Client, election: SealedElection) -> SealedElection:

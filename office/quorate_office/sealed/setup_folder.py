@@ -3,20 +3,33 @@
 From `board.toml` the officer creates `board.draft.json`, `board.definition.json` and
 `board.accepts.json`. Trustees' files go into the same folder under any name, and are recognised by
 their content. Files of other elections are ignored.
+
+These are carried documents of the store: they are written through it, and their files are read.
+The trustees' links are in the store only.
 """
 
-from collections.abc import Callable, Iterator
+import re
+import shutil
+from collections.abc import Callable, Generator, Iterator
+from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass
 from datetime import UTC, datetime
 from enum import Enum, auto
+from hashlib import sha256
 from pathlib import Path
 from secrets import token_bytes
 from typing import NamedTuple, TypeVar
 
-from quorate_client import LocalError
+from quorate_client import LocalError, SealedTerms, WrittenElection
 from quorate_client.errors import local_error
-from quorate_client.files.io import read_file, write_file
-from quorate_common.files.writing import PUBLIC
+from quorate_client.files.io import read_file, write_error, write_file, writing
+from quorate_common.files.locking import lock_file
+from quorate_common.files.writing import PRIVATE, PUBLIC
+from quorate_office.election_toml import read_election_file
+from quorate_office.store.database import Store
+from quorate_office.store.released import Documents, is_document
+from quorate_office.store.schema.documents import ELECTION_FILES, SETUPS, TRUSTEE_LINKS
+from quorate_office.store.schema.table import Table
 from quorate_record.formats.definition import ID_BYTES, Definition, Trustee
 from quorate_record.formats.setup import (
     Accept,
@@ -35,6 +48,7 @@ from quorate_record.trustees.files import (
 )
 
 MAX_FILES = 1000
+LOCK_TIMEOUT_S = 60
 
 Read = TypeVar("Read")
 
@@ -65,6 +79,66 @@ class SetupFolder:
         """The officer's public keys, if the officer is the only trustee."""
         return self._sibling(".officer.json")
 
+    @property
+    def links_file(self) -> Path:
+        """The name of the trustees' links. Only earlier releases made this file."""
+        return self._sibling(".trustees") / "links.json"
+
+    @classmethod
+    def with_links(cls, folder: Path) -> "list[SetupFolder]":
+        """Return the setups of a folder whose trustees were invited."""
+        with Store(folder, create=False) as store:
+            names = Documents(store, TRUSTEE_LINKS).names()
+        return [cls((folder / name).parent.with_suffix(".toml")) for name in names]
+
+    @contextmanager
+    def locked(self) -> Generator[None]:
+        """Hold the setup's lock, against other threads and processes. Raises LocalError."""
+        path = self.file.with_name(f".{self.file.stem}.setup.lock")
+        with ExitStack() as stack:
+            try:
+                stack.enter_context(lock_file(path, LOCK_TIMEOUT_S))
+            except TimeoutError:
+                problem = f"{self.file}: another command or desk is busy with it; try again"
+                raise local_error(problem, code="setup-busy") from None
+            except OSError as error:
+                raise write_error(path.parent, error) from error
+            yield
+
+    def election(self) -> tuple[WrittenElection, SealedTerms]:
+        """Read the election's file. Raises LocalError, also if its ballots are not sealed."""
+        written, file = read_election_file(self.file), self.file
+        if written.sealed is None:
+            problem = f"{file}: its ballots are not sealed"
+            raise local_error(problem, code="not-sealed", name=file.name)
+        return written, written.sealed
+
+    def file_hash(self) -> str:
+        """Return the hash of the election's file, or "" if it cannot be read."""
+        with suppress(LocalError):
+            return sha256(read_file(self.file)).hexdigest()
+        return ""
+
+    @property
+    def is_held(self) -> bool:
+        """Whether the election's file can be read, and says that the officer holds the key."""
+        with suppress(LocalError):
+            return bool(self.election()[1].key_holder)
+        return False
+
+    def has_outgrown(self, draft: Draft) -> bool:
+        """Return whether the election's file has another name or other trustees than a draft."""
+        with suppress(LocalError):
+            written, terms = self.election()
+            is_same = bool(terms.key_holder) or draft.trustees == terms.trustees
+            return draft.title != written.name or not is_same
+        return False
+
+    def election_id(self) -> bytes | None:
+        """Return the election's id, once there is a draft."""
+        found = self.definition() or self.draft()
+        return None if found is None else found.election_id
+
     def draft(self) -> Draft | None:
         """Return the draft, if it was made."""
         return _read_if_any(self.draft_file, Draft.read)
@@ -84,13 +158,39 @@ class SetupFolder:
         """Write one of the officer's files. Return whether it changed."""
         if file.exists() and read_file(file, limit=MAX_BYTES) == content:
             return False
-        write_file(file, content, mode=PUBLIC)  # not secret, and meant to be shared
+        put_document(file, content, mode=PUBLIC)  # not secret, and meant to be shared
         return True
 
+    def links(self) -> bytes | None:
+        """Return the trustees' links as they are stored, if they were invited."""
+        with Store(self.file.parent, create=False) as store:
+            return Documents(store, TRUSTEE_LINKS).get(self._links_name)
+
+    def put_links(self, content: bytes) -> None:
+        """Store the trustees' links."""
+        if content != self.links():
+            with Store(self.file.parent) as store:
+                Documents(store, TRUSTEE_LINKS).put(self._links_name, content)
+
     def clear(self) -> None:
-        """Delete the officer's files, so that setup restarts with a new id."""
-        for made in (self.accepts_file, self.definition_file, self.own_keys_file, self.draft_file):
-            made.unlink(missing_ok=True)
+        """Delete the officer's files, so that setup restarts with a new id.
+
+        The definition goes last. After a kill, it tells the next run which election this was.
+        """
+        for made in (self.accepts_file, self.own_keys_file, self.draft_file, self.definition_file):
+            delete_document(made)
+
+    def delete(self) -> None:
+        """Delete the links, the files that came by them, and last the election's file."""
+        relayed = re.compile(rf"{re.escape(self.file.stem)}\.[0-9a-f]{{8}}\.\w+\.json")
+        for path in self.file.parent.glob("*.json"):
+            if relayed.fullmatch(path.name):
+                delete_document(path)
+        with Store(self.file.parent) as store:
+            Documents(store, TRUSTEE_LINKS).delete(self._links_name)
+        with writing(self.links_file), suppress(FileNotFoundError):
+            shutil.rmtree(self.links_file.parent)
+        delete_document(self.file)
 
     def keys(self, draft: Draft) -> dict[str, Trustee]:
         """Return the trustees' keys received so far, by name."""
@@ -133,6 +233,10 @@ class SetupFolder:
         """Write the collected acceptances. Return whether the file changed."""
         return self.put(self.accepts_file, AllAccepted(definition.e, accepts).written)
 
+    @property
+    def _links_name(self) -> str:
+        return self.links_file.relative_to(self.file.parent).as_posix()
+
     def _sibling(self, suffix: str) -> Path:
         return self.file.with_name(f"{self.file.stem}{suffix}")
 
@@ -143,6 +247,26 @@ class SetupFolder:
                 yield path, read(read_file(path, limit=MAX_BYTES))
             except (LocalError, ValueError):
                 continue  # of another kind, or election
+
+
+def put_document(file: Path, content: bytes, *, mode: int = PRIVATE) -> None:
+    """Write an election's file or one of its setup, and its folder's store. Raises LocalError."""
+    table = _table_of(file)
+    if not is_document(table, file.name):
+        write_file(file, content, mode=mode)
+        return
+    with Store(file.parent) as store:
+        Documents(store, table).put(file.name, content, mode=mode)
+
+
+def delete_document(file: Path) -> None:
+    """Delete what `put_document` has written, if anything. Raises LocalError."""
+    with Store(file.parent, create=False) as store:
+        Documents(store, _table_of(file)).delete(file.name)
+
+
+def _table_of(file: Path) -> Table:
+    return ELECTION_FILES if file.suffix == ".toml" else SETUPS
 
 
 def _read_if_any(path: Path, read: Callable[[bytes], Read]) -> Read | None:
@@ -189,7 +313,7 @@ class SetupStatus(NamedTuple):
 def setup_status(folder: SetupFolder, now: datetime) -> SetupStatus:
     """Return the status of an election that is not yet announced. Raises LocalError."""
     draft, definition = folder.draft(), folder.definition()
-    if draft is None:
+    if draft is None or (definition is None and folder.has_outgrown(draft)):
         return SetupStatus(Step.DRAFT, [])
     if definition is None:
         missing = missing_keys(draft, folder)

@@ -10,7 +10,9 @@ from typing import Self
 
 from cryptography import x509
 
+from quorate_client import Client
 from quorate_client.sealed.definition import names_authority
+from quorate_common.messages import Message
 from quorate_proto.v1.cluster_pb2 import NodeStatus
 from quorate_record.formats.definition import Definition
 
@@ -88,3 +90,24 @@ class SigningNodes:
             " quorate node import-receipt-key"
         )
         return f"{restore}; without a copy, hold the election again" if self.is_stuck else restore
+
+
+def receipt_key_warnings(client: Client, definition: Definition) -> list[Message]:
+    """Return a warning for receipt keys that are gone, or that a lost disk would take with it."""
+    members = client.cluster_status().nodes
+    if not any(member.receipt_key for member in members):
+        unchecked = "the nodes' receipt keys were not checked: only officers can see them"
+        return [Message(unchecked, code="receipt-keys-unchecked")]
+    nodes, warnings = SigningNodes.of(definition, members), list[Message]()
+    if absent := ", ".join((*nodes.key_missing, *nodes.unknown)):
+        warnings.append(Message(nodes.summary, code="receipt-keys-absent", nodes=absent))
+    if unsaved := ", ".join(nodes.not_exported):
+        loss = f"fewer than {nodes.needed} nodes keep their keys"
+        text = (
+            f"no export of the receipt key is recorded for {unsaved}. If "
+            f"{'that key is lost' if nodes.needed == 1 else loss}, this election cannot be "
+            "finished. Ask the operator to start `quorate backups run`, or to run `quorate node "
+            "export-receipt-key` for each"
+        )
+        warnings.append(Message(text, code="receipt-keys-unsaved", nodes=unsaved))
+    return warnings

@@ -32,7 +32,8 @@ from quorate_counting.registry import METHODS
 from quorate_counting.rules import Majority
 from quorate_office.election_toml import read_election_file
 from quorate_office.roll.credentials import CodeList
-from quorate_office.sealed.setup_folder import SetupFolder
+from quorate_office.sealed import announcing
+from quorate_office.sealed.setup_folder import SetupFolder, Step
 from quorate_proto.signing.encoding import to_base64, to_json
 from quorate_proto.v1.cluster_pb2 import GetClusterStatusResponse, NodeStatus
 from quorate_proto.v1.election_pb2 import ElectionState
@@ -44,7 +45,7 @@ from quorate_record.trustees.key_recovery import offer_takeover
 from quorate_web.desk import auth
 from quorate_web.desk.app import make_desk
 from quorate_web.desk.auth import DeskSecret
-from quorate_web.desk.elections import election_form, sealed
+from quorate_web.desk.elections import election_form
 from quorate_web.desk.fields import FormError
 from quorate_web.desk.refusals import ACTION_ERRORS, ROLL_ERRORS
 from quorate_web.desk.state import MAX_RESPONSES
@@ -826,8 +827,6 @@ def test_announcing_a_sealed_election_warns_of_receipt_keys_without_a_copy(
     desk.post("/draft/write", data=filled | {"sealed": ["yes"], "trustees": ["Ada\nBea"]})
     monkeypatch.setattr(cluster, "cluster_status", cluster_status, raising=False)
     monkeypatch.setattr(SetupFolder, "definition", lambda _: definition)
-    monkeypatch.setattr(
-        sealed, "setup_status", lambda *_: sealed.SetupStatus(sealed.Step.ANNOUNCE, [])
-    )
+    monkeypatch.setattr(announcing, "setup_status", lambda *_: (Step.ANNOUNCE, []))
     page = re.sub("<.*?>", "", desk.get("/sealed?file=Lunch.toml").text)
     assert "export the keys of: n2, n3" in page

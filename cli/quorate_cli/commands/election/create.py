@@ -1,16 +1,15 @@
 """Creating elections: `quorate election create`, `draft`, `drafts`, `announce` and `creators`."""
 
 from collections.abc import Generator, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import Annotated
 
 import typer
 
-from quorate_cli.commands.election.key_holder import PassphraseOption, announce_held
+from quorate_cli.commands.election.key_holder import PassphraseOption, announce_file
 from quorate_cli.commands.election.sealed_setup import (
-    announce_sealed,
     draft_sealed,
 )
 from quorate_cli.options.actions import (
@@ -69,7 +68,6 @@ from quorate_office.election_toml import format_election_file, read_election_fil
 from quorate_office.elections import drafting
 from quorate_office.elections.drafting import definition_of, draft_or_empty
 from quorate_office.elections.refusals import EndPassedError
-from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_proto.signing.encoding import to_base64
 from quorate_proto.v1.office_pb2 import Draft
 
@@ -234,24 +232,13 @@ def announce(
 
 def _announce_file(settings: Settings, file: Path, words_from: Path | None, *, yes: bool) -> None:
     """Announce a sealed election. Raises LocalError for the file of any other."""
-    try:
+    written = None
+    with suppress(LocalError):  # trustees may have accepted its definition, whatever it says now
         written = read_election_file(file)
-    except LocalError:  # trustees have accepted the definition beside it, whatever it says now
-        begun = SetupFolder(file).definition()
-        if begun is None or begun.key_holder:
-            raise
-        announce_sealed(settings, file, yes=yes)
-        return
-    if written.sealed is None:
+    if written is not None and written.sealed is None:
         by_name = command_line("quorate", *settings.election_command("announce", written.name))
         raise LocalError(f"{file} names no trustees, so its draft is announced by name: {by_name}")
-    if written.sealed.key_holder:
-        if SetupFolder(file).definition() is None:
-            with settings.client() as client, _about(file):
-                drafting.require_future_end(client, written.definition)
-        announce_held(settings, file, written, words_from, yes=yes)
-    else:
-        announce_sealed(settings, file, yes=yes)
+    announce_file(settings, file, words_from, yes=yes)
 
 
 def _document(found: Draft) -> dict[str, object]:

@@ -1,11 +1,12 @@
-"""Elections with `key_holder = "officer"`: `announce FILE` and `open`."""
+"""`announce FILE` for every sealed election, and `open` for `key_holder = "officer"`."""
 
+from collections.abc import Sequence
 from pathlib import Path
 from typing import Annotated
 
 import typer
 
-from quorate_cli.commands.election.sealed_setup import receipt_key_warnings, sealed_election
+from quorate_cli.commands.election.sealed_setup import relay_files
 from quorate_cli.options import prompts
 from quorate_cli.options.actions import interrupt_hint, require_done
 from quorate_cli.options.common import NameArgument, Settings, file_option, with_settings
@@ -13,12 +14,12 @@ from quorate_cli.options.prompts import YesOption, confirm
 from quorate_cli.output import console
 from quorate_cli.output.console import command_line
 from quorate_cli.output.elections import sealed_definition_lines
-from quorate_cli.output.outcomes import Rejected, rejected
+from quorate_cli.output.outcomes import Rejected
 from quorate_cli.output.times import format_time
-from quorate_client import Client, LocalError, SealedElection, SealedStage, WrittenElection
+from quorate_client import LocalError, SealedStage
 from quorate_client.files.io import read_file_or_pipe
-from quorate_office.sealed import key_holder
-from quorate_office.sealed.actions import await_signatures, draft_warnings
+from quorate_office.sealed import announcing, key_holder, setups
+from quorate_office.sealed.announcing import Announcement
 from quorate_office.sealed.election_key import ElectionKey, read_backup, remember_folder
 from quorate_office.sealed.restored import require_resumed
 from quorate_office.sealed.setup_folder import SetupFolder
@@ -43,60 +44,55 @@ PassphraseOption = Annotated[
 ]
 
 
-def announce_held(
-    settings: Settings, file: Path, written: WrittenElection, words_from: Path | None, *, yes: bool
-) -> None:
-    """Make the key, freeze the roll and announce, or finish what an earlier run began."""
-    setup = SetupFolder(file)
+def announce_file(settings: Settings, file: Path, words_from: Path | None, *, yes: bool) -> None:
+    """Announce a sealed election, or finish what an earlier run began."""
+    setup, passphrase = SetupFolder(file), ""
+    relay_files(settings, file)
     with settings.client() as client:
-        shown = key_holder.review(client, setup, written)
-        is_new, warnings = not key_holder.is_announced(client, shown), list[str]()
-        if is_new:
+        shown, is_done, warnings, seen = announcing.review(client, setup)
+        is_held = bool(shown.key_holder)
+        if not (is_held and is_done):
             warnings = [
-                *draft_warnings(client, written),
-                *receipt_key_warnings(settings, shown),
-                ROLL_FROZEN_LATE if shown.late_roll else ROLL_FROZEN,
+                *warnings,
+                *[ROLL_FROZEN_LATE if shown.late_roll else ROLL_FROZEN] * is_held,
             ]
-            lines = sealed_definition_lines(shown, frozen=False)
+            lines = sealed_definition_lines(shown, frozen=not is_held)
             console.print_preview(*lines, as_json=settings.json)
             console.warn(*warnings)
             confirm(f"Announce {shown.title}? It can't be changed afterwards.", yes=yes)
-            with interrupt_hint(["election", "list", *settings.flags()]):
-                _set_up(client, setup, written, words_from)
-        definition = setup.definition() or shown
-        stage = await_signatures(client, definition)
-    key = key_holder.key_of(setup, definition.election_id)
-    document = {
-        "election": definition.title,
-        "outcome": "DONE" if is_new else "UNCHANGED",
-        "e": format_fingerprint(definition.e),
-        "stage": stage.name,
-        "key": str(key.path),
-        "warnings": warnings,
-    }
-    unsigned = ["Send no invitations until a majority of the nodes has signed it."]
-    open_it = command_line("quorate", *settings.election_command("open", definition.title))
-    console.print_result(
-        document,
-        f"{'announced' if is_new else 'already announced'}: {definition.title}",
-        f"  fingerprint  {format_fingerprint(definition.e)}",
-        f"  key          {key.path}",
-        "Copy the key to a safe place that is not a server. Without it no vote can be counted,",
-        "and with it every vote can be read.",
-        *(unsigned if stage == SealedStage.ANNOUNCED else ()),
-        f"After the end: {open_it}",
-        as_json=settings.json,
-    )
+            key = setups.key_of(setup)
+            passphrase = _read_passphrase(words_from) or (
+                _ask_passphrase(key.read()) if key else ""
+            )
+        with interrupt_hint(["election", "list", *settings.flags()]):
+            done = announcing.announce(client, setup, passphrase, seen=seen, makes_key=True)
+    require_done(done.act)
+    _print_announcement(settings, file.parent, done, warnings, is_new=not (is_held and is_done))
 
 
-def _set_up(
-    client: Client, setup: SetupFolder, written: WrittenElection, words_from: Path | None
+def _print_announcement(
+    settings: Settings, folder: Path, done: Announcement, warnings: Sequence[str], *, is_new: bool
 ) -> None:
-    given = _read_passphrase(words_from)
-    key = key_holder.make_key(client, setup, written, given)
-    with key.unlock(given or _ask_passphrase(key.read())) as trustee:
-        remember_folder(setup.file.parent, trustee.election_id)
-        require_done(key_holder.announce(client, setup, written, trustee))
+    name, e = done.definition.title, format_fingerprint(done.definition.e)
+    outcome, is_signed = "DONE" if is_new else "UNCHANGED", done.stage != SealedStage.ANNOUNCED
+    document = {"election": name, "outcome": outcome, "e": e, "stage": done.stage.name}
+    ready = "do not send the letters until a majority of the nodes has signed it"
+    if is_signed:
+        ready = "a majority of the nodes has signed it: send the letters"
+    lines = [f"{ready}. Each must show:", f"  fingerprint  {e}"]
+    if done.definition.key_holder:
+        remember_folder(folder, done.definition.election_id)
+        document["key"] = str(ElectionKey.at(folder, done.definition.election_id).path)
+        lines = [
+            lines[1],
+            f"  key          {document['key']}",
+            "Copy the key to a safe place that is not a server. Without it no vote can be counted,",
+            "and with it every vote can be read.",
+            *["Send no invitations until a majority of the nodes has signed it."] * (not is_signed),
+            f"After the end: {command_line('quorate', *settings.election_command('open', name))}",
+        ]
+    message = f"{'announced' if is_new else 'already announced'}: {name}"
+    console.print_result(document | {"warnings": warnings}, message, *lines, as_json=settings.json)
 
 
 def _read_passphrase(source: Path | None) -> str:
@@ -139,24 +135,23 @@ def open_(  # noqa: PLR0913 - one argument per option
     Example: quorate election open board
     """
     with settings.client() as client:
-        election = sealed_election(client, name)
-        if election.definition.meeting:
-            raise LocalError(f"{name}: is a meeting's vote; count it with `quorate meeting close`")
-        if not election.definition.key_holder:
-            raise LocalError(f"{name}: its trustees open the ballots, with `quorate trustee open`")
-        election = key_holder.await_board(client, election)
-        _require_ended(election)
-        is_new = election.stage in {SealedStage.OPENING, SealedStage.COUNTED}
-        if is_new:
+        election, key = key_holder.find_held(client, Path(), name)
+        election, passphrase = key_holder.await_board(client, election), ""
+        if is_new := election.stage in {SealedStage.OPENING, SealedStage.COUNTED}:
             require_resumed(election)
             confirm(f"Open the ballots of {name}, and publish the result?", yes=yes)
-        with interrupt_hint(settings.election_command("status", name)):
             if election.response.waits_for:
-                key, passphrase = _find_key(election.definition, backup, words_from)
-                with key.unlock(passphrase) as trustee:
-                    key_holder.open_ballots(client, election, trustee, never_opened=never_opened)
-            require_done(key_holder.check_and_publish(client, election))
-        election = sealed_election(client, name)
+                passphrase = _prepare_key(key, election.definition, backup, words_from)
+        elif election.stage in {SealedStage.ANNOUNCED, SealedStage.READY, SealedStage.OPEN}:
+            early = "; `quorate election close` ends it now" * election.definition.close_by_hand
+            raise Rejected("ELECTION_OPEN", f"voting ends at {format_time(election.ends)}{early}")
+        with interrupt_hint(settings.election_command("status", name)):
+            require_done(
+                key_holder.open_and_publish(
+                    client, Path(), name, passphrase, never_opened=never_opened
+                )
+            )
+        election = setups.find_sealed(client, name)
         undecided = client.get_undecided(name)
     withheld = FieldReader(from_json(election.response.outcome)).array("withheld")
     lines = [f"{'opened, checked and' if is_new else 'already'} published: the result of {name}"]
@@ -180,19 +175,10 @@ def open_(  # noqa: PLR0913 - one argument per option
     console.print_result(document, *lines, as_json=settings.json)
 
 
-def _require_ended(election: SealedElection) -> None:
-    if election.stage == SealedStage.ANNULLED:
-        raise rejected("ELECTION_ANNULLED", election.response.annulled_because)
-    if election.stage in {SealedStage.ANNOUNCED, SealedStage.READY, SealedStage.OPEN}:
-        early = "; `quorate election close` ends it now" * election.definition.close_by_hand
-        raise Rejected("ELECTION_OPEN", f"voting ends at {format_time(election.ends)}{early}")
-
-
-def _find_key(
-    definition: Definition, backup: Path | None, words_from: Path | None
-) -> tuple[ElectionKey, str]:
-    """Return the key, restored from `backup` if that is given, and its passphrase."""
-    key = ElectionKey.find(Path(), definition.election_id)
+def _prepare_key(
+    key: ElectionKey, definition: Definition, backup: Path | None, words_from: Path | None
+) -> str:
+    """Restore the key from `backup` if that is given, and return its passphrase."""
     if backup is None and not key.exists:
         raise LocalError(
             f"{key.path}: the election's key is not here; run this in the folder of the "
@@ -202,4 +188,4 @@ def _find_key(
     passphrase = _read_passphrase(words_from) or _ask_passphrase(file)
     if backup is not None:
         key.restore(file, definition, passphrase)
-    return key, passphrase
+    return passphrase

@@ -31,59 +31,30 @@ from quorate_cli.output.elections import (
     sealed_definition_lines,
     sealed_terms_lines,
 )
-from quorate_cli.output.outcomes import rejected
 from quorate_cli.output.times import format_iso, format_time
 from quorate_client import (
     Client,
     LocalError,
-    NotDone,
     NotFound,
     SealedElection,
     SealedStage,
     WrittenElection,
 )
 from quorate_client.validation import from_microseconds
-from quorate_office.election_toml import read_election_file
 from quorate_office.page_check import installed_manifest
 from quorate_office.relay.officer import TrusteeRelay
+from quorate_office.sealed import announcing, setups
 from quorate_office.sealed.actions import (
     approve_page,
-    await_signatures,
-    define,
-    draft_warnings,
 )
-from quorate_office.sealed.actions import freeze as freeze_roll
 from quorate_office.sealed.freezes import abandon_freeze
-from quorate_office.sealed.setup_folder import SetupFolder, Step, missing_keys, setup_status
-from quorate_office.sealed.signers import SigningNodes
+from quorate_office.sealed.setup_folder import SetupFolder, Step, setup_status
+from quorate_office.sealed.setups import find_sealed, join_names
 from quorate_proto.v1.election_pb2 import Election
 from quorate_record.formats.booth_manifest import hash_of
-from quorate_record.formats.definition import Definition, format_fingerprint
-from quorate_record.trustees.files import Draft
+from quorate_record.formats.definition import format_fingerprint
 
 FileArgument = Annotated[Path, file_argument("FILE.toml", "The file that describes the election.")]
-
-
-def require_draft(setup: SetupFolder) -> Draft:
-    """Return the draft. Raises LocalError."""
-    draft = setup.draft()
-    if draft is None:
-        raise LocalError(f"{setup.draft_file}: is missing; first: {next_step('draft', setup.file)}")
-    return draft
-
-
-def require_definition(setup: SetupFolder) -> Definition:
-    """Return the definition. Raises LocalError."""
-    definition = setup.definition()
-    if definition is None:
-        first = next_step("freeze", setup.file)
-        raise LocalError(f"{setup.definition_file}: is missing; first: {first}")
-    return definition
-
-
-def join_names(names: Sequence[str]) -> str:
-    """Join names as in a sentence: `A, B and C`."""
-    return " and ".join(filter(None, (", ".join(names[:-1]), *names[-1:])))
 
 
 def next_step(command: str, file: Path) -> str:
@@ -99,15 +70,7 @@ def election_or_empty(client: Client, name: str) -> Election:
         return Election()
 
 
-def sealed_election(client: Client, name: str) -> SealedElection:
-    """Return a sealed election. Raises NotFound, also for one that is not sealed."""
-    e = client.get_election(name).sealed
-    if not e:
-        raise NotFound(f"{name}: its ballots are not sealed; this command is for sealed elections")
-    return client.get_sealed_election(name, e=e)
-
-
-def _relay_files(settings: Settings, file: Path, *, mail: bool = False) -> bool:
+def relay_files(settings: Settings, file: Path, *, mail: bool = False) -> bool:
     """Exchange files with trustees who have links. Returns whether there are any."""
     relay = TrusteeRelay(file)
     if not relay.is_used:
@@ -123,30 +86,21 @@ def _relay_files(settings: Settings, file: Path, *, mail: bool = False) -> bool:
 def draft_sealed(settings: Settings, client: Client, file: Path, written: WrittenElection) -> None:
     """Write the draft that trustees need to make their keys. Nothing is sent."""
     setup = SetupFolder(file)
-    if written.sealed is None:
-        raise LocalError(f"{file}: its ballots are not sealed")
-    if (frozen := setup.definition()) is not None:
-        raise LocalError(
-            f"{file}: the roll has been frozen for it since {setup.definition_file.name} was "
-            f"made (fingerprint {format_fingerprint(frozen.e)}). "
-            f"To change it: {next_step('thaw', file)}"
-        )
-    _check_name(client, written.name)
-    warnings = draft_warnings(client, written)
+    act, is_new, missing = setups.draft(client, setup)
+    require_done(act)
+    warnings, (_, terms) = act.warnings, setup.election()
     console.print_preview(
         *definition_lines(written.definition),
         "",
-        *sealed_terms_lines(written.sealed),
+        *sealed_terms_lines(terms),
         as_json=settings.json,
     )
     print_warnings(warnings)
-    if written.sealed.key_holder:
+    if terms.key_holder:
         checked = {"election": written.name, "outcome": "UNCHANGED", "warnings": warnings}
         message = f"checked: {file}; to announce it: {next_step('announce', file)}"
         console.print_result(checked, message, as_json=settings.json)
         return
-    draft, is_new = setup.write_draft(written.name, written.sealed.trustees)
-    missing = missing_keys(draft, setup)
     document = {
         "election": written.name,
         "outcome": "DONE" if is_new else "UNCHANGED",
@@ -170,27 +124,18 @@ def freeze(settings: Settings, file: FileArgument, yes: YesOption = False) -> No
 
     Example: quorate election freeze board.toml
     """
-    setup, is_relayed = SetupFolder(file), _relay_files(settings, file)
-    definition, is_new = setup.definition(), False
-    if definition is None:
-        if _is_held(file):
-            raise LocalError(f"{file}: this freezes the roll too: {next_step('announce', file)}")
-        written, draft = read_election_file(file), require_draft(setup)
-        if written.sealed is None:
-            raise LocalError(f"{file}: its ballots are not sealed")
-        if (draft.title, draft.trustees) != (written.name, written.sealed.trustees):
-            raise LocalError(f"{file}: was changed since; first: {next_step('draft', file)}")
-        if missing := missing_keys(draft, setup):
-            if is_relayed:
-                raise NotDone(
-                    f"{join_names(missing)} made no key yet: {next_step('trustees', file)}"
-                )
-            new = f"quorate trustee new {setup.draft_file.name}"
-            raise NotDone(f"the keys of {join_names(missing)} are not beside {file}: {new}")
-        with settings.client() as client:
-            _check_name(client, written.name)
-            definition = _freeze(settings, client, setup, written, yes=yes)
-        is_new = setup.put(setup.definition_file, definition.written)
+    setup = SetupFolder(file)
+    relay_files(settings, file)
+    with settings.client() as client:
+        shown, is_done, warnings, seen = announcing.review_freeze(client, setup)
+        if is_new := not is_done:
+            lines = sealed_definition_lines(shown, frozen=False)
+            console.print_preview(*lines, as_json=settings.json)
+            print_warnings(warnings)
+            confirm("Freeze the roll until this election is over?", yes=yes)
+            with interrupt_hint(["log", *settings.flags()]):
+                require_done(announcing.freeze(client, setup, seen=seen))
+    definition = setups.require_definition(setup)
     names = join_names([trustee.name for trustee in definition.trustees])
     document = {
         "election": definition.title,
@@ -203,7 +148,7 @@ def freeze(settings: Settings, file: FileArgument, yes: YesOption = False) -> No
         f"  quorate trustee accept {setup.definition_file.name}",
         f"Put these beside {file}, and then: {next_step('collect', file)}",
     ]
-    if _relay_files(settings, file, mail=True):
+    if relay_files(settings, file, mail=True):
         then = [f"{names} can now accept it. Next: {next_step('trustees', file)} --watch"]
     console.print_result(
         document,
@@ -263,7 +208,7 @@ def thaw(
     """Unfreeze the roll, and abandon an election that is not announced yet.
 
     For the registrar. Use it to change the roll or the election after `freeze`. All trustees must
-    then make new keys.
+    then make new keys. If you hold the key, it is deleted.
 
     Example: quorate election thaw board.toml
     """
@@ -273,13 +218,11 @@ def thaw(
     if file is None or hex_id is not None:
         raise typer.BadParameter("give the election's file, or an --id from `election freezes`")
     setup = SetupFolder(file)
-    if (draft := setup.draft()) is None:
+    if (draft := setup.draft() or setup.definition()) is None:
         raise LocalError(f"{setup.draft_file}: is missing; see `quorate election freezes`")
     confirm("Unfreeze the roll? All trustees will have to make new keys.", yes=yes)
     with settings.client() as client, interrupt_hint(["log", *settings.flags()]):
-        outcome = require_done(client.unfreeze_roll(draft.election_id))
-    setup.clear()
-    _relay_files(settings, file)  # this ends the links
+        outcome = require_done(setups.thaw(client, setup))
     document = {"election": draft.title, "outcome": outcome}
     message = f"the roll is unfrozen; to start again: {next_step('draft', file)}"
     console.print_result(document, message, as_json=settings.json)
@@ -298,36 +241,7 @@ def _thaw_by_id(settings: Settings, hex_id: str, *, yes: bool) -> None:
     console.print_result(document, message, as_json=settings.json)
 
 
-def _freeze(
-    settings: Settings, client: Client, setup: SetupFolder, written: WrittenElection, *, yes: bool
-) -> Definition:
-    """Freeze the current roll, and return the matching definition."""
-    definition = define(client, setup, written)
-    console.print_preview(*sealed_definition_lines(definition, frozen=False), as_json=settings.json)
-    print_warnings(draft_warnings(client, written))
-    confirm("Freeze the roll until this election is over?", yes=yes)
-    with interrupt_hint(["log", *settings.flags()]):
-        definition, act = freeze_roll(client, setup, written, definition)
-    require_done(act)
-    return definition
-
-
-def _is_held(file: Path) -> bool:
-    """Return whether a file is that of an election whose key the officer holds."""
-    try:
-        terms = read_election_file(file).sealed
-    except LocalError:
-        return False
-    return terms is not None and bool(terms.key_holder)
-
-
-def _check_name(client: Client, name: str) -> None:
-    """Refuse a name that is taken, before the trustees start work."""
-    if election_or_empty(client, name).name:
-        raise rejected("NAME_TAKEN")
-
-
-def _key_instructions(setup: SetupFolder, missing: list[str]) -> Iterator[str]:
+def _key_instructions(setup: SetupFolder, missing: Sequence[str]) -> Iterator[str]:
     if missing:
         draft = setup.draft_file
         yield f"The keys of {join_names(missing)} are missing."
@@ -345,15 +259,7 @@ def collect(settings: Settings, file: FileArgument) -> None:
     Example: quorate election collect board.toml
     """
     setup = SetupFolder(file)
-    definition = require_definition(setup)
-    found = setup.accepts(definition)
-    missing = _missing_trustees(definition, {each.trustee for each in found})
-    if missing:
-        raise NotDone(
-            f"{join_names(missing)} did not accept yet, or the file is not beside {file}: "
-            f"quorate trustee accept {setup.definition_file.name}"
-        )
-    is_new = setup.put_accepts(definition, found)
+    is_new, definition = setups.collect(setup), setups.require_definition(setup)
     document = {
         "election": definition.title,
         "outcome": "DONE" if is_new else "UNCHANGED",
@@ -371,73 +277,6 @@ def collect(settings: Settings, file: FileArgument) -> None:
     )
 
 
-def announce_sealed(settings: Settings, file: Path, *, yes: bool) -> None:
-    """Announce the election, and wait until a majority of the nodes has signed it."""
-    setup, is_relayed = SetupFolder(file), _relay_files(settings, file)
-    definition = require_definition(setup)
-    found = setup.accepts(definition)
-    checked = setup.checked(definition, found)
-    missing = _missing_trustees(definition, {each.by for each in checked})
-    if missing and is_relayed:
-        raise NotDone(f"{join_names(missing)} did not check yet: {next_step('trustees', file)}")
-    if missing or len(found) < len(definition.trustees):
-        raise NotDone(
-            f"{join_names(missing)} did not check the acceptances yet, or the file is not beside "
-            f"{file}: quorate trustee check {setup.accepts_file.name}"
-        )
-    console.print_preview(*sealed_definition_lines(definition), as_json=settings.json)
-    warnings = receipt_key_warnings(settings, definition)
-    console.warn(*warnings)
-    confirm(f"Announce {definition.title}? It can't be changed afterwards.", yes=yes)
-    with settings.client() as client, interrupt_hint(["election", "list", *settings.flags()]):
-        outcome = require_done(client.announce_sealed(definition, found, checked))
-        stage = await_signatures(client, definition)
-    document = {
-        "election": definition.title,
-        "outcome": outcome,
-        "e": format_fingerprint(definition.e),
-        "stage": stage.name,
-        "warnings": warnings,
-    }
-    ready = "a majority of the nodes has signed it: send the letters. Each must show:"
-    if stage == SealedStage.ANNOUNCED:
-        ready = (
-            "do not send the letters until a majority of the nodes has signed it. Each must show:"
-        )
-    console.print_result(
-        document,
-        f"announced: {definition.title}",
-        ready,
-        f"  fingerprint  {format_fingerprint(definition.e)}",
-        as_json=settings.json,
-    )
-
-
-def receipt_key_warnings(settings: Settings, definition: Definition) -> list[str]:
-    """Return a warning for receipt keys that are gone, or that a lost disk would take with it."""
-    with settings.client() as client:
-        members = client.cluster_status().nodes
-    if not any(member.receipt_key for member in members):
-        return ["the nodes' receipt keys were not checked: only officers can see them"]
-    nodes = SigningNodes.of(definition, members)
-    warnings = [nodes.summary] if nodes.key_missing or nodes.unknown else []
-    if nodes.not_exported:
-        loss = f"fewer than {nodes.needed} nodes keep their keys"
-        if nodes.needed == 1:
-            loss = "that key is lost"
-        warnings.append(
-            f"no export of the receipt key is recorded for {', '.join(nodes.not_exported)}. If"
-            f" {loss}, this election cannot be finished."
-            " Ask the operator to start `quorate backups run`, or to run `quorate node"
-            " export-receipt-key` for each"
-        )
-    return warnings
-
-
-def _missing_trustees(definition: Definition, numbers: set[int]) -> list[str]:
-    return [of.name for number, of in enumerate(definition.trustees, 1) if number not in numbers]
-
-
 @with_settings
 def page(settings: Settings, name: NameArgument, page_hash: HashOption = None) -> None:
     """Sign the hash of a sealed election's voting page.
@@ -449,7 +288,7 @@ def page(settings: Settings, name: NameArgument, page_hash: HashOption = None) -
     """
     signed = read_hash(page_hash) or hash_of(installed_manifest())
     with settings.client() as client:
-        definition = sealed_election(client, name).definition
+        definition = find_sealed(client, name).definition
         with interrupt_hint(settings.election_command("status", name)):
             approval = approve_page(client, definition, signed)
         outcome = "UNCHANGED" if approval is None else require_done(approval)
@@ -481,16 +320,16 @@ def status(
         _show_announced(settings, name)
         return
     setup = SetupFolder(file_name(name))
-    _relay_files(settings, setup.file)
+    relay_files(settings, setup.file)
     definition = setup.definition()
     if definition is not None:
         with settings.client() as client:
-            is_there = election_or_empty(client, definition.title).sealed == definition.e
+            is_there = setups.is_announced(client, definition)
         if is_there:
             _show_announced(settings, definition.title)
             return
     step, missing, following = _setup_progress(setup)
-    if _is_held(setup.file) and following != next_step("thaw", setup.file):
+    if setup.is_held and following != next_step("thaw", setup.file):
         step, missing, following = "not announced yet", [], next_step("announce", setup.file)
     lines = [f"{name}: {_STAGE_TEXTS.get(step, step)}"]
     if missing:
@@ -533,7 +372,7 @@ def _setup_progress(setup: SetupFolder) -> tuple[str, list[str], str]:
 
 def _show_announced(settings: Settings, name: str) -> None:
     with settings.client() as client:
-        election = sealed_election(client, name)
+        election = find_sealed(client, name)
         now = client.cluster_clock()
     response = election.response
     document = {

@@ -5,7 +5,6 @@ from typing import Annotated
 
 import typer
 
-from quorate_cli.commands.election.sealed_setup import sealed_election
 from quorate_cli.options.actions import interrupt_hint, require_done
 from quorate_cli.options.common import (
     NameArgument,
@@ -29,6 +28,7 @@ from quorate_office.sealed.actions import (
     read_loss,
     read_trustee_file,
 )
+from quorate_office.sealed.setups import find_sealed
 from quorate_proto.signing.encoding import to_base64
 from quorate_record.evidence import MAX_BYTES as MAX_EVIDENCE_BYTES
 from quorate_record.trustees.files import MAX_BYTES as MAX_PAPER_BYTES
@@ -87,7 +87,7 @@ def declare_lost(
     """
     content = read_file_or_pipe(file, MAX_PAPER_BYTES)
     with settings.client() as client:
-        definition = sealed_election(client, name).definition
+        definition = find_sealed(client, name).definition
         try:
             takes, whose, opener = read_loss(definition, content)
         except ValueError as error:
@@ -130,7 +130,7 @@ def extend_opening(
     Example: quorate election extend-opening board --days 14
     """
     with settings.client() as client, interrupt_hint(settings.election_command("status", name)):
-        e = sealed_election(client, name).definition.e
+        e = find_sealed(client, name).definition.e
         outcome = require_done(client.submit_action_once(*opening_extension(e, days)))
     document = {"election": name, "outcome": outcome, "opening_days": days}
     console.print_result(
@@ -157,7 +157,7 @@ def proceed(
     Example: quorate election proceed board --evidence dropped.json
     """
     with settings.client() as client:
-        definition = sealed_election(client, name).definition
+        definition = find_sealed(client, name).definition
         known = [_hash_of(file) for file in evidence_files or ()]
         try:
             override = continuation(definition, download_record(client, definition.e), known)

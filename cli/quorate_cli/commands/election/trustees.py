@@ -6,7 +6,7 @@ from typing import Annotated
 
 import typer
 
-from quorate_cli.commands.election.sealed_setup import FileArgument, join_names, next_step
+from quorate_cli.commands.election.sealed_setup import FileArgument, next_step
 from quorate_cli.options.actions import require_done
 from quorate_cli.options.common import Settings, name_option, with_settings
 from quorate_cli.options.mail_account import UrlOption
@@ -19,6 +19,7 @@ from quorate_office.mail import Mailer
 from quorate_office.relay.officer import POLL_S, Progress, TrusteeRelay
 from quorate_office.relay.turns import Task
 from quorate_office.sealed.setup_folder import Step
+from quorate_office.sealed.setups import join_names
 
 _TASKS = {
     Task.KEYS: "has to make a key",

@@ -7,7 +7,6 @@ everything that is uploaded.
 import asyncio
 import tempfile
 from collections.abc import Mapping, Sequence
-from datetime import datetime
 from pathlib import Path
 
 from starlette.responses import Response
@@ -18,21 +17,16 @@ from quorate_client import (
     Client,
     NotFound,
     SealedElection,
-    WrittenElection,
 )
 from quorate_client.files.io import read_file
 from quorate_client.sealed.files import read_record
 from quorate_common.messages import message_of
 from quorate_office.page_check import installed_manifest
 from quorate_office.relay.officer import TrusteeRelay
-from quorate_office.sealed import actions
+from quorate_office.sealed import actions, announcing, setups
 from quorate_office.sealed.actions import (
     Opening,
-    await_signatures,
     continuation,
-    define,
-    draft_warnings,
-    freeze,
     hash_of_evidence,
     opening_extension,
     read_loss,
@@ -47,18 +41,15 @@ from quorate_office.sealed.election_files import (
     unannounced_elections,
 )
 from quorate_office.sealed.freezes import planned_ends
-from quorate_office.sealed.key_holder import abandon
-from quorate_office.sealed.setup_folder import SetupFolder, SetupStatus, Step, setup_status
-from quorate_office.sealed.signers import SigningNodes
+from quorate_office.sealed.setup_folder import SetupFolder, Step, setup_status
 from quorate_record.formats.archive import SUFFIX
 from quorate_record.formats.booth_manifest import hash_of
-from quorate_record.formats.definition import Definition
 from quorate_record.trustees.files import MAX_BYTES
 from quorate_web.desk.elections.relay_state import progress_of, trustee_page_hash
 from quorate_web.desk.elections.stated_rules import stated_rules
 from quorate_web.desk.fields import FieldError
 from quorate_web.desk.mail.mail_state import site_for
-from quorate_web.desk.refusals import ACTION_ERRORS, NO_FILE, DeskError
+from quorate_web.desk.refusals import NO_FILE, DeskError
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
 from quorate_web.server.forms import form_value
 from quorate_web.server.i18n import Text, lazy
@@ -164,20 +155,11 @@ async def show_setup(
     setup, written = load_setup(ctx.desk.folder, file)
     if written.sealed is not None and written.sealed.key_holder:
         return redirect("/secret", file=file)
-    definition = setup.definition()
-    if definition is not None and await _is_announced(ctx, definition):
-        return redirect("/election", name=definition.title)
-    clock = await ctx.client.cluster_clock()
-    step, missing = await asyncio.to_thread(_status, setup, written, clock)
-    if step == Step.FREEZE:
-        definition = await ctx.desk.run(lambda client: define(client, setup, written))
-    warnings: Sequence[str] = ()
-    if step in {Step.DRAFT, Step.KEYS, Step.FREEZE}:
-        warnings = await ctx.desk.run(lambda client: draft_warnings(client, written))
-    not_exported: tuple[str, ...] = ()
-    if step == Step.ANNOUNCE and definition is not None:
-        members = (await ctx.client.cluster_status()).nodes
-        not_exported = SigningNodes.of(definition, members).not_exported
+    if await ctx.desk.run(lambda client: setups.is_announced(client, setup.definition())):
+        return redirect("/election", name=setups.require_definition(setup).title)
+    step, missing, definition, warnings, seen = await ctx.desk.run(
+        lambda client: announcing.overview(client, setup)
+    )
     needed, command = _COMMANDS.get(step, ("", ""))
     return ctx.render_desk(
         "elections/sealed.html",
@@ -195,7 +177,7 @@ async def show_setup(
         folder=ctx.desk.folder,
         missing=missing,
         needed=needed,
-        not_exported=not_exported,
+        seen=seen,
         rules=stated_rules(ctx, written.definition),
         step=step.name,
         trustee_page_hash=trustee_page_hash,
@@ -204,22 +186,6 @@ async def show_setup(
         words=STEP_TEXTS[step],
         written=written,
     )
-
-
-def _status(setup: SetupFolder, written: WrittenElection, now: datetime) -> SetupStatus:
-    """Return the setup's progress. A draft of an earlier version of the file does not count."""
-    draft, terms = setup.draft(), written.sealed
-    wanted = None if terms is None else (written.name, terms.trustees)
-    if draft and not setup.definition() and (draft.title, draft.trustees) != wanted:
-        return SetupStatus(Step.DRAFT, [])
-    return setup_status(setup, now)
-
-
-async def _is_announced(ctx: DeskContext, definition: Definition) -> bool:
-    try:
-        return (await ctx.client.get_election(definition.title)).sealed == definition.e
-    except NotFound:
-        return False
 
 
 @desk_page
@@ -255,73 +221,37 @@ async def upload_trustee_file(ctx: DeskContext) -> Response:
 async def next_step(ctx: DeskContext) -> Response:
     """Run the officer's next step. If it is already done, show the step after it."""
     file = form_value(ctx.filled, "file")
-    setup, written = load_setup(ctx.desk.folder, file)
-    clock = await ctx.client.cluster_clock()
-    step, _ = await asyncio.to_thread(_status, setup, written, clock)
+    setup, _ = load_setup(ctx.desk.folder, file)
+    step, _ = await asyncio.to_thread(setup_status, setup, await ctx.client.cluster_clock())
     if step.name != form_value(ctx.filled, "step") or step not in BUTTONS:
         return redirect("/sealed", file=file)
     if step in _NEED_CONFIRMATION and not confirmed(ctx):
         return await show_setup(ctx, file, 422)
 
-    act = await ctx.desk.run(lambda client: _run_step(client, step, setup, written))
-    return ctx.after_action(act, lambda: redirect("/sealed", file=file))
+    def run(client: Client) -> ActionResult:
+        match step:
+            case Step.DRAFT:
+                return setups.draft(client, setup).act
+            case Step.FREEZE:
+                return announcing.freeze(client, setup, seen=form_value(ctx.filled, "seen") or None)
+            case Step.THAW:
+                return setups.thaw(client, setup)
+            case Step.COLLECT:
+                setups.collect(setup)
+                return setups.DONE
+            case _:
+                return announcing.announce(client, setup).act
+
+    return ctx.after_action(await ctx.desk.run(run), lambda: redirect("/sealed", file=file))
 
 
 @desk_page
 async def discard(ctx: DeskContext) -> Response:
-    """Give up an election that is not announced: unfreeze the roll, and end the trustees' links."""
-    _check_confirmed(ctx)
+    """Give up an election that is not announced, and delete its draft."""
+    check_confirmed(ctx)
     setup, _ = load_setup(ctx.desk.folder, form_value(ctx.filled, "file"))
-
-    def run(client: Client) -> ActionResult:
-        act = abandon(client, setup)
-        if act.outcome == ActionOutcome.DONE:
-            TrusteeRelay(setup.file).discard(client)
-            setup.file.unlink(missing_ok=True)
-        return act
-
-    return ctx.after_action(await ctx.desk.run(run), lambda: redirect("/"))
-
-
-def _run_step(
-    client: Client, step: Step, setup: SetupFolder, written: WrittenElection
-) -> ActionResult:
-    done = ActionResult(ActionOutcome.DONE)
-    draft, definition = setup.draft(), setup.definition()
-    match step:
-        case Step.DRAFT if written.sealed is not None:
-            _refuse_taken(client, written.name)
-            setup.write_draft(written.name, written.sealed.trustees)
-        case Step.FREEZE:
-            definition = define(client, setup, written)
-            definition, act = freeze(client, setup, written, definition)
-            if act.outcome != ActionOutcome.DONE:
-                return act
-            setup.put(setup.definition_file, definition.written)
-        case Step.THAW if draft is not None:
-            act = client.unfreeze_roll(draft.election_id)
-            if act.outcome != ActionOutcome.DONE:
-                return act
-            setup.clear()
-        case Step.COLLECT if definition is not None:
-            setup.put_accepts(definition, setup.accepts(definition))
-        case Step.ANNOUNCE if definition is not None:
-            found = setup.accepts(definition)
-            act = client.announce_sealed(definition, found, setup.checked(definition, found))
-            if act.outcome == ActionOutcome.DONE:
-                await_signatures(client, definition)
-            return act
-        case _:
-            pass
-    return done
-
-
-def _refuse_taken(client: Client, name: str) -> None:
-    try:
-        client.get_election(name)
-    except NotFound:
-        return
-    raise DeskError(ACTION_ERRORS[ActionOutcome.NAME_TAKEN])
+    act = await ctx.desk.run(lambda client: setups.thaw(client, setup, discard=True))
+    return ctx.after_action(act, lambda: redirect("/"))
 
 
 MAX_DAYS = 1000
@@ -346,7 +276,7 @@ async def extend_opening(ctx: DeskContext) -> Response:
 async def declare_key_lost(ctx: DeskContext) -> Response:
     """Declare a trustee's key lost, so that another trustee can open instead."""
     election = await find_sealed(ctx, form_value(ctx.filled, "name"))
-    _check_confirmed(ctx)
+    check_confirmed(ctx)
     file = required_file(ctx, "takes")
     try:
         takes, owner, opener = read_loss(election.definition, file.content)
@@ -379,7 +309,7 @@ async def override_evidence(ctx: DeskContext) -> Response:
         await find_sealed(ctx, form_value(ctx.filled, "name")),
         ctx.files.get("evidence"),
     )
-    _check_confirmed(ctx)
+    check_confirmed(ctx)
     definition = election.definition
     try:
         known = [hash_of_evidence(file.content)] if file is not None and file.content else []
@@ -406,7 +336,8 @@ async def find_sealed(ctx: DeskContext, name: str) -> SealedElection:
     return await ctx.client.get_sealed_election(name, e=e)
 
 
-def _check_confirmed(ctx: DeskContext) -> None:
+def check_confirmed(ctx: DeskContext) -> None:
+    """Raise DeskError unless the confirmation box is ticked."""
     if not confirmed(ctx):
         raise DeskError(lazy("Tick the box to confirm. This cannot be undone."))
 

@@ -6,18 +6,17 @@ from quorate_client import LocalError
 from quorate_office.letters.mailing import parse_root_url
 from quorate_office.mail_account import parse_email
 from quorate_office.relay.officer import TrusteeRelay
-from quorate_web.desk.elections.sealed import load_setup, show_setup
+from quorate_web.desk.elections.sealed import check_confirmed, load_setup, show_setup
 from quorate_web.desk.fields import FieldError
-from quorate_web.desk.refusals import DeskError, describe_error
-from quorate_web.desk.request import DeskContext, confirmed, desk_page
+from quorate_web.desk.refusals import describe_error
+from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.server.forms import form_value
-from quorate_web.server.i18n import lazy
 from quorate_web.server.request import redirect
 
 
 @desk_page
 async def invite(ctx: DeskContext) -> Response:
-    """Store the trustees' addresses and make their links. The desk's thread sends the mails."""
+    """Store the trustees' addresses and make their links. A job sends the mails."""
     relay, errors, typed = _relay(ctx), list[FieldError](), dict[str, str]()
     names = ctx.filled.get("trustee", ())
     fields = {f"email{number}": parse_email for number in range(len(names))}
@@ -56,8 +55,7 @@ async def renew_link(ctx: DeskContext) -> Response:
 @desk_page
 async def declare_lost(ctx: DeskContext) -> Response:
     """Accept an offer to stand in. If it is no longer waiting, show the election."""
-    if not confirmed(ctx):
-        raise DeskError(lazy("Tick the box to confirm. This cannot be undone."))
+    check_confirmed(ctx)
     relay, chosen = _relay(ctx), form_value(ctx.filled, "offer")
     offers = (await ctx.desk.run(relay.progress)).offers
     offer = next((each for each in offers if each.takes.action_id.hex() == chosen), None)

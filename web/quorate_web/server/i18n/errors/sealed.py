@@ -9,6 +9,9 @@ TEXTS = {
         "Nobody on the roll is in the groups that may vote. Import your voter list first."
     ),
     "key-missing": lazy("The election's key is missing or damaged: %(file)s"),
+    "key-unsaved": lazy("Save the backup first."),
+    "key-not-held": lazy("The trustees open the ballots of this election."),
+    "key-of-meeting": lazy("This is a meeting's vote. Count it on the meeting's page."),
     "key-busy": lazy("The key is in use. Try again in a moment."),
     "key-log-unusable": lazy("The file %(file)s cannot be used. Move it away, and try again."),
     "key-refused": lazy("The key may not be used for this: %(reason)s"),
@@ -98,6 +101,23 @@ TEXTS = {
         "the other: %(file)s"
     ),
     "setup-file-unreadable": lazy("%(file)s cannot be read. Remove it to start again."),
+    "setup-busy": lazy("Somebody else is working on this draft. Try again in a moment."),
+    "setup-ended": lazy("The end has passed: nobody could vote."),
+    "setup-frozen": lazy("The member list is already frozen for this election."),
+    "setup-not-drafted": lazy("The trustees need a new draft. Open the election's page again."),
+    "setup-not-frozen": lazy(
+        "The member list is not frozen for this election. Open the election's page again."
+    ),
+    "receipt-keys-unchecked": lazy("The servers' receipt keys could not be checked."),
+    "receipt-keys-absent": lazy(
+        "These servers do not answer, or have lost their receipt key: %(nodes)s. Ask your operator "
+        "whether this election can be finished."
+    ),
+    "receipt-keys-unsaved": lazy(
+        "These servers have no record of a backup of their receipt key. If too many of them lose "
+        "their disks, this election cannot be finished. Ask your operator to export the keys of: "
+        "%(nodes)s"
+    ),
     "setup-unknown": lazy("There is no file %(file)s."),
     "trustee-file-differs": lazy("%(file)s already exists, with different content."),
     "trustee-file-invalid": lazy("This is not a file that a trustee makes before an election."),

@@ -1,0 +1,33 @@
+"""The job that fetches trustees' files, and mails each trustee in their turn."""
+
+from collections.abc import Callable
+from pathlib import Path
+
+from quorate_client import Client, QuorateError
+from quorate_common.logs import once_a_minute
+from quorate_office.jobs.runner import Job, Runner
+from quorate_office.mail import Mailer
+from quorate_office.relay.officer import POLL_S, TrusteeRelay
+
+
+def schedule(
+    runner: Runner, folder: Path, connect: Callable[[], Client], mailer: Callable[[], Mailer]
+) -> Job:
+    """Keep a folder's relays moving. One that fails does not hold up the others."""
+    warnings = once_a_minute(__name__)
+
+    def advance(relay: TrusteeRelay) -> None:
+        if not relay.contacts().finished:
+            sender = mailer()
+            can_mail = sender.organisation.mail.is_set_up
+            with connect() as client:
+                relay.advance(client, sender if can_mail else None, polling=True)
+
+    def poll() -> None:
+        for relay in TrusteeRelay.all_in(folder):
+            try:
+                advance(relay)
+            except QuorateError as error:
+                warnings.warning(f"the trustees' files were not exchanged: {error}")
+
+    return runner.every("trustees", POLL_S, poll)

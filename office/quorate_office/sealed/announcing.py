@@ -1,0 +1,314 @@
+"""Freezing the roll for a sealed election, and announcing it.
+
+An officer who holds the key does both with `announce`. With trustees, `freeze` comes first, and
+they sign in between. Each has a `review` that returns what the officer should see before.
+
+The rules of `setups` apply. Every step first looks at what is done, so it can be repeated after a
+kill at any point. Everything here raises LocalError, and what the client raises.
+"""
+
+from collections.abc import Sequence
+from dataclasses import replace
+from typing import NamedTuple
+
+from quorate_client import (
+    ActionOutcome,
+    ActionResult,
+    Client,
+    LocalError,
+    NotDone,
+    SealedStage,
+    WrittenElection,
+)
+from quorate_client.errors import local_error
+from quorate_client.sealed.definition import ClusterFacts, build_definition
+from quorate_office.sealed import setups
+from quorate_office.sealed.actions import MAX_ATTEMPTS, await_signatures
+from quorate_office.sealed.election_key import ElectionKey, unlock_file
+from quorate_office.sealed.passphrase import forget_passphrases
+from quorate_office.sealed.setup_folder import SetupFolder, Step, missing_keys, setup_status
+from quorate_office.sealed.signers import receipt_key_warnings
+from quorate_proto.signing.encoding import digest
+from quorate_record.crypto.trustee_keys import derive_keys
+from quorate_record.formats.definition import ID_BYTES, Definition
+from quorate_record.formats.setup import Accept
+from quorate_record.formats.signed_messages import Signed
+from quorate_record.trustees import session
+from quorate_record.trustees.files import AllAccepted, Draft, PublicKeys
+from quorate_record.trustees.keystore import KeyFile
+
+
+class Review(NamedTuple):
+    """What a step would do. Give it `seen`, and it refuses a file that has changed since.
+
+    Until the roll is frozen, an officer's own key and the election's id are placeholders.
+    """
+
+    definition: Definition
+    is_done: bool
+    warnings: Sequence[str]
+    seen: str
+
+
+class Announcement(NamedTuple):
+    """The outcome of `announce`. Invitations must wait while `stage` is ANNOUNCED."""
+
+    act: ActionResult
+    definition: Definition
+    stage: SealedStage = SealedStage.ANNOUNCED
+
+
+def announce(
+    client: Client,
+    setup: SetupFolder,
+    passphrase: str = "",
+    *,
+    seen: str | None = None,
+    makes_key: bool = False,
+) -> Announcement:
+    """Announce an election, and wait briefly for the nodes' signatures.
+
+    If the officer holds the key, this freezes the roll and signs with the key. `makes_key` allows
+    making it first, for a caller who will offer its backup afterwards. With trustees, it raises
+    NotDone until all have signed.
+    """
+    with setup.locked():
+        definition, held = _check(client, setup)
+        if held is None:
+            act = client.announce_sealed(definition, *_trustees_signatures(setup, definition))
+        elif setups.is_announced(client, definition):
+            act = setups.DONE
+        elif seen not in {None, setup.file_hash()}:
+            act = ActionResult(ActionOutcome.DRAFT_CHANGED)
+        else:
+            key = _make_key(client, setup, held, passphrase) if makes_key else _saved_key(setup)
+            with key.unlock(passphrase) as officer:
+                definition, act = _freeze(client, setup, held, officer)
+                if act.outcome == ActionOutcome.DONE:
+                    act = client.announce_sealed(definition, *_sign(officer, definition))
+    if act.outcome != ActionOutcome.DONE:
+        return Announcement(act, definition)
+    return Announcement(act, definition, await_signatures(client, definition))
+
+
+def review(client: Client, setup: SetupFolder) -> Review:
+    """Run the guards of `announce`, and return what it would announce."""
+    with setup.locked():
+        seen = setup.file_hash()
+        definition, held = _check(client, setup)
+    is_done, warnings = setups.is_announced(client, definition), list[str]()
+    if held is None:
+        _trustees_signatures(setup, definition)
+    elif not is_done:
+        warnings += setups.draft_warnings(client, held)
+    if held is None or not is_done:
+        warnings += receipt_key_warnings(client, definition)
+    return Review(definition, is_done, warnings, seen)
+
+
+def make_key(client: Client, setup: SetupFolder, passphrase: str) -> KeyFile:
+    """Make the officer's key ahead of `announce`, and return its backup."""
+    with setup.locked():
+        _, held = _check(client, setup)
+        if held is None:
+            raise local_error(f"{setup.file}: its trustees make the keys", code="key-not-held")
+        backup = _make_key(client, setup, held, passphrase).read()
+    unlock_file(backup, passphrase)  # somebody else may have made it, with other words
+    return backup
+
+
+def freeze(client: Client, setup: SetupFolder, *, seen: str | None = None) -> ActionResult:
+    """Freeze the roll, and write the definition for the trustees. Raises NotDone without keys."""
+    with setup.locked():
+        if (written := _check_freeze(client, setup)) is None:
+            return setups.DONE
+        if seen not in {None, setup.file_hash()}:
+            return ActionResult(ActionOutcome.DRAFT_CHANGED)
+        if setups.is_taken(client, written.name):
+            return ActionResult(ActionOutcome.NAME_TAKEN)
+        return _freeze(client, setup, written)[1]
+
+
+def review_freeze(client: Client, setup: SetupFolder) -> Review:
+    """Run the guards of `freeze`, and return what the trustees would accept."""
+    with setup.locked():
+        seen = setup.file_hash()
+        if (written := _check_freeze(client, setup)) is None:
+            return Review(setups.require_definition(setup), is_done=True, warnings=(), seen=seen)
+        definition, warnings = (
+            _define(client, setup, written),
+            setups.draft_warnings(client, written),
+        )
+    return Review(definition, is_done=False, warnings=warnings, seen=seen)
+
+
+class Overview(NamedTuple):
+    """A setup with trustees: its next step, whom that waits for, and its warnings."""
+
+    step: Step
+    missing: Sequence[str]
+    definition: Definition | None
+    warnings: Sequence[str]
+    seen: str
+
+
+def overview(client: Client, setup: SetupFolder) -> Overview:
+    """Return where a setup with trustees stands. This changes nothing, and waits for no lock."""
+    seen, (written, _) = setup.file_hash(), setup.election()
+    (step, missing), definition = setup_status(setup, client.cluster_clock()), setup.definition()
+    warnings: Sequence[str] = ()
+    if definition is None:
+        warnings = setups.draft_warnings(client, written)
+        definition = _define(client, setup, written) if step == Step.FREEZE else None
+    elif step == Step.ANNOUNCE:
+        warnings = receipt_key_warnings(client, definition)
+    return Overview(step, missing, definition, warnings, seen)
+
+
+def _check(client: Client, setup: SetupFolder) -> tuple[Definition, WrittenElection | None]:
+    """Return the definition to announce, and the election's file if the officer holds the key."""
+    setups.clear_if_thawed(client, setup)
+    begun = setup.definition()
+    if begun is not None and not begun.key_holder and not setup.is_held:
+        return begun, None  # the trustees have signed it, whatever the file says now
+    written, terms = setup.election()
+    if not terms.key_holder:
+        return setups.require_definition(setup), None
+    if begun is not None and _is_of_another_election(client, begun, written):
+        setup.clear()
+    elif begun is not None and _describes(client, begun, written):
+        return begun, written
+    elif begun is not None and not setups.is_announced(client, begun):
+        raise local_error(
+            f"{setup.file}: was changed after the roll was frozen for it; "
+            f"first: {setups.command('thaw', setup)}",
+            code="changed-after-freeze",
+        )
+    setups.require_future_end(client, setup, written)
+    if setups.is_taken(client, written.name):
+        raise local_error(
+            f"there is an election named {written.name} already; choose another name",
+            code="election-name-taken",
+        )
+    election_id, name = bytes(ID_BYTES), client.officer_name()
+    placeholder = derive_keys(digest(b""), election_id).public(name)
+    return client.define_sealed(written, election_id, {name: placeholder}), written
+
+
+def _check_freeze(client: Client, setup: SetupFolder) -> WrittenElection | None:
+    """Return the election's file, or None if the roll is frozen for it already."""
+    setups.clear_if_thawed(client, setup)
+    if setup.definition() is not None:
+        return None
+    written, terms = setup.election()
+    if terms.key_holder:
+        first = setups.command("announce", setup)
+        raise LocalError(f"{setup.file}: this freezes the roll too: {first}")
+    if missing := missing_keys(_current_draft(setup), setup):
+        raise NotDone(
+            f"the keys of {setups.join_names(missing)} are not beside {setup.file}: "
+            + setups.hint(setup, f"quorate trustee new {setup.draft_file.name}")
+        )
+    setups.require_future_end(client, setup, written)
+    return written
+
+
+def _current_draft(setup: SetupFolder) -> Draft:
+    if (draft := setup.draft()) is None or setup.has_outgrown(draft):
+        what = "has no draft" if draft is None else "was changed since its draft"
+        first = setups.command("draft", setup)
+        raise local_error(f"{setup.file}: {what}; first: {first}", code="setup-not-drafted")
+    return draft
+
+
+def _is_of_another_election(client: Client, begun: Definition, written: WrittenElection) -> bool:
+    """Return whether the file was used before: on another cluster, or under another name."""
+    if begun.cluster != client.get_roll_head().cluster:
+        return True
+    return begun.title != written.name and setups.is_announced(client, begun)
+
+
+def _describes(client: Client, begun: Definition, written: WrittenElection) -> bool:
+    """Return whether the file still gives this definition."""
+    roll = client.get_roll_log()[: begun.roll.count]
+    facts = ClusterFacts(
+        begun.cluster, begun.ca, begun.nodes, roll, begun.opens_us, begun.other_cas
+    )
+    trustees = {each.name: each for each in begun.trustees}
+    again = build_definition(written, begun.election_id, trustees, facts)
+    return replace(again, salt=begun.salt) == begun
+
+
+def _make_key(
+    client: Client, setup: SetupFolder, written: WrittenElection, passphrase: str
+) -> ElectionKey:
+    """Return the officer's key. It is made under `passphrase` if there is none yet."""
+    if (begun := setup.definition()) is not None:
+        return ElectionKey.at(setup.file.parent, begun.election_id)
+    draft, _ = setup.write_draft(written.name, (client.officer_name(),))
+    key = ElectionKey.at(setup.file.parent, draft.election_id)
+    key.create(draft, passphrase)
+    forget_passphrases(setup.file.parent, setup.file.name)
+    return key
+
+
+def _saved_key(setup: SetupFolder) -> ElectionKey:
+    if (key := setups.key_of(setup)) is None:
+        raise local_error(f"{setup.file}: first make its key, and save it", code="key-unsaved")
+    forget_passphrases(setup.file.parent, setup.file.name)  # `make_key` may have been killed
+    return key
+
+
+def _freeze(
+    client: Client,
+    setup: SetupFolder,
+    written: WrittenElection,
+    officer: session.TrusteeSession | None = None,
+) -> tuple[Definition, ActionResult]:
+    """Freeze the roll and write the definition, unless that is done."""
+    if (definition := setup.definition()) is not None:
+        return definition, setups.DONE
+    if officer is not None:
+        name = client.officer_name()
+        setup.write_draft(written.name, (name,))
+        public = PublicKeys(officer.election_id, officer.keys.public(name))
+        setup.put(setup.own_keys_file, public.written)
+    definition = _define(client, setup, written)
+    for content in written.attachments.values():  # the nodes keep them while the roll is frozen
+        client.put_attachment(content)
+    act = client.freeze_roll(definition)
+    for _ in range(MAX_ATTEMPTS - 1):
+        if act.outcome != ActionOutcome.ROLL_DIFFERS:
+            break
+        act = client.freeze_roll(definition := _define(client, setup, written))
+    if act.outcome == ActionOutcome.DONE:
+        setup.put(setup.definition_file, definition.written)
+    return definition, act
+
+
+def _define(client: Client, setup: SetupFolder, written: WrittenElection) -> Definition:
+    """Build the definition from the roll as it is now, or as it was frozen for this setup."""
+    draft = _current_draft(setup)
+    return client.define_sealed(written, draft.election_id, setup.keys(draft))
+
+
+def _sign(
+    officer: session.TrusteeSession, definition: Definition
+) -> tuple[Sequence[Accept], Sequence[Signed]]:
+    """Accept and check a definition as its only trustee."""
+    accepts = (session.accept(officer, definition).accept,)
+    return accepts, (session.check(officer, AllAccepted(definition.e, accepts)).checked,)
+
+
+def _trustees_signatures(
+    setup: SetupFolder, definition: Definition
+) -> tuple[Sequence[Accept], Sequence[Signed]]:
+    accepts = setup.accepts(definition)
+    checked = setup.checked(definition, accepts)
+    signed = {each.by for each in checked} & {each.trustee for each in accepts}
+    if missing := setups.absent_trustees(definition, signed):
+        raise NotDone(
+            f"{missing} did not check the acceptances yet, or the file is not beside {setup.file}: "
+            + setups.hint(setup, f"quorate trustee check {setup.accepts_file.name}")
+        )
+    return accepts, checked

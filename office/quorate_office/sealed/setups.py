@@ -1,0 +1,204 @@
+"""An officer's steps before a sealed election is announced: drafting, collecting and giving up.
+
+Rule 1. A step that changes a setup holds its lock, so officers, commands and desks take turns.
+Rule 2. The draft is written first, and has the election's id. So the next run finds the key and
+        the freeze of a run that was killed, and makes no second one.
+Rule 3. An id that was thawed can never be announced. Any step that finds one clears the setup.
+Rule 4. A key is deleted only if no cluster can have announced its election.
+
+Everything here raises LocalError, and what the client raises.
+"""
+
+import shlex
+from collections.abc import Sequence
+from typing import NamedTuple
+
+from quorate_client import (
+    ActionOutcome,
+    ActionResult,
+    Client,
+    NotDone,
+    NotFound,
+    SealedElection,
+    WrittenElection,
+)
+from quorate_client.errors import local_error
+from quorate_client.validation import from_microseconds
+from quorate_common.messages import Message
+from quorate_counting.pitfalls import find_pitfalls
+from quorate_office.sealed.election_key import ElectionKey
+from quorate_office.sealed.passphrase import forget_passphrases
+from quorate_office.sealed.setup_folder import SetupFolder, missing_keys
+from quorate_office.weighting import count_weights, state_weighting
+from quorate_proto.signing.encoding import to_base64
+from quorate_record.formats.definition import Definition, format_fingerprint
+
+DONE = ActionResult(ActionOutcome.DONE)
+
+
+class Drafted(NamedTuple):
+    """The outcome of `draft`. `missing` are the trustees whose keys have not come yet."""
+
+    act: ActionResult
+    is_new: bool = False
+    missing: Sequence[str] = ()
+
+
+def draft(client: Client, setup: SetupFolder) -> Drafted:
+    """Check the election's file, and write the draft for which its trustees make their keys."""
+    with setup.locked():
+        clear_if_thawed(client, setup)
+        written, terms = setup.election()
+        if (frozen := setup.definition()) is not None:
+            raise local_error(
+                f"{setup.file}: the roll has been frozen for it since {setup.definition_file.name} "
+                f"was made (fingerprint {format_fingerprint(frozen.e)}). "
+                f"To change it: {command('thaw', setup)}",
+                code="setup-frozen",
+            )
+        require_future_end(client, setup, written)
+        if is_taken(client, written.name):
+            return Drafted(ActionResult(ActionOutcome.NAME_TAKEN))
+        warnings = draft_warnings(client, written)
+        act = ActionResult(ActionOutcome.DONE, warnings=warnings)
+        if terms.key_holder:
+            return Drafted(act)
+        made, is_new = setup.write_draft(written.name, terms.trustees)
+        return Drafted(act, is_new, missing_keys(made, setup))
+
+
+def collect(setup: SetupFolder) -> bool:
+    """Combine the trustees' acceptances, and return whether that is new. Raises NotDone."""
+    with setup.locked():
+        definition = require_definition(setup)
+        accepts = setup.accepts(definition)
+        if missing := absent_trustees(definition, {each.trustee for each in accepts}):
+            raise NotDone(
+                f"{missing} did not accept yet, or the file is not beside {setup.file}: "
+                + hint(setup, f"quorate trustee accept {setup.definition_file.name}")
+            )
+        return setup.put_accepts(definition, accepts)
+
+
+def thaw(client: Client, setup: SetupFolder, *, discard: bool = False) -> ActionResult:
+    """Give up a setup: unfreeze the roll, end the trustees' links, and delete the officer's key.
+
+    The election's file stays for another attempt, unless it is to be `discard`ed too.
+    """
+    with setup.locked():
+        if (election_id := setup.election_id()) is not None:
+            act, begun = client.unfreeze_roll(election_id), setup.definition()
+            if act.outcome == ActionOutcome.DONE:
+                _clear(client, setup, election_id)
+            elif act.outcome != ActionOutcome.ACT_REFUSED or _is_logged(client, "freeze", setup):
+                return act  # frozen, and yet refused: it is announced
+            elif begun is None:
+                _clear(client, setup, election_id)
+            elif discard or begun.cluster == client.get_roll_head().cluster:
+                setup.clear()  # frozen on another cluster, or before a restore: rule 4
+            else:
+                return act
+        if discard:
+            forget_passphrases(setup.file.parent, setup.file.name)
+            setup.delete()
+    return DONE
+
+
+def clear_if_thawed(client: Client, setup: SetupFolder) -> None:
+    """Finish a `thaw` that was killed, or that was done by the election's id. Hold the lock."""
+    election_id = setup.election_id()
+    if election_id is not None and _is_logged(client, "thaw", setup):
+        _clear(client, setup, election_id)
+
+
+def _clear(client: Client, setup: SetupFolder, election_id: bytes) -> None:
+    if setup.links() is not None:
+        client.put_relay(election_id, ())
+    ElectionKey.at(setup.file.parent, election_id).delete()
+    setup.clear()
+
+
+def _is_logged(client: Client, what: str, setup: SetupFolder) -> bool:
+    wanted = what, to_base64(setup.election_id() or b"")
+    return any(
+        (row.what, row.object.get("id")) == wanted for row in client.read_audit_log().actions
+    )
+
+
+def key_of(setup: SetupFolder) -> ElectionKey | None:
+    """Return the officer's key for a setup, if it was made."""
+    election_id = setup.election_id()
+    key = None if election_id is None else ElectionKey.at(setup.file.parent, election_id)
+    return key if key is not None and key.exists else None
+
+
+def find_sealed(client: Client, name: str) -> SealedElection:
+    """Return a sealed election. Raises NotFound, also for one that is not sealed."""
+    if not (e := client.get_election(name).sealed):
+        raise NotFound(f"{name}: its ballots are not sealed; this command is for sealed elections")
+    return client.get_sealed_election(name, e=e)
+
+
+def is_announced(client: Client, definition: Definition | None) -> bool:
+    """Return whether the cluster has exactly this election."""
+    try:
+        return bool(definition and client.get_election(definition.title).sealed == definition.e)
+    except NotFound:
+        return False
+
+
+def is_taken(client: Client, name: str) -> bool:
+    """Return whether an election has this name."""
+    try:
+        client.get_election(name)
+    except NotFound:
+        return False
+    return True
+
+
+def draft_warnings(client: Client, written: WrittenElection) -> list[Message]:
+    """Return warnings about the rules of an election's file, which no node has seen yet."""
+    weights = count_weights(client, written.definition.groups)
+    asked = state_weighting(written, weights).definition
+    return [Message(it.text, it.code, **it.params) for it in find_pitfalls(asked, weights)]
+
+
+def require_future_end(client: Client, setup: SetupFolder, written: WrittenElection) -> None:
+    """Refuse an election in which nobody could vote."""
+    if (ends := from_microseconds(written.definition.ends_us)) <= client.cluster_clock():
+        raise local_error(
+            f"{setup.file}: ends ({ends:%Y-%m-%d %H:%M} UTC) has passed, so nobody could vote; "
+            "nothing was sent",
+            code="setup-ended",
+        )
+
+
+def require_definition(setup: SetupFolder) -> Definition:
+    """Return the definition for which the roll is frozen."""
+    if (definition := setup.definition()) is None:
+        first = command("freeze" if setup.draft() else "draft", setup)
+        raise local_error(
+            f"{setup.definition_file}: is missing; first: {first}", code="setup-not-frozen"
+        )
+    return definition
+
+
+def absent_trustees(definition: Definition, numbers: set[int]) -> str:
+    """Name the trustees who lack these numbers."""
+    trustees = enumerate(definition.trustees, 1)
+    return join_names([each.name for number, each in trustees if number not in numbers])
+
+
+def join_names(names: Sequence[str]) -> str:
+    """Join names as in a sentence: `A, B and C`."""
+    return " and ".join(filter(None, (", ".join(names[:-1]), *names[-1:])))
+
+
+def hint(setup: SetupFolder, by_hand: str) -> str:
+    """Return the command that moves trustees on. It depends on whether they have links."""
+    return by_hand if setup.links() is None else command("trustees", setup)
+
+
+def command(step: str, setup: SetupFolder) -> str:
+    """Return a step's command, for an error's text."""
+    return f"quorate election {step} {shlex.quote(str(setup.file))}"
