@@ -31,8 +31,9 @@ from quorate_office.elections import drafting
 from quorate_office.i18n import SOURCE_LANGUAGE, translations
 from quorate_office.mail import Mailer
 from quorate_office.roll.apply import RollUpdater
-from quorate_office.roll.credentials import CodeList
+from quorate_office.roll.credentials import CODES_FILE, CodeList, open_codes
 from quorate_office.roll.csv_import import ListOptions, read_member_list
+from quorate_office.roll.directory import Directory
 from quorate_office.roll.plan import Plan, compare
 from quorate_office.store.database import STORE_FILE, Store
 from quorate_office.store.released import Documents
@@ -41,7 +42,6 @@ from quorate_proto.v1.roll_pb2 import Voter
 
 __all__ = ["GROUP", "begin", "end", "is_practice", "is_running"]
 
-CODES_FILE = "letters.csv"
 MARKER = "practice.txt"
 DURATION = timedelta(days=7)
 SAMPLE_MEMBERS = ("Alex", "Billie", "Charlie", "Dana", "Eli")
@@ -76,13 +76,17 @@ def begin(client: Client, folder: Path, *, language: str = SOURCE_LANGUAGE) -> s
     """
     with Store(folder) as store:
         Documents(store, PRACTICE).put(MARKER, _MARKER_TEXT)
+    letters = open_codes(folder / CODES_FILE)
     rows = (f"{name} Sample,{name.lower()}@example.org" for name in SAMPLE_MEMBERS)
     sheet = "\n".join(("name,email", *rows)).encode()
     entries = read_member_list(sheet, folder / "samples.csv", ListOptions())
-    plan = compare(entries, _sample_members(client), group=GROUP)
-    updater = RollUpdater(client, CodeList(folder / CODES_FILE), lambda _: None)
-    _check_roll(updater.apply(plan))
+    updater = RollUpdater(client, letters, lambda _: None)
+    with updater.locked():
+        _check_roll(updater.apply(compare(entries, _sample_members(client, letters), group=GROUP)))
+        return _open_election(client, folder, language)
 
+
+def _open_election(client: Client, folder: Path, language: str) -> str:
     elections = client.list_elections(page_size=_PAGE_SIZE)
     for election in elections:
         if is_practice(election.groups) and election.state == ElectionState.OPEN:
@@ -112,15 +116,18 @@ def end(client: Client, folder: Path) -> None:
         if is_practice(election.groups) and election.state != ElectionState.ANNULLED:
             Mailer(folder).forget(election.name)
             _check_action(client.annul_election(election.name, reason="Practice").outcome)
-    plan = Plan(absent=_sample_members(client))
-    _check_roll(RollUpdater(client, None, lambda _: None).apply(plan, remove=True))
-    CodeList(folder / CODES_FILE).drop_group(GROUP)
+    letters = open_codes(folder / CODES_FILE)
+    with RollUpdater(client, letters, lambda _: None).locked():
+        plan = Plan(absent=_sample_members(client, letters))
+        _check_roll(RollUpdater(client, None, lambda _: None).apply(plan, remove=True))
+        letters.drop_group(GROUP)
     with Store(folder) as store:
         Documents(store, PRACTICE).delete(MARKER)
 
 
-def _sample_members(client: Client) -> list[Voter]:
-    return [voter for voter in client.list_voters(page_size=_PAGE_SIZE) if voter.group == GROUP]
+def _sample_members(client: Client, letters: CodeList) -> list[Voter]:
+    found = Directory(client, letters).search(group=GROUP).members
+    return [client.get_voter(each.login_id) for each in found]
 
 
 def _is_practice_draft(client: Client, name: str) -> bool:

@@ -6,10 +6,12 @@ from typing import NamedTuple
 from quorate_client import ActionOutcome, ActionResult, Client, NotFound, WrittenElection
 from quorate_client.validation import from_microseconds
 from quorate_common.messages import Message
+from quorate_common.sample_members import GROUP
 from quorate_counting.definition import Definition
 from quorate_counting.questions import attachments_of
 from quorate_office.election_toml import Table, read_attachment, write_attachments
 from quorate_office.elections.refusals import EndPassedError, Refused
+from quorate_office.roll.directory import Directory
 from quorate_office.sealed.election_files import save_election
 from quorate_office.weighting import count_weights, state_weighting
 from quorate_proto.signing.encoding import digest, from_json, to_json
@@ -57,6 +59,12 @@ def require_future_end(client: Client, definition: Definition) -> None:
     if (ends := from_microseconds(definition.ends_us)) <= client.cluster_clock():
         problem = f"ends ({ends:%Y-%m-%dT%H:%M:%SZ}) has passed, so nobody could vote"
         raise EndPassedError(Message(f"{problem}; nothing was sent", "end-passed"))
+
+
+def group_sizes(directory: Directory) -> dict[str, int]:
+    """Return the size of each group, by name. Sample members count only if there are no others."""
+    sizes = directory.counts().by_group
+    return {group: size for group, size in sizes.items() if group != GROUP} or sizes
 
 
 class SavedDraft(NamedTuple):

@@ -3,7 +3,6 @@
 The preview uses the voters' own templates. It can be filled in and reviewed, and casts nothing.
 """
 
-from collections import Counter
 from collections.abc import Sequence
 from dataclasses import replace
 from functools import partial
@@ -20,6 +19,7 @@ from quorate_office.election_toml import Table, write_attachments
 from quorate_office.elections import drafting
 from quorate_office.elections.drafting import definition_of
 from quorate_office.elections.refusals import EndPassedError, Refused
+from quorate_office.roll.directory import Directory
 from quorate_office.runoff import questions_to_repeat, sealed_terms
 from quorate_proto.signing.encoding import from_base64, to_base64
 from quorate_proto.v1.election_pb2 import Election
@@ -113,11 +113,11 @@ async def _fields_of_repeat(ctx: DeskContext, name: str) -> FormFields:
 
 
 async def count_groups(ctx: DeskContext) -> dict[str, int]:
-    """Return the size of each group, by name. Sample members count only if there are no others."""
-    sizes = Counter([each.group async for each in ctx.client.list_voters(page_size=PAGE_SIZE)])
-    if len(sizes) > 1:
-        del sizes[practice.GROUP]
-    return dict(sorted(sizes.items()))
+    """Return the size of each group, by name."""
+    try:
+        return await ctx.desk.members(drafting.group_sizes)
+    except LocalError:  # the members' pages report a damaged code list
+        return await ctx.desk.run(lambda client: drafting.group_sizes(Directory(client, None)))
 
 
 @desk_page

@@ -16,7 +16,7 @@ from quorate_web.server.request import redirect
 async def begin(ctx: DeskContext) -> Response:
     """Begin a practice election, and show it."""
     work = partial(practice.begin, folder=ctx.desk.folder, language=ctx.language)
-    return redirect("/election", name=await ctx.desk.run_with_codes(work))
+    return redirect("/election", name=await ctx.desk.run(work))
 
 
 @desk_page
@@ -30,7 +30,7 @@ async def confirm_end(ctx: DeskContext) -> Response:
 @desk_page
 async def end(ctx: DeskContext) -> Response:
     """End the practice."""
-    await ctx.desk.run_with_codes(partial(practice.end, folder=ctx.desk.folder))
+    await ctx.desk.run(partial(practice.end, folder=ctx.desk.folder))
     return redirect("/")
 
 
