@@ -28,7 +28,7 @@ _HURRIED = {
     "quorate_node.sealed.record.sync_task.MIN_POLL_S": 0.03,
     "quorate_node.timers.MAX_SLEEP_S": 0.1,
     "quorate_node.timers.MIN_POLL_S": 0.03,
-    "quorate_office.mail.background.RETRY_S": 0.02,
+    "quorate_office.jobs.mail.RETRY_S": 0.02,
     "quorate_office.mail.mailer._LOCK_POLL_S": 0.02,
     "quorate_office.sealed.actions.POLL_INTERVAL_S": 0.02,
     "quorate_record.trustees.keystore.SCRYPT_COST": 2,

@@ -16,8 +16,8 @@ from quorate_client import (
 )
 from quorate_common.system import LINUX
 from quorate_counting.publishing.publication import Publication
+from quorate_office.jobs.mail import BackgroundSender
 from quorate_office.jobs.runner import Runner
-from quorate_office.mail.background import BackgroundSender
 from quorate_office.organisation import Organisation
 from quorate_office.roll.credentials import CODES_FILE, CodeList, open_codes
 from quorate_office.roll.directory import Directory

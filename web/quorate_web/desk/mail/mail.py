@@ -13,8 +13,8 @@ from starlette.responses import Response
 
 from quorate_client import ElectionState, LocalError
 from quorate_office import practice
+from quorate_office.jobs.mail import Run
 from quorate_office.mail import FAILED, PENDING, Delivery, Kind, Mailer, Plan, Request, State, Words
-from quorate_office.mail.background import Run
 from quorate_office.mail_account import SettingError
 from quorate_proto.signing.confusables import name_key
 from quorate_proto.v1.election_pb2 import Election

@@ -9,9 +9,9 @@ from typing import NamedTuple
 from quorate_client import LocalError
 from quorate_common.commands import command_output
 from quorate_office import practice
+from quorate_office.jobs.mail import BackgroundSender
 from quorate_office.letters.mailing import election_or_meeting
 from quorate_office.mail import Batch, Kind, Mailer, State
-from quorate_office.mail.background import BackgroundSender
 from quorate_office.organisation import Organisation
 from quorate_proto.v1.election_pb2 import Election
 from quorate_web.desk.request import DeskContext
