@@ -41,6 +41,7 @@ class Office(ExitStack):
         self._folder = Path(self.enter_context(tempfile.TemporaryDirectory()))
         self.enter_context(LocalCluster(self._folder / "cluster", nodes=1))
         self._server, self._serial = self.enter_context(MailServer()), count()
+        self._proxies = count(1)
         self._set_up(members)
         command = [sys.executable, "-m", "quorate_web.desk", "--cluster=cluster", "--no-browser"]
         self._desk = self.enter_context(
@@ -59,7 +60,8 @@ class Office(ExitStack):
         ends = (datetime.now(UTC) + timedelta(days=7)).isoformat(timespec="seconds")
         files = {
             "members.csv": "\n".join(["name,email,member number,group", *rows]),
-            "agm.toml": 'name = "agm"\ngroups = ["members"]\n',
+            "agm.toml": 'name = "agm"\ngroups = ["members"]\nmax_proxies = 50\n[[questions]]\n'
+            f'text = "Discharge?"\nmethod = "motion"\nexcluded = ["{RARE}"]\n',
             "board.toml": f'name = "board"\ntitle = "Board"\ngroups = ["members"]\nends = {ends}\n'
             'sealed = false\n[[questions]]\ntext = "Who?"\nchoices = ["Ann", "Ben"]\n',
         }
@@ -93,6 +95,18 @@ class Office(ExitStack):
         given = {"display_name": name, "email": f"{name}@example.org", "group": "members"}
         self._send(self.get("/voter/new", "/voter/save"), "/voter/save", given, name)
 
+    def check_in(self) -> None:
+        """Open the door's page, check in the first who is absent, and follow to the next page."""
+        page = self.get("/meeting/door?name=agm&only=absent", "arrives")
+        number = page.partition('name="arrives" value="')[2].partition('"')[0]
+        self._send(page, "/meeting/check", {"arrives": number}, "is checked in")
+
+    def give_proxy(self) -> None:
+        """Open the proxies' page, give the last member another proxy, and follow."""
+        given = {"member": f"m{next(self._proxies)}@example.org", "holder": RARE[:5]}
+        page = self.get("/meeting/proxies?name=agm", "/meeting/proxy")
+        self._send(page, "/meeting/proxy", given, "holds the proxy")
+
     def queue_invitations(self) -> None:
         """Begin to send. The server soon refuses the sender, so most invitations stay queued."""
         self._server.script["MAIL", ""] = [None] * MAILS_SENT + ["550 5.7.1 blocked"] * 1000
@@ -123,6 +137,12 @@ BEFORE_MAIL: Mapping[str, Click] = {
     "Search for a common name": _page("/roll?q=Esther", "Esther Family"),
     "Add a member (form, save, page)": Office.add_member,
     "Search at the door": _page(f"/meeting/door?name=agm&q={RARE[:5]}", RARE),
+    "Door, those absent": _page("/meeting/door?name=agm&only=absent", "Agnes Family"),
+    "Check in (form, save, page)": Office.check_in,
+    "Proxy (form, save, page)": Office.give_proxy,
+    "Proxies' page": _page("/meeting/proxies?name=agm", "Revoke"),
+    "Chair's page": _page("/meeting?name=agm", RARE),
+    "Minutes": _page("/meeting/minutes?name=agm", RARE),
     "Mail overview": _page("/mail", "Board"),
     "Invitations' form": _page("/mail?election=board", "/mail/write"),
 }

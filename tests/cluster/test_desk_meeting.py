@@ -8,7 +8,7 @@ import pytest
 import segno
 
 from quorate_client import Client, LocalError, VoterKey
-from quorate_office.meetings.attendance import door_code
+from quorate_office.meetings.members import door_code
 from quorate_office.roll.apply import RollUpdater
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.csv_import import Entry
@@ -25,6 +25,7 @@ pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 NAMES = [f"Member {number:02}" for number in range(40)]
 YES, NO = 0, 1
+TABS = "present", "absent"
 
 
 @pytest.fixture(scope="module")
@@ -105,6 +106,11 @@ def test_proxies_and_the_door_decide_the_quorum(desk, client, letters) -> None:
     assert "two different members" in proxy(5, 5)
     assert "matches several" in desk.press("Save the proxy", {"member": "member", "holder": "01"})
 
+    assert NAMES[39] not in desk.browser.get("/meeting/proxies?name=spring").text
+    assert desk.browser.get("/meeting/members?name=spring&q=ber+39").json() == {
+        "names": [NAMES[39]]
+    }
+
     desk.follow("Door")
     desk.press("Begin the meeting")
     Hall(client, letters, "spring").arrive(*range(3, 17))
@@ -116,6 +122,11 @@ def test_proxies_and_the_door_decide_the_quorum(desk, client, letters) -> None:
     desk.press("Search", {"q": door_code(letters[NAMES[1]].number)})
     assert "1 member matches" in desk.press("Search", {"q": "ber 02"})
     assert "Reached 20 needed" in desk.press("Check in: Member 02")
+
+    present, absent = (desk.open(f"/meeting/door?name=spring&only={it}") for it in TABS)
+    assert (present.count("Check out:"), present.count("Check in:")) == (17, 0)
+    assert (absent.count("Check out:"), absent.count("Check in:")) == (0, 23)
+    desk.follow("Door")
 
     desk.press("Check out: Member 02")
     assert "nobody represents: Member 33" in desk.text

@@ -62,6 +62,7 @@ class Secretary:
     def __call__(self, line, exit_code=0):
         code, (out, err) = main(shlex.split(line)), self._capsys.readouterr()
         assert code == exit_code, out + err
+        self.notes = err
         return err if exit_code else out
 
     def json(self, line):
@@ -116,6 +117,7 @@ def test_a_meeting_with_proxies_and_a_late_arrival_ends_in_its_minutes(run):
 
     assert "16 of 40 members present, 2 represented" in run("meeting check-out agm 'Member 03'")
     assert "17 of 40 members present, 1 represented" in run("meeting check-in agm 'Member 22'")
+    assert "Member 22: their proxy for Member 01 has ended" in run.notes
     run("meeting open agm")
     assert run.cast("agm-2", 22, YES) == "COUNTED"
     assert run.json("meeting close agm")["outcomes"][0]["decision"] == "no-quorum"

@@ -4,15 +4,17 @@ from hashlib import sha256
 
 import pytest
 
-from quorate_client import Client
+from quorate_client import Client, RollChange
 from quorate_office.erasure.stores import StoredPeople
 from quorate_office.meetings import chairing, votes
-from quorate_office.meetings.attendance import give_proxy
+from quorate_office.meetings.door import give_proxy, set_attendance
 from quorate_office.meetings.minutes import read_minutes
 from quorate_office.meetings.minutes_page import write_minutes
 from quorate_office.roll.credentials import CodeList
+from quorate_office.roll.directory import Directory
 from quorate_office.roll.members import add_member, edit_member, remove_member
 from quorate_office.store.database import Store
+from quorate_proto.signing.roll import Remove
 from quorate_record.meetings import MeetingTerms
 from support.cluster import LocalCluster
 
@@ -41,7 +43,10 @@ class Club:
         chairing.begin_meeting(client, self.name)
         for each in (self.ann, self.ben, self.cyn):
             assert client.set_attendance(self.name, each.number)
-        give_proxy(client, self.letters, self.name, self.dee, self.ann)
+        self.proxy(self.dee, self.ann)
+
+    def proxy(self, member, holder):
+        return give_proxy(Directory(self.client, self.letters), self.name, member, holder)
 
     def add(self, name, weight=1):
         name = f"{name} {self.name}"
@@ -54,6 +59,11 @@ class Club:
         edit_member(self.client, self.letters, self.ann.login_id, display_name="Zoe", weight=9)
         remove_member(self.client, self.ben.login_id)
         self.add("Eve", 7)
+
+    def remove_and_die(self, member):
+        """Leave what a removal leaves that is killed before it ends the member's proxies."""
+        assert self.client.change_roll([RollChange(Remove(member.number), member.login_id)]).done
+        assert self.client.get_meeting(self.name, numbers=True).proxies
 
     def minutes(self):
         return read_minutes(self.client, self.folder, self.letters, self.name)
@@ -93,6 +103,26 @@ def test_an_ending_that_dies_after_the_cluster_has_it_keeps_the_names(client, cl
         club.end()
     club.change_roll()
     assert club.listed() == EVERYBODY
+
+
+@pytest.mark.parametrize("removed", ["member", "holder"])
+def test_the_proxy_of_an_interrupted_removal_neither_counts_nor_blocks(client, club, removed):
+    club.remove_and_die(club.dee if removed == "member" else club.ann)
+    assert client.get_meeting(club.name).presence.represented.voters == 0
+    member, holder = (club.add("Eve"), club.ann) if removed == "member" else (club.dee, club.ben)
+    club.proxy(member, holder)
+    meeting = client.get_meeting(club.name, numbers=True)
+    assert [each[:2] for each in meeting.proxies] == [(member.number, holder.number)]
+    assert meeting.presence.represented.voters == 1
+
+
+def test_the_proxy_of_an_interrupted_removal_is_not_announced_and_ends_in_the_minutes(client, club):
+    club.remove_and_die(club.dee)
+    directory = Directory(client, club.letters)
+    assert not set_attendance(directory, club.name, club.ann.number, present=False).notes
+    club.end()
+    [[proxy]] = [each.proxies for each in club.minutes().attendance if each.proxies]
+    assert proxy.ended_us
 
 
 def test_a_meeting_that_ended_elsewhere_has_the_weights_of_its_end(client, club):

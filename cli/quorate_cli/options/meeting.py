@@ -8,12 +8,12 @@ import typer
 
 from quorate_cli.options.common import file_option, name_argument
 from quorate_cli.options.mail_account import as_option_error, with_given
-from quorate_client import Client, LocalError, Meeting
+from quorate_client import Client, LocalError
 from quorate_office.mail.mailer import CODES_FILE
-from quorate_office.meetings.attendance import find_member, members_of
+from quorate_office.meetings.members import MeetingMembers
 from quorate_office.organisation import Organisation
-from quorate_office.roll.credentials import CodeList
-from quorate_office.roll.members import Member, list_members
+from quorate_office.roll.credentials import CodeList, open_codes
+from quorate_office.roll.directory import Directory, Member
 
 MEMBER_HELP = "A name or a part of it, a member number or an e-mail address."
 
@@ -50,12 +50,12 @@ def code_list(codes: Path | None) -> CodeList | None:
     path = codes or Path(CODES_FILE)
     if codes is not None and not path.exists():
         raise LocalError(f"{path}: no such file; `quorate roll import --codes` writes it")
-    return CodeList(path) if path.exists() else None
+    return open_codes(path) if path.exists() else None
 
 
 def find_members(
-    client: Client, letters: CodeList | None, meeting: Meeting, typed: Iterable[str]
-) -> list[Member]:
+    client: Client, codes: Path | None, meeting: str, typed: Iterable[str]
+) -> tuple[Directory, list[Member]]:
     """Return the meeting's member for each text. Raises LocalError unless it fits exactly one."""
-    members = members_of(list_members(client, letters), meeting.terms)
-    return [find_member(members, text) for text in typed]
+    terms, directory = client.get_meeting(meeting).terms, Directory(client, code_list(codes))
+    return directory, list(map(MeetingMembers(directory, terms).find, typed))

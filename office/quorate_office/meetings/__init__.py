@@ -1,7 +1,8 @@
 """The officers' tools for a meeting, which the desk and the command line share.
 
-`attendance` finds members, and says who is there and who holds whose proxy. `votes` drafts, opens
-and closes votes, and `secret` holds the key of the secret ones. `minutes` collects what happened.
+`chairing` begins and ends one. `members` finds members, and `door` checks them in and records their
+proxies. `agenda` drafts votes, `votes` opens and closes them, and `secret` counts the secret ones.
+`minutes` collects what happened, with the `attendance`.
 `weighting` says how votes count, and `guards` which steps are mistakes.
 A change that the cluster refuses raises `refusals.MeetingRefused`.
 """

@@ -5,6 +5,7 @@ from typing import NamedTuple
 
 from quorate_client import ActionOutcome, Client, LocalError, MeetingState, NotFound
 from quorate_office.meetings import guards, participants, secret
+from quorate_office.meetings.door import end_stale_proxies
 from quorate_office.meetings.meeting_key import retire
 from quorate_office.meetings.refusals import MeetingRefused, require
 from quorate_office.roll.credentials import CodeList
@@ -21,6 +22,7 @@ def begin_meeting(client: Client, name: str) -> bool:
     """Let members check in. Return whether they could not before. Raises MeetingRefused."""
     if is_new := client.get_meeting(name).state != MeetingState.OPEN:
         require(client.begin_meeting(name))
+    end_stale_proxies(client, name)
     return is_new
 
 
@@ -36,6 +38,7 @@ def end_meeting(
         if not force and (objection := guards.objection_to_ending(meeting)):
             raise LocalError(objection)
         if meeting.state == MeetingState.OPEN:
+            end_stale_proxies(client, name)
             participants.keep_names(client, folder, letters, meeting)
         act = client.end_meeting(name)
         if is_new := act.outcome != ActionOutcome.MEETING_ENDED:  # or another officer was faster

@@ -20,11 +20,11 @@ from quorate_office.election_toml import (
     read_toml_file,
 )
 from quorate_office.meetings import weighting
-from quorate_office.meetings.attendance import find_member, members_of
 from quorate_office.meetings.changes import change_meeting
+from quorate_office.meetings.members import MeetingMembers
 from quorate_office.meetings.votes import draft_of
 from quorate_office.roll.credentials import CodeList
-from quorate_office.roll.members import list_members
+from quorate_office.roll.directory import Directory
 from quorate_proto.signing.confusables import legibility_error
 from quorate_record.formats.definition import SMALL_CLASS_POLICIES
 from quorate_record.meetings import ID_BYTES, MAX_PROXIES_HELD, MeetingTerms, VoteDraft
@@ -267,11 +267,11 @@ def _drafts(
     client: Client, letters: CodeList | None, written: WrittenMeeting
 ) -> dict[str, VoteDraft]:
     """Return the drafts by name, with the numbers of their excluded members."""
-    excludes = any(vote.excluded for vote in written.votes)
-    members = members_of(list_members(client, letters), written.terms) if excludes else []
+    drafts = {f"{written.name}-{at}": vote.draft for at, vote in enumerate(written.votes, 1)}
+    if not any(vote.excluded for vote in written.votes):
+        return drafts
+    members = MeetingMembers(Directory(client, letters), written.terms)
     return {
-        f"{written.name}-{place}": replace(
-            draft, excluded=tuple(find_member(members, each).number for each in excluded)
-        )
-        for place, (draft, excluded) in enumerate(written.votes, 1)
+        name: replace(draft, excluded=tuple(members.find(each).number for each in vote.excluded))
+        for (name, draft), vote in zip(drafts.items(), written.votes, strict=True)
     }

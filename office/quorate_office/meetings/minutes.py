@@ -9,11 +9,11 @@ from quorate_client import AuditLogEntry, Client, Meeting, MeetingState, Meeting
 from quorate_client.api.audit_log import sealed_names, with_election_names
 from quorate_counting.publishing.publication import Publication
 from quorate_office.i18n import SOURCE_LANGUAGE
-from quorate_office.meetings.attendance import Attendee, attendees
-from quorate_office.meetings.participants import fixed_participants, forget_deleted
+from quorate_office.meetings.attendance import Attendee, attendees, by_name
+from quorate_office.meetings.participants import fixed_participants, forget_deleted, numbers_in
 from quorate_office.meetings.votes import read_result
 from quorate_office.roll.credentials import CodeList
-from quorate_office.roll.members import list_members
+from quorate_office.roll.directory import Directory
 
 
 class VoteRecord(NamedTuple):
@@ -27,7 +27,7 @@ class VoteRecord(NamedTuple):
 
 
 class Minutes(NamedTuple):
-    """A meeting so far. `attendance` has all its members, and `votes` also those never opened.
+    """A meeting so far. `attendance` has those who took part, and `votes` also the unopened.
 
     `officers` has a row of the audit log for each person who ran it through a shared certificate.
     """
@@ -39,14 +39,18 @@ class Minutes(NamedTuple):
 
 
 def read_attendance(
-    client: Client, folder: Path, letters: CodeList | None, name: str
+    client: Client, folder: Path, letters: CodeList | None, name: str, *, everybody: bool = False
 ) -> tuple[Meeting, list[Attendee]]:
-    """Return a meeting, and its members by name. Raises NotFound.
+    """Return a meeting, and those who took part or else `everybody`, by name. Raises NotFound.
 
     Once it has ended, its totals and those who took part are as they were then.
     """
     meeting, events = client.get_meeting(name), client.list_attendance(name)
-    roll = list_members(client, letters)
+    directory = Directory(client, letters)
+    if everybody:
+        roll = directory.search().members
+    else:
+        roll = by_name(directory.by_numbers(numbers_in(meeting, events)).values())
     if meeting.is_attendance_deleted:
         forget_deleted(client, folder)
     elif meeting.state == MeetingState.ENDED:

@@ -19,11 +19,11 @@ from typing import NamedTuple
 
 from quorate_client import AttendanceEvent, AuditLog, Client, Meeting, NotFound, PermissionDenied
 from quorate_counting.rules import Headcount, Presence
-from quorate_office.meetings.attendance import attendees, unnamed_member
+from quorate_office.meetings.attendance import attendees, by_name, unnamed_member
 from quorate_office.roll.credentials import CodeList
-from quorate_office.roll.members import Member, list_members
+from quorate_office.roll.directory import Directory, Member
+from quorate_office.roll.roll_copy import voters_by_number
 from quorate_office.store.database import STORE_FILE, Store
-from quorate_proto.signing.confusables import name_key
 from quorate_proto.signing.encoding import from_json, to_base64, to_json
 from quorate_proto.signing.roll import Add, Change, Remove, parse_change
 
@@ -81,7 +81,7 @@ def fixed_participants(
                         (meeting.ended_us, to_json(totals.as_json()), json.dumps(weights), key),
                     )
         [(key, presence, written)] = store.query(select, which)
-        _follow_erasures(client, store, letters, key)
+        _follow_erasures(client, store, key)
         rows = store.query(
             "SELECT number, login, display_name, member_number FROM meeting_names "
             "WHERE meeting = ?",
@@ -94,8 +94,9 @@ def fixed_participants(
         for number, login, name, own in rows
         if number in members
     ]
-    named.sort(key=lambda each: (list(map(name_key, each.display_name.split())), each.login_id))
-    return Participants([*named, *unnamed.values()], Presence.from_json(from_json(presence)))
+    return Participants(
+        [*by_name(named), *unnamed.values()], Presence.from_json(from_json(presence))
+    )
 
 
 def forget_deleted(client: Client, folder: Path) -> None:
@@ -137,10 +138,15 @@ def _names(
     client: Client, letters: CodeList | None, numbers: Collection[int]
 ) -> list[tuple[int, str, str, str]]:
     """Return the rows of `meeting_names`. Those of former members come from the code list."""
-    rows = {it.number: (it.name, it.display_name, it.member_number) for it in letters or ()}
-    for each in list_members(client, letters):
-        rows[each.number] = each.login_id, each.display_name, each.member_number
-    return [(number, *rows[number]) for number in numbers if number in rows]
+    directory = Directory(client, letters)
+    sql = """SELECT number, login, iif(shown_as = '', login, shown_as), member_number
+        FROM json_each(?) CROSS JOIN codes ON number = value WHERE +list = ?"""
+    rows = {
+        it[0]: it for it in directory.store.query(sql, (json.dumps([*numbers]), directory.list))
+    }
+    for number, each in directory.by_numbers(numbers).items():
+        rows[number] = number, each.login_id, each.display_name, each.member_number
+    return list(rows.values())
 
 
 def _weigh(
@@ -181,13 +187,13 @@ def _first_batch_after(log: AuditLog, meeting: Meeting) -> object:
     return next((row.object["seq"] for row in later if row.what == "roll"), math.inf)
 
 
-def _follow_erasures(client: Client, store: Store, letters: CodeList | None, key: int) -> None:
+def _follow_erasures(client: Client, store: Store, key: int) -> None:
     """After an erasure, ask the nodes about each participant who has left the roll."""
     erasures = sum(row.what == "erase" for row in client.read_audit_log().actions)
     if store.query("SELECT 1 FROM meetings WHERE id = ? AND erasures = ?", (key, erasures)):
         return
     named = dict(store.query("SELECT number, login FROM meeting_names WHERE meeting = ?", (key,)))
-    former = named.keys() - {each.number for each in list_members(client, letters)}
+    former = named.keys() - {each.number for each in voters_by_number(client, named)}
     with suppress(PermissionDenied):  # only a registrar may ask
         erased = [named[each] for each in former if not client.plan_erasure(named[each]).known]
         with store.transaction() as database:

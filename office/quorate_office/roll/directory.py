@@ -88,6 +88,7 @@ class Directory:
         groups: Collection[str] | None = None,
         without_email: bool = False,
         without_code: bool = False,
+        numbers: Collection[int] | None = None,
         without_numbers: Collection[int] = (),
         offset: int = 0,
         limit: int = -1,
@@ -98,6 +99,9 @@ class Directory:
         if groups is not None:
             where += f" AND group_name {_IN_LIST}"
             values.append(json.dumps([*groups]))
+        if numbers is not None:
+            where += f" AND number {_IN_LIST}"
+            values.append(json.dumps([*numbers]))
         if without_numbers:
             where += f" AND number NOT {_IN_LIST}"
             values.append(json.dumps([*without_numbers]))
@@ -112,7 +116,7 @@ class Directory:
         members = [_member(*r) for r in self.store.query(sql, (self.list, *values, limit, offset))]
         if len(members) != limit and (members or not offset):
             return Found(members, offset + len(members))
-        if text or without_numbers or without_code:
+        if text or numbers is not None or without_numbers or without_code:
             [(total,)] = self.store.query(f"SELECT count(*) {rows}", (self.list, *values))
             return Found(members, total)
         counts = self.counts(groups)

@@ -2,7 +2,7 @@
 
 import asyncio
 from collections import defaultdict
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import NamedTuple, TypeVar, cast
@@ -12,17 +12,14 @@ from babel.localtime import LOCALTZ
 
 from quorate_client import (
     Client,
-    SealedElection,
 )
 from quorate_common.system import LINUX
-from quorate_counting.publishing.publication import Publication
 from quorate_office.jobs.mail import BackgroundSender
 from quorate_office.jobs.runner import Runner
 from quorate_office.organisation import Organisation
 from quorate_office.roll.credentials import CODES_FILE, CodeList, open_codes
 from quorate_office.roll.directory import Directory
 from quorate_web.server.forms import FormFields
-from quorate_web.server.i18n import Text
 from quorate_web.server.rendering import Renderer
 from quorate_web.server.request import (
     Site,
@@ -39,43 +36,6 @@ class StoredResponse(NamedTuple):
 
     pages: Mapping[Language, str]
     status: int
-
-
-class Notice(NamedTuple):
-    """The outcome of an action, for the page that follows: a title, and paragraphs."""
-
-    tone: str
-    texts: Sequence[Text]
-
-
-@dataclass(slots=True)
-class SecretCount:
-    """The count of a meeting's secret vote. `waits_for` and `name` are as in its `Progress`."""
-
-    task: asyncio.Task[None] | None = None
-    waits_for: str = ""
-    name: str = ""
-    problem: Text | None = None
-
-
-class CountedVote(NamedTuple):
-    """The result of a meeting's vote, and its sealed election if it was secret."""
-
-    publication: Publication
-    sealed: SealedElection | None
-
-
-@dataclass(slots=True)
-class LiveMeetings:
-    """What the pages of meetings keep between requests. All of it can be read again."""
-
-    notices: dict[str, Notice] = field(default_factory=dict[str, Notice])
-    secret_counts: dict[str, SecretCount] = field(default_factory=dict[str, SecretCount])
-    closed_by: dict[str, str] = field(default_factory=dict[str, str])
-    results: dict[tuple[str, int], CountedVote] = field(
-        default_factory=dict[tuple[str, int], CountedVote]
-    )
-    member_names: dict[int, str] = field(default_factory=dict[int, str])
 
 
 @dataclass(slots=True)
@@ -109,7 +69,6 @@ class DeskState(_TaskStates):
     jobs: Runner = field(default_factory=Runner)
     sender: BackgroundSender | None = None
     codes_lock: asyncio.Lock = field(default_factory=asyncio.Lock)
-    meetings: LiveMeetings = field(default_factory=LiveMeetings)
 
 
 def keep_recent(recent: dict[str, T], key: str, value: T) -> None:

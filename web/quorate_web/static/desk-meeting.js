@@ -1,6 +1,7 @@
 // Keeps a meeting's pages up to date, and guards the chair's buttons against a double click.
 
 import { setUpDoor } from "./desk-door.js";
+import { setUpProxies } from "./desk-proxies.js";
 import { pause } from "./desk-refresh.js";
 
 // The second half of a double click would land on the next page's button, and close the vote.
@@ -18,3 +19,4 @@ document.getElementById("projector")?.addEventListener("click", (event) => {
 });
 
 setUpDoor();
+setUpProxies();

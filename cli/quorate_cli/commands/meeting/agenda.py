@@ -1,6 +1,7 @@
 """A meeting's votes before they open: `add`, `reword` and `remove`."""
 
 from dataclasses import replace
+from pathlib import Path
 from typing import Annotated
 
 import typer
@@ -13,7 +14,6 @@ from quorate_cli.options.meeting import (
     CodesOption,
     MeetingArgument,
     VoteArgument,
-    code_list,
     find_members,
 )
 from quorate_cli.output import console
@@ -106,8 +106,7 @@ def add(  # noqa: PLR0913 - a vote has that many properties
     question = _question(fields | _changes(text, candidates, seats, majority, base))
     with settings.client() as client:
         meeting = client.get_meeting(name)
-        members = find_members(client, code_list(codes), meeting, exclude or ())
-        excluded = [member.number for member in members]
+        excluded = _numbers(client, codes, name, exclude)
         draft = draft_of(question, secret=secret, excluded=excluded)
         draft = weighting.weigh(meeting, draft, weighted=weighted)
         if weighted is None and weighting.is_mixed(meeting):
@@ -167,8 +166,7 @@ def reword(  # noqa: PLR0913 - a vote has that many properties
             title = title_for(new.text) if draft.title == title_for(old.text) else draft.title
             draft = replace(draft, title=title, questions=(new,))
         if exclude or exclude_nobody:
-            members = find_members(client, code_list(codes), meeting, exclude or ())
-            draft = replace(draft, excluded=tuple(member.number for member in members))
+            draft = replace(draft, excluded=_numbers(client, codes, name, exclude))
         draft = replace(draft, secret=draft.secret if secret is None else secret)
         if weighted is not None:
             draft = weighting.weigh(meeting, draft, weighted=weighted)
@@ -193,6 +191,12 @@ def remove(settings: Settings, name: MeetingArgument, which: VoteArgument) -> No
     document = {"meeting": name, "vote": vote.name, "outcome": "DONE"}
     line = f"removed: {vote.name}, {vote.draft.title}"
     console.print_result(document, line, as_json=settings.json)
+
+
+def _numbers(
+    client: Client, codes: Path | None, name: str, typed: list[str] | None
+) -> tuple[int, ...]:
+    return tuple(it.number for it in find_members(client, codes, name, typed)[1]) if typed else ()
 
 
 def _with_rare_weights(

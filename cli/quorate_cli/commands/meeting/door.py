@@ -25,11 +25,10 @@ from quorate_cli.output.meetings import (
     member_json,
     states_of,
 )
-from quorate_client import Client, LocalError
-from quorate_office.letters.mailing import LetterElection, check_against_roll
-from quorate_office.meetings.attendance import give_proxy
+from quorate_client import Client
+from quorate_office.letters.mailing import LetterElection
+from quorate_office.meetings import door
 from quorate_office.meetings.minutes import read_attendance
-from quorate_office.meetings.refusals import require
 
 MembersArgument = Annotated[list[str], typer.Argument(metavar="MEMBER...", help=MEMBER_HELP)]
 
@@ -64,9 +63,11 @@ def _set_attendance(
     settings: Settings, name: str, typed: list[str], codes: Path | None, *, present: bool
 ) -> None:
     with settings.client() as client:
-        members = find_members(client, code_list(codes), client.get_meeting(name), typed)
+        directory, members = find_members(client, codes, name, typed)
         for member in members:
-            require(client.set_attendance(name, member.number, present=present))
+            moved = door.set_attendance(directory, name, member.number, present=present)
+            for note in moved.notes:
+                console.print_note(f"{moved.name}: {note}")
         lines = [f"checked {'in' if present else 'out'}: {each.display_name}" for each in members]
         _report(settings, client, name, {"members": list(map(member_json, members))}, *lines)
 
@@ -86,16 +87,11 @@ def proxy(
 
     Example: quorate meeting proxy agm "Ada Lovelace" --to "Ben Okri"
     """
-    letters = code_list(codes)
     with settings.client() as client:
-        meeting = client.get_meeting(name)
-        member, holder = find_members(client, letters, meeting, (typed, to))
-        given = give_proxy(client, letters, name, member, holder)
-        if not given.derived:
-            console.warn(
-                f"the code of {holder.display_name} is not here, so their phone cannot use this "
-                "proxy in a secret vote; revoke it, and record it where the codes file is"
-            )
+        directory, (member, holder) = find_members(client, codes, name, (typed, to))
+        given = door.give_proxy(directory, name, member, holder)
+        if given.warning:
+            console.warn(given.warning)
         document = {"member": member_json(member), "holder": member_json(holder)}
         line = f"recorded: {holder.display_name} represents {member.display_name}"
         _report(settings, client, name, {**document, "card": given.card}, line)
@@ -112,8 +108,8 @@ def revoke_proxy(
     Example: quorate meeting revoke-proxy agm "Ada Lovelace"
     """
     with settings.client() as client:
-        [member] = find_members(client, code_list(codes), client.get_meeting(name), [typed])
-        require(client.revoke_proxy(name, member.number))
+        _, [member] = find_members(client, codes, name, [typed])
+        door.revoke_proxy(client, name, member.number)
         line = f"revoked: the proxy of {member.display_name}"
         _report(settings, client, name, {"member": member_json(member)}, line)
 
@@ -143,8 +139,9 @@ def attendance(
 
     Example: quorate meeting attendance agm
     """
+    folder, letters = officer_folder(codes), code_list(codes)
     with settings.client() as client:
-        meeting, members = read_attendance(client, officer_folder(codes), code_list(codes), name)
+        meeting, members = read_attendance(client, folder, letters, name, everybody=everybody)
     listed = [each for each in members if everybody or each.stays or each.proxies]
     if meeting.is_attendance_deleted:  # or everybody would seem to have stayed away
         listed = []
@@ -182,17 +179,11 @@ def link(
 
     Example: quorate meeting link agm "Ada Lovelace"
     """
-    letters = code_list(codes)
     with settings.client() as client:
-        meeting = client.get_meeting(name)
-        [member] = find_members(client, letters, meeting, [typed])
-        own = [each for each in letters or () if each.name == member.login_id]
-        voter, cluster = client.get_voter(member.login_id), client.get_roll_head().cluster
-    valid = [each for each in check_against_roll(own, [voter], cluster, ()).letters if each.code]
-    if not valid:
-        raise LocalError(f"no valid code of {member.display_name} is here; give --codes")
-    invitation = LetterElection.of_meeting(name, meeting.terms)
-    address = organisation_of(codes, url).mailing(invitation).link(valid[0])
+        directory, [member] = find_members(client, codes, name, [typed])
+        letter = door.valid_letter(directory, member)
+        invitation = LetterElection.of_meeting(name, client.get_meeting(name).terms)
+    address = organisation_of(codes, url).mailing(invitation).link(letter)
     if settings.json:
         console.print_json({"meeting": name, "member": member_json(member), "link": address})
     else:

@@ -34,6 +34,7 @@ CODES = Table(
     f"""
     CREATE TABLE codes ({_ENTRY}, revision INTEGER NOT NULL, UNIQUE (login, list));
     CREATE INDEX codes_number ON codes (number);
+    CREATE INDEX codes_code ON codes (code);
     CREATE TRIGGER codes_insert AFTER INSERT ON codes BEGIN {_MARK.format(row="new")} END;
     CREATE TRIGGER codes_update AFTER UPDATE ON codes BEGIN {_MARK.format(row="new")} END;
     CREATE TRIGGER codes_delete AFTER DELETE ON codes BEGIN {_MARK.format(row="old")} END;

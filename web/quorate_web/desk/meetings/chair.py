@@ -4,7 +4,7 @@ Both pages are made from the cluster's state alone, so any officer's desk can ta
 has a figure of an open vote but the number of ballots: the nodes give out no other.
 """
 
-from collections.abc import Callable, Collection, Mapping
+from collections.abc import Callable
 from functools import partial
 from pathlib import Path
 
@@ -24,7 +24,6 @@ from quorate_office.meetings import chairing, guards, secret, votes
 from quorate_office.meetings.overview import CountedVote, Item, describe_vote
 from quorate_office.meetings.refusals import require
 from quorate_office.publishing import read_publication
-from quorate_office.roll.credentials import CodeList
 from quorate_record.formats.charter import Charter
 from quorate_web.desk.mail.mail_state import mail_state, site_for
 from quorate_web.desk.meetings.meeting_request import (
@@ -32,11 +31,11 @@ from quorate_web.desk.meetings.meeting_request import (
     meeting_action,
     meeting_name,
     read_meeting,
+    read_names,
     require_confirmed,
     show,
 )
 from quorate_web.desk.meetings.secret_count import counts_of
-from quorate_web.desk.members.roll import all_members
 from quorate_web.desk.refusals import DeskError, describe_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
 from quorate_web.server.forms import form_value
@@ -74,15 +73,6 @@ async def _result(ctx: DeskContext, vote: MeetingVote) -> CountedVote | None:
     return result
 
 
-async def _names(ctx: DeskContext, numbers: Collection[int]) -> Mapping[int, str]:
-    """Return members' names. The roll is read only if one is missing, since pages poll."""
-    known = ctx.desk.state.meetings.member_names
-    if not known.keys() >= set(numbers):
-        known |= {number: str(number) for number in numbers}
-        known |= {each.number: each.display_name for each in await all_members(ctx)}
-    return {number: known[number] for number in numbers}
-
-
 def _fingerprint(meeting: Meeting) -> str:
     return Charter.read(meeting.terms.charter).fingerprint if meeting.terms.charter else ""
 
@@ -103,7 +93,9 @@ async def chair(ctx: DeskContext) -> Response:
         current=current and items[current.name],
         is_invited=is_planned and (await mail_state(ctx, meeting.name)).invited,
         items=list(items.values()),
-        names=await _names(ctx, [n for vote in meeting.votes for n in vote.draft.excluded]),
+        names=await read_names(
+            ctx, meeting, {n for it in meeting.votes for n in it.draft.excluded}
+        ),
         needs_key=secret.needs_key(ctx.desk.folder, meeting.terms),
         upcoming=upcoming and items[upcoming.name],
     )
@@ -137,7 +129,7 @@ async def end(ctx: DeskContext) -> None:
     """End the meeting, and make its secret votes final."""
     require_confirmed(ctx)
     desk, name = ctx.desk, meeting_name(ctx)
-    await desk.run(lambda it: chairing.end_meeting(it, desk.folder, CodeList(desk.letters), name))
+    await desk.run(lambda it: chairing.end_meeting(it, desk.folder, desk.codes(), name))
 
 
 @meeting_action("/meeting")

@@ -4,32 +4,35 @@ A scanned link holds a member's code. So the door's search is posted, and never 
 """
 
 import asyncio
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
+from functools import partial
 
 import zxingcpp
 from starlette.exceptions import HTTPException
 from starlette.responses import JSONResponse, Response
 
-from quorate_client import Client, LocalError, Meeting, VoteState
-from quorate_office.meetings import attendance
-from quorate_office.meetings.refusals import MeetingRefused, require
-from quorate_office.roll.credentials import CodeList
-from quorate_office.roll.members import Member, search_members
+from quorate_client import LocalError
+from quorate_office.meetings import door as steps
+from quorate_office.meetings.members import MeetingMembers, is_scanned
+from quorate_office.meetings.refusals import MeetingRefused
+from quorate_office.roll.directory import Directory, Member
 from quorate_web.desk.fields import FieldError, FormError, read_number
 from quorate_web.desk.meetings.meeting_request import (
     back_to,
     meeting_action,
     meeting_name,
     read_meeting,
-    read_members,
+    read_names,
     refusal_text,
     show,
+    with_members,
 )
-from quorate_web.desk.paging import paginate
+from quorate_web.desk.paging import TablePage, fetch_page
 from quorate_web.desk.refusals import DeskError, describe_error
 from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.server.forms import form_value
 from quorate_web.server.i18n import Text, lazy
+from quorate_web.server.i18n.errors import error_text
 from quorate_web.server.middleware.security import PERMISSIONS
 from quorate_web.server.request import redirect
 
@@ -44,18 +47,18 @@ _QR_CODES = zxingcpp.BarcodeFormats(zxingcpp.BarcodeFormat.QRCode)
 async def door(ctx: DeskContext) -> Response:
     """List the members who match the search, each with a button to check in or out."""
     meeting = await read_meeting(ctx, numbers=True)
-    members = await read_members(ctx, meeting)
-    found = search_members(members, ctx.query("q"))
-    if only := ctx.query("only"):
-        found = [each for each in found if (each.number in meeting.present) == (only == "present")]
-    response = show(
-        ctx,
-        "door.html",
-        meeting,
-        names=attendance.unique_names(members),
-        page=paginate(ctx, found),
-        total=len(members),
-    )
+    among = meeting.present if ctx.query("only") == "present" else None
+    without = meeting.present if ctx.query("only") == "absent" else ()
+
+    def read(members: MeetingMembers) -> tuple[TablePage[Member], dict[int, str]]:
+        search = partial(members.search, ctx.query("q"), among=among, without=without)
+        page = fetch_page(ctx, lambda offset, limit: search(offset=offset, limit=limit))
+        shown = {each.number for each in page.rows}
+        pairs = ((each.member, each.holder) for each in meeting.proxies)
+        return page, members.names({n for pair in pairs if shown.intersection(pair) for n in pair})
+
+    page, names = await with_members(ctx, meeting, read)
+    response = show(ctx, "door.html", meeting, names=names, page=page)
     response.headers["Permissions-Policy"] = PERMISSIONS.replace("camera=()", "camera=(self)")
     return response
 
@@ -84,26 +87,21 @@ async def quorum(ctx: DeskContext) -> Response:
 async def find(ctx: DeskContext) -> Response:
     """Check in the member whose code was scanned. Any other text is searched for."""
     text = form_value(ctx.filled, "q").strip()[:MAX_SEARCH_CHARS]
-    if not attendance.is_scanned(text):
+    if not is_scanned(text):
         return redirect(DOOR, name=meeting_name(ctx), q=text)
-    meeting = await read_meeting(ctx, numbers=True)
-    members = await read_members(ctx, meeting)
-
-    def look_up(client: Client) -> Member | None:
-        return attendance.scanned_member(client, CodeList(ctx.desk.letters), members, text)
-
-    if (member := await ctx.desk.run(look_up)) is None:
-        raise DeskError(lazy("This code belongs to no member of the meeting. Search by name."))
-    return await _set_attendance(ctx, meeting, members, member.number, present=True)
+    moved = await ctx.desk.members(lambda it: steps.check_in_scanned(it, meeting_name(ctx), text))
+    return _report(ctx, moved, present=True)
 
 
 @meeting_action(DOOR)
 async def check(ctx: DeskContext) -> Response:
     """Check a member in or out."""
-    meeting = await read_meeting(ctx, numbers=True)
-    members, present = await read_members(ctx, meeting), "arrives" in ctx.filled
+    name, present = meeting_name(ctx), "arrives" in ctx.filled
     number = _number(ctx, "arrives" if present else "leaves")
-    return await _set_attendance(ctx, meeting, members, number, present=present)
+    moved = await ctx.desk.members(
+        lambda it: steps.set_attendance(it, name, number, present=present)
+    )
+    return _report(ctx, moved, present=present)
 
 
 def _number(ctx: DeskContext, field: str) -> int:
@@ -113,61 +111,26 @@ def _number(ctx: DeskContext, field: str) -> int:
         raise DeskError(lazy("There is no such voter on the roll.")) from None
 
 
-async def _set_attendance(
-    ctx: DeskContext, before: Meeting, members: Sequence[Member], number: int, *, present: bool
-) -> Response:
-    require(await ctx.client.set_attendance(before.name, number, present=present))
-    names = attendance.unique_names(members)
-    name = names.get(number, str(number))
-    if present and number in before.present:
-        return back_to(ctx, DOOR, "warn", [lazy("%(name)s is checked in already", name=name)])
-    if present:
-        texts = [lazy("%(name)s is checked in", name=name), *_on_arrival(before, names, number)]
-        return back_to(ctx, DOOR, "good", texts)
-    texts = [lazy("%(name)s is checked out", name=name), *_on_leaving(before, names, number)]
-    return back_to(ctx, DOOR, "info", texts)
-
-
-def _represented(meeting: Meeting, names: Mapping[int, str], holder: int) -> str:
-    held = (each.member for each in meeting.proxies if each.holder == holder)
-    return ", ".join(sorted(names.get(each, str(each)) for each in held))
-
-
-def _on_arrival(before: Meeting, names: Mapping[int, str], number: int) -> list[Text]:
-    texts = [
-        lazy("Their proxy for %(name)s has ended.", name=names.get(each.holder, ""))
-        for each in before.proxies
-        if each.member == number
-    ]
-    if held := _represented(before, names, number):
-        texts.append(lazy("They also vote for: %(names)s.", names=held))
-    is_voting = before.current is not None and before.current.state == VoteState.OPEN
-    if is_voting and before.entitled and number not in before.entitled.present:
-        texts.append(lazy("A vote is open already. They can vote from the next one on."))
-    return texts
-
-
-def _on_leaving(before: Meeting, names: Mapping[int, str], number: int) -> list[Text]:
-    if held := _represented(before, names, number):
-        return [lazy("Until they return, nobody represents: %(names)s.", names=held)]
-    return [
-        lazy("%(name)s votes for them from the next vote on.", name=names.get(each.holder, ""))
-        for each in before.proxies
-        if each.member == number and each.holder in before.present
-    ]
+def _report(ctx: DeskContext, moved: steps.Movement, *, present: bool) -> Response:
+    if not present:
+        tone, title = "info", lazy("%(name)s is checked out", name=moved.name)
+    elif moved.is_new:
+        tone, title = "good", lazy("%(name)s is checked in", name=moved.name)
+    else:
+        tone, title = "warn", lazy("%(name)s is checked in already", name=moved.name)
+    return back_to(ctx, DOOR, tone, [title, *map(error_text, moved.notes)])
 
 
 @desk_page
 async def proxies(ctx: DeskContext) -> Response:
     """List the proxies, with the form for another."""
+    return await _show_proxies(ctx)
+
+
+async def _show_proxies(ctx: DeskContext, errors: Sequence[FieldError] = ()) -> Response:
     meeting = await read_meeting(ctx, numbers=True)
-    return _show_proxies(ctx, meeting, await read_members(ctx, meeting))
-
-
-def _show_proxies(
-    ctx: DeskContext, meeting: Meeting, members: Sequence[Member], errors: Sequence[FieldError] = ()
-) -> Response:
-    names = attendance.unique_names(members)
+    numbers = {number for each in meeting.proxies for number in (each.member, each.holder)}
+    names = await read_names(ctx, meeting, numbers)
     return show(
         ctx,
         "proxies.html",
@@ -181,49 +144,50 @@ def _show_proxies(
 
 
 @desk_page
+async def suggest(ctx: DeskContext) -> Response:
+    """Return the names of a few members who match what has been typed."""
+    meeting, text = await read_meeting(ctx), ctx.query("q")[:MAX_SEARCH_CHARS]
+    return JSONResponse({"names": await with_members(ctx, meeting, lambda it: it.suggest(text))})
+
+
+@desk_page
 async def give_proxy(ctx: DeskContext) -> Response:
     """Record a proxy."""
-    meeting = await read_meeting(ctx, numbers=True)
-    members = await read_members(ctx, meeting)
+    meeting = await read_meeting(ctx)
+
+    def give(directory: Directory) -> list[Text]:
+        member, holder = _read_proxy(ctx, MeetingMembers(directory, meeting.terms))
+        warning = steps.give_proxy(directory, meeting.name, member, holder).warning
+        names = {"holder": holder.display_name, "member": member.display_name}
+        title = lazy("%(holder)s holds the proxy of %(member)s", **names)
+        return [title, error_text(warning)] if warning else [title]
+
     try:
-        member, holder = _read_proxy(ctx, members)
-        given = await ctx.desk.run(
-            lambda client: attendance.give_proxy(
-                client, CodeList(ctx.desk.letters), meeting.name, member, holder
-            )
-        )
+        texts = await ctx.desk.members(give)
     except FormError as invalid:
-        return _show_proxies(ctx, meeting, members, invalid.errors)
+        return await _show_proxies(ctx, invalid.errors)
     except MeetingRefused as error:
         field = "member" if error.outcome.name == "PROXY_EXISTS" else "holder"
-        return _show_proxies(ctx, meeting, members, [FieldError(field, refusal_text(error))])
-    names = {"holder": holder.display_name, "member": member.display_name}
-    texts = [lazy("%(holder)s holds the proxy of %(member)s", **names)]
-    if not given.derived:
-        texts.append(
-            lazy("This desk lacks the holder's code, so this proxy cannot vote in secret.")
-        )
-    return back_to(ctx, PROXIES, "good" if given.derived else "warn", texts)
+        return await _show_proxies(ctx, [FieldError(field, refusal_text(error))])
+    return back_to(ctx, PROXIES, "warn" if texts[1:] else "good", texts)
 
 
-def _read_proxy(ctx: DeskContext, members: Sequence[Member]) -> tuple[Member, Member]:
+def _read_proxy(ctx: DeskContext, members: MeetingMembers) -> list[Member]:
     """Return the member and the holder. Raises FormError."""
     found, errors = list[Member](), list[FieldError]()
     for field in ("member", "holder"):
         try:
-            found.append(attendance.find_member(members, form_value(ctx.filled, field).strip()))
+            found.append(members.find(form_value(ctx.filled, field).strip()))
         except LocalError as error:
             errors.append(FieldError(field, describe_error(error)))
     if errors:
         raise FormError(*errors)
-    if found[0] == found[1]:
-        raise FormError(FieldError("holder", lazy("Choose two different members.")))
-    return found[0], found[1]
+    return found
 
 
 @meeting_action(PROXIES)
 async def revoke_proxy(ctx: DeskContext) -> Response:
     """End a proxy."""
     member = _number(ctx, "member")
-    require(await ctx.client.revoke_proxy(meeting_name(ctx), member))
+    await ctx.desk.run(lambda client: steps.revoke_proxy(client, meeting_name(ctx), member))
     return back_to(ctx, PROXIES, "info", [lazy("The proxy is revoked")])

@@ -5,17 +5,15 @@ outcome travels there as a notice, which is shown once.
 """
 
 import secrets
-from collections.abc import Awaitable, Callable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
 from functools import wraps
-from typing import NamedTuple
+from typing import NamedTuple, TypeVar
 
 from starlette.responses import Response
 
 from quorate_client import LocalError, Meeting
-from quorate_office.meetings.attendance import members_of
+from quorate_office.meetings.members import MeetingMembers
 from quorate_office.meetings.refusals import MeetingRefused
-from quorate_office.roll.members import Member
-from quorate_web.desk.members.roll import all_members
 from quorate_web.desk.refusals import ACTION_ERRORS, DeskError, describe_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
 from quorate_web.desk.state import keep_recent
@@ -24,6 +22,7 @@ from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.i18n.errors import error_text
 from quorate_web.server.request import Endpoint, redirect
 
+T = TypeVar("T")
 _REFUSALS: Mapping[str, Text] = {each.name: text for each, text in ACTION_ERRORS.items()} | {
     "DRAFT_CHANGED": lazy("Somebody has changed this since you saw it. Check it again."),
     "DRAFT_NOT_FOUND": lazy("This vote has been deleted."),
@@ -61,9 +60,18 @@ async def read_meeting(ctx: DeskContext, *, numbers: bool = False) -> Meeting:
     return await ctx.client.get_meeting(meeting_name(ctx), numbers=numbers)
 
 
-async def read_members(ctx: DeskContext, meeting: Meeting) -> list[Member]:
-    """Return the meeting's members, by name."""
-    return members_of(await all_members(ctx), meeting.terms)
+async def with_members(
+    ctx: DeskContext, meeting: Meeting, work: Callable[[MeetingMembers], T]
+) -> T:
+    """Run `work` with the meeting's members in a thread, and return its result."""
+    return await ctx.desk.members(lambda directory: work(MeetingMembers(directory, meeting.terms)))
+
+
+async def read_names(
+    ctx: DeskContext, meeting: Meeting, numbers: Collection[int]
+) -> dict[int, str]:
+    """Return the names of the members who have these numbers."""
+    return await with_members(ctx, meeting, lambda it: it.names(numbers)) if numbers else {}
 
 
 def require_confirmed(ctx: DeskContext) -> None:

@@ -1,6 +1,6 @@
 """The desk's form for one vote of a meeting. Its questions have the election form's fields."""
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
 from starlette.responses import Response
@@ -16,10 +16,8 @@ from quorate_client import (
 )
 from quorate_counting.definition import MAX_TITLE_BYTES
 from quorate_office.meetings import agenda, weighting
-from quorate_office.meetings.attendance import find_member, unique_names
 from quorate_office.meetings.refusals import MeetingRefused
 from quorate_office.meetings.votes import find_vote, is_unopened, open_vote, title_for
-from quorate_office.roll.members import Member
 from quorate_record.meetings import VoteDraft
 from quorate_web.desk.elections.election_form import (
     METHOD_FIELDS,
@@ -36,10 +34,11 @@ from quorate_web.desk.meetings.meeting_request import (
     back_to,
     meeting_action,
     read_meeting,
-    read_members,
+    read_names,
     refusal_text,
     require_confirmed,
     show,
+    with_members,
 )
 from quorate_web.desk.meetings.meetings import WEIGHTED, check_length, read_weighted
 from quorate_web.desk.refusals import describe_error
@@ -62,7 +61,8 @@ async def form(ctx: DeskContext) -> Response:
     vote = find_vote(meeting, ctx.query("vote"))
     if not is_unopened(vote):
         raise MeetingRefused(ActionOutcome.VOTE_OPENED)
-    return _show(ctx, meeting, _fields_of(meeting, vote, await read_members(ctx, meeting)))
+    names = await read_names(ctx, meeting, vote.draft.excluded)
+    return _show(ctx, meeting, _fields_of(meeting, vote, names.values()))
 
 
 def _new_fields(meeting: Meeting, *, is_election: bool) -> FormFields:
@@ -78,10 +78,10 @@ def _new_fields(meeting: Meeting, *, is_election: bool) -> FormFields:
     return with_questions(fields, [{"text": "", "blank": "yes" if is_election else "", **question}])
 
 
-def _fields_of(meeting: Meeting, vote: MeetingVote, members: Sequence[Member]) -> FormFields:
-    draft, names = vote.draft, unique_names(members)
+def _fields_of(meeting: Meeting, vote: MeetingVote, excluded: Iterable[str]) -> FormFields:
+    draft = vote.draft
     fields = {
-        "excluded": "\n".join(sorted(names[each] for each in draft.excluded if each in names)),
+        "excluded": "\n".join(sorted(excluded)),
         "replaces": draft.digest.hex(),
         "secret": "yes" if draft.secret else "",
         "title": "" if draft.title == title_for(draft.questions[0].text) else draft.title,
@@ -118,11 +118,10 @@ def _show(
 @meeting_action("/meeting")
 async def save(ctx: DeskContext) -> Response:
     """Save a vote, and open it if the officer asks. A refused form keeps what was typed."""
-    meeting = await read_meeting(ctx)
-    members, filled = await read_members(ctx, meeting), ctx.filled
+    meeting, filled = await read_meeting(ctx), ctx.filled
     old = meeting.vote(form_value(filled, "vote"))
     try:
-        draft = _read_weighting(filled, meeting, _read_draft(filled, members, old))
+        draft = _read_weighting(filled, meeting, await _read_draft(ctx, meeting, old))
         put = await ctx.desk.run(lambda client: _put(ctx, client, meeting, draft, old))
     except FormError as invalid:
         return _show(ctx, meeting, filled, invalid.errors)
@@ -152,16 +151,15 @@ def _put(
     return agenda.reword_vote(client, meeting, old, draft, position=position, seen=seen)
 
 
-def _read_draft(
-    filled: FormFields, members: Sequence[Member], old: MeetingVote | None
-) -> VoteDraft:
+async def _read_draft(ctx: DeskContext, meeting: Meeting, old: MeetingVote | None) -> VoteDraft:
     """Return the form's vote, with those of its settings that the form lacks. Raises FormError."""
+    filled = ctx.filled
     questions = read_questions(questions_in(filled))
     title = " ".join(form_value(filled, "title").split()) or title_for(questions[0].text)
     check_length("title", title, MAX_TITLE_BYTES)
     try:
         lines = read_lines(form_value(filled, "excluded"))
-        excluded = {find_member(members, line).number for line in lines}
+        excluded = await with_members(ctx, meeting, lambda it: {it.find(x).number for x in lines})
     except LocalError as error:
         raise FormError(FieldError("excluded", describe_error(error))) from None
     return replace(

@@ -20,8 +20,7 @@ from quorate_office.meetings.changes import change_terms, create_meeting
 from quorate_office.meetings.minutes import Minutes, read_minutes
 from quorate_office.meetings.minutes_page import write_minutes
 from quorate_office.meetings.refusals import MeetingRefused
-from quorate_office.roll.credentials import CodeList
-from quorate_office.weighting import count_weights
+from quorate_office.roll.directory import Directory
 from quorate_record.meetings import ID_BYTES, MAX_PROXIES_HELD, MeetingTerms
 from quorate_web.desk.elections.drafts import count_groups
 from quorate_web.desk.elections.election_form import groups_in, names_for
@@ -96,14 +95,14 @@ async def _form(
 ) -> Response:
     sizes = await count_groups(ctx)
 
-    def asks_weighting(client: Client) -> bool:
-        matters = form_value(filled, "weighted") or count_weights(client, sizes).keys() - {1}
-        return bool(matters) and weighting.can_store_rule(client)
+    def asks_weighting(directory: Directory) -> bool:
+        matters = form_value(filled, "weighted") or directory.counts(sizes).is_weighted
+        return bool(matters) and weighting.can_store_rule(directory.client)
 
     return ctx.render_desk(
         "meetings/settings.html",
         422 if errors else 200,
-        asks_weighting=await ctx.desk.run(asks_weighting),
+        asks_weighting=await ctx.desk.members(asks_weighting),
         errors=errors,
         filled=filled,
         groups=dict.fromkeys(groups_in(filled), 0) | sizes,
@@ -212,10 +211,8 @@ async def minutes(ctx: DeskContext) -> Response:
     """Show the minutes so far, as a document to print or to save."""
 
     def read(client: Client) -> Minutes:
-        letters = CodeList(ctx.desk.letters)
-        return read_minutes(
-            client, ctx.desk.folder, letters, meeting_name(ctx), language=ctx.language
-        )
+        desk, name = ctx.desk, meeting_name(ctx)
+        return read_minutes(client, desk.folder, desk.codes(), name, language=ctx.language)
 
     page = write_minutes(
         await ctx.desk.run(read),

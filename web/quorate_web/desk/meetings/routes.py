@@ -37,6 +37,7 @@ ROUTES = [
     Route("/meeting/frame", door.read_frame, methods=_POST),
     Route("/meeting/check", door.check, methods=_POST),
     Route("/meeting/proxies", door.proxies),
+    Route("/meeting/members", door.suggest),
     Route("/meeting/proxy", door.give_proxy, methods=_POST),
     Route("/meeting/proxy/revoke", door.revoke_proxy, methods=_POST),
     Route("/meeting/secret", meeting_key.secret_votes),

@@ -92,7 +92,6 @@ async def erase(ctx: DeskContext) -> Response:
 def _forget(state: DeskState) -> None:
     """Drop what may have the name. A previewed import would even add it again."""
     state.officers.clear()
-    state.meetings.member_names.clear()
 
 
 def _render(ctx: DeskContext, erasure: Erasure, *, done: bool) -> Response:

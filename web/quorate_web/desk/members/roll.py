@@ -9,7 +9,7 @@ from starlette.responses import Response
 from quorate_office import practice
 from quorate_office.roll.csv_table import roll_as_csv
 from quorate_office.roll.directory import Counts, Directory
-from quorate_office.roll.members import Member, list_members
+from quorate_office.roll.members import Member
 from quorate_web.desk.elections.freezes import orphaned_freezes
 from quorate_web.desk.elections.sealed import planned_ends
 from quorate_web.desk.paging import (
@@ -19,11 +19,6 @@ from quorate_web.desk.paging import (
     fetch_page,
 )
 from quorate_web.desk.request import DeskContext, desk_page
-
-
-async def all_members(ctx: DeskContext) -> list[Member]:
-    """Return everybody on the roll, with the addresses in the officer's folder."""
-    return await ctx.desk.run(lambda client: list_members(client, ctx.desk.codes()))
 
 
 async def frozen_until(ctx: DeskContext) -> datetime | None:

@@ -8,6 +8,16 @@ TEXTS = {
     "member-ambiguous": lazy(
         "“%(text)s” matches several members, such as %(names)s. Write one of them in full."
     ),
+    "scan-unknown": lazy("This code belongs to no member of the meeting. Search by name."),
+    "arrived-late": lazy("A vote is open already. They can vote from the next one on."),
+    "proxy-ended": lazy("Their proxy for %(name)s has ended."),
+    "proxy-counts": lazy("%(name)s votes for them from the next vote on."),
+    "proxies-count": lazy("They also vote for: %(names)s."),
+    "proxies-rest": lazy("Until they return, nobody represents: %(names)s."),
+    "proxy-to-self": lazy("Choose two different members."),
+    "proxy-not-secret": lazy(
+        "This desk lacks the holder's code, so this proxy cannot vote in secret."
+    ),
     "vote-unknown": lazy("This vote has been deleted."),
     "vote-not-opened": lazy("This vote has not been opened."),
     "vote-opening": lazy("This vote is not open yet. Wait, or annul it."),

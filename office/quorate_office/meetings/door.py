@@ -1,0 +1,128 @@
+"""Checking members in and out, and their proxies. Each step is safe to repeat.
+
+Everything here raises MeetingRefused.
+"""
+
+from collections.abc import Iterator, Mapping
+from typing import NamedTuple
+
+from quorate_client import ActionOutcome, Client, LocalError, Meeting, VoteState
+from quorate_client.errors import local_error
+from quorate_common.messages import Message
+from quorate_office.letters.mailing import check_against_roll
+from quorate_office.meetings.members import MeetingMembers
+from quorate_office.meetings.refusals import MeetingRefused, require
+from quorate_office.roll.cards import end_proxies
+from quorate_office.roll.credentials import Letter
+from quorate_office.roll.directory import Directory, Member
+from quorate_office.roll.roll_copy import voters_by_number
+
+
+class Movement(NamedTuple):
+    """A member's arrival or departure. `notes` say what follows for proxies and the open vote."""
+
+    name: str
+    is_new: bool
+    notes: list[Message]
+
+
+class GivenProxy(NamedTuple):
+    """The number of a proxy's voting card, and a warning if it cannot vote in secret."""
+
+    card: int
+    warning: Message | None
+
+
+def set_attendance(directory: Directory, meeting: str, number: int, *, present: bool) -> Movement:
+    """Check a member in or out."""
+    before = directory.client.get_meeting(meeting, numbers=True)
+    require(directory.client.set_attendance(meeting, number, present=present))
+    proxies = [each for each in before.proxies if number in {each.member, each.holder}]
+    involved = {number, *(each.member for each in proxies), *(each.holder for each in proxies)}
+    names = MeetingMembers(directory, before.terms).names(involved)
+    is_new = present != (number in before.present)
+    notes = (_on_arrival if present else _on_leaving)(before, names, number) if is_new else ()
+    return Movement(names.get(number, str(number)), is_new, list(notes))
+
+
+def check_in_scanned(directory: Directory, meeting: str, text: str) -> Movement:
+    """Check in the member whose QR code has this text. Raises LocalError if there is none."""
+    terms = directory.client.get_meeting(meeting).terms
+    if (member := MeetingMembers(directory, terms).scanned(text)) is None:
+        raise local_error("this code belongs to no member of the meeting", code="scan-unknown")
+    return set_attendance(directory, meeting, member.number, present=True)
+
+
+def _represented(meeting: Meeting, names: Mapping[int, str], holder: int) -> str:
+    held = {each.member for each in meeting.proxies if each.holder == holder} - meeting.present
+    return ", ".join(sorted(names[each] for each in held if each in names))
+
+
+def _holder(meeting: Meeting, member: int) -> int:
+    return next((each.holder for each in meeting.proxies if each.member == member), 0)
+
+
+def _on_arrival(before: Meeting, names: Mapping[int, str], number: int) -> Iterator[Message]:
+    if holder := names.get(_holder(before, number)):
+        yield Message(f"their proxy for {holder} has ended", code="proxy-ended", name=holder)
+    if held := _represented(before, names, number):
+        yield Message(f"they also vote for: {held}", code="proxies-count", names=held)
+    is_voting = before.current is not None and before.current.state == VoteState.OPEN
+    if is_voting and before.entitled and number not in before.entitled.present:
+        yield Message("a vote is open already; they vote from the next one on", code="arrived-late")
+
+
+def _on_leaving(before: Meeting, names: Mapping[int, str], number: int) -> Iterator[Message]:
+    if held := _represented(before, names, number):
+        text = f"until they return, nobody represents: {held}"
+        yield Message(text, code="proxies-rest", names=held)
+    if (holder := _holder(before, number)) in before.present and (name := names.get(holder)):
+        text = f"{name} votes for them from the next vote on"
+        yield Message(text, code="proxy-counts", name=name)
+
+
+def valid_letter(directory: Directory, member: Member) -> Letter:
+    """Return the entry for a member's link. Raises LocalError unless the roll accepts its code."""
+    own = filter(None, [directory.letters.get(member.login_id)])
+    voter = directory.client.get_voter(member.login_id)
+    for letter in check_against_roll(list(own), [voter], directory.head.cluster, ()).letters:
+        if letter.code:
+            return letter
+    raise LocalError(f"no valid code of {member.display_name} is here; give --codes")
+
+
+def give_proxy(directory: Directory, meeting: str, member: Member, holder: Member) -> GivenProxy:
+    """Record that `holder` represents `member`, and make the voting card.
+
+    The card's code derives from the holder's. If the code list lacks that, the holder's phone can
+    use the card only in votes that are not secret.
+    """
+    if member.number == holder.number:
+        because = Message("choose two different members", code="proxy-to-self")
+        raise MeetingRefused(ActionOutcome.PROXY_CHAIN, because)
+    client = directory.client
+    end_stale_proxies(client, meeting)
+    letter = directory.letters.get(holder.login_id) if holder.has_code else None
+    code = letter.code if letter else ""
+    require(given := client.give_proxy(meeting, member.number, holder.number, holder_code=code))
+    warning = Message(
+        f"the code of {holder.display_name} is not here, so their phone cannot use this proxy in a "
+        "secret vote; revoke it, and record it where the codes file is",
+        code="proxy-not-secret",
+    )
+    return GivenProxy(given.card, None if given.derived else warning)
+
+
+def revoke_proxy(client: Client, meeting: str, member: int) -> None:
+    """End the proxy that a member has given. Its holder keeps the ballot of an open vote."""
+    require(client.revoke_proxy(meeting, member))
+
+
+def end_stale_proxies(client: Client, meeting: str) -> None:
+    """Finish a removal that was interrupted before it had ended the member's proxies.
+
+    The nodes do not count such a proxy, but refuse others because of it.
+    """
+    proxies = client.get_meeting(meeting, numbers=True).proxies
+    numbers = {number for each in proxies for number in (each.member, each.holder)}
+    end_proxies(client, numbers - {each.number for each in voters_by_number(client, numbers)})

@@ -1,0 +1,159 @@
+"""Finds a meeting's members by name, number or QR code. A query costs what it returns."""
+
+import json
+import re
+from collections.abc import Collection, Iterable
+from urllib.parse import parse_qs
+
+from quorate_client import Unauthenticated
+from quorate_client.errors import local_error
+from quorate_counting.display import quoted
+from quorate_office.roll.directory import Directory, Found, Member
+from quorate_proto.signing.codes import read_code
+from quorate_proto.signing.confusables import name_key
+from quorate_record.meetings import MeetingTerms
+
+MAX_NAMED_MATCHES = 5
+MAX_SUGGESTIONS = 20
+_DOOR_PREFIX = "quorate-member:"
+# A scanner that types with another keyboard layout changes the punctuation.
+_DOOR_CODE = re.compile(r"quorate.member.([0-9]{1,20})", re.IGNORECASE)
+_CODE_IN_LINK = re.compile(r"\bcode.([0-9a-z]{26})\b", re.IGNORECASE)
+_HAVE_NAMESAKES = """
+    SELECT number FROM json_each(:numbers) CROSS JOIN members AS one ON number = value
+    WHERE +list = :list AND EXISTS (
+        SELECT 1 FROM members AS other INDEXED BY members_name
+        WHERE other.name_hash = one.name_hash AND other.list = :list AND other.login != one.login
+            AND other.voter IS NOT NULL AND other.number
+            AND other.group_name IN (SELECT value FROM json_each(:groups))
+    )"""
+
+
+class MeetingMembers:
+    """Those on the signed roll who are in one of a meeting's groups."""
+
+    def __init__(self, directory: Directory, terms: MeetingTerms) -> None:
+        self._directory, self._groups = directory, terms.groups
+
+    def search(
+        self,
+        text: str = "",
+        *,
+        among: Collection[int] | None = None,
+        without: Collection[int] = (),
+        offset: int = 0,
+        limit: int,
+    ) -> Found:
+        """Return one page of those who match, by name. `among` and `without` have numbers."""
+        members, total = self._directory.search(
+            text,
+            groups=self._groups,
+            numbers=among,
+            without_numbers=without,
+            offset=offset,
+            limit=limit,
+        )
+        signed = self._belonging(members)
+        return Found(signed, total - len(members) + len(signed))
+
+    def get(self, number: int) -> Member | None:
+        """Return the member who has a number."""
+        return next(iter(self._belonging(self._directory.by_numbers([number]).values())), None)
+
+    def names(self, numbers: Iterable[int]) -> dict[int, str]:
+        """Return a name that `find` accepts for each member. Namesakes get an addition."""
+        return self._names(self._belonging(self._directory.by_numbers(numbers).values()))
+
+    def suggest(self, text: str) -> list[str]:
+        """Return the first few `names` that match what has been typed."""
+        return list(self._names(self.search(text, limit=MAX_SUGGESTIONS).members).values())
+
+    def find(self, text: str) -> Member:
+        """Return the one member whom a name, a part of it, a number or an address means.
+
+        Raises LocalError if it fits nobody, or several.
+        """
+        found = self._matching(text.strip()) if name_key(text).strip() else []
+        if not found:
+            problem = f"no member of the meeting matches {quoted(text)}"
+            raise local_error(problem, code="member-unknown", text=text)
+        if len(found) > 1:
+            listed = ", ".join(self._names(found[:MAX_NAMED_MATCHES]).values())
+            raise local_error(
+                f"{quoted(text)} matches several members, such as {listed}; write one of them in "
+                "full",
+                code="member-ambiguous",
+                names=listed,
+                text=text,
+            )
+        return found[0]
+
+    def scanned(self, text: str) -> Member | None:
+        """Return the member whose door code, personal link or voting code this is."""
+        if door := _DOOR_CODE.search(text):
+            return self.get(int(door[1]))
+        if not (code := _code_in(text)):
+            return None
+        directory, sql = self._directory, "SELECT login FROM codes WHERE code = ? AND +list = ?"
+        logins = [login for (login,) in directory.store.query(sql, (code, directory.list))]
+        try:
+            logins = logins or [directory.client.voter_by_code(code=code).name]  # a second officer
+        except Unauthenticated:
+            return None
+        return next(iter(self._belonging(map(directory.get, logins))), None)
+
+    def _matching(self, text: str) -> list[Member]:
+        """Return those of the best kind of match. A whole name or number wins over a part."""
+        directory, key = self._directory, name_key(text)
+        people = directory.similar(text, text, text)
+        for bracket in re.finditer(r" \(", text):
+            people += directory.similar(text[: bracket.start()])
+        near = self._belonging(map(directory.get, dict.fromkeys(each.login_id for each in people)))
+        return (
+            [each for each in near if key == name_key(_with_addition(each))]
+            or [each for each in near if key == name_key(each.display_name)]
+            or [each for each in near if key in _identifiers(each)]
+            or self.search(text, limit=MAX_SUGGESTIONS).members
+        )
+
+    def _belonging(self, members: Iterable[Member | None]) -> list[Member]:
+        return [each for each in members if each and each.number and each.group in self._groups]
+
+    def _names(self, members: Collection[Member]) -> dict[int, str]:
+        values = {
+            "groups": json.dumps(self._groups),
+            "list": self._directory.list,
+            "numbers": json.dumps([each.number for each in members]),
+        }
+        shared = {number for (number,) in self._directory.store.query(_HAVE_NAMESAKES, values)}
+        return {
+            each.number: _with_addition(each) if each.number in shared else each.display_name
+            for each in members
+        }
+
+
+def _with_addition(member: Member) -> str:
+    return f"{member.display_name} ({member.member_number or member.email or member.number})"
+
+
+def _identifiers(member: Member) -> set[str]:
+    return set(map(name_key, (member.login_id, member.member_number, member.email)))
+
+
+def door_code(number: int) -> str:
+    """Return the text of the QR code that a member shows at the door. It is no secret."""
+    return f"{_DOOR_PREFIX}{number}"
+
+
+def is_scanned(text: str) -> bool:
+    """Return whether a text comes from a QR code, and not from a search. It may be secret."""
+    return bool(_DOOR_CODE.search(text) or _code_in(text) or "://" in text)
+
+
+def _code_in(text: str) -> str:
+    """Return the voting code in a personal link, or the text if it is a code. Else ""."""
+    linked = parse_qs(text.partition("#")[2]).get("code") or _CODE_IN_LINK.findall(text)
+    try:
+        return read_code(linked[0] if linked else text)
+    except ValueError:
+        return ""
