@@ -1,6 +1,6 @@
 """The desk's folder and the registrar's key in scheduled backups.
 
-`quorate_office.store.backup` decides what a backup has of the folder.
+`quorate_office.folder_backup` decides what a backup has of the folder.
 """
 
 from collections.abc import Iterator, Mapping
@@ -12,7 +12,7 @@ from quorate_client.files.io import read_file, write_file
 from quorate_client.keys import FORMER_REGISTRAR_KEY
 from quorate_client.profile import FORMER_CAS
 from quorate_common.files.staging import PRIVATE_FOLDER
-from quorate_office.store.backup import backup_files, is_backed_up, store_in_the_way
+from quorate_office.folder_backup import backup_files, is_backed_up, store_in_the_way
 from quorate_operations.cluster_folder import PROFILE, WEB_SETTINGS, file_errors, to_toml
 
 DESK, REGISTRAR = "desk/", "registrar/"
