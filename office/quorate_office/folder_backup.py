@@ -19,13 +19,13 @@ from pathlib import Path
 from quorate_client import LocalError
 from quorate_client.files.io import read_file
 from quorate_common.files.reading import MIB
+from quorate_office.roll.credentials import CODES_FILE, CodeList
 from quorate_office.store.database import STORE_FILE, Store
 from quorate_office.store.released import Documents, is_document
 from quorate_office.store.schema import TABLES
 from quorate_office.store.schema.documents import ACCOUNTS, ELECTION_FILES, SETTINGS
 from quorate_office.store.schema.table import Holds
 
-CODES_FILE = "letters.csv"
 _MAX_CODES_BYTES = 256 * MIB
 _OTHER_FILES = (STORE_FILE, CODES_FILE, "mail/queue.sqlite")  # the last is of earlier releases
 
@@ -83,11 +83,14 @@ def _take_up(documents: Documents, name: str) -> bytes | None:
 
 
 def _take_up_codes(copy: Store) -> bytes:
-    """Take up the code list's file, and return the list as a file."""
+    """Take up the code list's file, and return the list as a file. The folder's may lag behind."""
     path = copy.folder / CODES_FILE
-    return (
-        read_file(path, limit=_MAX_CODES_BYTES) if path.exists() and not _is_linked(path) else b""
-    )
+    if _is_linked(path):
+        return b""
+    with suppress(LocalError):  # a spoilt file is saved as it is, beside the store's entries
+        if (letters := CodeList(path, live=True, store=copy)).rows.has_rows():
+            return letters.content()
+    return read_file(path, limit=_MAX_CODES_BYTES) if path.exists() else b""
 
 
 def _leave_out(copy: Store) -> None:

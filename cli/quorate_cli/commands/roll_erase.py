@@ -22,7 +22,7 @@ from quorate_client import LocalError
 from quorate_client.api.erasure import describe_obstacles
 from quorate_counting.display import quoted
 from quorate_office.erasure import Eraser, ErasureRefused
-from quorate_office.mail.mailer import CODES_FILE
+from quorate_office.roll.credentials import CODES_FILE
 from quorate_office.roll.members import RollRefused
 
 

@@ -33,7 +33,7 @@ from quorate_office.erasure.other_files import Finding, read_heads, search_files
 from quorate_office.erasure.own_files import OwnFiles, Traces, read_people
 from quorate_office.mail.mailer import QUEUE_FOLDER
 from quorate_office.mail.queue import sender_lock
-from quorate_office.roll.credentials import CodeList, lock_code_list
+from quorate_office.roll.credentials import lock_code_list, open_codes
 from quorate_office.roll.members import remove_member
 from quorate_proto.signing.confusables import MAX_NAME_BYTES, name_key, tidy
 from quorate_proto.signing.erasure import MAX_LISTED, MAX_SPELLINGS
@@ -158,7 +158,7 @@ class Eraser:
     ) -> None:
         self._client = client
         self._folders = list(dict.fromkeys(each.resolve() for each in folders))
-        self._code_lists = [each.resolve() for each in code_lists if each.exists()]
+        self._code_lists = [it.parent.resolve() / it.name for it in code_lists if it.exists()]
 
     def find(self, name: str, *, unattended: bool = False) -> str:
         """Return the login id of the person who has `name` as login id, or else as display name.
@@ -187,10 +187,7 @@ class Eraser:
     def plan(self, login: str) -> Erasure:
         """Return what `erase` would do. Nothing changes."""
         survey = self._survey(login)
-        return _describe(
-            survey,
-            self._in_files(survey, skip=survey.own.steps.keys() - survey.own.databases.keys()),
-        )
+        return _describe(survey, self._in_files(survey, skip=survey.own.files))
 
     def erase(self, login: str, *, wait_s: float | None = TIMEOUT_S) -> Erasure:
         """Erase a person, and wait up to `wait_s` for the nodes to clean their disks.
@@ -212,10 +209,7 @@ class Eraser:
             if nodes.registered and nodes.number:
                 remove_member(self._client, login)
                 _require_no_obstacles(self._client.plan_erasure(login))
-            for path in own.databases.keys() - own.steps.keys():
-                own.databases[path]()
-            for step in own.steps.values():
-                step()
+            own.erase()
             if nodes.known:
                 self._erase_on_nodes(login)
 
@@ -235,7 +229,7 @@ class Eraser:
 
     def _read_heads(self) -> dict[Path, bytes]:
         for path in self._code_lists:
-            CodeList(path)  # refuses a file that is none
+            open_codes(path)  # takes it up, and refuses a file that is none
         return read_heads(self._folders, self._code_lists)[0]
 
     def _survey(self, typed: str) -> _Survey:
@@ -249,7 +243,7 @@ class Eraser:
         marks = _marks([nodes, *roll])
         has_records = any(each.sealed for each in self._client.list_elections(page_size=_PAGE_SIZE))
         own = OwnFiles(heads, self._code_lists, marks, traces, keeps_number=has_records)
-        if not nodes.known and not own.steps:
+        if not nodes.known and not own.files and not own.databases:
             raise NotFound(_not_found(typed, ()))
         others = [n for n in traces.names if n != login and len(n.encode()) <= MAX_NAME_BYTES]
         if others:
@@ -307,7 +301,7 @@ def _describe(survey: _Survey, in_files: Sequence[Remnant]) -> Erasure:
         on_nodes=nodes.known,
         is_member=nodes.registered,
         created=nodes.created,
-        files=list(own.steps),
+        files=[*own.files, *own.databases],
         obstacles=list(nodes.obstacles),
         remains=[*_mentioned(nodes.mentions), *in_files, *_counted(survey)],
     )

@@ -3,7 +3,7 @@
 import codecs
 import html
 import os
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 from enum import Enum, auto
 from pathlib import Path
@@ -39,11 +39,12 @@ class Finding(Enum):
 
 
 def read_heads(
-    folders: Iterable[Path], files: Iterable[Path]
+    folders: Iterable[Path], files: Sequence[Path]
 ) -> tuple[dict[Path, bytes], list[Path]]:
-    """Return the start of some files and of all in some folders, and what could not be read."""
+    """Return the start of some files, their stores and all in some folders, and the unread."""
     heads, unread = dict[Path, bytes](), list[Path]()
-    for path in (*files, *(path for folder in folders for path in _walk(folder, unread))):
+    stores = [path for each in files if (path := each.with_name(STORE_FILE)).exists()]
+    for path in (*files, *stores, *(path for folder in folders for path in _walk(folder, unread))):
         try:
             # Closing any descriptor of a database or a lock would drop this process's lock on it.
             is_locked = path.name in _DATABASES or path.suffix == ".lock"

@@ -6,8 +6,8 @@ files are found too. The mail queue of an earlier release is cleaned with its fo
 
 Rule 1. A table is changed only if it has a number or a key of this cluster's roll. Another
         organisation's list may have the same name for somebody else.
-Rule 2. The named code lists are changed last. They tell which letters and mails are the person's,
-        so an interrupted run can be repeated.
+Rule 2. The named code lists and the stores are changed last. They tell which letters and mails are
+        the person's, so an interrupted run can be repeated.
 """
 
 import csv
@@ -142,29 +142,44 @@ class OwnFiles:
         queues = [path for home in sorted(homes) if (path := home / RELEASED_QUEUE) in heads]
         self.senders = {path.parent.parent for path in queues} | {each.folder for each in stores}
         """The folders from which mail may be sent."""
-        self.databases: dict[Path, Callable[[], None]] = {
-            **{path: partial(self._clean_queue, path) for path in queues},
-            **{each.path: partial(each.erase, traces.login) for each in stores},
-        }
-        """What cleans each database. One without the person may still have deleted rows."""
         listing = [each for each in tables if self._read_table(each)]
         rows = {path: self._read_queue(path) for path in queues}
         rows |= {each.path: each.rows_of(traces.login) for each in stores}
         for row in chain.from_iterable(rows.values()):
             traces.note_row(row)
-        self.steps: dict[Path, Callable[[], None]] = {}
-        """By file, what removes the person from it, in the order of doing."""
-        for path, head in heads.items():
-            if _UNFINISHED.fullmatch(path.name) and self._is_their_leftover(path, homes):
-                self.steps[path] = partial(_delete, path)
-            elif _LETTER_START in head and self._count_letters(path):
-                self.steps[path] = partial(self._remove_letters, path)
-            elif path.parent.name.startswith("outbox-") and self._is_their_mail(head):
-                self.steps[path] = partial(_delete, path)
-        self.steps.update((path, clean) for path, clean in self.databases.items() if rows[path])
-        for table in sorted(listing, key=lambda each: each.path in code_lists):
-            remove = partial(table.remove, traces.login, keeps_number=keeps_number)
-            self.steps.setdefault(table.path, remove)
+        steps = {
+            path: step for path, head in heads.items() if (step := self._step(path, head, homes))
+        }
+        self.files = [*dict.fromkeys((*steps, *(each.path for each in listing)))]
+        """Those that have the person, but for the databases."""
+        self.databases = [path for path, found in rows.items() if found]
+        """The stores and queues that have the person. The others may still have deleted rows."""
+        covered = set(steps).union(*(each.files for each in stores))
+        self._steps: list[Callable[[], None]] = [
+            *steps.values(),
+            *(partial(self._clean_queue, path) for path in queues),
+            *(
+                partial(table.remove, traces.login, keeps_number=keeps_number)
+                for table in sorted(listing, key=lambda each: each.path in code_lists)
+                if table.path not in covered
+            ),
+            *(partial(each.erase, traces.login, keeps_number=keeps_number) for each in stores),
+        ]
+
+    def erase(self) -> None:
+        """Remove the person."""
+        for step in self._steps:
+            step()
+
+    def _step(self, path: Path, head: bytes, homes: set[Path]) -> Callable[[], None] | None:
+        """Return what removes the person from a file that is no table, if it has them."""
+        if _UNFINISHED.fullmatch(path.name) and self._is_their_leftover(path, homes):
+            return partial(_delete, path)
+        if _LETTER_START in head and self._count_letters(path):
+            return partial(self._remove_letters, path)
+        if path.parent.name.startswith("outbox-") and self._is_their_mail(head):
+            return partial(_delete, path)
+        return None
 
     def _read_table(self, table: _Table) -> bool:
         rows = [row for row in table.rows if table.has(row, self._traces.login)]

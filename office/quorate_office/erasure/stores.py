@@ -9,6 +9,7 @@ from collections.abc import Collection, Iterator
 from pathlib import Path
 from typing import Any
 
+from quorate_office.roll.credentials import CodeList
 from quorate_office.store.database import Store
 from quorate_office.store.released import Documents
 from quorate_office.store.schema import TABLES
@@ -31,11 +32,16 @@ class StoredPeople:
         self.folder = folder
         with Store(folder, create=False) as store:
             self.path = store.path
-            numbered = store.query("SELECT list, number FROM codes")
-            copied = store.query("SELECT list, number FROM members")
-        own = {name for name, number in (*numbered, *copied) if number in marks}
-        self.lists = own | set(lists)
-        self._foreign = {name for name, _ in numbered} - self.lists
+            saved = {name for (name,) in store.query("SELECT list FROM code_lists")}
+            numbered = {
+                (name, number in marks)
+                for table in ("codes", "intents", "members")
+                for name, number in store.query(f"SELECT list, number FROM {table}")  # noqa: S608
+            }
+        self.lists = {name for name, is_own in numbered if is_own} | set(lists)
+        self.files = {folder / name for name in self.lists & saved}
+        """The code lists that are written from the store."""
+        self._foreign = saved - self.lists
 
     def names(self) -> list[tuple[str, str]]:
         """Return the login id and the display name of everybody in this cluster's code lists."""
@@ -52,9 +58,11 @@ class StoredPeople:
                 for row in store.query(*self._rows(store, "SELECT *", table, login))
             ]
 
-    def erase(self, login: str) -> None:
-        """Remove a person, and leave no trace of any deleted row."""
+    def erase(self, login: str, *, keeps_number: bool = True) -> None:
+        """Remove a person, also from `files`, and leave no trace of any deleted row."""
         with Store(self.folder) as store:
+            for path in sorted(self.files):
+                CodeList(path, live=True, store=store).erase(login, keeps_number=keeps_number)
             with store.transaction():
                 for table in _OF_PERSONS:
                     store.query(*self._rows(store, "DELETE", table, login))

@@ -237,10 +237,10 @@ class CodeList:
             if names := [letter.name for letter in self if letter.group == group]:
                 self.restore((), drop=names)
 
-    def erase(self, login: str) -> None:
-        """Replace a person's entry by its number, in the store and in the file."""
+    def erase(self, login: str, *, keeps_number: bool = True) -> None:
+        """Erase a person's entry. With `keeps_number`, the file keeps a row with its number."""
         with self.saving() as rows:
-            rows.erase(login)
+            rows.erase(login, keeps_number=keeps_number)
         self.flush()
 
     def save(self) -> None:

@@ -98,12 +98,13 @@ class StoredCodes:
                 ((self.name, kind, seq, *letter) for letter in letters),
             )
 
-    def erase(self, login: str) -> None:
+    def erase(self, login: str, *, keeps_number: bool) -> None:
         """Replace a person's entry by its number, and delete their intents."""
         with self.store.transaction() as database:
             for table in ("intents", "codes"):
+                is_listed = keeps_number and table == "codes"
                 database.execute(
-                    f"""REPLACE INTO erased_numbers SELECT list, number, {table == "codes"}
+                    f"""REPLACE INTO erased_numbers SELECT list, number, {is_listed}
                     FROM {table} WHERE login = ? AND list = ?""",
                     (login, self.name),
                 )

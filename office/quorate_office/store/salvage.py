@@ -227,6 +227,10 @@ def _fall_back_on_files(new: sqlite3.Connection, folder: Path, lost: set[str]) -
     """Let the code lists' files be taken up, and an earlier release's queue if no mail is left."""
     if lost & {members.CODE_LISTS.name, members.CODES.name, members.ERASED_NUMBERS.name}:
         new.execute("UPDATE code_lists SET stamp = '', hash = x''")
+        new.execute(
+            "INSERT OR IGNORE INTO code_lists (list, revision) "
+            "SELECT list, max(revision) FROM codes GROUP BY list"
+        )
     if mail.BATCHES.name in lost and not new.execute("SELECT 1 FROM mail_batches").fetchall():
         new.execute("BEGIN")
         try:

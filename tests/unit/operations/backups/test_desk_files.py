@@ -8,6 +8,7 @@ import pytest
 
 from quorate_client import LocalError
 from quorate_office.organisation import Organisation, load_password, save_password
+from quorate_office.roll.credentials import CodeList
 from quorate_office.sealed.election_key import ElectionKey
 from quorate_office.store.database import Store
 from quorate_office.store.released import Documents
@@ -36,6 +37,18 @@ def test_codes_and_accounts_are_taken_but_no_opening_key_or_invitation(tmp_path)
     assert not any(b"opens ballots" in each or b"a live one" in each for each in files.values())
     accounts = Documents(restore(files, tmp_path / "new"), ACCOUNTS).get("officers.json")
     assert json.loads(accounts) == {"officers": ["Ada"], "invitations": []}
+
+
+def test_the_code_list_is_taken_from_the_store_while_its_file_lags(tmp_path):
+    letters = CodeList(tmp_path / "letters.csv")
+    ann = letters.issue("Ann", "members", 1, with_code=True)
+    letters.save()
+    letters.rows.change([ben := ann._replace(name="Ben", number=ann.number + 1)])
+    files = dict(desk_files(tmp_path))
+    assert b"Ben" in files["desk/letters.csv"]
+    assert b"Ben" not in letters.path.read_bytes()
+    restore(files, tmp_path / "new")
+    assert list(CodeList(tmp_path / "new/letters.csv")) == [ann, ben]
 
 
 def test_a_sealed_elections_file_is_taken_but_not_a_meetings(tmp_path):

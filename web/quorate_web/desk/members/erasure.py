@@ -6,10 +6,9 @@ from starlette.responses import Response
 
 from quorate_client import Client, NotFound
 from quorate_office.erasure import Eraser, Erasure, ErasureIncomplete, ErasureRefused
-from quorate_office.roll.credentials import CodeList, Letter
 from quorate_office.roll.members import RollRefused
 from quorate_web.desk.fields import FieldError
-from quorate_web.desk.paging import PAGE_SIZE, paginate
+from quorate_web.desk.paging import paginate
 from quorate_web.desk.refusals import describe_error, roll_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
 from quorate_web.desk.state import DeskSite, DeskState
@@ -32,11 +31,7 @@ async def former(ctx: DeskContext) -> Response:
 
 
 async def _former(ctx: DeskContext, *errors: FieldError, typed: str = "") -> Response:
-    def removed(client: Client) -> list[Letter]:
-        on_roll = {voter.name for voter in client.list_voters(page_size=PAGE_SIZE)}
-        return [each for each in CodeList(ctx.desk.letters) if each.name not in on_roll]
-
-    letters = sorted(await ctx.desk.run(removed), key=lambda each: each.display_name.casefold())
+    letters = await ctx.desk.members(lambda directory: directory.former())
     return ctx.render_desk(
         "members/former.html",
         404 if errors else 200,
@@ -72,7 +67,7 @@ async def erase(ctx: DeskContext) -> Response:
     if not confirmed(ctx):
         return await _ask(ctx, login)
     try:
-        erasure = await desk.run_with_codes(lambda client: _eraser(desk, client).erase(login))
+        erasure = await desk.run(lambda client: _eraser(desk, client).erase(login))
     except (ErasureRefused, NotFound):
         return await _ask(ctx, login)
     except RollRefused as refusal:
