@@ -58,7 +58,7 @@ def test_an_old_letter_needs_its_name_until_the_roll_is_synced(
     council, client, letters, monkeypatch
 ):
     with monkeypatch.context() as as_released:
-        as_released.setattr(RollUpdater, "publish", lambda *_, **__: None)
+        as_released.setattr(Client, "put_voter_details", lambda *_: None)
         members.add_member(client, letters, "Änne Groß-Öhr", group="guests")
     code, site = letters["Änne Groß-Öhr"].code, council.site_urls[0]
     assert "An older letter also needs your name" in Visitor(site, "", code).log_in().text

@@ -143,7 +143,7 @@ class RollUpdater:
             done = applied
             self.progress(applied)
 
-        with self.locked():
+        with self.locked(), letters.flushing_once():
             renewed = [letters.with_new_code(voter) for voter in ordered]
             with letters.saving() as rows:
                 rows.intend(Intent.CODE, renewed)

@@ -13,10 +13,10 @@ import os
 import secrets
 import threading
 from collections.abc import Generator, Iterable, Iterator, Mapping
-from contextlib import ExitStack, contextmanager
+from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 
-from quorate_client.errors import local_error
+from quorate_client.errors import LocalError, local_error
 from quorate_client.files.io import read_error, write_error, write_file
 from quorate_common.files.locking import lock_file
 from quorate_common.files.writing import is_stream
@@ -273,7 +273,7 @@ class CodeList:
 
     @contextmanager
     def flushing_once(self) -> Generator[None]:
-        """Write a long file at the end only, however often the list is saved meanwhile."""
+        """Write a long file at the end only, and report only then that it cannot be written."""
         background, self._background = self._background, True
         try:
             yield
@@ -282,9 +282,12 @@ class CodeList:
             self.flush_soon()
 
     def flush_soon(self) -> None:
-        """Like `flush`, unless the file is long and is written in the background."""
-        if not (self._background and self.rows.has_rows(MAX_WRITTEN_AT_ONCE)):
+        """Like `flush`. With `background`, a long or unwritable file is left for later."""
+        if not self._background:
             self.flush()
+        elif not self.rows.has_rows(MAX_WRITTEN_AT_ONCE):
+            with suppress(LocalError):  # on Windows, a spreadsheet may have it open
+                self.flush()
 
     def flush(self) -> None:
         """Give the file the saved changes that it lacks."""

@@ -4,7 +4,8 @@ from pathlib import Path
 
 import pytest
 
-from quorate_client import Client, Unknown
+from quorate_client import Client, LocalError, Unknown
+from quorate_common.files.writing import AtomicFile
 from quorate_office.jobs import code_list
 from quorate_office.jobs.runner import Runner
 from quorate_office.roll import credentials, intents, members
@@ -102,6 +103,20 @@ def test_a_refusal_leaves_nothing(client, monkeypatch, change):
     with pytest.raises(members.RollRefused):
         CHANGES[change](client)
     assert (FILE.read_bytes(), intents.count_open(CodeList(FILE))) == (before, 0)
+
+
+def test_a_file_that_cannot_be_replaced_delays_nothing_but_itself(terminal, client, monkeypatch):
+    def refuse(_):
+        raise PermissionError(13, "open in another program")
+
+    with monkeypatch.context() as patch:
+        patch.setattr(AtomicFile, "commit", refuse)
+        members.add_member(client, open_codes(FILE, background=True), "Cy")
+        with pytest.raises(LocalError, match="open in another program"):
+            CHANGES["code"](client)
+        assert who_logs_in(terminal) == ["Ann", "Ben", "Cy"]
+    open_codes(FILE).flush()
+    assert FILE.read_bytes() == CodeList(FILE).content()
 
 
 def test_an_older_or_deleted_file_replaces_no_code_that_the_roll_accepts(terminal, client):
