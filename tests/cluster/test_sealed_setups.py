@@ -14,6 +14,8 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from quorate_client import ActionOutcome, Client, LocalError, VoterKey
 from quorate_client.files import io
 from quorate_office.relay.officer import TrusteeRelay
+from quorate_office.roll.credentials import CODES_FILE, open_codes
+from quorate_office.roll.members import add_member
 from quorate_office.sealed import actions, announcing, setup_folder, setups
 from quorate_office.sealed.freezes import abandon_freeze
 from quorate_office.sealed.setup_folder import SetupFolder
@@ -231,3 +233,17 @@ def test_links_are_in_the_store_and_an_old_file_of_them_is_taken_up(client, tmp_
     old.links_file.parent.mkdir()
     old.links_file.write_bytes(setup.links())
     assert [each.links() for each in TrusteeRelay.all_in(old.file.parent)] == [links]
+
+
+@pytest.mark.parametrize("weight", [1, 3])
+def test_a_review_counts_the_voters_without_reading_the_roll(client, tmp_path, monkeypatch, weight):
+    setup = write(tmp_path, f"{HELD}\nweighted = true\nmin_class = 1")
+    codes = open_codes(setup.file.with_name(CODES_FILE))
+    add_member(client, codes, f"Ann {weight}", group="staff", weight=weight)
+    with monkeypatch.context() as patch:
+        announcing.review(client, setup)  # the store's copy catches up
+        patch.delattr(Client, "get_roll_log")
+        patch.delattr(Client, "list_voters")
+        shown = announcing.review(client, setup).definition
+    finish(client, setup)
+    assert (shown.classes, shown.roll) == (setup.definition().classes, setup.definition().roll)

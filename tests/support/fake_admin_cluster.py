@@ -223,7 +223,7 @@ class OfficeStandIn:
     async def submit_action_once(self, what: str, said: Mapping[str, object]) -> ActionResult:
         return await self.submit_action(what, said, act_id=what.encode())
 
-    async def fetch_record(self, _: bytes, path: Path) -> None:
+    async def fetch_record(self, _: bytes, path: Path, **__: object) -> None:
         await asyncio.to_thread(path.write_bytes, self.record)
 
     async def get_voter(self, name: str) -> Voter:

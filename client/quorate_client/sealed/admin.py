@@ -28,6 +28,7 @@ from quorate_client.profile import OFFICER_ROLES
 from quorate_client.sealed.definition import (
     ClusterFacts,
     VoteFacts,
+    VoterCounts,
     build_definition,
     build_secret_vote,
     names_authority,
@@ -64,22 +65,32 @@ class SealedAdminApi(AuditLogApi, RollApi, ElectionQueries, AdminApi):
     """Setting up a sealed election, and uploads, which anyone may send to any node, repeatedly."""
 
     async def define_sealed(
-        self, written: WrittenElection, election_id: bytes, trustees: Mapping[str, Trustee]
+        self,
+        written: WrittenElection,
+        election_id: bytes,
+        trustees: Mapping[str, Trustee],
+        *,
+        voters: VoterCounts | None = None,
     ) -> Definition:
         """Build the definition of a sealed election from the current roll (registrar).
 
         If the roll is already frozen for `election_id`, the frozen roll is used. Raises LocalError
         if the election is invalid, or a node is unreachable: the definition needs every node's
         receipt key.
+
+        For a preview, give the numbers of `voters` by group and weight. The roll is then not read.
         """
-        rows = await self.get_roll_log()
-        if (frozen := await self._frozen_head(election_id)) is not None:
+        rows = await self.get_roll_log() if voters is None else []
+        if rows and (frozen := await self._frozen_head(election_id)) is not None:
             rows = rows[: frozen.count]
-        cluster = (await self.get_roll_head()).cluster
+        head = await self.get_roll_head()
+        cluster = head.cluster
+        summary = None if voters is None else (Head(head.rows, head.root), voters)
         ca = ca_fingerprint(self._authority())
         await self._check_audit_log(cluster)
         now_us = await self._now_us()
-        facts = ClusterFacts(cluster, ca, await self._signers(), rows, now_us, self._other_cas(ca))
+        nodes = await self._signers()
+        facts = ClusterFacts(cluster, ca, nodes, rows, now_us, self._other_cas(ca), summary)
         definition = build_definition(written, election_id, trustees, facts)
         if definition.by_heads:  # refused before the roll is frozen, and trustees sign
             await self._check_format(DataFormat.SEALED_V4)

@@ -8,7 +8,7 @@ Rule 3. Ballots are mixed apart by weight only if a question uses the weights.
 """
 
 from collections import Counter
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from secrets import token_bytes
 from unicodedata import normalize
@@ -49,10 +49,16 @@ MAX_VOTE_BYTES = 150 << 10
 """Of the definition of a meeting's vote. It lists its voters, and must fit into one action."""
 _BATCH_PREFIX = b'{"acts"'
 
+VoterCounts = Mapping[tuple[str, int], int]
+"""How many voters of the signed roll have each group and weight."""
+
 
 @dataclass(frozen=True, slots=True)
 class ClusterFacts:
-    """The cluster's inputs. `ca` is the SHA-256 of its CA's key; `roll` has the log's rows."""
+    """The cluster's inputs. `ca` is the SHA-256 of its CA's key; `roll` has the log's rows.
+
+    For a preview, `summary` stands in for those.
+    """
 
     cluster: bytes
     ca: bytes
@@ -60,6 +66,7 @@ class ClusterFacts:
     roll: Sequence[bytes]
     now_us: int
     other_cas: tuple[bytes, ...] = ()
+    summary: tuple[Head, VoterCounts] | None = None
 
 
 def build_definition(
@@ -79,6 +86,7 @@ def build_definition(
             f"{written.name}: its ballots are not sealed", code="not-sealed", name=written.name
         )
     questions = tuple(map(_normalized, plain.questions))
+    head, voters = facts.summary or (Head.of(facts.roll), Counter(replay_roll(facts.roll).values()))
     definition = Definition(
         auditors=terms.auditors,
         ca=facts.ca,
@@ -102,7 +110,7 @@ def build_definition(
         page=terms.page,
         questions=questions,
         reissues=0,
-        roll=Head.of(facts.roll),
+        roll=head,
         salt=token_bytes(ID_BYTES),
         small=terms.small,
         title=written.name,
@@ -112,8 +120,7 @@ def build_definition(
         wait_board_s=terms.wait_board,
         wait_last_s=terms.wait_last,
     )
-    voters = replay_roll(facts.roll)
-    classes = Counter(weight for group, weight in voters.values() if group in plain.groups)
+    classes = weights_in(voters, plain.groups)
     is_stated = plain.states_weighting or plain.weighted or written.ignores_weights
     if not plain.weighted and set(classes) != {1}:  # in a sealed election weights are the default
         questions = tuple(replace(each, weighted=plain.is_weighted(each)) for each in questions)
@@ -126,7 +133,7 @@ def build_definition(
         by_heads=by_heads,
         classes=tuple(WeightClass(weight, classes[weight]) for weight in sorted(classes)),
         questions=questions,
-        reissues=_reissues(len(voters)) if terms.reissues is None else terms.reissues,
+        reissues=_reissues(sum(voters.values())) if terms.reissues is None else terms.reissues,
     )
     try:
         return Definition.read(definition.written)
@@ -253,6 +260,15 @@ def replay_roll(rows: Sequence[bytes]) -> dict[int, tuple[str, int]]:
         elif isinstance(act, Remove):
             voters.pop(act.number, None)
     return voters
+
+
+def weights_in(voters: VoterCounts, groups: Collection[str]) -> Counter[int]:
+    """Return how many voters of these groups have each weight."""
+    weights = Counter[int]()
+    for (group, weight), count in voters.items():
+        if group in groups and count:
+            weights[weight] += count
+    return weights
 
 
 def added_voters(rows: Sequence[bytes]) -> dict[int, tuple[str, int]]:

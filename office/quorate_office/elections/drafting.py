@@ -85,7 +85,7 @@ def save_draft(
     """
     require_future_end(client, written.definition)
     if written.ignores_weights:
-        written = state_weighting(written, count_weights(client, written.definition.groups))
+        written = state_weighting(written, count_weights(client, written.definition.groups, folder))
     name, definition = written.name, written.definition
     there = draft_or_empty(client, name)
     if there.definition_hash == hash_of(definition):

@@ -7,7 +7,6 @@ from pathlib import Path
 from typing import Self
 
 from quorate_client import LocalError
-from quorate_client.files.io import read_file, write_file
 
 PAGE = "trustee/"
 _TOKEN_BYTES = 32
@@ -59,16 +58,6 @@ class Contacts:
     def written(self) -> bytes:
         """The stored form."""
         return dumps(asdict(self), indent=1).encode()
-
-    @classmethod
-    def load(cls, file: Path) -> Self:
-        """Read the file, if there is one. Raises LocalError."""
-        return cls.read(read_file(file) if file.exists() else None, file)
-
-    def save(self, file: Path) -> None:
-        """Write the file, for its owner only, if it has changed. Raises LocalError."""
-        if not file.exists() or read_file(file) != self.written:
-            write_file(file, self.written)
 
     @property
     def tokens(self) -> list[str]:

@@ -17,7 +17,6 @@ from pathlib import Path
 
 from quorate_client import (
     ActionOutcome,
-    ActionResult,
     Client,
     LocalError,
     NotFound,
@@ -194,10 +193,6 @@ class TrusteeRelay:
         is_opening = election is not None and election.stage == SealedStage.OPENING
         files = _fetch(client, contacts).files if is_opening else ()
         return self._progress(client, contacts, election, files)
-
-    def declare_lost(self, client: Client, offer: actions.Loss) -> ActionResult:
-        """Declare a key lost. First ask its owner, in person or by phone."""
-        return client.submit_action("lost", offer.takes.payload, act_id=offer.takes.action_id)
 
     @contextmanager
     def _locked(self) -> Generator[Contacts]:

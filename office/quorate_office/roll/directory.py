@@ -2,6 +2,7 @@
 
 import json
 import os
+from collections import Counter
 from collections.abc import Collection, Iterable, Iterator
 from pathlib import Path
 from typing import Any, NamedTuple
@@ -79,6 +80,20 @@ class Directory:
         rows = [r for r in self.store.query(sql, (self.list,)) if groups is None or r[0] in groups]
         total, no_email, no_code, weighted = (sum(row[at] for row in rows) for at in range(1, 5))
         return Counts(total, {row[0]: row[1] for row in rows}, no_email, no_code, weighted > 0)
+
+    def count_signed(self) -> Counter[tuple[str, int]]:
+        """Count the voters of the signed roll, by group and weight."""
+        sql = """SELECT group_name, max(weight, 1), count(*) FROM members {}
+            AND +list = ? AND voter IS NOT NULL GROUP BY 1, 2"""
+
+        def count(rows: str) -> Counter[tuple[str, int]]:
+            found = self.store.query(sql.format(rows), (self.list,))
+            return Counter({(group, weight): members for group, weight, members in found})
+
+        if (counts := self.counts()).is_weighted:
+            return count("WHERE +number > 0")
+        everybody = Counter({(group, 1): members for group, members in counts.by_group.items()})
+        return everybody - count("INDEXED BY members_number WHERE number = 0")
 
     def search(  # noqa: PLR0913 - filters
         self,

@@ -28,6 +28,7 @@ from quorate_office.sealed.election_key import ElectionKey, unlock_file
 from quorate_office.sealed.passphrase import forget_passphrases
 from quorate_office.sealed.setup_folder import SetupFolder, Step, missing_keys, setup_status
 from quorate_office.sealed.signers import receipt_key_warnings
+from quorate_office.weighting import count_voters
 from quorate_proto.signing.encoding import digest
 from quorate_record.crypto.trustee_keys import derive_keys
 from quorate_record.formats.definition import ID_BYTES, Definition
@@ -100,7 +101,7 @@ def review(client: Client, setup: SetupFolder) -> Review:
     if held is None:
         _trustees_signatures(setup, definition)
     elif not is_done:
-        warnings += setups.draft_warnings(client, held)
+        warnings += setups.draft_warnings(client, setup, held)
     if held is None or not is_done:
         warnings += receipt_key_warnings(client, definition)
     return Review(definition, is_done, warnings, seen)
@@ -135,10 +136,8 @@ def review_freeze(client: Client, setup: SetupFolder) -> Review:
         seen = setup.file_hash()
         if (written := _check_freeze(client, setup)) is None:
             return Review(setups.require_definition(setup), is_done=True, warnings=(), seen=seen)
-        definition, warnings = (
-            _define(client, setup, written),
-            setups.draft_warnings(client, written),
-        )
+        definition = _preview(client, setup, written)
+    warnings = setups.draft_warnings(client, setup, written)
     return Review(definition, is_done=False, warnings=warnings, seen=seen)
 
 
@@ -158,8 +157,8 @@ def overview(client: Client, setup: SetupFolder) -> Overview:
     (step, missing), definition = setup_status(setup, client.cluster_clock()), setup.definition()
     warnings: Sequence[str] = ()
     if definition is None:
-        warnings = setups.draft_warnings(client, written)
-        definition = _define(client, setup, written) if step == Step.FREEZE else None
+        warnings = setups.draft_warnings(client, setup, written)
+        definition = _preview(client, setup, written) if step == Step.FREEZE else None
     elif step == Step.ANNOUNCE:
         warnings = receipt_key_warnings(client, definition)
     return Overview(step, missing, definition, warnings, seen)
@@ -192,7 +191,8 @@ def _check(client: Client, setup: SetupFolder) -> tuple[Definition, WrittenElect
         )
     election_id, name = bytes(ID_BYTES), client.officer_name()
     placeholder = derive_keys(digest(b""), election_id).public(name)
-    return client.define_sealed(written, election_id, {name: placeholder}), written
+    voters = count_voters(client, setup.file.parent)
+    return client.define_sealed(written, election_id, {name: placeholder}, voters=voters), written
 
 
 def _check_freeze(client: Client, setup: SetupFolder) -> WrittenElection | None:
@@ -290,6 +290,12 @@ def _define(client: Client, setup: SetupFolder, written: WrittenElection) -> Def
     """Build the definition from the roll as it is now, or as it was frozen for this setup."""
     draft = _current_draft(setup)
     return client.define_sealed(written, draft.election_id, setup.keys(draft))
+
+
+def _preview(client: Client, setup: SetupFolder, written: WrittenElection) -> Definition:
+    """Like `_define`, without reading the roll."""
+    draft, voters = _current_draft(setup), count_voters(client, setup.file.parent)
+    return client.define_sealed(written, draft.election_id, setup.keys(draft), voters=voters)
 
 
 def _sign(

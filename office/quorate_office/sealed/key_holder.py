@@ -4,7 +4,6 @@ These are the ordinary steps of an officer and of a sole trustee, one after the 
 looks at what is done, so all can be repeated after an interruption at any point.
 """
 
-import tempfile
 import time
 from collections.abc import Callable
 from pathlib import Path
@@ -18,9 +17,9 @@ from quorate_client import (
     SealedStage,
 )
 from quorate_client.errors import local_error
-from quorate_client.sealed.files import read_record
 from quorate_office.sealed import actions
 from quorate_office.sealed.election_key import ElectionKey
+from quorate_office.sealed.opening import agreed_record
 from quorate_office.sealed.restored import require_resumed
 from quorate_office.sealed.setups import find_sealed
 from quorate_record.audit.outcome import count_record
@@ -161,14 +160,8 @@ def _await(
 def _audited(client: Client, definition: Definition) -> AuditedRecord:
     """Fetch the record that a majority of the nodes has, and audit it."""
     wait = _waiter("a majority of the nodes does not have the same record yet")
-    with tempfile.TemporaryDirectory(prefix="quorate-") as folder:
-        path = Path(folder) / f"record{archive.SUFFIX}"
-        client.fetch_record(definition.e, path)
-        majority = definition.majority
-        while client.compare_record(definition.e, path, enough=majority) < majority:
-            wait()
-            client.fetch_record(definition.e, path)
-        record = read_record(path)
+    while (record := agreed_record(client, definition)) is None:
+        wait()
     try:
         return AuditedRecord.read(archive.read(record), definition)
     except ValueError as error:

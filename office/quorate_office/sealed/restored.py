@@ -1,9 +1,10 @@
 """Sealed elections that are on hold, because the cluster was restored from a backup."""
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 
-from quorate_client import ActionResult, Client, InvalidRequest, SealedElection
+from quorate_client import ActionOutcome, ActionResult, Client, InvalidRequest, SealedElection
 from quorate_client.errors import local_error
+from quorate_common.data_format import DataFormat
 from quorate_record.audit.audit import audit
 from quorate_record.formats import archive
 
@@ -21,6 +22,12 @@ def require_resumed(election: SealedElection) -> None:
             "backup to as many nodes as before, or annul it and hold it again",
             code="restored-uncountable",
         )
+
+
+def held_elections(client: Client) -> list[str]:
+    """Return the names of the elections that are on hold. Older nodes have none."""
+    is_known = client.get_roll_head().data_format >= DataFormat.SEALED_V4
+    return client.list_held_elections() if is_known else []
 
 
 def records_by_election(
@@ -50,8 +57,18 @@ def records_by_election(
     return found
 
 
-def resume(client: Client, name: str, record: bytes | None) -> ActionResult:
-    """Make the officer's statement for one election. Raises LocalError for an unusable record."""
+def resume(client: Client, names: Sequence[str], records: Mapping[str, bytes]) -> ActionResult:
+    """State that the old cluster is gone, and that it has no newer records than these.
+
+    Elections with a record go first, so that a refused one stops the others. Raises LocalError.
+    """
+    for name in sorted(names, key=lambda each: each not in records):
+        if (act := _resume(client, name, records.get(name))).outcome != ActionOutcome.DONE:
+            return act
+    return ActionResult(ActionOutcome.DONE)
+
+
+def _resume(client: Client, name: str, record: bytes | None) -> ActionResult:
     try:
         return client.resume_election(name, record=record)
     except InvalidRequest as error:

@@ -59,7 +59,7 @@ def draft(client: Client, setup: SetupFolder) -> Drafted:
         require_future_end(client, setup, written)
         if is_taken(client, written.name):
             return Drafted(ActionResult(ActionOutcome.NAME_TAKEN))
-        warnings = draft_warnings(client, written)
+        warnings = draft_warnings(client, setup, written)
         act = ActionResult(ActionOutcome.DONE, warnings=warnings)
         if terms.key_holder:
             return Drafted(act)
@@ -156,9 +156,9 @@ def is_taken(client: Client, name: str) -> bool:
     return True
 
 
-def draft_warnings(client: Client, written: WrittenElection) -> list[Message]:
+def draft_warnings(client: Client, setup: SetupFolder, written: WrittenElection) -> list[Message]:
     """Return warnings about the rules of an election's file, which no node has seen yet."""
-    weights = count_weights(client, written.definition.groups)
+    weights = count_weights(client, written.definition.groups, setup.file.parent)
     asked = state_weighting(written, weights).definition
     return [Message(it.text, it.code, **it.params) for it in find_pitfalls(asked, weights)]
 

@@ -46,7 +46,7 @@ def resume(
     Example: quorate election resume --no-record
     """
     with settings.client() as client:
-        names = client.list_held_elections() if name is None else [name]
+        names = restored.held_elections(client) if name is None else [name]
         files = [(str(path), read_record(path)) for path in record or ()]
         records = restored.records_by_election(files, names)
         if (lacking := [each for each in names if each not in records]) and not no_record:
@@ -57,8 +57,7 @@ def resume(
         if names:
             confirm(f"Is the old cluster gone for good? This resumes {', '.join(names)}.", yes=yes)
         with interrupt_hint(["log", *settings.flags()]):
-            for each in (*records, *lacking):  # a refused record stops the others
-                require_done(restored.resume(client, each, records.get(each)))
+            require_done(restored.resume(client, names, records))
     lines = [
         f"resumed: {each}; see "
         + command_line("quorate", *settings.election_command("status", each))

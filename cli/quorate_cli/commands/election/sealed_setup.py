@@ -35,7 +35,6 @@ from quorate_cli.output.times import format_iso, format_time
 from quorate_client import (
     Client,
     LocalError,
-    NotFound,
     SealedElection,
     SealedStage,
     WrittenElection,
@@ -50,7 +49,6 @@ from quorate_office.sealed.actions import (
 from quorate_office.sealed.freezes import abandon_freeze
 from quorate_office.sealed.setup_folder import SetupFolder, Step, setup_status
 from quorate_office.sealed.setups import find_sealed, join_names
-from quorate_proto.v1.election_pb2 import Election
 from quorate_record.formats.booth_manifest import hash_of
 from quorate_record.formats.definition import format_fingerprint
 
@@ -60,14 +58,6 @@ FileArgument = Annotated[Path, file_argument("FILE.toml", "The file that describ
 def next_step(command: str, file: Path) -> str:
     """Return the command of the next step, to be pasted."""
     return command_line("quorate", "election", command, str(file))
-
-
-def election_or_empty(client: Client, name: str) -> Election:
-    """Return an election, or one without a name if there is none."""
-    try:
-        return client.get_election(name)
-    except NotFound:
-        return Election()
 
 
 def relay_files(settings: Settings, file: Path, *, mail: bool = False) -> bool:

@@ -20,11 +20,9 @@ from quorate_client import (
 )
 from quorate_client.files.io import read_file_or_pipe
 from quorate_client.sealed.files import read_record
-from quorate_client.sync import download_record
+from quorate_office.sealed import opening
 from quorate_office.sealed.actions import (
-    continuation,
     hash_of_evidence,
-    opening_extension,
     read_loss,
     read_trustee_file,
 )
@@ -33,8 +31,6 @@ from quorate_proto.signing.encoding import to_base64
 from quorate_record.evidence import MAX_BYTES as MAX_EVIDENCE_BYTES
 from quorate_record.trustees.files import MAX_BYTES as MAX_PAPER_BYTES
 from quorate_record.trustees.files import LossObjection
-
-_MAX_DAYS = 1000
 
 
 @with_settings
@@ -56,12 +52,10 @@ def hand_in(
     except ValueError as error:
         raise LocalError(f"{file}: {error}; is it the file from `quorate trustee open`?") from None
     with settings.client() as client:
-        if isinstance(taken, LossObjection):
-            client.put_note("here", taken.payload)
-            message, step = "handed in: the trustee still has their key, so nobody may stand in", ""
-        else:
-            step = to_base64(client.put_opening(taken.e, taken.files))
-            message = f"handed in: {file}; a majority of the nodes has it"
+        step = to_base64(opening.hand_in(client, taken))
+    message = f"handed in: {file}; a majority of the nodes has it"
+    if isinstance(taken, LossObjection):
+        message = "handed in: the trustee still has their key, so nobody may stand in"
     console.print_result({"file": str(file), "step": step}, message, as_json=settings.json)
 
 
@@ -89,14 +83,12 @@ def declare_lost(
     with settings.client() as client:
         definition = find_sealed(client, name).definition
         try:
-            takes, whose, opener = read_loss(definition, content)
+            _, whose, opener = loss = read_loss(definition, content)
         except ValueError as error:
             raise LocalError(f"{file}: {error}") from None
         confirm(f"Has {whose} told you that their key is lost? {opener} will stand in.", yes=yes)
         with interrupt_hint(settings.election_command("status", name)):
-            outcome = require_done(
-                client.submit_action("lost", takes.payload, act_id=takes.action_id)
-            )
+            outcome = require_done(opening.declare_lost(client, loss))
     document = {"election": name, "outcome": outcome, "trustee": whose, "opener": opener}
     console.print_result(
         document,
@@ -117,7 +109,7 @@ def extend_opening(
             "--days",
             metavar="N",
             min=1,
-            max=_MAX_DAYS,
+            max=opening.MAX_OPENING_DAYS,
             help="Total number of days, counted from the end of the election.",
         ),
     ],
@@ -130,8 +122,7 @@ def extend_opening(
     Example: quorate election extend-opening board --days 14
     """
     with settings.client() as client, interrupt_hint(settings.election_command("status", name)):
-        e = find_sealed(client, name).definition.e
-        outcome = require_done(client.submit_action_once(*opening_extension(e, days)))
+        outcome = require_done(opening.extend_opening(client, name, days))
     document = {"election": name, "outcome": outcome, "opening_days": days}
     console.print_result(
         document, f"{name}: trustees have {days} days in all", as_json=settings.json
@@ -157,16 +148,15 @@ def proceed(
     Example: quorate election proceed board --evidence dropped.json
     """
     with settings.client() as client:
-        definition = find_sealed(client, name).definition
         known = [_hash_of(file) for file in evidence_files or ()]
         try:
-            override = continuation(definition, download_record(client, definition.e), known)
+            override = opening.plan_override(client, name, known)
         except ValueError as error:
             raise LocalError(f"{name}: {error}") from None
         what = f"{len(known)} pieces of evidence and {override.missing} missing ballots"
         confirm(f"Let layer {override.layer} be opened in spite of {what}?", yes=yes)
         with interrupt_hint(settings.election_command("status", name)):
-            outcome = require_done(client.submit_action_once(*override.act))
+            outcome = require_done(opening.override(client, override))
     document = {
         "election": name,
         "outcome": outcome,

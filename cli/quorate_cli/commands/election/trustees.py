@@ -18,6 +18,7 @@ from quorate_client import Client, LocalError, NotDone, Unknown
 from quorate_office.mail import Mailer
 from quorate_office.relay.officer import POLL_S, Progress, TrusteeRelay
 from quorate_office.relay.turns import Task
+from quorate_office.sealed import opening
 from quorate_office.sealed.setup_folder import Step
 from quorate_office.sealed.setups import join_names
 
@@ -123,7 +124,7 @@ def _declare_lost(client: Client, relay: TrusteeRelay, name: str, *, yes: bool) 
     if offer is None:
         raise LocalError(f"no offer to stand in for {name} is waiting; another trustee makes it")
     confirm(f"Has {name} told you that their key is lost? {offer.opener} will stand in.", yes=yes)
-    require_done(relay.declare_lost(client, offer))
+    require_done(opening.declare_lost(client, offer))
 
 
 def _document(relay: TrusteeRelay, progress: Progress, *, links: bool) -> dict[str, object]:

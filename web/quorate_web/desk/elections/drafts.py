@@ -21,6 +21,7 @@ from quorate_office.elections.drafting import definition_of
 from quorate_office.elections.refusals import EndPassedError, Refused
 from quorate_office.roll.directory import Directory
 from quorate_office.runoff import questions_to_repeat, sealed_terms
+from quorate_office.sealed.election_files import FILE_SUFFIX, load_setup
 from quorate_proto.signing.encoding import from_base64, to_base64
 from quorate_proto.v1.election_pb2 import Election
 from quorate_proto.v1.office_pb2 import Draft
@@ -39,7 +40,6 @@ from quorate_web.desk.elections.election_form import (
 )
 from quorate_web.desk.elections.home import list_elections
 from quorate_web.desk.elections.question_form import details_in
-from quorate_web.desk.elections.sealed import FILE_SUFFIX, load_setup
 from quorate_web.desk.elections.stated_rules import stated_rules
 from quorate_web.desk.elections.status import read_status
 from quorate_web.desk.fields import LABELS, FieldError, FormError

@@ -17,10 +17,10 @@ from quorate_client import (
 from quorate_office import practice
 from quorate_office.backup_status import BackupStatus
 from quorate_office.organisation import Organisation
+from quorate_office.sealed.election_files import unannounced_elections
+from quorate_office.sealed.restored import held_elections
 from quorate_proto.v1.election_pb2 import Election
 from quorate_web.desk.elections.freezes import orphaned_freezes
-from quorate_web.desk.elections.restored import held_elections
-from quorate_web.desk.elections.sealed import unannounced_elections
 from quorate_web.desk.elections.status import ElectionStatus, read_status
 from quorate_web.desk.paging import PAGE_SIZE
 from quorate_web.desk.refusals import describe_error
@@ -69,7 +69,7 @@ async def home(ctx: DeskContext) -> Response:
         drafts=drafts,
         freezes=await orphaned_freezes(ctx),
         held=held,
-        on_hold=await held_elections(ctx),
+        on_hold=await ctx.desk.run(held_elections),
         meetings=await _current_meetings(ctx),
         others=elections[MAX_DETAILED:],
         setups=unannounced_elections(ctx.desk.folder, {each.name for each in elections}),

@@ -5,7 +5,6 @@ everything that is uploaded.
 """
 
 import asyncio
-import tempfile
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 
@@ -15,35 +14,26 @@ from quorate_client import (
     ActionOutcome,
     ActionResult,
     Client,
-    NotFound,
-    SealedElection,
+    LocalError,
 )
 from quorate_client.files.io import read_file
-from quorate_client.sealed.files import read_record
 from quorate_common.messages import message_of
 from quorate_office.page_check import installed_manifest
 from quorate_office.relay.officer import TrusteeRelay
-from quorate_office.sealed import actions, announcing, setups
+from quorate_office.sealed import actions, announcing, opening, setups
 from quorate_office.sealed.actions import (
-    Opening,
-    continuation,
     hash_of_evidence,
-    opening_extension,
     read_loss,
     read_trustee_file,
 )
 from quorate_office.sealed.election_files import (
-    FILE_SUFFIX,
-    file_for,
     load_setup,
-    save_election,
     save_trustee_file,
-    unannounced_elections,
 )
-from quorate_office.sealed.freezes import planned_ends
 from quorate_office.sealed.setup_folder import SetupFolder, Step, setup_status
 from quorate_record.formats.archive import SUFFIX
 from quorate_record.formats.booth_manifest import hash_of
+from quorate_record.formats.definition import Definition
 from quorate_record.trustees.files import MAX_BYTES
 from quorate_web.desk.elections.relay_state import progress_of, trustee_page_hash
 from quorate_web.desk.elections.stated_rules import stated_rules
@@ -56,32 +46,18 @@ from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.i18n.errors import error_text
 from quorate_web.server.request import Upload, redirect
 
-__all__ = [
-    "FILE_SUFFIX",
-    "file_for",
-    "load_setup",
-    "planned_ends",
-    "save_election",
-    "unannounced_elections",
-]
-
 
 @desk_page
 async def record(ctx: DeskContext) -> Response:
     """Download the current record, if a majority of the nodes has the same."""
-    election = await find_sealed(ctx, ctx.query("name"))
-    e = election.definition.e
-    with tempfile.TemporaryDirectory(prefix="quorate-") as folder:
-        path = Path(folder) / f"record{SUFFIX}"
-        await ctx.client.fetch_record(e, path)
-        alike = await ctx.client.compare_record(e, path)
-        if alike < election.definition.majority:
-            return ctx.show_message(
-                lazy("The servers do not have the same record yet"),
-                lazy("Trustees could not use it yet. Try again in a minute."),
-                status=503,
-            )
-        content = await asyncio.to_thread(read_record, path)
+    definition = await _definition(ctx, ctx.query("name"))
+    content = await ctx.desk.run(lambda client: opening.agreed_record(client, definition))
+    if content is None:
+        return ctx.show_message(
+            lazy("The servers do not have the same record yet"),
+            lazy("Trustees could not use it yet. Try again in a minute."),
+            status=503,
+        )
     headers = {"Content-Disposition": f'attachment; filename="record{SUFFIX}"'}
     return Response(content, media_type="application/octet-stream", headers=headers)
 
@@ -96,17 +72,14 @@ async def upload_opening(ctx: DeskContext) -> Response:
         raise DeskError(
             lazy("This is not a file that a trustee makes after voting ends.")
         ) from None
-    if isinstance(taken, Opening):
-        await ctx.client.put_opening(taken.e, taken.files)
-    else:
-        await ctx.client.put_note("here", taken.payload)
+    await ctx.desk.run(lambda client: opening.hand_in(client, taken))
     return redirect("/election", name=name)
 
 
 @desk_page
 async def approve_page(ctx: DeskContext) -> Response:
     """Sign the hash of this version's voting page."""
-    definition = (await find_sealed(ctx, form_value(ctx.filled, "name"))).definition
+    definition = await _definition(ctx, form_value(ctx.filled, "name"))
     page = hash_of(await asyncio.to_thread(installed_manifest))
     act = await ctx.desk.run(lambda client: actions.approve_page(client, definition, page))
     title = lazy("The voting page's fingerprint is published")
@@ -254,37 +227,32 @@ async def discard(ctx: DeskContext) -> Response:
     return ctx.after_action(act, lambda: redirect("/"))
 
 
-MAX_DAYS = 1000
-
-
 @desk_page
 async def extend_opening(ctx: DeskContext) -> Response:
     """Give the trustees more days."""
-    election, days = (
-        await find_sealed(ctx, form_value(ctx.filled, "name")),
-        form_value(ctx.filled, "days").strip(),
-    )
-    if not (days.isascii() and days.isdecimal() and 0 < int(days[:9]) <= MAX_DAYS):
+    name, days = form_value(ctx.filled, "name"), form_value(ctx.filled, "days").strip()
+    most = opening.MAX_OPENING_DAYS
+    if not (days.isascii() and days.isdecimal() and 0 < int(days[:9]) <= most):
         raise DeskError(
-            lazy("Enter a whole number from %(least)s to %(most)s.", least=1, most=MAX_DAYS)
+            lazy("Enter a whole number from %(least)s to %(most)s.", least=1, most=most)
         )
-    act = await ctx.client.submit_action_once(*opening_extension(election.definition.e, int(days)))
-    return ctx.after_action(act, lambda: redirect("/election", name=form_value(ctx.filled, "name")))
+    act = await ctx.desk.run(lambda client: opening.extend_opening(client, name, int(days)))
+    return ctx.after_action(act, lambda: redirect("/election", name=name))
 
 
 @desk_page
 async def declare_key_lost(ctx: DeskContext) -> Response:
     """Declare a trustee's key lost, so that another trustee can open instead."""
-    election = await find_sealed(ctx, form_value(ctx.filled, "name"))
+    definition = await _definition(ctx, form_value(ctx.filled, "name"))
     check_confirmed(ctx)
     file = required_file(ctx, "takes")
     try:
-        takes, owner, opener = read_loss(election.definition, file.content)
+        _, owner, opener = loss = read_loss(definition, file.content)
     except ValueError:
         raise DeskError(lazy("This is not a file from a trustee who will open instead.")) from None
     if owner != form_value(ctx.filled, "owner"):
         raise DeskError(lazy("This file is about the key of %(name)s.", name=owner))
-    act = await ctx.client.submit_action("lost", takes.payload, act_id=takes.action_id)
+    act = await ctx.desk.run(lambda client: opening.declare_lost(client, loss))
     return ctx.after_action(
         act,
         lambda: ctx.show_message(
@@ -305,35 +273,22 @@ async def declare_key_lost(ctx: DeskContext) -> Response:
 @desk_page
 async def override_evidence(ctx: DeskContext) -> Response:
     """Let the opening continue despite evidence. The record names the officer."""
-    election, file = (
-        await find_sealed(ctx, form_value(ctx.filled, "name")),
-        ctx.files.get("evidence"),
-    )
+    name, file = form_value(ctx.filled, "name"), ctx.files.get("evidence")
     check_confirmed(ctx)
-    definition = election.definition
     try:
         known = [hash_of_evidence(file.content)] if file is not None and file.content else []
     except ValueError:
         raise DeskError(lazy("This file does not contain evidence.")) from None
-    with tempfile.TemporaryDirectory(prefix="quorate-") as folder:
-        path = Path(folder) / f"record{SUFFIX}"
-        await ctx.client.fetch_record(definition.e, path)
-        record = await asyncio.to_thread(read_record, path)
     try:
-        it = await asyncio.to_thread(continuation, definition, record, known)
+        plan = await ctx.desk.run(lambda client: opening.plan_override(client, name, known))
     except ValueError as error:
-        return ctx.show_message(
-            lazy("That can't be done"), error_text(message_of(error)), status=422
-        )
-    act = await ctx.client.submit_action_once(*it.act)
-    return ctx.after_action(act, lambda: redirect("/election", name=form_value(ctx.filled, "name")))
+        raise LocalError(message_of(error)) from None
+    act = await ctx.desk.run(lambda client: opening.override(client, plan))
+    return ctx.after_action(act, lambda: redirect("/election", name=name))
 
 
-async def find_sealed(ctx: DeskContext, name: str) -> SealedElection:
-    """Return the sealed election of that name. Raises NotFound."""
-    if not (e := (await ctx.client.get_election(name)).sealed):
-        raise NotFound(name)
-    return await ctx.client.get_sealed_election(name, e=e)
+async def _definition(ctx: DeskContext, name: str) -> Definition:
+    return await ctx.desk.run(lambda client: setups.find_sealed(client, name).definition)
 
 
 def check_confirmed(ctx: DeskContext) -> None:

@@ -6,7 +6,9 @@ from quorate_client import LocalError
 from quorate_office.letters.mailing import parse_root_url
 from quorate_office.mail_account import parse_email
 from quorate_office.relay.officer import TrusteeRelay
-from quorate_web.desk.elections.sealed import check_confirmed, load_setup, show_setup
+from quorate_office.sealed import opening
+from quorate_office.sealed.election_files import load_setup
+from quorate_web.desk.elections.sealed import check_confirmed, show_setup
 from quorate_web.desk.fields import FieldError
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, desk_page
@@ -61,7 +63,7 @@ async def declare_lost(ctx: DeskContext) -> Response:
     offer = next((each for each in offers if each.takes.action_id.hex() == chosen), None)
     if offer is None:
         return _back(ctx)
-    act = await ctx.desk.run(lambda client: relay.declare_lost(client, offer))
+    act = await ctx.desk.run(lambda client: opening.declare_lost(client, offer))
     return ctx.after_action(act, lambda: _back(ctx))
 
 

@@ -10,8 +10,8 @@ from quorate_office import practice
 from quorate_office.roll.csv_table import roll_as_csv
 from quorate_office.roll.directory import Counts, Directory
 from quorate_office.roll.members import Member
+from quorate_office.sealed.freezes import planned_ends
 from quorate_web.desk.elections.freezes import orphaned_freezes
-from quorate_web.desk.elections.sealed import planned_ends
 from quorate_web.desk.paging import (
     CURRENT,
     PAGE_SIZE,

@@ -12,6 +12,15 @@ TEXTS = {
     "key-unsaved": lazy("Save the backup first."),
     "key-not-held": lazy("The trustees open the ballots of this election."),
     "key-of-meeting": lazy("This is a meeting's vote. Count it on the meeting's page."),
+    "key-maker-unknown": lazy(
+        "This desk does not know who made this key, so nobody can save it here. Use the backup "
+        "that you have, or ask the server's operator."
+    ),
+    "key-of-other": lazy("Only %(name)s, who made this key, can save a backup of it."),
+    "key-older-than-passkeys": lazy(
+        "Your passkeys were replaced after this key was made, so you cannot save it here. Use "
+        "the backup that you have, or ask the server's operator."
+    ),
     "key-busy": lazy("The key is in use. Try again in a moment."),
     "key-log-unusable": lazy("The file %(file)s cannot be used. Move it away, and try again."),
     "key-refused": lazy("The key may not be used for this: %(reason)s"),

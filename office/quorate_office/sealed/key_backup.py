@@ -1,0 +1,47 @@
+"""Which officer of a hosted desk may save the key of an election or a meeting.
+
+A key reveals every vote. So:
+
+Rule 1. Only the officer who made or restored the key can save it.
+Rule 2. They must still have a passkey of that time. A colleague can reset their account, or remove
+        it and invite the same name, but gets no key that way.
+"""
+
+from dataclasses import replace
+from pathlib import Path
+
+from quorate_client import Client
+from quorate_client.acting import acting_officer
+from quorate_common.messages import Message
+from quorate_office.accounts.store import AccountStore
+from quorate_office.sealed.election_key import ElectionKey, KeyMaker
+from quorate_proto.signing.encoding import to_base64
+from quorate_record.meetings import MeetingTerms
+
+
+def objection_to_saving(
+    client: Client, folder: Path, key: ElectionKey, terms: MeetingTerms | None = None
+) -> Message | None:
+    """Return why the acting officer may not save a key. A meeting's key comes with its `terms`."""
+    maker = key.read_maker() or _maker_in_log(client, key, terms)
+    if maker is None:
+        return Message("it is not known who made this key", code="key-maker-unknown")
+    if maker.name != acting_officer():
+        return Message(f"{maker.name} made this key", code="key-of-other", name=maker.name)
+    officer = AccountStore(folder).current().named(maker.name)
+    if officer is None or all(each.created > maker.at for each in officer.passkeys):
+        return Message("your passkeys are newer than this key", code="key-older-than-passkeys")
+    return None
+
+
+def _maker_in_log(client: Client, key: ElectionKey, terms: MeetingTerms | None) -> KeyMaker | None:
+    """Return who first used a key of version 0.3, which recorded no maker."""
+    what, fields = "freeze", {"id": key.read().election_id}
+    if terms is not None:
+        what = "meeting"
+        fields = {"replaces": replace(terms, charter=b"").digest, "terms": terms.digest}
+    wanted = {name: to_base64(value) for name, value in fields.items()}
+    for row in client.read_audit_log().actions:
+        if row.what == what and wanted.items() <= row.object.items():
+            return KeyMaker(row.officer, row.at) if row.officer else None
+    return None

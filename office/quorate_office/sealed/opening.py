@@ -1,0 +1,58 @@
+"""An officer's steps while trustees open the ballots.
+
+All are safe to repeat. A file with the wrong content raises ValueError.
+"""
+
+import tempfile
+from collections.abc import Iterable
+from pathlib import Path
+
+from quorate_client import ActionResult, Client
+from quorate_client.sealed.files import read_record
+from quorate_client.sync import download_record
+from quorate_office.sealed import actions
+from quorate_office.sealed.setups import find_sealed
+from quorate_record.formats import archive
+from quorate_record.formats.definition import Definition
+from quorate_record.trustees.files import LossObjection
+
+MAX_OPENING_DAYS = 1000
+
+
+def agreed_record(client: Client, definition: Definition) -> bytes | None:
+    """Return the current record, unaudited, if a majority of the nodes has the same."""
+    with tempfile.TemporaryDirectory(prefix="quorate-") as folder:
+        path, majority = Path(folder) / f"record{archive.SUFFIX}", definition.majority
+        client.fetch_record(definition.e, path)
+        is_agreed = client.compare_record(definition.e, path, enough=majority) >= majority
+        return read_record(path) if is_agreed else None
+
+
+def hand_in(client: Client, sent: actions.Opening | LossObjection) -> bytes:
+    """Submit a trustee's opened ballots, and return the step's hash. An objection has none."""
+    if isinstance(sent, LossObjection):
+        client.put_note("here", sent.payload)
+        return b""
+    return client.put_opening(sent.e, sent.files)
+
+
+def extend_opening(client: Client, name: str, days: int) -> ActionResult:
+    """Set the total number of days that the trustees have for opening."""
+    e = find_sealed(client, name).definition.e
+    return client.submit_action_once(*actions.opening_extension(e, days))
+
+
+def declare_lost(client: Client, loss: actions.Loss) -> ActionResult:
+    """Declare a key lost. First ask its owner, in person or by phone."""
+    return client.submit_action("lost", loss.takes.payload, act_id=loss.takes.action_id)
+
+
+def plan_override(client: Client, name: str, known: Iterable[bytes]) -> actions.Continuation:
+    """Audit the record, and return what `override` would overrule, with these evidence hashes."""
+    definition = find_sealed(client, name).definition
+    return actions.continuation(definition, download_record(client, definition.e), known)
+
+
+def override(client: Client, plan: actions.Continuation) -> ActionResult:
+    """Let the opening go on despite evidence and missing ballots. The record names the officer."""
+    return client.submit_action_once(*plan.act)
