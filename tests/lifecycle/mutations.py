@@ -47,9 +47,9 @@ MUTATIONS = {
     "proxy-outlives-member": [("quorate_office.roll.cards:end_proxies", "set(removed)", "set()")],
     "latecomer-is-invited": [
         (
-            "quorate_office.letters.mailing:find_recipients",
-            "client.who_is_excluded(election.name)",
-            "()",
+            "quorate_office.letters.recipients:AddressBook.excluded",
+            "self._client.who_is_excluded(self._election.name, numbers=numbers)",
+            "frozenset()",
         ),
     ],
 }

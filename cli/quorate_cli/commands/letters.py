@@ -38,7 +38,7 @@ from quorate_office.mail.printing import (
 )
 from quorate_office.mail_account import SettingError
 from quorate_office.organisation import Organisation
-from quorate_office.roll.credentials import CodeList, Letter
+from quorate_office.roll.credentials import CodeList, Letter, open_codes
 
 
 class Paper(StrEnum):
@@ -134,7 +134,7 @@ def letters(  # noqa: PLR0913 - what letters differ in
         site = [default]
     if not site:
         raise typer.BadParameter("--site is missing")
-    if not codes.exists():
+    if not (listed := open_codes(codes)).exists:
         raise LocalError(f"{codes}: no such file; `quorate roll import --codes {codes}` writes it")
     with as_option_error():
         words = Words(text=read_text(text_from)) if text_from else None
@@ -151,7 +151,7 @@ def letters(  # noqa: PLR0913 - what letters differ in
         paper=paper.value,
         zone=stored.zone if zone is None else ZoneInfo(zone),
     )
-    done = _prepare(settings, codes, order)
+    done = _prepare(settings, listed, order)
     found, target = done.found, folder or codes.with_suffix("")
     with count_progress("letters", len(found.letters), shown=not settings.json) as progress:
         parts = _parts(found.letters, split or len(found.letters), progress)
@@ -175,11 +175,11 @@ def letters(  # noqa: PLR0913 - what letters differ in
     )
 
 
-def _prepare(settings: Settings, codes: Path, order: Order) -> Letters:
+def _prepare(settings: Settings, codes: CodeList, order: Order) -> Letters:
     """Prepare the letters, and print their warnings. Only an election's name needs the cluster."""
     try:
         with settings.client() if isinstance(order.election, str) else nullcontext() as client:
-            done = prepare_letters(client, CodeList(codes), order)
+            done = prepare_letters(client, codes, order)
     except NoLettersError as error:
         print_skipped("letter", error.others)
         raise

@@ -1,6 +1,5 @@
 """`quorate mail`: e-mail to voters, from the registrar's machine."""
 
-from collections import Counter
 from collections.abc import Mapping
 from dataclasses import replace
 from datetime import UTC, datetime
@@ -25,11 +24,10 @@ from quorate_cli.output.roll import print_skipped
 from quorate_cli.output.times import format_iso, format_time
 from quorate_client import LocalError, NotDone, Unknown
 from quorate_client.validation import parse_time
-from quorate_office.mail import FAILED, Ending, Kind, Mailer, Plan, Report, Request, State, Words
+from quorate_office.mail import Ending, Kind, Mailer, Plan, Report, Request, Search, State, Words
 from quorate_office.mail.planning import REMINDER_GAP_S
-from quorate_office.roll.credentials import CodeList
 
-_MAX_FAILURES_LISTED = 10
+_FAILURES = Search(category="failed", limit=10)
 
 app = typer.Typer(help="E-mail invitations, reminders and results to voters.")
 
@@ -155,8 +153,9 @@ def resend(  # noqa: PLR0913 - its options
     Example: quorate mail resend board "Ada Lovelace"
     """
     mailer = options.mailer(may_ask=not dry_run)
-    codes = CodeList(options.codes_file)
-    chosen = [_login_id(codes, check_name(voter)) for voter in voters or ()]
+    names = [check_name(voter) for voter in voters or ()]
+    with settings.client() as client:
+        chosen = [mailer.find_voter(client, name) for name in names]
     request = Request(election, resend=chosen, resend_failed=not chosen)
     _send(settings, mailer, request, dry_run=dry_run, wait=False, yes=yes)
 
@@ -310,7 +309,7 @@ def _send(  # noqa: PLR0913 - the options
 ) -> None:
     """Show the plan, ask, send and report."""
     with settings.client() as client:
-        plan = mailer.plan(client, request)
+        plan = (mailer.summary if request.resend else mailer.plan)(client, request)
         _warn(mailer, plan)
         if request.fresh_codes and not plan.renews_codes:
             console.print_note(
@@ -320,7 +319,7 @@ def _send(  # noqa: PLR0913 - the options
         document: dict[str, object] = {
             "election": plan.audience.election.name,
             "kind": request.kind.value,
-            "planned": len(plan.pending),
+            "planned": plan.to_send,
             "estimate_s": round(plan.estimate_s),
             "voted": plan.audience.voted,
         }
@@ -331,11 +330,11 @@ def _send(  # noqa: PLR0913 - the options
             console.print_result(document, *lines, as_json=settings.json)
             return
         mailer.check_account(plan)
-        if plan.pending or plan.renews_codes:
+        if plan.to_send or plan.renews_codes:
             console.print_note(*([] if yes else preview), *mail.plan_lines(plan, request.kind))
             confirm("Send?", yes=yes)
         try:
-            with count_progress("mails", len(plan.pending), shown=not settings.json) as show:
+            with count_progress("mails", plan.to_send, shown=not settings.json) as show:
                 report = mailer.send(
                     client, request, wait=wait, progress=lambda now: show(now.sent + now.refused)
                 )
@@ -360,13 +359,13 @@ def _report(
     mailer: Mailer, plan: Plan, report: Report, document: Mapping[str, object], *, as_json: bool
 ) -> None:
     """Print what a run did. Exits with status 4 or 5 if mail is left."""
-    deliveries, progress = mailer.deliveries(report.batch), report.progress
-    counts, name = Counter(each.state for each in deliveries), plan.audience.election.name
+    progress, name = report.progress, plan.audience.election.name
+    counts = next((b.counts for b in mailer.batches(name) if b.id == report.batch), plan.counts)
+    failed = mailer.listing(report.batch, _FAILURES).rows
     done = f"kept in {mailer.outbox(name).folder}" if plan.is_practice else "sent"
     lines = [f"{done}: {mail.count_of(progress.sent, 'mail')}; in all {mail.counts_line(counts)}"]
-    if not plan.pending and counts[State.SENT]:
+    if not plan.to_send and counts[State.SENT]:
         lines.append("nobody is waiting for this mail; --again sends it to everybody once more")
-    failed = [each for each in deliveries if each.state in FAILED][:_MAX_FAILURES_LISTED]
     lines += [f"  {each.state}: {each.name} <{each.address}>: {each.reply}" for each in failed]
     if (failed or counts[State.NO_ADDRESS]) and document["kind"] == Kind.INVITATION:
         words = ("quorate", "letters", str(mailer.codes), "--election", name, "--not-mailed")
@@ -397,19 +396,6 @@ def _words(stored: Words, subject: str | None, text_from: Path | None) -> Words 
         return None
     words = stored if subject is None else replace(stored, subject=subject)
     return words if text_from is None else replace(words, text=read_text(text_from))
-
-
-def _login_id(codes: CodeList, typed: str) -> str:
-    """Return the one voter with this login id, name or address."""
-    if codes.get(typed) is not None:
-        return typed
-    wanted = typed.casefold()
-    found = [e.name for e in codes if wanted in {e.display_name.casefold(), e.email.casefold()}]
-    if not found:
-        raise LocalError(f"{typed!r} is not on the list {codes.path}")
-    if len(found) > 1:
-        raise LocalError(f"{typed!r} fits several voters; name one of: {', '.join(found[:10])}")
-    return found[0]
 
 
 def _time(typed: str) -> datetime:

@@ -29,7 +29,7 @@ def format_estimate(seconds: float) -> str:
 
 def plan_lines(plan: Plan, kind: Kind) -> Iterator[str]:
     """Yield what is about to be sent."""
-    mails, time = count_of(len(plan.pending), "mail"), format_estimate(plan.estimate_s)
+    mails, time = count_of(plan.to_send, "mail"), format_estimate(plan.estimate_s)
     yield f"to send: {mails}, which takes {time}"
     if plan.renews_codes:
         yield "  the voters get new codes first; their old mail and letters stop working"

@@ -1,9 +1,4 @@
-"""A mailing: its sender, election, voting sites and recipients.
-
-The code list is checked against the current roll. Since the codes were issued, voters may have been
-removed, or have new weights, their own keys or a code on another list. A letter with an invalid
-code would cost somebody their vote.
-"""
+"""A mailing: its sender, election, voting sites and recipients."""
 
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
@@ -275,17 +270,6 @@ def in_groups(letters: Iterable[Letter], groups: Sequence[str]) -> list[Letter]:
     return [letter for letter in letters if not groups or letter.group in groups]
 
 
-def find_recipients(
-    client: Client, letters: Iterable[Letter], election: LetterElection | None
-) -> Recipients:
-    """Return the letters of those whom the nodes let vote in an election, or else of everybody."""
-    roll, cluster = client.list_voters(page_size=1000), client.get_roll_head().cluster
-    if election is None:
-        return check_against_roll(letters, roll, cluster, ())
-    excluded = client.who_is_excluded(election.name)
-    return check_against_roll(letters, roll, cluster, election.groups, excluded)
-
-
 def check_against_roll(
     letters: Iterable[Letter],
     roll: Iterable[Voter],
@@ -317,7 +301,14 @@ def check_against_roll(
         kept.append(letter._replace(group=voter.group, weight=voter.weight, code=code))
     others = (voter for voter in signed.values() if voter.name not in excluded)
     unlisted = [v.name for v in others if not groups or v.group in groups]
-    reasons: dict[str, list[str]] = {
+    return Recipients(kept, reasons_for(removed, recoded, unlisted, late))
+
+
+def reasons_for(
+    removed: Sequence[str], recoded: Sequence[str], unlisted: Sequence[str], late: Sequence[str]
+) -> dict[str, Sequence[str]]:
+    """Return `Recipients.others`."""
+    reasons: dict[str, Sequence[str]] = {
         Message("not on the roll any more", code="letter-voter-removed"): removed,
         Message(
             "has another code since, which is on another list", code="letter-code-replaced"
@@ -328,4 +319,4 @@ def check_against_roll(
             code="letter-voter-late",
         ): late,
     }
-    return Recipients(kept, {reason: names for reason, names in reasons.items() if names})
+    return {reason: names for reason, names in reasons.items() if names}

@@ -10,7 +10,7 @@ from quorate_office.mail.compose import Words
 from quorate_office.mail.mailer import Mailer, Plan, Report, Request, describe_reason
 from quorate_office.mail.message import Mail
 from quorate_office.mail.outbox import Outbox
-from quorate_office.mail.queue import FAILED, PENDING, Batch, Delivery, Kind, State
+from quorate_office.mail.queue import FAILED, PENDING, Batch, Delivery, Kind, Search, State
 from quorate_office.mail.sending import Ending, Progress
 
 __all__ = [
@@ -27,6 +27,7 @@ __all__ = [
     "Progress",
     "Report",
     "Request",
+    "Search",
     "State",
     "Words",
     "describe_reason",

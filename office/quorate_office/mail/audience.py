@@ -1,7 +1,7 @@
 """Who gets an election's mail, by the cluster's present state and the code list."""
 
-from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+from collections.abc import Collection, Mapping, Sequence
+from dataclasses import dataclass, replace
 from hashlib import sha256
 from pathlib import Path
 
@@ -14,11 +14,11 @@ from quorate_office.letters.mailing import (
     LetterElection,
     election_from_cluster,
     election_or_meeting,
-    find_recipients,
 )
+from quorate_office.letters.recipients import AddressBook, Only
 from quorate_office.mail.queue import Kind
 from quorate_office.publishing import fetch_publication
-from quorate_office.roll.credentials import CodeList, Letter
+from quorate_office.roll.credentials import Letter
 from quorate_proto.signing.encoding import from_json
 from quorate_proto.v1.election_pb2 import Election
 
@@ -35,6 +35,7 @@ class Audience:
         voted: how many get no reminder because they have voted. None if officers may not know.
         publication: the result, for that kind of mail.
         is_verified: false if somebody must compare a sealed election's fingerprint.
+        only: the login ids that were looked at. None is everybody.
     """
 
     election: LetterElection
@@ -44,6 +45,7 @@ class Audience:
     voted: int | None = None
     publication: Publication | None = None
     is_verified: bool = True
+    only: Collection[str] | None = None
 
 
 def identity_of(election: Election) -> str:
@@ -52,10 +54,8 @@ def identity_of(election: Election) -> str:
     return (election.sealed or election.definition_hash or sha256(ballot).digest()).hex()
 
 
-def find_audience(
-    client: Client, name: str, kind: Kind, codes: CodeList, language: str
-) -> Audience:
-    """Return the audience of a mail. Raises NotFound, and LocalError if it is not the time for it.
+def find_subject(client: Client, name: str, kind: Kind, language: str) -> Audience:
+    """Return an audience without voters. Raises NotFound, and LocalError if it is not the time.
 
     For a notice, `name` may also be a draft's, or the path of an election file.
     """
@@ -72,11 +72,27 @@ def find_audience(
         else:
             _check_open(subject, kind)
             election, is_verified = election_from_cluster(client, name)
-    found = find_recipients(client, codes, election)
-    letters, voted = found.letters, None
-    if kind == Kind.REMINDER and election.sealed is None:
-        letters, voted = _without_those_who_voted(client, name, letters)
-    return Audience(election, identity, letters, found.others, voted, publication, is_verified)
+    return Audience(election, identity, (), {}, None, publication, is_verified, only=())
+
+
+def who_has_voted(
+    book: AddressBook, subject: Audience, kind: Kind, only: Only = None
+) -> Collection[str] | None:
+    """Return the login ids that get no reminder. None if that is unknown, or of no concern."""
+    is_asked = kind == Kind.REMINDER and subject.election.sealed is None
+    return book.voted(only) if is_asked else None
+
+
+def with_voters(
+    subject: Audience,
+    letters: Sequence[Letter],
+    skipped: Mapping[str, Sequence[str]],
+    voted: Collection[str] | None,
+) -> Audience:
+    """Return the audience of those among `letters` who have not voted."""
+    left = [letter for letter in letters if letter.name not in (voted or ())]
+    count = None if voted is None else len(letters) - len(left)
+    return replace(subject, letters=left, skipped=skipped, voted=count, only=None)
 
 
 def _check_meeting(subject: Election, kind: Kind) -> None:
@@ -116,13 +132,3 @@ def _publication(client: Client, name: str, language: str) -> Publication:
         problem = f"{name}: no result is published; see `quorate election result`"
         raise local_error(problem, code="mail-no-result", name=name)
     return fetch_publication(client, name, results, language=language)
-
-
-def _without_those_who_voted(
-    client: Client, name: str, letters: Sequence[Letter]
-) -> tuple[Sequence[Letter], int | None]:
-    voted = client.who_has_voted(name)
-    if voted is None:
-        return letters, None
-    left = [letter for letter in letters if letter.name not in voted]
-    return left, len(letters) - len(left)

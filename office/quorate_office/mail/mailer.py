@@ -4,7 +4,7 @@ import time
 from collections import Counter
 from collections.abc import Callable, Collection, Generator, Iterable, Sequence
 from contextlib import closing, contextmanager
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
 from functools import cache
 from pathlib import Path
@@ -17,22 +17,32 @@ from quorate_common.address import is_local_url
 from quorate_common.messages import Message, message_of
 from quorate_common.sample_members import is_practice
 from quorate_office.letters.mailing import LetterElection, election_or_meeting
+from quorate_office.letters.recipients import AddressBook
 from quorate_office.letters.wording import Wording
-from quorate_office.mail.audience import Audience, find_audience, identity_of
+from quorate_office.mail.audience import (
+    Audience,
+    find_subject,
+    identity_of,
+    who_has_voted,
+    with_voters,
+)
 from quorate_office.mail.bounces import check_imap, read_bounces, unreadable
 from quorate_office.mail.compose import Composer, Words
 from quorate_office.mail.login import Login
 from quorate_office.mail.message import Mail, Sender, encode, logo_part
 from quorate_office.mail.outbox import Outbox
 from quorate_office.mail.pacing import Pacer, estimate_s
-from quorate_office.mail.planning import failed_addresses, is_over, reconcile, stalled_addresses
+from quorate_office.mail.planner import Planner
+from quorate_office.mail.planner import Request as Request  # noqa: PLC0414 - its released path
+from quorate_office.mail.planning import failed_addresses, stalled_addresses
 from quorate_office.mail.queue import (
-    FAILED,
     PENDING,
     Batch,
     Delivery,
     Kind,
+    Listing,
     MailQueue,
+    Search,
     State,
     new_token,
     sender_lock,
@@ -42,12 +52,12 @@ from quorate_office.mail.sending import Ending, Progress, SendLoop, Transport
 from quorate_office.mail.smtp import SmtpTransport
 from quorate_office.mail_account import MailAccount, SettingError, parse_email
 from quorate_office.organisation import Organisation, load_password
-from quorate_office.roll.credentials import CodeList, Letter
+from quorate_office.roll.credentials import CODES_FILE, CodeList, Letter, open_codes
+from quorate_office.roll.directory import Directory
 from quorate_office.roll.renewal import check_renewal, renew_codes
 from quorate_office.store.database import STORE_FILE
 from quorate_proto.v1.election_pb2 import Election
 
-CODES_FILE = "letters.csv"
 QUEUE_FOLDER = "mail"
 MAX_REMINDERS = 10
 REPLAN_S = 300
@@ -60,32 +70,11 @@ _SAMPLE_CODE = "X" * 26
 
 
 @dataclass(frozen=True, slots=True)
-class Request:
-    """One kind of mail about one election.
-
-    Attributes:
-        election: its name. For an invitation also a meeting's name. For a notice also a draft's
-            name, or the path of an election file.
-        kind: what the mail is for.
-        again: begin a new batch, although everybody has had this mail lately.
-        resend: the login ids of voters who get the mail once more. Nobody else gets any.
-        resend_failed: likewise for all whose mail was refused, has bounced or is still unsent.
-        words: the subject and text, if not the stored ones. Sending stores them.
-        fresh_codes: replace the voters' codes first, unless this invitation or notice has begun.
-    """
-
-    election: str
-    kind: Kind = Kind.INVITATION
-    again: bool = False
-    resend: Collection[str] = ()
-    resend_failed: bool = False
-    words: Words | None = None
-    fresh_codes: bool = False
-
-
-@dataclass(frozen=True, slots=True)
 class Plan:
     """What sending would do now. Making it changes nothing.
+
+    In a summary, `audience`, `deliveries` and `pending` have only some voters. `counts` and
+    `to_send` are for all.
 
     Attributes:
         audience: the election and its voters.
@@ -97,6 +86,8 @@ class Plan:
         composer: writes each voter's mail.
         renews_codes: sending begins by replacing the voters' codes.
         lacks_invitation: it is a reminder, and no invitation has been sent.
+        unseen: the states of the voters whom a summary has not looked at.
+        unseen_to_send: how many of those get a mail.
     """
 
     audience: Audience
@@ -108,11 +99,18 @@ class Plan:
     composer: Composer = field(repr=False)
     renews_codes: bool
     lacks_invitation: bool = False
+    unseen: Counter[State] = field(default_factory=Counter[State])
+    unseen_to_send: int = 0
+
+    @property
+    def to_send(self) -> int:
+        """The number of mails to send."""
+        return len(self.pending) + self.unseen_to_send
 
     @property
     def counts(self) -> Counter[State]:
         """The number of the batch's voters in each state."""
-        return Counter(delivery.state for delivery in self.deliveries)
+        return self.unseen + Counter(delivery.state for delivery in self.deliveries)
 
     @property
     def is_practice(self) -> bool:
@@ -124,7 +122,7 @@ class Plan:
         """Whether the limits would keep some voters' codes until voting is over."""
         ends = self.audience.election.ends_us / 1e6
         is_result = self.audience.publication is not None
-        return bool(self.pending) and not is_result and 0 < ends < time.time() + self.estimate_s
+        return self.to_send > 0 and not is_result and 0 < ends < time.time() + self.estimate_s
 
 
 class Report(NamedTuple):
@@ -140,6 +138,13 @@ class MailboxFailure(NamedTuple):
 
     at: datetime
     problem: str
+
+
+class _Voters(NamedTuple):
+    """An audience, and the book that it was found in."""
+
+    audience: Audience
+    book: AddressBook
 
 
 class _BusyError(LocalError):
@@ -174,12 +179,23 @@ class Mailer:
 
     def plan(self, client: Client, request: Request) -> Plan:
         """Return what `send` would do. Needs the registrar's client; raises NotFound too."""
-        audience = self._audience(client, request)
+        audience = self._voters(client, request, is_whole=True).audience
         with MailQueue.open(self._folder, create=False) as queue:
             plan = self._plan(queue, request, audience)
-        if plan.renews_codes:
-            check_renewal(client, audience.election.name, audience.election.groups)
-        return plan
+        return _checked(client, plan)
+
+    def summary(self, client: Client, request: Request) -> Plan:
+        """Like `plan`, but at a cost that does not grow with the roll; see `Plan`.
+
+        A malformed address counts as one to send to, until its batch has begun.
+        """
+        if request.resend_failed:
+            return self.plan(client, request)
+        subject, book = self._subject(client, request)
+        with MailQueue.open(self._folder, create=False) as queue:
+            audience, unseen = Planner(queue, request, subject).summary(book)
+            plan = self._plan(queue, request, audience, unseen=unseen)
+        return _checked(client, plan)
 
     def send(
         self,
@@ -199,16 +215,17 @@ class Mailer:
             wait: also wait for hours, if the daily limit or the server demands it.
             progress: called after every attempt, in this thread.
         """
-        audience = self._audience(client, request)
-        transport, pauses = self._transport(audience.election), iter(LONG_PAUSES_S)
+        voters = self._voters(client, request)
+        transport, pauses = self._transport(voters.audience.election), iter(LONG_PAUSES_S)
         if request.fresh_codes:
-            audience = self._with_fresh_codes(client, request)
+            self._renew_codes(client, request)
+            voters = self._voters(client, request)
         loop = SendLoop(transport, stop or Event(), progress)
         batch = None
         with closing(transport):
             while True:
                 try:
-                    ending, batch = self._send_for_a_while(loop, request, audience, batch)
+                    ending, batch = self._send_for_a_while(loop, request, voters, batch)
                     resume_at = 0.0
                 except _BusyError:
                     if batch is None:
@@ -222,7 +239,7 @@ class Mailer:
                     return Report(ending, loop.progress, batch)
                 if not loop.pause(resume_at):
                     return Report(Ending.STOPPED, loop.progress, batch)
-                audience = self._refreshed(client, request, audience)
+                voters = self._refreshed(client, request, voters)
 
     def check_account(self, plan: Plan) -> None:
         """Raise LocalError if the plan needs a mail account, and none is set up."""
@@ -244,7 +261,7 @@ class Mailer:
 
         Returns the address, and the outbox if that has kept the mail.
         """
-        plan = self.plan(client, request)
+        plan = self.summary(client, request)
         name = plan.audience.election.name
         if request.words is not None:
             self.set_words(name, request.kind, request.words)
@@ -257,8 +274,8 @@ class Mailer:
         batches = self.batches(election_or_meeting(client, name))
         if all(each.kind != Kind.INVITATION for each in batches):
             return None
-        letters = self._audience(client, Request(name)).letters
-        due = tuple(each.name for each in letters if each.email and each.name in logins)
+        letters = self._subject(client, Request(name)).book.recipients(logins).letters
+        due = tuple(each.name for each in letters if each.email)
         return Request(name, resend=due) if due else None
 
     def send_test(self, address: str = "", plan: Plan | None = None) -> str:
@@ -308,12 +325,39 @@ class Mailer:
         with MailQueue.open(self._folder, create=False) as queue:
             return queue.deliveries(batch)
 
+    def listing(self, batch: int, search: Search, summary: Plan | None = None) -> Listing:
+        """Return a page of a batch: as it is stored, or as its `summary` would change it."""
+        with MailQueue.open(self._folder, create=False) as queue:
+            if summary is None:
+                return queue.listing(batch, search)
+            return queue.listing(batch, search, summary.audience.only or (), summary.deliveries)
+
+    def find_voter(self, client: Client, typed: str) -> str:
+        """Return the login id of the one listed voter with this login id, name or address."""
+        if (codes := self._code_list()).get(typed) is not None:
+            return typed
+        members, wanted = Directory(client, codes).search(typed).members, typed.casefold()
+        found = [
+            each.login_id
+            for each in members
+            if wanted in {each.display_name.casefold(), each.email.casefold()}
+        ]
+        if not found:
+            raise LocalError(f"{typed!r} is not on the list {codes.path}")
+        if len(found) > 1:
+            raise LocalError(f"{typed!r} fits several voters; name one of: {', '.join(found[:10])}")
+        return found[0]
+
+    def missed(self, election: str | None) -> set[tuple[str, str]]:
+        """Return the login ids and addresses that an election's mail, or any, does not reach."""
+        with MailQueue.open(self._folder, create=False) as queue:
+            rows = queue.of_the_troubled([each.id for each in queue.batches(election)])
+        return failed_addresses(rows).keys() | stalled_addresses(rows)
+
     def unreachable(self, election: str | None, letters: Iterable[Letter]) -> list[Letter]:
         """Return the voters who need paper: they have no address, or mail does not reach it."""
-        with MailQueue.open(self._folder, create=False) as queue:
-            rows = [row for each in queue.batches(election) for row in queue.deliveries(each.id)]
-        failed = failed_addresses(rows).keys() | stalled_addresses(rows)
-        return [each for each in letters if not each.email or (each.name, each.email) in failed]
+        missed = self.missed(election)
+        return [each for each in letters if not each.email or (each.name, each.email) in missed]
 
     def words(self, election: str, kind: Kind) -> Words:
         """Return the organisation's stored words for a mail."""
@@ -431,74 +475,89 @@ class Mailer:
             queue.forget(election)
         self.outbox(election).clear()
 
-    def _audience(self, client: Client, request: Request) -> Audience:
-        if not self.codes.exists():
+    def _code_list(self) -> CodeList:
+        if not (codes := open_codes(self.codes)).exists:
             raise local_error(
                 f"{self.codes}: no such file; `quorate roll import --codes` writes it",
                 code="file-missing",
                 file=self.codes,
             )
-        codes, language = CodeList(self.codes), self.organisation.language
-        return find_audience(client, request.election, request.kind, codes, language)
+        return codes
 
-    def _refreshed(self, client: Client, request: Request, former: Audience) -> Audience:
+    def _subject(self, client: Client, request: Request) -> _Voters:
+        codes = self._code_list()
+        subject = find_subject(client, request.election, request.kind, self.organisation.language)
+        return _Voters(subject, AddressBook(client, codes, subject.election))
+
+    def _voters(self, client: Client, request: Request, *, is_whole: bool = False) -> _Voters:
+        """Find the audience. A resend in a batch that has begun looks at nobody else."""
+        (subject, book), only = self._subject(client, request), None
+        if request.resend and not (is_whole or request.resend_failed):
+            with MailQueue.open(self._folder, create=False) as queue:
+                only = request.resend if Planner(queue, request, subject).batch else None
+        found, voted = book.recipients(only), who_has_voted(book, subject, request.kind, only)
+        audience = with_voters(subject, found.letters, found.others, voted)
+        return _Voters(replace(audience, only=only), book)
+
+    def _refreshed(self, client: Client, request: Request, former: _Voters) -> _Voters:
         """Look again during a run. It goes on without the cluster, unless voting may be over."""
         try:
-            return self._audience(client, request)
+            return self._voters(client, request)
         except NotDone:
-            if request.kind.has_code and 0 < former.election.ends_us <= time.time() * 1e6:
+            audience, book = former
+            if request.kind.has_code and 0 < audience.election.ends_us <= time.time() * 1e6:
                 raise
-            return former
+            letters = [each for each in audience.letters if book.is_current(each)]
+            return _Voters(replace(audience, letters=letters), book)
 
-    def _with_fresh_codes(self, client: Client, request: Request) -> Audience:
+    def _renew_codes(self, client: Client, request: Request) -> None:
         with self._locked():
-            plan = self.plan(client, request)
+            plan = self.summary(client, request)
             if plan.renews_codes:
                 election = plan.audience.election
-                renew_codes(client, CodeList(self.codes), election.name, election.groups)
-        return self._audience(client, request)
+                renew_codes(client, self._code_list(), election.name, election.groups)
 
     def _plan(
-        self, queue: MailQueue, request: Request, audience: Audience, batch: int | None = None
+        self,
+        queue: MailQueue,
+        request: Request,
+        audience: Audience,
+        batch: int | None = None,
+        unseen: Counter[State] | None = None,
     ) -> Plan:
         """Plan the request, or with `batch` the rest of a run that has begun."""
         election, kind, now = audience.election, request.kind, time.time()
-        batches = [b for b in queue.batches(election.name) if b.identity in {"", audience.identity}]
-        rows = {each.id: queue.deliveries(each.id) for each in batches}
-        is_first_look = batch is None
-        if is_first_look and not request.again:
-            batch = max((each.id for each in batches if each.kind == kind), default=None)
-            if batch and kind == Kind.REMINDER and is_over(rows[batch], now):
-                batch = None
-        known = rows.pop(batch or 0, [])
-        chosen = _chosen(request, known, audience)
-        deliveries = list(
-            reconcile(
-                known,
-                audience.letters,
-                kind,
-                repeat=chosen if is_first_look and chosen else (),
-                failures=failed_addresses(row for each in rows.values() for row in each),
-            )
-        )
-        listed = {letter.name for letter in audience.letters}
-        wanted = listed if chosen is None else listed & chosen
-        pending = [each for each in deliveries if each.state in PENDING and each.voter in wanted]
+        planner, unseen = Planner(queue, request, audience, batch), unseen or Counter()
+        deliveries, pending = planner.compare(audience)
+        unseen_to_send = 0 if request.resend else sum(unseen[state] for state in PENDING)
         words = request.words or Words(*queue.words(election.name, kind))
         language, mailing = self.organisation.language, self.organisation.mailing(election)
         logo = self.organisation.logo and logo_part(self._folder / self.organisation.logo)
         composer = Composer(mailing, kind, words, language, audience.publication, logo=logo)
         name = Wording(language).plain("mail.sample_name")
         preview = composer.compose(Letter(10**11, name, "", 1, _SAMPLE_CODE, ""), "")
-        seconds = estimate_s(self._account(election), queue.handovers(now), len(pending), now)
-        renews = request.fresh_codes and batch is None and kind in {Kind.NOTICE, Kind.INVITATION}
-        lacks = kind == Kind.REMINDER and all(each.kind != Kind.INVITATION for each in batches)
-        return Plan(audience, batch, deliveries, pending, seconds, preview, composer, renews, lacks)
+        account, mails = self._account(election), len(pending) + unseen_to_send
+        handovers = queue.handovers(now, account.daily_limit or 1) if mails else []
+        kinds, may_renew = {each.kind for each in planner.batches}, {Kind.NOTICE, Kind.INVITATION}
+        return Plan(
+            audience,
+            planner.batch,
+            deliveries,
+            pending,
+            estimate_s(account, handovers, mails, now),
+            preview,
+            composer,
+            renews_codes=request.fresh_codes and planner.batch is None and kind in may_renew,
+            lacks_invitation=kind == Kind.REMINDER and Kind.INVITATION not in kinds,
+            unseen=unseen,
+            unseen_to_send=unseen_to_send,
+        )
 
     def _send_for_a_while(
-        self, loop: SendLoop, request: Request, audience: Audience, batch: int | None
+        self, loop: SendLoop, request: Request, voters: _Voters, batch: int | None
     ) -> tuple[Ending | None, int]:
         """Store the plan and send, for REPLAN_S at most. Returns the ending and the batch."""
+        audience, book = voters
         election, kind = audience.election, request.kind
         with self._locked(), MailQueue.open(self._folder) as queue:
             now = time.time()
@@ -513,16 +572,21 @@ class Mailer:
                 kind=kind,
                 identity=audience.identity,
                 now=now,
+                only=audience.only,
             )
+            if plan.batch is None:  # so that the first summary is quick too
+                Planner(queue, request, audience).differing(book, stored)
             letters = {letter.name: letter for letter in audience.letters}
-            sender = self._sender(election)
+            sender, account = self._sender(election), self._account(election)
 
-            def write(delivery: Delivery) -> tuple[str, bytes]:
-                mail = plan.composer.compose(letters[delivery.voter], parse_email(delivery.address))
+            def write(delivery: Delivery) -> tuple[str, bytes] | None:
+                if not book.is_current(letter := letters[delivery.voter]):
+                    return None
+                mail = plan.composer.compose(letter, parse_email(delivery.address))
                 return mail.to, encode(mail, sender, delivery.token, plan.composer.language)
 
-            pacer = Pacer(self._account(election), queue.handovers(now))
-            until, sent = time.time() + REPLAN_S, plan.counts[State.SENT]
+            pacer = Pacer(account, queue.handovers(now, account.daily_limit or 1))
+            until, sent = time.time() + REPLAN_S, queue.counts(stored)[State.SENT]
             ending = loop.run(
                 queue, plan.pending, write=write, pacer=pacer, until=until, already_sent=sent
             )
@@ -587,18 +651,7 @@ def describe_reason(reason: str) -> Message:
     return Message(problem, code="mail-not-taken", reply=reason)
 
 
-def _chosen(request: Request, known: Sequence[Delivery], audience: Audience) -> set[str] | None:
-    """Return the login ids that a resend is for, or None if the request is for everybody."""
-    if not request.resend and not request.resend_failed:
-        return None
-    addresses = {letter.name: letter.email for letter in audience.letters}
-    for voter in request.resend:
-        if not addresses.get(voter):
-            raise local_error(
-                f"{voter} has no e-mail address or no valid code on the list, or may not vote in "
-                "this election",
-                code="mail-not-a-recipient",
-                name=voter,
-            )
-    unfinished = (each.voter for each in known if each.state in FAILED | PENDING)
-    return {*request.resend, *(unfinished if request.resend_failed else ())}
+def _checked(client: Client, plan: Plan) -> Plan:
+    if plan.renews_codes:
+        check_renewal(client, plan.audience.election.name, plan.audience.election.groups)
+    return plan

@@ -23,11 +23,15 @@ _STALLED_ATTEMPTS = 7
 _UNSENT = frozenset({State.WAITING, State.DEFERRED, State.NO_ADDRESS})
 
 
-def is_over(reminder: Sequence[Delivery], now: float) -> bool:
+def is_over(reminder: Mapping[State, int], last_sent: float, now: float) -> bool:
     """Return whether another reminder is a new one, rather than the rest of this one."""
-    is_interrupted = any(each.state in PENDING - {State.DEFERRED} for each in reminder)
-    last = max((each.changed for each in reminder if each.state == State.SENT), default=0.0)
-    return not is_interrupted and now - last >= REMINDER_GAP_S
+    is_interrupted = any(reminder.get(state) for state in PENDING - {State.DEFERRED})
+    return not is_interrupted and now - last_sent >= REMINDER_GAP_S
+
+
+def agrees(delivery: Delivery, letter: Letter, kind: Kind) -> bool:
+    """Return whether a delivery has the voter's present address and code."""
+    return (delivery.address, delivery.code_hash) == (letter.email, _hash(letter, kind))
 
 
 def reconcile(
@@ -50,17 +54,18 @@ def reconcile(
     """
     former = {delivery.voter: delivery for delivery in known}
     for letter in letters:
-        code_hash = _hash(letter.code) if kind.has_code else ""
         old = former.pop(letter.name, None)
-        is_same = old is not None and (old.address, old.code_hash) == (letter.email, code_hash)
+        is_same = old is not None and agrees(old, letter, kind)
         is_repeated = letter.name in repeat
         if old is not None and is_same and (old.state in PENDING or not is_repeated):
             yield old._replace(name=letter.display_name)
             continue
         failure = None if is_repeated else failures.get((letter.name, letter.email))
-        state, reply = _first_state(letter.email)
         if failure is not None and failure.state in WRONG_ADDRESS:
             state, reply = failure.state, failure.reply
+        else:
+            state, reply = _first_state(letter.email)
+        code_hash = _hash(letter, kind)
         yield Delivery(
             letter.name, letter.display_name, letter.email, code_hash, new_token(), state, reply
         )
@@ -95,5 +100,6 @@ def _first_state(address: str) -> tuple[State, str]:
     return State.WAITING, ""
 
 
-def _hash(code: str) -> str:
+def _hash(letter: Letter, kind: Kind) -> str:
+    code = letter.code if kind.has_code else ""
     return code and sha256(b"quorate/mail/1\0" + code.encode()).hexdigest()[:12]

@@ -16,10 +16,10 @@ from quorate_office.letters.mailing import (
     Mailing,
     Recipients,
     election_from_cluster,
-    find_recipients,
     in_groups,
     parse_root_url,
 )
+from quorate_office.letters.recipients import AddressBook
 from quorate_office.letters.render import fits_letter, write_folder, write_pages, write_table
 from quorate_office.mail.compose import Words
 from quorate_office.mail.mailer import Mailer
@@ -103,12 +103,13 @@ class Letters:
         """Yield the letters as CSV."""
         return write_table(self.mailing, self.found.letters)
 
-    def write_new_folder(self, parent: Path) -> Path:
-        """Write the letters into a folder that is named after the time. Raises LocalError."""
+    def write_new_folder(self, codes: CodeList) -> Path:
+        """Write the letters beside their code list, named after the time. Raises LocalError."""
         stem = f"letters-{datetime.now(UTC):%Y%m%d-%H%M%S}"
         names = chain([stem], (f"{stem}-{serial}" for serial in count(2)))  # for a double click
-        folder = next(parent / name for name in names if not (parent / name).exists())
-        write_folder(folder, {PAGES_FILE: self.pages(), TABLE_FILE: self.table()})
+        with codes.locked():  # against an erasure, and another officer's choice of a name
+            folder = next(each for each in map(codes.path.with_name, names) if not each.exists())
+            write_folder(folder, {PAGES_FILE: self.pages(), TABLE_FILE: self.table()})
         return folder
 
     def remember_sender(self, folder: Path) -> None:
@@ -151,19 +152,24 @@ def prepare_letters(client: Client | None, codes: CodeList, order: Order) -> Let
         if client is None:
             raise ValueError("an election's name needs a client")
         ballot, is_verified = election_from_cluster(client, ballot)
-    listed = [each for each in codes if only is None or each.name in only]
-    if client is None:
-        found = Recipients(in_groups(listed, ballot.groups if ballot else ()))
-    else:
-        found = find_recipients(client, listed, ballot)
-    if only:
-        others = {why: [each for each in who if each in only] for why, who in found.others.items()}
-        found = replace(found, others={why: who for why, who in others.items() if who})
     mailer, name = Mailer(codes.path.parent), ballot.name if ballot else None
-    code = "letter-all-mailed" if found.letters else "letter-nobody"
+    if client is None:
+        listed = (each for each in codes if only is None or each.name in only)
+        found = Recipients(in_groups(listed, ballot.groups if ballot else ()))
+        has_voters = bool(found.letters)
+    elif order.not_mailed and only is None:
+        book = AddressBook(client, codes, ballot)
+        chosen = {*book.without_email(), *(login for login, _ in mailer.missed(name))}
+        late = book.excluded()
+        letters = [each for each in book.letters(chosen) if each.name not in late]
+        found, has_voters = Recipients(letters, book.skipped(late)), any(book.counts())
+    else:
+        found = AddressBook(client, codes, ballot).recipients(only)
+        has_voters = bool(found.letters)
     if order.not_mailed:
         found = replace(found, letters=mailer.unreachable(name, found.letters))
     if not found.letters:
+        code = "letter-all-mailed" if has_voters else "letter-nobody"
         problem = f"{codes.path}: nobody on this list gets a letter; nothing was written"
         raise NoLettersError(Message(problem, code=code, file=codes.path), found.others)
     text = (order.words or mailer.words(name or "", Kind.INVITATION)).text

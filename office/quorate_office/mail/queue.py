@@ -12,11 +12,12 @@ Rule 5. The store copies an earlier release's queue when it is created. That fil
         opened again only to erase from it.
 """
 
+import json
 import os
 import secrets
 import sqlite3
 from collections import Counter
-from collections.abc import Generator, Iterable, Sequence
+from collections.abc import Collection, Generator, Iterable, Sequence
 from contextlib import closing, contextmanager
 from enum import StrEnum
 from pathlib import Path
@@ -25,17 +26,23 @@ from typing import Any, NamedTuple, Self
 from quorate_client.files.io import writing
 from quorate_office.store.database import BUSY_TIMEOUT_S, Store
 from quorate_office.store.schema.mail import (
+    CATEGORIES,
     CATEGORY_OF,
     DELIVERY_COLUMNS,
     RELEASED_QUEUE,
     listing,
     unusable_queue,
 )
+from quorate_proto.signing.confusables import name_key
+
+# ruff: noqa: S608 - only constants are put into statements
 
 DAY_S = 86_400
 QUEUE_FILE = Path(RELEASED_QUEUE).name
 _LOCK_TIMEOUT_S = 0.5  # outlasts a reader's look at the lock
-_SELECT = f"SELECT {DELIVERY_COLUMNS} FROM mail_deliveries"  # noqa: S608
+_SELECT = f"SELECT {DELIVERY_COLUMNS} FROM mail_deliveries"
+_MAX_SEARCH_WORDS = 20
+_IN_LIST = "IN (SELECT value FROM json_each(?))"
 _UPSERT = """
     INSERT INTO mail_deliveries VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12)
     ON CONFLICT (voter, batch) DO UPDATE SET name = ?3, address = ?4, code_hash = ?5, token = ?6,
@@ -135,6 +142,31 @@ class Batch(NamedTuple):
         return sum(self.counts[state] for state in FAILED)
 
 
+class Search(NamedTuple):
+    """The deliveries that have every word of `text` in a name or address, in one or any category.
+
+    The categories are "failed", "pending", "post" and "sent". Lists are in that order, and then by
+    name.
+    """
+
+    text: str = ""
+    category: str = ""
+    offset: int = 0
+    limit: int = 50
+
+
+class Listing(NamedTuple):
+    """A page of deliveries, and how many match in all."""
+
+    rows: Sequence[Delivery]
+    total: int
+
+
+def by_category(counts: Counter[State]) -> dict[str, int]:
+    """Return counts by the categories of `Search`."""
+    return {name: sum(counts[State(each)] for each in of) for name, of in CATEGORIES.items()}
+
+
 class MailQueue:
     """The mail in a store. Everything raises LocalError."""
 
@@ -166,9 +198,70 @@ class MailQueue:
         query = "SELECT state, mails FROM mail_counts WHERE batch = ? AND mails"
         return Counter({State(state): n for state, n in self.store.query(query, (batch,))})
 
-    def deliveries(self, batch: int) -> list[Delivery]:
-        """Return a batch's deliveries, in the order in which they joined it."""
-        return _read(self.store.query(f"{_SELECT} WHERE batch = ? ORDER BY rowid", (batch,)))
+    def last_sent(self, batch: int) -> float:
+        """Return the Unix time of a batch's last mail, or 0."""
+        query = "SELECT changed FROM mail_counts WHERE batch = ? AND state = ? AND mails"
+        return max((at for (at,) in self.store.query(query, (batch, State.SENT))), default=0.0)
+
+    def deliveries(self, batch: int, only: Collection[str] | None = None) -> list[Delivery]:
+        """Return a batch's deliveries to all or some voters, in the order in which they joined."""
+        if only is None:
+            return _read(self.store.query(f"{_SELECT} WHERE batch = ? ORDER BY rowid", (batch,)))
+        query = f"{_SELECT} WHERE voter {_IN_LIST} AND +batch = ? ORDER BY rowid"
+        return _read(self.store.query(query, (json.dumps([*only]), batch)))
+
+    def of_the_troubled(
+        self, batches: Sequence[int], only: Collection[str] | None = None
+    ) -> list[Delivery]:
+        """Return the batches' deliveries to `only`, or to those with a failed or deferred one."""
+        if only is None:
+            query = "SELECT voter FROM mail_deliveries WHERE (batch, category, state) = (?, ?, ?)"
+            only = {
+                voter
+                for batch in batches
+                for state in self.counts(batch).keys() & {*FAILED, State.DEFERRED}
+                for (voter,) in self.store.query(query, (batch, CATEGORY_OF[state], state))
+            }
+        return [row for batch in batches for row in self.deliveries(batch, only)]
+
+    def listing(
+        self,
+        batch: int,
+        search: Search,
+        hidden: Collection[str] = (),
+        added: Sequence[Delivery] = (),
+    ) -> Listing:
+        """Return a page of a batch, with `added` in place of the `hidden` voters' deliveries."""
+        words = name_key(search.text).split()[:_MAX_SEARCH_WORDS]
+        where = " AND instr(search_text, ?)" * len(words)
+        shown: list[object] = [*words]
+        if search.category:
+            where += " AND category = ?"
+            shown.append({name: at for at, name in enumerate(CATEGORIES)}.get(search.category))
+        keys = [(*listing(each.name, each.address, each.state), each.voter) for each in added]
+        query = f"""
+            SELECT category, search_text, voter FROM mail_deliveries INDEXED BY mail_order
+            WHERE batch = ? {where} AND voter NOT {_IN_LIST}
+            UNION ALL SELECT * FROM (
+                SELECT json_extract(value, '$[0]') AS category,
+                json_extract(value, '$[1]') AS search_text, json_extract(value, '$[2]')
+                FROM json_each(?)
+            ) WHERE true {where}"""
+        values = (batch, *shown, json.dumps([*hidden]), json.dumps(keys), *shown)
+        with self.store.reading():
+            page = f"{query} ORDER BY 1, 2, 3 LIMIT ? OFFSET ?"
+            found = self.store.query(page, (*values, search.limit, search.offset))
+            if len(found) < search.limit and (found or not search.offset):
+                total = search.offset + len(found)
+            elif words:
+                [(total,)] = self.store.query(f"SELECT count(*) FROM ({query})", values)
+            else:
+                states = self.counts(batch) + Counter(each.state for each in added)
+                states -= Counter(each.state for each in self.deliveries(batch, hidden))
+                total = by_category(states).get(search.category, 0 if shown else states.total())
+            voters = [voter for _, _, voter in found]
+            rows = {each.voter: each for each in (*self.deliveries(batch, voters), *added)}
+        return Listing([rows[voter] for voter in voters], total)
 
     def save(  # noqa: PLR0913 - a batch has that many parts
         self,
@@ -179,13 +272,14 @@ class MailQueue:
         kind: Kind,
         identity: str,
         now: float,
+        only: Collection[str] | None = None,
     ) -> int:
-        """Replace a batch's deliveries atomically, and return its id. None begins a batch.
+        """Replace a batch's deliveries, or those to `only`, and return its id. None begins a batch.
 
         A new batch ends the earlier ones of its kind. It also drops the batches of an earlier
         election of the same name, and a new reminder takes those that are due off the schedule.
         """
-        former = {each.voter: each for each in self.deliveries(batch or 0)}
+        former = {each.voter: each for each in self.deliveries(batch or 0, only)}
         changed = [each for each in deliveries if former.pop(each.voter, None) != each]
         rows = [(*each, *listing(each.name, each.address, each.state)) for each in changed]
         with self.store.transaction() as database:
@@ -283,10 +377,12 @@ class MailQueue:
                 insert = "INSERT INTO mail_mailbox_failures VALUES (?, ?, ?)"
                 database.execute(insert, (mailbox, *failure))
 
-    def handovers(self, now: float) -> list[float]:
-        """Return the times of the mails of the last 24 hours, in order."""
-        query = "SELECT min(at, ?1) FROM mail_handovers WHERE at > ?1 - ?2 ORDER BY at"
-        return [at for (at,) in self.store.query(query, (now, DAY_S))]
+    def handovers(self, now: float, most: int = -1) -> list[float]:
+        """Return the times of the mails of the last 24 hours, or of the `most` last, in order."""
+        query = (
+            "SELECT min(at, ?1) FROM mail_handovers WHERE at > ?1 - ?2 ORDER BY at DESC LIMIT ?3"
+        )
+        return [at for (at,) in reversed(self.store.query(query, (now, DAY_S, most)))]
 
     def words(self, election: str, kind: Kind) -> tuple[str, str]:
         """Return the stored subject and text of a mail; both may be empty."""
@@ -330,7 +426,7 @@ class MailQueue:
         """Erase all that the queue has about an election, including the addresses."""
         with self.store.transaction() as database:
             for table in ("batches", "words", "reminders", "runs", "marks"):
-                database.execute(f"DELETE FROM mail_{table} WHERE election = ?", (election,))  # noqa: S608
+                database.execute(f"DELETE FROM mail_{table} WHERE election = ?", (election,))
         self.store.scrub()
         with open_queue((self.store.folder / RELEASED_QUEUE).parent) as released:
             released.forget(election)
@@ -357,7 +453,7 @@ class ReleasedQueue:
 
     def deliveries_to(self, voter: str) -> list[Delivery]:
         """Return a voter's deliveries in all batches."""
-        query = f"SELECT {DELIVERY_COLUMNS} FROM deliveries WHERE voter = ?"  # noqa: S608
+        query = f"SELECT {DELIVERY_COLUMNS} FROM deliveries WHERE voter = ?"
         return _read(self._query(query, voter))
 
     def all_words(self) -> list[str]:
@@ -372,7 +468,7 @@ class ReleasedQueue:
     def forget(self, election: str) -> None:
         """Likewise erase all about an election."""
         for table in ("batches", "words", "reminders"):
-            self._query(f"DELETE FROM {table} WHERE election = ?", election)  # noqa: S608
+            self._query(f"DELETE FROM {table} WHERE election = ?", election)
         self._scrub()
 
     def _scrub(self) -> None:

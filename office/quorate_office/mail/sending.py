@@ -43,6 +43,10 @@ _STATES = {
 }
 
 
+Write = Callable[[Delivery], tuple[str, bytes] | None]
+"""Returns a delivery's recipient and content, or None if the voter has changed since the plan."""
+
+
 class Transport(Protocol):
     """Where mail goes: `SmtpTransport` or `Outbox`."""
 
@@ -109,15 +113,15 @@ class SendLoop:
         queue: MailQueue,
         deliveries: Iterable[Delivery],
         *,
-        write: Callable[[Delivery], tuple[str, bytes]],
+        write: Write,
         pacer: Pacer,
         until: float,
         already_sent: int = 0,
     ) -> Ending | None:
-        """Send `deliveries`. Returns None at the time `until`, for the caller to check the roll.
+        """Send `deliveries`. Returns None for the caller to plan again.
 
-        `write` returns a delivery's recipient and content. `already_sent` counts the batch's mails
-        that the server has taken before.
+        That happens at the time `until`, and when `write` finds a change. `already_sent` counts the
+        batch's mails that the server has taken before.
         """
         ordered = sorted(deliveries, key=lambda delivery: delivery.attempts)
         self._update(left=len(ordered), resume_at=0.0)
@@ -142,7 +146,7 @@ class SendLoop:
         self,
         queue: MailQueue,
         pending: deque[Delivery],
-        write: Callable[[Delivery], tuple[str, bytes]],
+        write: Write,
         pacer: Pacer,
         until: float,
     ) -> Ending | None:
@@ -155,10 +159,10 @@ class SendLoop:
                     return Ending.DAILY_LIMIT
                 if self._stop.wait(max(pacer.rate_allows_at() - time.time(), 0)):
                     return Ending.STOPPED
-                if time.time() >= until and not self._held and outcome != Outcome.REJECTED:
+                is_due = time.time() >= until and not self._held and outcome != Outcome.REJECTED
+                if is_due or (mail := write(delivery := pending.popleft())) is None:
                     return None
-                delivery = pending.popleft()
-                outcome = self._attempt(queue, delivery, *write(delivery), pacer)
+                outcome = self._attempt(queue, delivery, *mail, pacer)
                 doubtful = len(self._held) + len(self._unrelayed)
                 if outcome == Outcome.BLOCKED or doubtful >= MAX_REFUSALS_IN_A_ROW:
                     return Ending.BLOCKED

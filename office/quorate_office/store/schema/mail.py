@@ -112,12 +112,24 @@ MARKS = Table(
     "mail_marks",
     Holds.DERIVED,
     """
-    CREATE TABLE mail_marks (  -- a batch agrees with `members`, but for the changes after `seen`
-        election TEXT NOT NULL, batch INTEGER PRIMARY KEY,
-        scope TEXT NOT NULL,  -- the code list and the groups
-        seen INTEGER NOT NULL
+    CREATE TABLE mail_marks (  -- see `mail.marks`
+        id INTEGER PRIMARY KEY AUTOINCREMENT,
+        election TEXT NOT NULL, subject TEXT NOT NULL, scope TEXT NOT NULL,
+        seen INTEGER NOT NULL,  -- the last of `mail_changes`
+        UNIQUE (election, subject)
     );
     """,
+)
+MARKED = Table(
+    "mail_marked",
+    Holds.DERIVED | Holds.PERSONAL,
+    """
+    CREATE TABLE mail_marked (
+        mark INTEGER NOT NULL REFERENCES mail_marks ON DELETE CASCADE, login TEXT NOT NULL,
+        PRIMARY KEY (mark, login)
+    ) WITHOUT ROWID;
+    """,
+    person="login",
 )
 CHANGES = Table(
     "mail_changes",
@@ -133,7 +145,7 @@ CHANGES = Table(
 
 TABLES = (
     *(BATCHES, COUNTS, DELIVERIES, HANDOVERS, WORDS, REMINDERS),
-    *(RUNS, MAILBOX_FAILURES, MARKS, CHANGES),
+    *(RUNS, MAILBOX_FAILURES, MARKS, MARKED, CHANGES),
 )
 """They follow `members`, whose erasure writes to `mail_changes`."""
 

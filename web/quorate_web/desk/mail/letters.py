@@ -21,7 +21,6 @@ from quorate_office.i18n import LANGUAGES
 from quorate_office.letters.mailing import PAPERS
 from quorate_office.mail.printing import PAGES_FILE, TABLE_FILE, Letters, Order, prepare_letters
 from quorate_office.mail_account import SettingError
-from quorate_office.roll.credentials import CodeList
 from quorate_web.desk.fields import FieldError
 from quorate_web.desk.mail.mail_state import site_for, subject_of
 from quorate_web.desk.paging import current_elections
@@ -61,7 +60,7 @@ async def letters(ctx: DeskContext) -> Response:
 async def _form(ctx: DeskContext, filled: FormFields, *errors: FieldError) -> Response:
     name, only = form_value(filled, "election"), form_value(filled, "only")
     election = await subject_of(ctx, name) if name else None
-    letter = CodeList(ctx.desk.letters).get(only) if only else None
+    letter = (await asyncio.to_thread(ctx.desk.codes)).get(only) if only else None
     return ctx.render_desk(
         "mail/letters.html",
         422 if errors else 200,
@@ -83,8 +82,7 @@ async def write(ctx: DeskContext) -> Response:
     try:
         done, folder = await _prepare(desk, filled), None
         if not desk.hosted:
-            async with desk.state.codes_lock:
-                folder = await asyncio.to_thread(done.write_new_folder, desk.folder)
+            folder = await asyncio.to_thread(lambda: done.write_new_folder(desk.codes()))
     except LocalError as failure:
         field = failure.field if isinstance(failure, SettingError) else "who"
         error = FieldError("entrances" if field == "sites" else field, describe_error(failure))
@@ -115,7 +113,7 @@ async def _prepare(desk: DeskSite, filled: FormFields) -> Letters:
         paper=paper if paper in PAPERS else "a4",
         zone=ZoneInfo(desk.settings.time_zone),
     )
-    return await desk.run(lambda client: prepare_letters(client, CodeList(desk.letters), order))
+    return await desk.run(lambda client: prepare_letters(client, desk.codes(), order))
 
 
 @desk_page

@@ -5,7 +5,6 @@
 
 import asyncio
 from collections import Counter
-from collections.abc import Mapping, Sequence
 from datetime import UTC, datetime
 from typing import NamedTuple
 
@@ -14,9 +13,9 @@ from starlette.responses import Response
 from quorate_client import ElectionState, LocalError
 from quorate_office import practice
 from quorate_office.jobs.mail import Run
-from quorate_office.mail import FAILED, PENDING, Delivery, Kind, Mailer, Plan, Request, State, Words
+from quorate_office.mail import Kind, Mailer, Plan, Request, Search, Words
+from quorate_office.mail.queue import by_category
 from quorate_office.mail_account import SettingError
-from quorate_proto.signing.confusables import name_key
 from quorate_proto.v1.election_pb2 import Election
 from quorate_web.desk.fields import FieldError, FormError, moment_of, read_paragraphs
 from quorate_web.desk.mail.mail_state import (
@@ -28,7 +27,7 @@ from quorate_web.desk.mail.mail_state import (
     site_for,
     subject_of,
 )
-from quorate_web.desk.paging import CURRENT, PAGE_SIZE, paginate
+from quorate_web.desk.paging import CURRENT, PAGE_SIZE, fetch_page
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
 from quorate_web.server.forms import form_value
@@ -37,15 +36,7 @@ from quorate_web.server.i18n.errors import error_text
 from quorate_web.server.request import redirect
 
 KINDS = (Kind.INVITATION, Kind.REMINDER, Kind.RESULTS)
-CATEGORIES: Mapping[str, frozenset[State]] = {
-    "failed": FAILED,
-    "pending": PENDING,
-    "post": frozenset({State.NO_ADDRESS}),
-    "sent": frozenset({State.SENT}),
-}
-"""The states as an officer tells them apart, those that need attention first."""
 MAX_ELECTIONS_SHOWN = 30
-_CATEGORY_OF = {state: name for name, states in CATEGORIES.items() for state in states}
 _SETTLE_S = 1.0
 """How long a response waits for a run. Short ones then show no progress bar."""
 
@@ -148,19 +139,23 @@ async def _show(
             "mail/write.html", status, plan=plan, tested=tested, words=words, **variables
         )
     plan = plan if plan is not None and plan.batch is not None else None
-    rows = plan.deliveries if plan else []
-    if batch and not plan:
-        rows = await asyncio.to_thread(mailer.deliveries, batch.id)
+    shown, wanted = (
+        (plan.batch if plan else batch and batch.id) or 0,
+        (ctx.query("q"), ctx.query("show")),
+    )
+    page = await asyncio.to_thread(
+        fetch_page, ctx, lambda *span: mailer.listing(shown, Search(*wanted, *span), plan)
+    )
     progress = next((run.progress for run in active if run.progress), None)
     resume_at = progress.resume_at if progress else 0
     return ctx.render_desk(
         "mail/status.html",
         status,
         can_resend=topic.is_ready and (plan is not None or bool(active)),
-        counts=Counter(_CATEGORY_OF[row.state] for row in rows),
+        counts=by_category(plan.counts if plan else batch.counts if batch else Counter()),
         is_current=election.state in CURRENT,
         mailbox=await asyncio.to_thread(mailbox_failure, mailer),
-        page=paginate(ctx, _matching(rows, ctx.query("q"), ctx.query("show"))),
+        page=page,
         plan=plan,
         progress=progress,
         resumes=datetime.fromtimestamp(resume_at, UTC) if resume_at else None,
@@ -174,22 +169,9 @@ async def _plan(ctx: DeskContext, topic: Topic, *, again: bool) -> tuple[Plan | 
     """Return what sending would do now, or why nothing can be sent."""
     request = Request(topic.election.name, topic.kind, again=again)
     try:
-        return await ctx.desk.run(lambda client: topic.mailer.plan(client, request)), None
+        return await ctx.desk.run(lambda client: topic.mailer.summary(client, request)), None
     except LocalError as error:
         return None, describe_error(error)
-
-
-def _matching(rows: Sequence[Delivery], wanted: str, category: str) -> list[Delivery]:
-    words, order = name_key(wanted).split(), list(CATEGORIES)
-    found = (
-        row
-        for row in rows
-        if category in {"", _CATEGORY_OF[row.state]}
-        and all(word in name_key(f"{row.name} {row.address}") for word in words)
-    )
-    return sorted(
-        found, key=lambda row: (order.index(_CATEGORY_OF[row.state]), row.name.casefold())
-    )
 
 
 @desk_page
