@@ -2,7 +2,7 @@
 
 import pytest
 
-from quorate_office.mail.pacing import Pacer, estimate_s
+from quorate_office.mail.pacing import ASSUMED_REMOTE_S, Pacer, estimate_s
 from quorate_office.mail.queue import DAY_S
 from quorate_office.mail_account import MailAccount
 
@@ -30,3 +30,16 @@ def test_the_daily_limit_frees_one_mail_a_day_after_each_handover():
 )
 def test_the_estimate_for_1200_mails(limits, before, minutes):
     assert round(estimate_s(MailAccount(**limits), [NOW] * before, 1200, NOW) / 60) == minutes
+
+
+@pytest.mark.parametrize("rate", [0, 1, 600])
+@pytest.mark.parametrize("limit", [0, 1, 3, 2000])
+def test_the_estimate_is_what_the_pacer_would_take(rate, limit):
+    account, before = MailAccount(rate=rate, daily_limit=limit), [NOW - 80_000, NOW - 900, NOW - 1]
+    pacer, at = Pacer(account, before), NOW
+    for mails in range(4100):
+        if mails < 10 or mails % 1000 in {0, 1, 997, 998}:
+            assert estimate_s(account, before, mails, NOW) == pytest.approx(at - NOW, abs=0.01)
+        at = max(at, pacer.rate_allows_at(), pacer.limit_allows_at())
+        pacer.record(at, handed_over=True)
+        at += ASSUMED_REMOTE_S
