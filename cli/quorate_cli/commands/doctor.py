@@ -1,29 +1,35 @@
-"""`quorate doctor`: diagnose a cluster or a node."""
+"""`quorate doctor`: diagnose a cluster or a node, and an officer's folder."""
 
 import os
-from dataclasses import asdict
+from collections.abc import Callable
+from dataclasses import asdict, replace
 from pathlib import Path
 from typing import Annotated
 
 import typer
 
+from quorate_cli.options import prompts
 from quorate_cli.options.common import (
     CLUSTER_VARIABLE,
     DEFAULT_FOLDER,
     JsonOption,
     file_argument,
+    file_option,
     folder_of,
     outer_settings,
 )
 from quorate_cli.output import console
-from quorate_client import QuorateError
-from quorate_operations.doctor import DoctorReport, Finding, Level, run_checks
+from quorate_client import Client, LocalError, QuorateError
+from quorate_office.checkup import Checkup, check_folder, is_officers_folder
+from quorate_operations.doctor import DoctorReport, Finding, Level, run_checks, with_checkup
 from quorate_operations.doctor.model import SKIPPED
+from quorate_operations.doctor.office_checks import describe_lacking
 
 _INDENT = " " * 9
+_TIMEOUT_S = 5.0
 
 
-def doctor(
+def doctor(  # noqa: PLR0913 - one for each option
     ctx: typer.Context,
     directory: Annotated[
         Path | None,
@@ -34,6 +40,19 @@ def doctor(
         ),
     ] = None,
     *,
+    officers: Annotated[
+        Path | None,
+        file_option(
+            "--folder",
+            "The folder with your files, or the desk's. Default: this one, or else the one that "
+            "has the cluster's folder.",
+            "DIR",
+        ),
+    ] = None,
+    repair: Annotated[
+        bool, typer.Option("--repair", help="Repair that folder. It asks before making new codes.")
+    ] = False,
+    yes: prompts.YesOption = False,
     verbose: Annotated[
         bool, typer.Option("--verbose", "-v", help="Also show the details of checks that passed.")
     ] = False,
@@ -42,8 +61,9 @@ def doctor(
     """Find problems in a cluster or node, and suggest fixes.
 
     Checks files, settings, certificates, ports, data, disks, file descriptors and clocks, and
-    queries any running nodes and web servers. It lists what it could not check, changes nothing,
-    and takes under ten seconds.
+    queries any running nodes and web servers. That takes under ten seconds. It also checks an
+    officer's store, and compares it with the roll. It lists what it could not check, and changes
+    nothing without --repair.
 
     Exits with 0 if there are no problems (warnings are allowed), 1 if there are, and 6 if there is
     nothing to check.
@@ -52,7 +72,19 @@ def doctor(
     """
     given = directory or outer_settings(ctx).cluster
     folder = folder_of(given or Path(os.environ.get(CLUSTER_VARIABLE) or DEFAULT_FOLDER))
-    report = run_checks(folder)
+    if officers is not None and not is_officers_folder(officers):
+        raise LocalError(f"{officers}: has neither a store nor letters.csv")
+    nearby = (Path(), folder.resolve().parent)
+    officers = officers or next(filter(is_officers_folder, nearby), None)
+    if officers is None and repair:
+        raise LocalError("there is no officer's folder to repair here; name it with --folder")
+    is_alone = officers is not None and folder == DEFAULT_FOLDER and not folder.exists()
+    report = DoctorReport((), ()) if is_alone else run_checks(folder)
+    if officers is not None:
+        outer = outer_settings(ctx)
+        settings = outer if outer.endpoints else replace(outer, cluster=folder)
+        connect = replace(settings, timeout=outer.timeout or _TIMEOUT_S).client
+        report = with_checkup(report, officers, _check(officers, connect, repair=repair, yes=yes))
     if as_json:
         console.print_json(_document(folder, report))
     else:
@@ -66,6 +98,20 @@ def doctor(
         console.print_line(_summary(report))
     if not report.ok:
         raise typer.Exit(QuorateError.exit_code)
+
+
+def _check(folder: Path, connect: Callable[[], Client], *, repair: bool, yes: bool) -> Checkup:
+    found = check_folder(folder, connect, repair=repair)
+    if not (repair and found.without_code and (yes or prompts.in_terminal())):
+        return found
+    try:
+        for text in () if yes else (*found.losses, describe_lacking(found)):
+            console.print_note(text)
+        prompts.confirm("Give them new codes? Those that they have stop working.", yes=yes)
+    except typer.Abort:
+        return found
+    after = check_folder(folder, connect, new_codes_for=found.consent)
+    return replace(after, repaired=found.repaired)
 
 
 def _show(finding: Finding) -> None:

@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 
+from quorate_office.checkup import Checkup
 from quorate_operations.doctor.backup_checks import check_backups
 from quorate_operations.doctor.cluster_checks import check_cluster, check_sealed, check_web_servers
 from quorate_operations.doctor.config_checks import check_certificates, check_settings
@@ -30,8 +31,10 @@ from quorate_operations.doctor.model import (
     load_target,
     problem,
     run_in_thread,
+    skipped,
     warning,
 )
+from quorate_operations.doctor.office_checks import office_findings
 
 __all__ = ["CHECKS", "DoctorReport", "Finding", "Level", "run_checks"]
 
@@ -78,6 +81,17 @@ class DoctorReport:
 def _rank(finding: Finding) -> tuple[Level, int]:
     priority = _PRIORITY.index(finding.code) if finding.code in _PRIORITY else len(_PRIORITY)
     return finding.level, priority
+
+
+def with_checkup(report: DoctorReport, folder: Path, found: Checkup) -> DoctorReport:
+    """Add the checkup of an officer's folder to a report."""
+    findings = list(office_findings(folder, found))
+    unchecked = [skipped("store against the roll", found.unchecked)] if found.unchecked else []
+    return DoctorReport(
+        tuple(sorted([*report.findings, *findings], key=_rank)),
+        report.fine if findings or unchecked else (*report.fine, "store"),
+        (*report.unchecked, *unchecked),
+    )
 
 
 def run_checks(folder: Path) -> DoctorReport:

@@ -58,6 +58,7 @@ def tour_of_desk(window: Window, secret: str, held: Elections, council: Council)
         f"/certificate?name={held.over}": "certificate",
         "/turnout": "turnout",
         "/log": "log",
+        "/settings/check": "check",
         "/going-public": "going public",
         "/nothing": "no such page",
     }.items():

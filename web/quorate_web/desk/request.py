@@ -25,6 +25,7 @@ from quorate_client import (
     acting_for,
 )
 from quorate_common.address import is_local_url
+from quorate_common.messages import message_of
 from quorate_office import practice
 from quorate_proto.signing.actions import ID_BYTES
 from quorate_web.desk.refusals import RETRYABLE, UNKNOWN, action_error, describe_error
@@ -174,6 +175,9 @@ def desk_page(function: DeskPage) -> Endpoint:
         except NotFound:
             return ctx.show_message(lazy("This no longer exists"), status=404)
         except (LocalError, InvalidRequest, Untrusted) as error:
+            is_damaged = getattr(message_of(error), "code", "") == "store-damaged"
+            if is_damaged and request.method == "GET":
+                return redirect("/settings/check", language=ctx.chosen)
             return ctx.show_message(lazy("That can't be done"), describe_error(error), status=422)
         except PermissionDenied:
             return ctx.show_message(

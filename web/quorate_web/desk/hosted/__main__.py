@@ -15,6 +15,7 @@ from quorate_client import Client, LocalError
 from quorate_client.errors import UsageError
 from quorate_client.files.io import writing
 from quorate_common.address import parse_address
+from quorate_common.messages import message_of
 from quorate_common.process import prepare_process
 from quorate_office.accounts.address import check_apart, host_of, parse_origin, parse_public_url
 from quorate_office.accounts.store import AccountStore
@@ -119,10 +120,17 @@ def _announce(folder: Path, origin: str, site: str, listen: str, *, as_json: boo
         folder.mkdir(parents=True, exist_ok=True)
     with suppress(LocalError):  # the desk's pages report damaged settings
         Organisation.load(folder).publish(folder)
-    with AccountStore(folder).changing() as accounts:
-        accounts.public_url, accounts.site_url = origin, site
     lines = [f"The desk at {origin} listens on {listen}."]
-    if not accounts.who_can_sign_in(host_of(origin)):
+    try:
+        with AccountStore(folder).changing() as accounts:
+            accounts.public_url, accounts.site_url = origin, site
+        can_sign_in = bool(accounts.who_can_sign_in(host_of(origin)))
+    except LocalError as error:
+        if getattr(message_of(error), "code", "") not in {"store-damaged", "store-full"}:
+            raise
+        logging.getLogger(__name__).warning("%s", error)  # it serves again once that is fixed
+        can_sign_in = True
+    if not can_sign_in:
         lines.append("No officer has a passkey for it yet: `quorate desk invite` prints a link.")
     text = json.dumps({"url": origin, "listen": listen}) if as_json else "\n".join(lines)
     print(text, flush=True)  # noqa: T201

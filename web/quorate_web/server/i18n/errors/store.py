@@ -6,13 +6,65 @@ TEXTS = {
     # The store
     "store-busy": lazy("Another command or desk is saving a change. Try again in a moment."),
     "store-full": lazy("The disk is full, so this was not saved. Free some space, and try again."),
-    "store-damaged": lazy(
-        "The file %(file)s is damaged. Close the desk, and run “quorate doctor” in its folder."
-    ),
+    "store-damaged": lazy("The file %(file)s is damaged. Open “Check and repair” in the settings."),
     "store-newer": lazy("A newer version of Quorate has written %(file)s. Upgrade this one."),
     "store-unusable": lazy(
         "The file %(file)s cannot be used (%(reason)s). Check its permissions and the free space."
     ),
+    # Checking and repairing the store
+    "check-damaged": lazy(
+        "The file %(file)s is damaged. A repair keeps that file, and saves all that can be read."
+    ),
+    "check-other-list": lazy(
+        "Nobody in %(file)s is a member here. The file may belong to another organisation."
+    ),
+    "check-stale": lazy(
+        "The desk's list of members for %(file)s differs from the one on the servers."
+    ),
+    "check-unfinished": lazy("Changes to members in %(file)s that were left unfinished: %(count)s"),
+    "check-in-doubt": lazy(
+        "Changes to members that the servers never confirmed: %(count)s. They are dropped with "
+        "the next change to the list of members."
+    ),
+    "check-kept": lazy(
+        "The damaged file is kept as %(file)s. Any sending of e-mails is paused. The file has "
+        "codes and names, so delete it once you have dealt with any losses."
+    ),
+    "lost-mails": lazy(
+        "E-mails for %(name)s that had gone out, and now count as not sent: %(count)s. Sending "
+        "again repeats them."
+    ),
+    "lost-mail": lazy(
+        "Some or all records of sent e-mails could not be read. If you send an e-mail again, "
+        "members may get it twice, and the daily limit may be exceeded."
+    ),
+    "lost-codes": lazy(
+        "Some or all codes could not be read, and are taken from the file with the codes. That "
+        "may lack the last changes. Check the members whom you changed last."
+    ),
+    "lost-meetings": lazy(
+        "Some or all names of those who attended past meetings could not be read. The minutes may"
+        " show today's names, or numbers."
+    ),
+    "lost-words": lazy(
+        "Your own texts for e-mails or scheduled reminders may be missing. Enter them again."
+    ),
+    "lost-password": lazy("The mail password could not be read. Enter it again."),
+    "lost-accounts": lazy(
+        "The officers' accounts could not be read. If this desk runs on a server, it must be "
+        "restarted, and its officers must be invited again."
+    ),
+    "lost-attachments": lazy("Candidates' photos or statements may be missing. Check your drafts."),
+    "lost-links": lazy(
+        "The links of trustees may be missing. Make new ones where a secret ballot is under way."
+    ),
+    "lost-tellers": lazy(
+        "The tellers of a meeting may be missing. Check each meeting that has not ended."
+    ),
+    "lost-turnout": lazy("The charts of the turnout may have gaps. No ballot is affected."),
+    "lost-practice": lazy("A practice election that is under way may no longer be marked as one."),
+    "lost-report": lazy("The report of an earlier repair may be missing."),
+    "lost-other": lazy("Some or all of the saved data “%(name)s” could not be read."),
     # Files in the officer's folder
     "file-missing": lazy("There is no file %(file)s."),
     "file-exists": lazy("%(file)s already exists. Move or delete it."),
