@@ -50,7 +50,7 @@ def find_candidacies(
     ]
     if not found:
         problem = f"no candidate on the ballot has this name: {candidate}"
-        raise Refused("NOT_A_CANDIDATE", Message(problem, "not-a-candidate"))
+        raise Refused("NOT_A_CANDIDATE", Message(problem, code="not-a-candidate"))
     return found
 
 
@@ -69,13 +69,13 @@ def find_tied_motions(client: Client, name: str, question_id: str | None = None)
     motions = [each.id for each in _questions(client, name, question_id) if each.casting_vote]
     if not motions:
         problem = "the rules do not give the chair a casting vote here"
-        raise Refused("NOT_TIED", Message(problem, "no-casting-vote"))
+        raise Refused("NOT_TIED", Message(problem, code="no-casting-vote"))
     if len(motions) > 1 and (publication := find_publication(client, name)):
         tied = (it for it in publication.counted if it[1].casting_vote or awaits_casting_vote(*it))
         motions = [question.id for question, _ in tied] or motions
     if len(motions) == 1 and motions[0] in client.get_undecided(name):  # nodes do not know this
         problem = "no decision: withheld ballots could break the tie; repeat the vote"
-        raise Refused("NOT_TIED", Message(problem, "tie-undecided"))
+        raise Refused("NOT_TIED", Message(problem, code="tie-undecided"))
     return motions
 
 
@@ -94,7 +94,7 @@ def _questions(client: Client, name: str, question_id: str | None) -> Sequence[Q
     if not found:
         known = ", ".join(each.id for each in questions)
         problem = f"there is no question {question_id}, only {known}"
-        raise Refused("QUESTION_NOT_FOUND", Message(problem, "question-unknown"))
+        raise Refused("QUESTION_NOT_FOUND", Message(problem, code="question-unknown"))
     return found
 
 
@@ -109,7 +109,7 @@ def plan_runoff(
         raise local_error(f"{first}: there is no result yet", code="no-outcome")
     if not runoff.needs_runoff(publication):
         problem = f"no question of {first} needs a run-off"
-        raise Refused("NO_RUNOFF", Message(problem, "no-runoff", name=first))
+        raise Refused("NO_RUNOFF", Message(problem, code="no-runoff", name=first))
     e = client.get_election(first).sealed
     sealed = client.get_sealed_election(first, e=e) if e else None
     name = name or runoff.default_name(first)

@@ -44,7 +44,7 @@ def plan_deletion(client: Client, name: str) -> Deletion:
     if election.state in _RUNNING:
         ends = election.end_time.ToDatetime(UTC)
         problem = f"it is not finished: voting ends {ends:%Y-%m-%dT%H:%M:%SZ}"
-        raise Refused("ELECTION_OPEN", Message(problem, "not-finished"))
+        raise Refused("ELECTION_OPEN", Message(problem, code="not-finished"))
     meeting = client.get_meeting(election.meeting) if election.meeting else None
     return Deletion(election, meeting is not None and takes_attendance(meeting, name))
 

@@ -19,7 +19,7 @@ from quorate_proto.v1.election_pb2 import Election
 from quorate_proto.v1.office_pb2 import Draft
 
 _DONE = ActionResult(ActionOutcome.DONE)
-_TAKEN = Message("there is an election of that name already", "election-name-taken")
+_TAKEN = Message("there is an election of that name already", code="election-name-taken")
 
 
 def hash_of(definition: Definition) -> bytes:
@@ -58,7 +58,7 @@ def require_future_end(client: Client, definition: Definition) -> None:
     """Raise EndPassedError if the end has passed, by the cluster's clock."""
     if (ends := from_microseconds(definition.ends_us)) <= client.cluster_clock():
         problem = f"ends ({ends:%Y-%m-%dT%H:%M:%SZ}) has passed, so nobody could vote"
-        raise EndPassedError(Message(f"{problem}; nothing was sent", "end-passed"))
+        raise EndPassedError(Message(f"{problem}; nothing was sent", code="end-passed"))
 
 
 def group_sizes(directory: Directory) -> dict[str, int]:

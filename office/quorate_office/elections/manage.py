@@ -85,7 +85,7 @@ def check_reason(reason: str) -> None:
     size = len(reason.encode(errors="replace"))
     if not 0 < size <= MAX_REASON_BYTES:
         problem = f"has {size} bytes, and 1 to {MAX_REASON_BYTES} are allowed"
-        raise UsageError(Message(problem, "reason-invalid"))
+        raise UsageError(Message(problem, code="reason-invalid"))
 
 
 def annul(
@@ -100,7 +100,7 @@ def annul(
         return Ended(client.annul_election(name, reason=reason, act_id=act_id))
     if sealed.stage == SealedStage.FINAL:
         problem = "its outcome was confirmed, which cannot be undone"
-        raise Refused("ACT_REFUSED", Message(problem, "already-confirmed"))
+        raise Refused("ACT_REFUSED", Message(problem, code="already-confirmed"))
     act = client.submit_action_once(*actions.annulment(sealed.definition.e, reason))
     if act.outcome == ActionOutcome.DONE:
         act = ActionResult(ActionOutcome.ANNULLED, annulled_because=reason)
@@ -143,7 +143,7 @@ def _published(client: Client, name: str) -> SealedElection:
     _require_counted(sealed)
     if sealed.stage == SealedStage.COUNTED:
         problem = "it is counted, and an officer has yet to publish it"
-        raise Refused("NOT_PUBLISHED", Message(problem, "not-published"))
+        raise Refused("NOT_PUBLISHED", Message(problem, code="not-published"))
     return sealed
 
 
@@ -153,4 +153,6 @@ def _require_counted(election: SealedElection) -> None:
         waits = election.response.waits_for
         whom = f"{waits} has to open the ballots" if waits else "the nodes have yet to count them"
         why = "it is not over" if election.stage in _VOTING else whom
-        raise Refused("ELECTION_OPEN", Message(f"there is no outcome yet: {why}", "no-outcome"))
+        raise Refused(
+            "ELECTION_OPEN", Message(f"there is no outcome yet: {why}", code="no-outcome")
+        )
