@@ -245,6 +245,14 @@ _LOST = {
             code="lost-words",
         ),
     ),
+    **dict.fromkeys(
+        ("import_settings", "corrections", "exposed_codes"),
+        Message(
+            "what earlier imports noted may be missing; check the next import's preview, and make "
+            "new codes where an unfinished import has changed an address",
+            code="lost-imports",
+        ),
+    ),
     "mail_password": Message(
         "the mail password could not be read; enter it again", code="lost-password"
     ),

@@ -49,6 +49,10 @@ TEXTS = {
     "lost-words": lazy(
         "Your own texts for e-mails or scheduled reminders may be missing. Enter them again."
     ),
+    "lost-imports": lazy(
+        "What earlier imports noted may be missing. Check the next import's preview. Make new "
+        "codes where an unfinished import has changed an address."
+    ),
     "lost-password": lazy("The mail password could not be read. Enter it again."),
     "lost-accounts": lazy(
         "The officers' accounts could not be read. If this desk runs on a server, it must be "
