@@ -235,6 +235,16 @@ def test_links_are_in_the_store_and_an_old_file_of_them_is_taken_up(client, tmp_
     assert [each.links() for each in TrusteeRelay.all_in(old.file.parent)] == [links]
 
 
+def test_links_go_with_the_elections_file_once_nobody_needs_them(client, tmp_path):
+    relay = invite(client, setup := write(tmp_path, TRUSTEES))
+    setup.file.unlink()
+    relay.advance(client)
+    assert relay.is_used
+    setups.thaw(client, setup)
+    relay.advance(client)
+    assert not relay.is_used
+
+
 @pytest.mark.parametrize("weight", [1, 3])
 def test_a_review_counts_the_voters_without_reading_the_roll(client, tmp_path, monkeypatch, weight):
     setup = write(tmp_path, f"{HELD}\nweighted = true\nmin_class = 1")

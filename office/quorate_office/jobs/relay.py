@@ -17,7 +17,7 @@ def schedule(
     warnings = once_a_minute(__name__)
 
     def advance(relay: TrusteeRelay) -> None:
-        if not relay.contacts().finished:
+        if not relay.contacts().finished or not relay.setup.file.exists():
             sender = mailer()
             can_mail = sender.organisation.mail.is_set_up
             with connect() as client:

@@ -7,6 +7,7 @@ Rule 2. `advance` compares the folder with the cluster and does what is missing.
 Rule 3. `advance` never freezes the roll, announces or declares a key lost. The officer does.
 Rule 4. A link is mailed only once it works. A mail is noted after it is sent, so a crash may repeat
         one but loses none.
+Rule 5. Once no trustee needs their link, deleting the election's file deletes the links too.
 """
 
 import time
@@ -203,7 +204,10 @@ class TrusteeRelay:
             self._save(contacts)
 
     def _save(self, contacts: Contacts) -> None:
-        if contacts.site:
+        is_idle = contacts.finished or not contacts.election_id
+        if is_idle and not self.setup.file.exists():
+            self.setup.delete_links()
+        elif contacts.site:
             self.setup.put_links(contacts.written)
 
     def _draft(self) -> Draft:

@@ -186,11 +186,15 @@ class SetupFolder:
         for path in self.file.parent.glob("*.json"):
             if relayed.fullmatch(path.name):
                 delete_document(path)
-        with Store(self.file.parent) as store:
+        self.delete_links()
+        delete_document(self.file)
+
+    def delete_links(self) -> None:
+        """Delete the trustees' links and addresses."""
+        with Store(self.file.parent, create=False) as store:
             Documents(store, TRUSTEE_LINKS).delete(self._links_name)
         with writing(self.links_file), suppress(FileNotFoundError):
             shutil.rmtree(self.links_file.parent)
-        delete_document(self.file)
 
     def keys(self, draft: Draft) -> dict[str, Trustee]:
         """Return the trustees' keys received so far, by name."""
