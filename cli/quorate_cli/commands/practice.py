@@ -7,6 +7,7 @@ import typer
 from quorate_cli.options.common import Settings, with_settings
 from quorate_cli.output import console
 from quorate_office import practice
+from quorate_office.roll.credentials import CODES_FILE
 
 app = typer.Typer(help="Try an election with sample members.", no_args_is_help=True)
 
@@ -24,8 +25,8 @@ def begin(settings: Settings) -> None:
     with settings.client() as client:
         name = practice.begin(client, Path.cwd())
     console.print_result(
-        {"election": name, "group": practice.GROUP, "codes": practice.CODES_FILE},
-        f"the election {name} is open; the sample members' codes are in {practice.CODES_FILE}",
+        {"election": name, "group": practice.GROUP, "codes": CODES_FILE},
+        f"the election {name} is open; the sample members' codes are in {CODES_FILE}",
         as_json=settings.json,
     )
 
