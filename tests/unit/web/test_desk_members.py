@@ -137,6 +137,7 @@ def test_the_desk_asks_who_has_a_reused_number(desk, cluster, answer, logins):
 def test_an_import_offers_new_codes_for_those_that_are_lost(desk, tmp_path):
     apply(desk, preview(desk, "14,Di,di@example.org"))
     CodeList(tmp_path / "letters.csv").drop_group("members")
+    assert "no valid code for 1 member" in text(desk.get("/roll"))
     plan = preview(desk, "14,Di,di@example.org")
     assert "no valid code for some members" in plan.text
     desk.post("/roll/begin", data=form(plan, "/roll/begin") | {"replace-missing": "yes"})

@@ -10,9 +10,7 @@ from zoneinfo import ZoneInfo
 
 from babel.localtime import LOCALTZ
 
-from quorate_client import (
-    Client,
-)
+from quorate_client import Client
 from quorate_common.system import LINUX
 from quorate_office.jobs.mail import BackgroundSender
 from quorate_office.jobs.runner import Runner
@@ -21,9 +19,7 @@ from quorate_office.roll.credentials import CODES_FILE, CodeList, open_codes
 from quorate_office.roll.directory import Directory
 from quorate_web.server.forms import FormFields
 from quorate_web.server.rendering import Renderer
-from quorate_web.server.request import (
-    Site,
-)
+from quorate_web.server.request import Site
 from quorate_web.server.settings import Language, Settings
 
 T = TypeVar("T")
@@ -68,7 +64,6 @@ class DeskState(_TaskStates):
     )
     jobs: Runner = field(default_factory=Runner)
     sender: BackgroundSender | None = None
-    codes_lock: asyncio.Lock = field(default_factory=asyncio.Lock)
 
 
 def keep_recent(recent: dict[str, T], key: str, value: T) -> None:
@@ -148,11 +143,6 @@ class DeskSite(Site):
                 return work(client)
 
         return await asyncio.to_thread(done)
-
-    async def run_with_codes(self, work: Callable[[Client], T]) -> T:
-        """Like `run`, for work that changes the code list. Such work runs one at a time."""
-        async with self.state.codes_lock:
-            return await self.run(work)
 
 
 def local_zone() -> str:
