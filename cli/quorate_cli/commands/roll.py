@@ -33,7 +33,7 @@ from quorate_client.files.io import read_file_or_pipe, write_file
 from quorate_counting.display import quoted
 from quorate_counting.formats.model import listing
 from quorate_office.roll.apply import RollUpdater
-from quorate_office.roll.credentials import CodeList, open_codes
+from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.csv_import import ListOptions
 from quorate_office.roll.csv_table import COLUMNS, MAX_BYTES, roll_as_csv, voter_row
 from quorate_office.roll.eligibility import Filter
@@ -230,7 +230,7 @@ def import_(  # noqa: PLR0913 - what officers' files differ in
         allow_mass_removal=allow_mass_removal,
         undo_corrections=undo_corrections,
     )
-    letters, asks = None if codes is None else open_codes(codes), prompts.in_terminal() and not yes
+    letters, asks = None if codes is None else CodeList(codes), prompts.in_terminal() and not yes
     source = MemberList(read_file_or_pipe(file, MAX_BYTES), file, options)
     source = _with_last_settings(source, letters, reuse=reuse, asks=asks)
     with settings.client() as client, RollUpdater(client, None if dry_run else letters).locked():

@@ -4,7 +4,7 @@ from collections.abc import Callable
 from pathlib import Path
 from threading import Event
 
-from quorate_client import Client, QuorateError
+from quorate_client import Client, LocalError, QuorateError
 from quorate_common.logs import once_a_minute
 from quorate_office.jobs.runner import Runner
 from quorate_office.roll.credentials import CodeList
@@ -22,6 +22,14 @@ def schedule(runner: Runner, path: Path, connect: Callable[[], Client]) -> None:
 
     def catch_up() -> None:
         if (letters := CodeList(path, live=True, background=True)).store.is_on_disk:
+            try:
+                with letters.locked(timeout_s=0):
+                    pass
+            except LocalError as error:
+                if getattr(error.args[0], "code", "") == "code-list-busy":
+                    return  # or an import's members would be copied twice
+                    return
+                raise
             with connect() as client:
                 Directory(client, letters)
 

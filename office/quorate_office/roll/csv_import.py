@@ -5,6 +5,7 @@ together, so that the file needs fixing only once.
 """
 
 import re
+import sys
 import unicodedata
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
@@ -113,6 +114,8 @@ class Entry(NamedTuple):
 
     def with_login_id(self, login_id: str) -> "Entry":
         """Return the entry under a login id. Its name becomes the display name."""
+        if login_id == self.name and not self.shown_as:
+            return self
         return self._replace(name=login_id, shown_as="" if login_id == self.name else self.name)
 
 
@@ -311,7 +314,7 @@ def _parse_entry(
     def cell(field: str) -> str:
         return row.text(columns[field]) if field in columns else ""
 
-    name, group = tidy(cell("name")), tidy(cell("group"))
+    name, group = tidy(cell("name")), sys.intern(tidy(cell("group")))
     address = cell("email")
     if "<" in name and (found := _NAME_WITH_ADDRESS.fullmatch(name)):
         name, address = found[1], address or found[2]

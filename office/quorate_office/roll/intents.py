@@ -7,7 +7,7 @@ Rule 3. It is deleted last, so settling may be interrupted and repeated.
 """
 
 import json
-from collections.abc import Generator, Iterable, Mapping
+from collections.abc import Container, Generator, Iterable, Mapping
 from contextlib import ExitStack, contextmanager, suppress
 
 from quorate_client import Client, LocalError, PermissionDenied
@@ -102,8 +102,12 @@ def send_details(
     letters: CodeList | None,
     voters: Iterable[Voter],
     names: Mapping[str, str] | None = None,
+    added: Container[Letter] = (),
 ) -> int | None:
-    """Send the nodes the display names and lookup keys that they lack, as `publish` describes."""
+    """Send the nodes the display names and lookup keys that they lack, as `publish` describes.
+
+    A voter's first keys were derived from their entry in `added`, so they need no comparing.
+    """
     head, count = client.get_roll_head(), 0
     if not head.takes_details:
         return None
@@ -116,8 +120,10 @@ def send_details(
             details = VoterDetails(number=voter.number, key_pairs=voter.key_pairs)
             if name != (voter.display_name or voter.name):
                 details.display_name = name
-            if letter and not voter.has_code_lookup and accepts(voter, letter, head.cluster):
-                details.code_lookup = derive_lookup(letter.code)
+            if letter and letter.code and not voter.has_code_lookup:
+                is_first = voter.key_pairs == 1 and letter in added
+                if is_first or accepts(voter, letter, head.cluster):
+                    details.code_lookup = derive_lookup(letter.code)
             if voter.number and (details.display_name or details.code_lookup):
                 missing.append(details)
         client.put_voter_details(missing)
@@ -166,7 +172,8 @@ def _settle_page(
     if arrived:
         edited = {each.name for _, kind, _, each in intents if kind != Intent.CODE}
         names = {login: each.display_name for login, each in arrived.items() if login in edited}
-        send_details(client, letters, map(roll.__getitem__, arrived), names)
+        added = {each for _, kind, _, each in intents if kind == Intent.ADD}
+        send_details(client, letters, map(roll.__getitem__, arrived), names, added)
     if renewed:
         renew_cards(client, renewed)
     with letters.store.transaction(sync=False) as database:

@@ -90,8 +90,8 @@ def assumed_same(entry: Entry, person: Person) -> Finding:
 def person_of(voter: Voter, letter: Letter | None) -> Person:
     """Combine a voter's entries on the roll and in the code list."""
     letter = letter or Letter(voter.number, voter.name, voter.group, voter.weight, "", "")
-    name = letter.shown_as or voter.display_name or voter.name
-    return Person(voter.name, name, letter.email, letter.member_number, voter)
+    name = letter.shown_as or voter.display_name or letter.name
+    return Person(letter.name, name, letter.email, letter.member_number, voter)
 
 
 def known_people(roll: Iterable[Voter], letters: Iterable[Letter]) -> list[Person]:
@@ -133,25 +133,47 @@ class LoginIds:
         return login_id
 
 
-class _Traits(NamedTuple):
-    """The comparable values of a line or a person. An empty one was not given."""
+class _Traits:
+    """The comparable values of a line or a person. An empty one was not given.
 
-    roll_number: int
-    number: str
-    email: str
-    name: str
-    loose_name: str
-    login_id: str
+    They are computed when needed: a long list would not fit in memory with all of them.
+    """
 
+    __slots__ = ("_loose_name", "_of")
 
-def _traits(each: Entry | Person) -> _Traits:
-    if isinstance(each, Entry):
-        on_roll, name, login_id = each.number, each.name, each.name
-    else:
-        on_roll, name = each.voter.number if each.voter else 0, each.display_name
-        login_id = each.login_id
-    number, email = member_number_key(each.member_number), each.email.lower()
-    return _Traits(on_roll, number, email, tidy(name), name_key(name), tidy(login_id))
+    def __init__(self, of: Entry | Person) -> None:
+        self._of, self._loose_name = of, ""
+
+    @property
+    def roll_number(self) -> int:
+        if isinstance(self._of, Entry):
+            return self._of.number
+        return self._of.voter.number if self._of.voter else 0
+
+    @property
+    def number(self) -> str:
+        return member_number_key(self._of.member_number)
+
+    @property
+    def email(self) -> str:
+        return self._of.email.lower()
+
+    @property
+    def name(self) -> str:
+        return tidy(self._written)
+
+    @property
+    def loose_name(self) -> str:
+        self._loose_name = self._loose_name or name_key(self._written)
+        return self._loose_name
+
+    @property
+    def login_id(self) -> str:
+        return tidy(self._of.name if isinstance(self._of, Entry) else self._of.login_id)
+
+    @property
+    def _written(self) -> str:
+        return self._of.name if isinstance(self._of, Entry) else self._of.display_name
 
 
 _Check = Callable[[int, int], bool]
@@ -170,8 +192,8 @@ class Matcher:
         answers: Mapping[int, str] | None = None,
     ) -> None:
         self._entries, self._people = entries, people
-        self._lines = {at: _traits(e) for at, e in enumerate(entries) if people and e.name}
-        self._left = {at: _traits(person) for at, person in enumerate(people)}
+        self._lines = {at: _Traits(e) for at, e in enumerate(entries) if people and e.name}
+        self._left = {at: _Traits(person) for at, person in enumerate(people)}
         self._on_roll = {person.login_id for person in people if person.voter}
         self.found: dict[int, Person] = {}
         """The person of each line that has one."""
@@ -209,15 +231,15 @@ class Matcher:
 
     def _pair(self, fields: Sequence[str], allows: _Check | None = None) -> None:
         """Match those who alone share these values (rule 2)."""
-        if not self._lines or not self._left:
+        if not self._left or not (lines := _owners(self._lines.items(), fields)):
             return
-        lines, people = _index(self._lines, fields), _index(self._left, fields)
-        for values, (line, *others) in lines.items():
-            candidates = people.get(values, [])
-            candidates = [at for at in candidates if self._people[at].voter] or candidates
-            if others or len(candidates) != 1 or (allows and not allows(line, candidates[0])):
-                continue
-            self._join(line, candidates[0])
+        left = self._left.items()
+        voters = _owners((each for each in left if self._people[each[0]].voter), fields)
+        others = _owners((each for each in left if not self._people[each[0]].voter), fields)
+        for values, line in lines.items():
+            at = voters[values] if values in voters else others.get(values)
+            if line is not None and at is not None and (not allows or allows(line, at)):
+                self._join(line, at)
 
     def _has_no_other_login_id(self, line: int, at: int) -> bool:
         name = self._entries[line].name
@@ -320,6 +342,20 @@ class Matcher:
         is_partial = 2 * len(self._entries) <= len(self._on_roll)
         has_moved = bool(mine and theirs) and mine != theirs
         return not self._numbers_agree(line, at) and (is_partial or has_moved)
+
+
+def _owners(traits: Iterable[tuple[int, _Traits]], fields: Sequence[str]) -> dict[str, int | None]:
+    """Return who has each combination of values, or None if several have it."""
+    owners = dict[str, int | None]()
+    for at, each in traits:
+        key = ""
+        for field in fields:
+            if not (value := getattr(each, field)):
+                break
+            key += repr(value)
+        else:
+            owners[key] = None if key in owners else at
+    return owners
 
 
 def _index(

@@ -179,9 +179,6 @@ def compare(  # noqa: PLR0913 - the officer's choices
     """
     if group != sample_members.GROUP:  # no list of real members has the samples
         roll = [voter for voter in roll if voter.group != sample_members.GROUP]
-    known = {voter.name: voter for voter in roll}
-    skeletons = {visual_form(voter.name): voter.name for voter in roll}
-    owners = {key: voter.name for voter in roll for key in _keys_of(voter)}
     plan = Plan(findings=list(entries.findings), columns=entries.columns)
     has_groups = "group" in entries.columns or any(entry.group for entry in entries.voters)
     uses_default = not group and not has_groups and all(v.group == DEFAULT_GROUP for v in roll)
@@ -191,6 +188,9 @@ def compare(  # noqa: PLR0913 - the officer's choices
     replaced = replaced or {}
     matcher = _match(entries.voters, people, replaced, answers)
     doubts = dict(matcher.doubts())
+    known = {person.login_id: person.voter for person in people if person.voter}
+    skeletons = {visual_form(name): name for name in known}
+    owners = _key_owners(roll) if any(entry.keys for entry in entries.voters) else {}
     plan.doubts.extend(matcher.unanswered.values())
     plan.findings.extend(doubts.values())
     identified = _with_login_ids(entries.voters, matcher.found, people)
@@ -372,7 +372,9 @@ def _with_login_ids(
         name = person.display_name if keeps else entry.name
         lost_zeros = entry.member_number == without_leading_zeros(person.member_number)
         number = person.member_number if lost_zeros else entry.member_number
-        yield entry._replace(name=name, member_number=number).with_login_id(person.login_id)
+        if (name, number) != (entry.name, entry.member_number):
+            entry = entry._replace(name=name, member_number=number)  # noqa: PLW2901
+        yield entry.with_login_id(person.login_id)
 
 
 def _with_groups(entries: Iterable[Entry], roll: Sequence[Voter], group: str) -> Iterator[Entry]:
@@ -382,9 +384,8 @@ def _with_groups(entries: Iterable[Entry], roll: Sequence[Voter], group: str) ->
     spelt = {tidy(group): group for group in groups} | {group: group for group in groups}
     for entry in entries:
         named = entry.group or ("" if entry.name in signed else group)
-        yield entry._replace(
-            group=spelt.get(named) or spelt.get(without_leading_zeros(named), named)
-        )
+        named = spelt.get(named) or spelt.get(without_leading_zeros(named), named)
+        yield entry if named == entry.group else entry._replace(group=named)
 
 
 def _similar_groups(entries: Sequence[Entry], roll: Sequence[Voter]) -> Iterator[Finding]:
@@ -523,5 +524,5 @@ def _compare_signed(plan: Plan, voter: Voter, entry: Entry) -> bool:
     return not same
 
 
-def _keys_of(voter: Voter) -> Iterable[bytes]:
-    return filter(None, (voter.public_key, voter.ballot_key))
+def _key_owners(roll: Iterable[Voter]) -> dict[bytes, str]:
+    return {key: each.name for each in roll for key in (each.public_key, each.ballot_key) if key}

@@ -7,6 +7,7 @@ Rule 3. An older copy of the file brings back nobody who was erased.
 """
 
 import sqlite3
+import sys
 from collections.abc import Iterable, Iterator
 from enum import StrEnum, auto
 from hashlib import sha256
@@ -64,7 +65,8 @@ class StoredCodes:
         sql = f"SELECT rowid, {ENTRY} FROM codes WHERE rowid > ? AND +list = ? ORDER BY 1 LIMIT ?"
         after = 0
         while rows := self.store.query(sql, (after, self.name, _PAGE_ROWS)):
-            yield from (Letter(*row[1:]) for row in rows)
+            for _, number, login, group, *rest in rows:
+                yield Letter(number, login, sys.intern(group), *rest)
             after = rows[-1][0]
 
     def get(self, login: str) -> Letter | None:

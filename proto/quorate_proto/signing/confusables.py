@@ -59,7 +59,7 @@ def visual_form(text: str) -> str:
     if not text.isascii():
         seen = (c for c in text if c not in _ZERO_WIDTH)
         text = unicodedata.normalize("NFC", "".join(seen))
-    return " ".join(text.split())
+    return text if (form := " ".join(text.split())) == text else form  # long lists share it
 
 
 def tidy(text: str) -> str:

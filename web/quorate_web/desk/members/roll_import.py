@@ -17,6 +17,7 @@ from quorate_office import practice
 from quorate_office.jobs.roll_import import ImportJob
 from quorate_office.roll import importing
 from quorate_office.roll.columns import HeaderError
+from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.csv_import import ListOptions
 from quorate_office.roll.csv_table import EncodingError
 from quorate_office.roll.eligibility import Filter
@@ -215,7 +216,7 @@ async def preview_import(ctx: DeskContext) -> Response:
     own.previews.clear()
     try:
         preview = await desk.run(
-            lambda client: importing.preview_import(client, desk.codes(), file.read(desk), choices)
+            lambda client: importing.preview_import(client, _codes(desk), file.read(desk), choices)
         )
     except LocalError as failure:
         return await _ask_for_columns(ctx, file, _field_error(failure))
@@ -249,6 +250,11 @@ async def _show_plan(ctx: DeskContext, file: _Upload, preview: importing.Preview
         most=MAX_SHOWN,
         preview=preview,
     )
+
+
+def _codes(desk: DeskSite) -> CodeList:
+    """Read the whole code list at once. An import needs nearly every entry."""
+    return CodeList(desk.letters, background=True)
 
 
 def _field_error(error: LocalError) -> FieldError:
@@ -312,7 +318,7 @@ def _start(desk: DeskSite, preview: importing.Preview, filled: FormFields) -> Im
     def work(progress: Callable[[int], None]) -> importing.Imported:
         with desk.connect() as client:
             done = importing.apply_import(
-                client, desk.codes(), preview, recoded, new_people=new_people, progress=progress
+                client, _codes(desk), preview, recoded, new_people=new_people, progress=progress
             )
         if done.new_codes.done:
             job.resends = sender_of(desk).send_new_codes({voter.name for voter in recoded})
