@@ -4,6 +4,7 @@ import io
 import json
 import shutil
 import socket
+import ssl
 import time
 from contextlib import ExitStack, chdir, redirect_stderr, redirect_stdout
 from functools import cache
@@ -12,11 +13,14 @@ from unittest.mock import patch
 import httpx2
 
 from lifecycle import servers
+from lifecycle.interruptions import Program
 from lifecycle.site import Site
 from quorate_cli import app, program
 from quorate_client import Client
 
 WAIT_S = 30
+_NO_TLS = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+"""The default would load every authority at each start of the desk."""
 _REFUSING_STATUSES = {2, 3, 4, 6, 7, 8}
 
 
@@ -52,6 +56,7 @@ def quorate(folder, *words):
         redirect_stderr(err),
         patch("sys.stdin", io.StringIO()),
         patch.object(program, "build", _parser),
+        Program("command line").running(),
     ):
         status = program.run(words)
     printed, errors = (each.buffer.getvalue().decode() for each in (out, err))
@@ -80,15 +85,23 @@ class Installation(ExitStack):
         shutil.copy(self.cluster / "ca.pem", self.public)
         profile = (self.cluster / "cluster.toml").read_text()
         (self.public / "cluster.toml").write_text(profile.partition("[officers")[0])
-        loop = self.enter_context(servers.event_loop())
+        loop = self._loop = self.enter_context(servers.event_loop())
         self.enter_context(servers.node(loop, self.cluster / "nodes/n1/node.toml"))
         self.client = self.enter_context(Client(self.cluster))
         until(self.is_ready, "the node is ready")
         self.site = Site(self.enter_context(servers.site(loop, self.public)), WAIT_S)
         self.callback(self.site.close)
-        address, _, secret = self.enter_context(servers.desk(loop, self.folder)).partition("/#")
+        self._desk = self.enter_context(ExitStack())
+        self.start_desk()
+
+    def start_desk(self):
+        """Start the desk, in place of any earlier one, and open it in the `browser`."""
+        self._desk.close()
+        link = self._desk.enter_context(servers.desk(self._loop, self.folder, Program("desk")))
+        address, _, secret = link.partition("/#")
         options = {"headers": {"Origin": address}, "follow_redirects": True, "timeout": WAIT_S}
-        self.browser = self.enter_context(httpx2.Client(base_url=address, **options))
+        self.browser = self._desk.enter_context(
+ httpx2.Client(base_url=address, verify=_NO_TLS, **options))
         self.browser.post("/open", data={"secret": secret}, follow_redirects=False)
 
     def _reserve_port(self):

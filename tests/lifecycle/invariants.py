@@ -7,7 +7,8 @@ from contextlib import suppress
 from pathlib import Path
 from urllib.parse import quote
 
-from lifecycle.results import check_every_form, check_text, words_of
+from lifecycle.results import check_every_form, check_same_minutes, check_text, read_minutes, words_of
+from quorate_client import VoterKey
 from quorate_common import age
 from quorate_operations.backups.keys import load_identity
 from quorate_proto.signing.encoding import to_base64
@@ -31,6 +32,7 @@ class Invariants:
                 self._the_result_is_the_count_for_ever(each)
             if each.is_sealed and not each.is_deleted:
                 self._the_record_passes_the_audit(each)
+        self._minutes_never_change()
         self._erased_names_are_nowhere()
 
     def _is_new(self, *state):
@@ -50,6 +52,21 @@ class Invariants:
         )
         assert len(roll) == len(lines), "somebody is on the roll twice"
         world.entries |= {each.id: listed[each.line] for each in world.club.members}
+        self.check_codes(roll)
+
+    def check_codes(self, roll):
+        """Check that the code list has a code for each member, and that the roll has its keys."""
+        world = self._world
+        client, rows = world.installation.client, world.read_codes() if roll else {}
+        voters = {each.name: each for each in client.list_voters()}
+        assert voters.keys() == {each["login_id"] for each in roll}, "the roll is listed wrongly"
+        for login, voter in voters.items():
+            assert login in rows, f"{login} is on the roll, and not in the code list"
+            if self._is_new(code := rows[login]["code"], login, voter.public_key):
+                keys = VoterKey.from_code(login, code, client.get_roll_head().cluster)
+                assert keys.public_bytes == voter.public_key, (
+                    f"the roll does not accept the listed code of {login}"
+                )
 
     def _exactly_the_entitled_can_vote(self):
         """Try each code again whenever its owner's entry or ballots, or the open votes, change."""
@@ -116,6 +133,21 @@ class Invariants:
         assert report["good"], f"the record of {election} fails the audit: {report['findings']}"
         for each in report["outcomes"] if election.has_result else ():
             check_text(election, each["sentence"], "the audit", has_votes=False)
+
+    def _minutes_never_change(self):
+        """Read them again whenever the members or the elections have changed."""
+        world, club = self._world, self._world.club
+        erased = {each.id: each for each in club.people if each.is_erased}
+        for meeting in club.past_meetings:
+            deleted = [it.id for it in club.elections if it.meeting is meeting and it.is_deleted]
+            if not self._is_new(
+                meeting.name, str([(it.line, it.code) for it in club.people]), *erased, *deleted
+            ):
+                continue
+            now, since = read_minutes(world, meeting), erased.keys() - meeting.erased
+            for form, first in meeting.minutes.items():
+                check_same_minutes(first, now[form], [erased[it] for it in since], form)
+            meeting.minutes, meeting.erased = now, set(erased)
 
     def _erased(self):
         """Return the names and addresses that only erased people have had."""

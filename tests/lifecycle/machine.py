@@ -37,8 +37,8 @@ class ViolationError(AssertionError):
 class Search:
     """The verdicts on one seed's story and its shorter versions. `failure` is the shortest."""
 
-    def __init__(self):
-        self.verdicts = {}
+    def __init__(self, mishap):
+        self.mishap, self.verdicts = mishap, {}
         self.story = self.failure = None
 
     def admits(self, steps, step):
@@ -75,7 +75,7 @@ class Lifecycle(RuleBasedStateMachine):
     @rule(name=NAMES, number=NUMBERS)
     def step(self, name, number):
         if number:
-            self._take(Step(name, number))
+            self._take(Step(name, number, self._search.mishap))
 
     def teardown(self):
         try:
@@ -117,9 +117,9 @@ class SeededProvider(PrimitiveProvider):
 AVAILABLE_PROVIDERS["lifecycle"] = SeededProvider
 
 
-def explore(number, *, shrink=True):
-    """Play a seed's story, and return the `Search`."""
-    search = Search()
+def explore(number, *, shrink=True, mishap=""):
+    """Play a seed's story, and return the `Search`. Every step has the `mishap`, if one is given."""
+    search = Search(mishap)
     SeededProvider.seed = number
     chosen = settings(
         backend="lifecycle",

@@ -124,7 +124,10 @@ def _decide(votes):
 
 @dataclass(eq=False, repr=False)
 class Meeting:
-    """`proxies` has the holder of each member's proxy."""
+    """`proxies` has the holder of each member's proxy.
+
+    `minutes` has their words in each form, as of the meeting's end and the `erased` people.
+    """
 
     name: str
     groups: tuple[str, ...]
@@ -132,6 +135,8 @@ class Meeting:
     has_key: bool = True
     present: set = field(default_factory=set)
     proxies: dict = field(default_factory=dict)
+    minutes: dict = field(default_factory=dict)
+    erased: set = field(default_factory=set)
 
     def __repr__(self):
         return self.name
@@ -169,6 +174,7 @@ class Club:
     people: list = field(default_factory=list)
     elections: list = field(default_factory=list)
     meeting: Meeting | None = None
+    past_meetings: list = field(default_factory=list)
     mailed: set = field(default_factory=set)
 
     @property

@@ -17,7 +17,11 @@ class Post:
     def __init__(self, world, server):
         self._world, self.server = world, server
         self.voters = {}
-        self._closed = {""}
+        self._closed, self._delivered, self._copies = {""}, set(), 0
+
+    def allow_one_copy(self):
+        """A sender that was killed cannot know whether its last mail has left."""
+        self._copies += 1
 
     def close_mailbox(self, address):
         self._closed.add(address)
@@ -39,6 +43,10 @@ class Post:
         while self.server.mails:
             address, content = self.server.mails.pop(0)
             mail = message_from_bytes(content, policy=policy.default)
+            if self._copies and mail["Message-ID"] in self._delivered:
+                self._copies -= 1
+                continue
+            self._delivered.add(mail["Message-ID"])
             text, subject = text_of(mail), str(mail["Subject"])
             readers = [
                 it for it in club.members if it.email == address and f"Hello {it.name}," in text
@@ -53,6 +61,7 @@ class Post:
                     assert sent not in club.mailed, f"{person} is invited to {occasion} twice"
                     club.mailed.add(sent)
             delivered.append((person, mail))
+        self._copies = 0
         return delivered
 
     def deliver_letters(self, occasion, table, pages):

@@ -5,10 +5,13 @@ import html
 import io
 import json
 import re
+from collections import Counter
+from difflib import ndiff
 
 from support.mail_server import text_of
 
 _OUTCOME = re.compile(r"(Adopted|Rejected|No decision)\b|([A-Z]\w+|nobody) is elected")
+_WORD = re.compile(r"\w+")
 _HIDDEN = re.compile(r"<(head|style|script)\b.*?</\1>|<[^>]+>|[\u2068\u2069]", re.DOTALL)
 
 
@@ -102,13 +105,32 @@ def check_mail(world, election, delivered):
     assert not missed, f"{missed} get no mail with the result of {election}"
 
 
-def check_minutes(world, meeting, votes):
+def _minutes(world, meeting):
     here = world.installation
-    here.run("meeting", "audit", meeting.name)
-    for page in (
-        here.run("meeting", "minutes", meeting.name),
-        here.browser.get(f"/meeting/minutes?name={meeting.name}").text,
-    ):
+    return {
+        "the command's minutes": here.run("meeting", "minutes", meeting.name),
+        "the desk's minutes": here.browser.get(f"/meeting/minutes?name={meeting.name}").text,
+    }
+
+
+def read_minutes(world, meeting):
+    return {form: words_of(page) for form, page in _minutes(world, meeting).items()}
+
+
+def check_same_minutes(first, now, erased, form):
+    """Check that no word has changed, but for the details of people who were erased since."""
+    if not erased:
+        changes = (it for it in ndiff(first.split(), now.split()) if it[0] in "+-")
+        assert now == first, f"{form} have changed: {' '.join(changes)}"
+    details = " ".join(" ".join((it.name, it.number, *it.former_details)) for it in erased)
+    lost = Counter(_WORD.findall(first)) - Counter(_WORD.findall(now))
+    lost = lost.keys() - _WORD.findall(details)
+    assert not lost, f"{form} have lost {lost} with the erasure of {erased}"
+
+
+def check_minutes(world, meeting, votes):
+    world.installation.run("meeting", "audit", meeting.name)
+    for page in _minutes(world, meeting).values():
         parts, text = re.split(r'(?=<li><bdi>|<h3 id="vote-)', page), words_of(page)
         for vote in votes:
             own = "".join(each for each in parts if f"<bdi>{vote.id}</bdi>" in each)

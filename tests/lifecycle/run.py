@@ -12,7 +12,7 @@ from multiprocessing import get_context
 
 from lifecycle.machine import explore
 from lifecycle.mutations import MUTATIONS, mutated
-from lifecycle.story import parse_steps, play
+from lifecycle.story import MISHAPS, parse_steps, play
 
 
 def main():
@@ -27,6 +27,7 @@ def main():
         "--seconds", type=float, default=float("inf"), help="stop after about so long"
     )
     parser.add_argument("--mutation", choices=MUTATIONS, help="put a known fault back")
+    parser.add_argument("--mishap", choices=MISHAPS, default="", help="for every step of a seed")
     parser.add_argument("--trace", action="store_true", help="print every story")
     parser.add_argument("--jobs", type=int, default=len(os.sched_getaffinity(0)), help="processes")
     options = parser.parse_args()
@@ -59,13 +60,14 @@ def _search(options):
             _print(
                 f"to replay: make lifecycle SEED={seed}"
                 + f" MUTATION={options.mutation}" * bool(options.mutation)
+                + f" MISHAP={options.mishap}" * bool(options.mishap)
             )
             break
         _print(*lines * options.trace, f"seed {seed}: {taken} steps")
         passed, steps = passed + 1, steps + taken
     if failure:
         _print("shrinking, for five minutes at most ...")
-        shortest = explore(seed).failure
+        shortest = explore(seed, mishap=options.mishap).failure
         _print(
             (shortest or failure).report(options.mutation),
             *["It did not fail again."] * (not shortest),
@@ -84,7 +86,7 @@ def _verdicts(seeds, options):
         cores.put(core)
     with ProcessPoolExecutor(options.jobs, context, _keep_to_one_core, [cores]) as pool:
         for seed in seeds:
-            running.append(pool.submit(_verdict, seed, options.mutation))
+            running.append(pool.submit(_verdict, seed, options.mutation, options.mishap))
             if len(running) > options.jobs:
                 yield running.popleft().result()
             if time.monotonic() > deadline:
@@ -98,9 +100,9 @@ def _keep_to_one_core(cores):
     gc.freeze()
 
 
-def _verdict(seed, mutation):
+def _verdict(seed, mutation, mishap):
     with mutated(mutation):
-        story = explore(seed, shrink=False).story
+        story = explore(seed, shrink=False, mishap=mishap).story
     return seed, (len(story.taken), story.lines, story.failure)
 
 

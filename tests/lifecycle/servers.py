@@ -4,13 +4,14 @@ import asyncio
 import signal
 import socket
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from queue import SimpleQueue
 from unittest.mock import patch
 
 import uvicorn
 import uvloop
 
+from lifecycle.interruptions import KilledError
 from quorate_client.event_loop import silence_late_grpc_errors
 from quorate_node.config import load_config
 from quorate_node.process import serve
@@ -73,9 +74,16 @@ def node(loop, settings):
         yield
 
 
-def _server_class(loop, stoppers):
+def _server_class(loop, stoppers, program=None):
     class Server(uvicorn.server.Server):
         def run(self, sockets):
+            app = self.config.app
+
+            async def as_program(scope, receive, send):
+                with program.running(is_asked=scope.get("method") == "POST"):
+                    await app(scope, receive, send)
+
+            self.config.app = as_program
             loop.submit(self.serve(sockets)).result()
 
         async def main_loop(self):
@@ -105,13 +113,18 @@ def site(loop, cluster):
 
 
 @contextmanager
-def desk(loop, folder):
+def desk(loop, folder, program):
     """Yield the desk's link. It starts as `quorate desk` starts it."""
     stoppers, link = SimpleQueue(), folder.with_suffix(".link")
     arguments = [f"--cluster={folder / 'cluster'}", f"--folder={folder}", f"--link-file={link}"]
+
+    def run():
+        with program.running(is_asked=False), suppress(KilledError):
+            desk_main([*arguments, "--no-browser"])
+
     with (
-        patch("uvicorn.Server", _server_class(loop, stoppers)),
+        patch("uvicorn.Server", _server_class(loop, stoppers, program)),
         ThreadPoolExecutor() as threads,
-        _serving(loop, threads.submit(desk_main, [*arguments, "--no-browser"]), stoppers),
+        _serving(loop, threads.submit(run), stoppers),
     ):
         yield link.read_text()

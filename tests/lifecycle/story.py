@@ -2,30 +2,40 @@
 
 import traceback
 from contextlib import closing
+from itertools import count
 from pathlib import Path
 from typing import NamedTuple
 
 from lifecycle.choices import Choices, NothingToDoError
 from lifecycle.officers.command_line import CommandLine
 from lifecycle.officers.desk import Desk
+from lifecycle.officers.pair import Pair
 from lifecycle.steps import STEPS
 from lifecycle.world import World
 
+MISHAPS = ("none", "refused", "repeated", "killed", "raced")
+
 
 class Step(NamedTuple):
-    """A function in `STEPS`, and the number that all its choices follow from."""
+    """A function in `STEPS`, and the number that all its choices follow from.
+
+    `mishap` is one of `MISHAPS`, in place of the one that follows from the number.
+    """
 
     name: str
     number: int
+    mishap: str = ""
 
     def __repr__(self):
-        return f"{self.name}:{self.number}"
+        return f"{self.name}:{self.number}:{self.mishap}".removesuffix(":")
 
 
 def parse_steps(text):
-    """Read steps as they are printed: `found:7 announce:12`."""
-    steps = [Step(name, int(number)) for name, number in (it.split(":") for it in text.split())]
-    if not steps or steps[0].name != "found" or any(each.name not in STEPS for each in steps):
+    """Read steps as they are printed: `found:7 announce:12:killed`."""
+    parts = (each.split(":") for each in text.split())
+    steps = [Step(name, int(number), *mishap) for name, number, *mishap in parts]
+    are_known = all(each.name in STEPS and each.mishap in {"", *MISHAPS} for each in steps)
+    if not steps or steps[0].name != "found" or not are_known:
         raise ValueError(text)
     return steps
 
@@ -53,6 +63,12 @@ def _origin(error):
     frames = [(Path(it.filename), it.lineno) for it in traceback.extract_tb(error.__traceback__)]
     own = [f"{file.relative_to(here)}:{line}" for file, line in frames if here in file.parents]
     return own[-1]
+
+
+def _mishap(choose):
+    if choose.chance("unlucky", 0.2):
+        return choose.one("mishap", ["refused", "repeated"])
+    return choose.one("interruption", ["killed", "raced"]) if choose.chance("cut", 0.3) else "none"
 
 
 def play(steps):
@@ -90,12 +106,14 @@ class Story:
             world.start(lambda line: self.lines.append(f"    {line}"))
         is_at_desk = choose.chance("at the desk")
         world.officer = Desk(world) if is_at_desk else CommandLine(world)
-        world.mishap = (
-            choose.one("mishap", ["refused", "repeated"]) if choose.chance("unlucky", 0.2) else None
-        )
+        mishap = step.mishap or _mishap(choose)
+        world.mishap = None if mishap == "none" else mishap
+        world.luck, world.actions = choose.about("luck"), count()
+        if mishap == "raced":
+            world.officer = Pair(world, world.officer)
         place = "desk" if is_at_desk else "command line"
         self.lines.append(
-            f"{step} ({place}{f', each action {world.mishap} once' * bool(world.mishap)})"
+            f"{step} ({place}{f', {mishap}' * bool(world.mishap)})"
         )
         try:
             STEPS[step.name](world, choose)

@@ -1,5 +1,6 @@
 """One organisation: its installation, its people's post, and the model of both."""
 
+import csv
 import os
 import tempfile
 from contextlib import ExitStack, contextmanager, nullcontext, suppress
@@ -10,6 +11,7 @@ from unittest.mock import patch
 
 from lifecycle.clock import SPAN_DAYS, injected_clock
 from lifecycle.installation import Installation, RefusedError, until
+from lifecycle.interruptions import Kill, Race, buried, points
 from lifecycle.invariants import Invariants
 from lifecycle.model import Club
 from lifecycle.post import Post
@@ -30,7 +32,8 @@ class World(ExitStack):
     Attributes:
         drawer: a folder outside the installation, for lists, backups, keys and saved records.
         officer: the interface of the current step.
-        mishap: "refused" or "repeated", if that happens to the current step's actions.
+        mishap: "refused", "repeated", "killed" or "raced", if that happens to the step's actions.
+        luck, actions: the step's choices for kills and races, and the count of those.
         backup: the latest backup's file, with the model and the entries of that time.
         lost_keys: the secret ballots whose keys were at a desk that is gone.
     """
@@ -47,7 +50,8 @@ class World(ExitStack):
         self.post = Post(self, self.enter_context(MailServer()))
         self.club, self.officer, self.mishap, self.backup = Club(), None, None, None
         self.entries, self.lost_keys, self._definitions = {}, set(), {}
-        self.serial, self._is_done = count(1), lambda: True
+        self.serial, self._is_forbidden = count(1), False
+        self.enter_context(points())
         self.invariants = Invariants(self)
         self.installation = self.new_installation()
         self.installation.folder.mkdir()
@@ -82,6 +86,11 @@ class World(ExitStack):
         """Return the product's list of members."""
         codes = ["--codes=letters.csv"] * (self.installation.folder / "letters.csv").exists()
         return self.installation.ask("roll", "list", *codes)["members"]
+
+    def read_codes(self):
+        """Return the rows of the code list's file, by login id."""
+        with (self.installation.folder / "letters.csv").open(encoding="utf-8-sig") as table:
+            return {row["name"]: row for row in csv.DictReader(table)}
 
     def knows(self, person):
         return person.id in self.entries
@@ -133,31 +142,66 @@ class World(ExitStack):
                 return f"{each} has a result"
         return ""
 
-    # Refusals and repetitions
+    # Mishaps
 
-    def submit(self, action, *, spoiled=None, repeatable=True):
-        """Do one of the officer's actions, with the step's mishap. Return its last good answer."""
+    def submit(self, action, *, spoiled=None, repeatable=True, is_done=lambda: True, again=None):
+        """Do one of the officer's actions, with the step's mishap. Return its last good answer.
+
+        `is_done` says whether its work in the background has ended. `again` is what the officer
+        does after a kill, if that is not the same action.
+        """
         if self.mishap == "refused" and spoiled:
             with (
                 self._unchanged("an action that was not permitted or confirmed"),
                 suppress(RefusedError),
             ):
                 spoiled()
+        if self.mishap == "killed" and (repeatable or again):
+            return self._submit_with_kill(action, is_done, again)
         answer = action()
-        until(self._is_done, "the action ends")
+        until(is_done, "the action ends")
         if self.mishap == "repeated" and repeatable:
             with self._unchanged("a repeated action"), suppress(RefusedError):
                 answer = action()
         return answer
 
-    @contextmanager
-    def awaiting(self, is_done):
-        """Wait for an action that goes on in the background."""
-        self._is_done = is_done
-        try:
-            yield
-        finally:
-            self._is_done = lambda: True
+    def _submit_with_kill(self, action, is_done, again):
+        choose = self.luck.about(next(self.actions))
+        with Kill(choose) as kill:
+            answer = action()
+            until(lambda: kill.victim or is_done(), "the action ends")
+        if not kill.victim:
+            return answer
+        self.say(f"the {kill.victim.place} is killed {kill.point}")
+        self.post.allow_one_copy()
+        if kill.victim.place == "desk":
+            self.installation.start_desk()
+        buried()
+        if choose.chance("looks first"):
+            self.invariants.check_codes(self.read_roll())
+        self.mishap, answer = None, None
+        # It may be done already. If it is not, the invariants will say so.
+        with nullcontext() if self._is_forbidden else suppress(RefusedError):
+            answer = (again or action)()
+        until(is_done, "the action ends")
+        self.mishap = "killed"
+        return answer
+
+    def race(self, at_command_line, at_desk):
+        """Let two officers act at once. Return the refusal of each, or None."""
+
+        def refusal_of(action):
+            try:
+                action()
+            except RefusedError as error:
+                return error
+            return None
+
+        race, mishap, self.mishap = Race(self.luck.about(next(self.actions))), self.mishap, None
+        refusals = race.run(lambda: refusal_of(at_command_line), lambda: refusal_of(at_desk))
+        self.say(f"two officers take {race.turns} turns, and {sum(map(bool, refusals))} are refused")
+        self.mishap = mishap
+        return refusals
 
     def attempt(self, action, *arguments, allowed, **options):
         """Do an action, which the product must refuse unless it is `allowed`. Return that."""
@@ -168,12 +212,15 @@ class World(ExitStack):
     @contextmanager
     def refusal(self):
         with self._unchanged("a refusal"):
+            self._is_forbidden = True
             try:
                 yield
             except RefusedError:
                 self.say("refused")
             else:
                 raise AssertionError("the product did what the rules forbid")
+            finally:
+                self._is_forbidden = False
 
     @contextmanager
     def _unchanged(self, by):

@@ -25,13 +25,13 @@ class CommandLine:
     def __init__(self, world):
         self.world = world
 
-    def _type(self, *words, repeatable=True):
+    def _type(self, *words, **options):
         """Type a command. Its mishap is to be typed with a voter's files, which permit nothing."""
         here = self.world.installation
         return self.world.submit(
             lambda: here.run(*words),
             spoiled=lambda: here.run(f"--cluster={here.public}", *words),
-            repeatable=repeatable,
+            **options,
         )
 
     def _login(self, person):
@@ -59,7 +59,17 @@ class CommandLine:
         self._type("roll", "remove", self._login(person))
 
     def new_code(self, person):
-        self._type("code", "reissue", self._login(person), CODES, repeatable=False)
+        words = "code", "reissue", self._login(person), CODES
+        self._type(*words, repeatable=False, again=self._unless_recoded(person, self._type, *words))
+
+    def _unless_recoded(self, person, action, *arguments):
+        """Return what to do after a kill: look up the code, and act only if it is the old one."""
+
+        def code():
+            return self.world.read_codes()[self._login(person)]
+
+        old = self.world.mishap == "killed" and code()
+        return lambda: self.world.read_roll() and code() == old and action(*arguments)
 
     def erase(self, person):
         self._type("roll", "erase", self._login(person), CODES, "--yes")
@@ -74,9 +84,12 @@ class CommandLine:
         self._type("mail", "resend", occasion.name, self._login(person), "--yes", repeatable=False)
 
     def invite_with_fresh_codes(self, occasion):
-        self._type(
-            "mail", "invite", occasion.name, "--fresh-codes", "--again", "--yes", repeatable=False
-        )
+        def again():
+            self.world.post.server.mails.clear()  # people use the later mail
+            self._type(*words)
+
+        words = "mail", "invite", occasion.name, "--fresh-codes", "--again", "--yes"
+        self._type(*words, repeatable=False, again=again)
 
     def print_letters(self, occasion):
         """Return the table and the pages of the letters for those whom mail misses."""

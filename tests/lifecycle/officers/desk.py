@@ -3,6 +3,8 @@
 Trustees' files, sending one mail again and fresh codes for everybody are left to the command line.
 """
 
+from functools import partial
+
 from lifecycle.installation import RefusedError, until
 from lifecycle.model import MAX_PROXIES, MOTION
 from lifecycle.officers.command_line import QUESTION, CommandLine
@@ -11,6 +13,7 @@ from support.pages.scriptless_officer import DeskPage
 _REFUSALS = ("That was not done", "The import was interrupted")
 _BROWSER_INSISTS = ("/roll/begin", "/voter/reissue")
 """Forms whose box to confirm only the browser checks."""
+_PREVIEW = {"repeatable": False}
 
 
 def _tick(is_ticked):
@@ -51,8 +54,11 @@ class Desk(CommandLine):
         forms = (each for each in self._page.forms if each.action == action and each.buttons)
         return [it for it in forms if all(it.fields.get(k) == [v] for k, v in hidden.items())]
 
-    def _send(self, action, given=(), *, if_asked=(), button=(), files=None, **hidden):
-        """Fill in a form and send it. Its mishap is that the box to confirm is not ticked."""
+    def _send(self, action, given=(), *, if_asked=(), button=(), files=None, then=(), **hidden):
+        """Fill in a form and send it. Its mishap is that the box to confirm is not ticked.
+
+        `then` has further options of `World.submit`.
+        """
         if not (forms := self._forms(action, **hidden)):
             raise RefusedError(f"{action} is not offered: {self._text}")
         optional = {"sure": "yes", **dict(if_asked)}
@@ -68,16 +74,17 @@ class Desk(CommandLine):
         response = self.world.submit(
             lambda: self._show(post(data)),
             spoiled=unconfirmed if "sure" in asked and action not in _BROWSER_INSISTS else None,
+            **dict(then),
         )
-        return self._show(response) if self.world.mishap else response
+        if response and self.world.mishap == "repeated":
+            self._show(response)
+
+    def _has_mailed(self, occasions, kind="invitation"):
+        queries = ({"election": each.name, "kind": kind} for each in occasions)
+        return all('id="sending"' not in self._browser.get("/mail", params=it).text for it in queries)
 
     def _await_mail(self, occasions, kind="invitation"):
-        for each in occasions:
-            query = {"election": each.name, "kind": kind}
-            until(
-                lambda it=query: 'id="sending"' not in self._browser.get("/mail", params=it).text,
-                "the mail is sent",
-            )
+        until(lambda: self._has_mailed(occasions, kind), "the mail is sent")
 
     # Members
 
@@ -85,22 +92,30 @@ class Desk(CommandLine):
         self._show(
             self._browser.post("/roll/upload", files={"file": (file.name, file.read_bytes())})
         )
-        self._send("/roll/look", if_asked={"strike": _tick(remove)})
+        self._send("/roll/look", if_asked={"strike": _tick(remove)}, then=_PREVIEW)
         if self._forms("/roll/look", answers="yes"):
             answers = {
                 f"line-{line}": f"is:{self._login(each)}" if self.world.knows(each) else "new"
                 for line, each in enumerate(people, 2)
             }
-            self._send("/roll/look", if_asked=answers)
+            self._send("/roll/look", if_asked=answers, then=_PREVIEW)
         if self._forms("/roll/begin"):
-            with self.world.awaiting(
-                lambda: self._browser.get("/roll/progress/now").json()["over"]
-            ):
-                self._send(
-                    "/roll/begin",
-                    if_asked={"new-people": "yes", "replace-code": _tick(replace_codes)},
-                )
-            self._open("/roll/progress")
+            was_killed = []
+
+            def again():
+                was_killed.append(True)
+                self.import_list(file, people, remove=remove, replace_codes=replace_codes)
+
+            def is_done():
+                return was_killed or self._browser.get("/roll/progress/now").json()["over"]
+
+            self._send(
+                "/roll/begin",
+                if_asked={"new-people": "yes", "replace-code": _tick(replace_codes)},
+                then={"is_done": is_done, "again": again},
+            )
+            if not was_killed:
+                self._open("/roll/progress")
         self._await_mail(self.world.club.occasions * replace_codes)
 
     def add(self, person, *, is_namesake):
@@ -121,7 +136,8 @@ class Desk(CommandLine):
 
     def new_code(self, person):
         self._open("/voter", name=self._login(person))
-        self._send("/voter/reissue")
+        again = self._unless_recoded(person, self.new_code, person)
+        self._send("/voter/reissue", then={"again": again})
 
     def erase(self, person):
         self._open("/voter/erase", name=self._login(person))
@@ -132,7 +148,8 @@ class Desk(CommandLine):
     def mail(self, occasion, kind):
         self._open("/mail", election=occasion.name, kind=kind)
         if self._forms("/mail/write"):
-            self._send("/mail/write", button={"do": "send"})
+            is_done = partial(self._has_mailed, [occasion], kind)
+            self._send("/mail/write", button={"do": "send"}, then={"is_done": is_done})
         if 'id="sending"' in self._html or self.world.mishap:
             self._await_mail([occasion], kind)
 

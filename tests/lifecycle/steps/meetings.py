@@ -129,6 +129,7 @@ def end_meeting(world, choose):
     _finish_vote(world, choose)
     world.officer.end_meeting(meeting)
     world.club.meeting = None
+    world.club.past_meetings.append(meeting)
     votes = [each for each in world.club.elections if each.meeting is meeting and each.has_result]
     for each in votes:
         each.stage = "final" if each.is_sealed else "published"

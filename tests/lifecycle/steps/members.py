@@ -3,11 +3,14 @@
 import csv
 from contextlib import nullcontext, suppress
 from copy import copy
+from functools import partial
 from itertools import product
 
 from lifecycle.choices import NothingToDoError
 from lifecycle.installation import RefusedError
-from lifecycle.model import GROUPS, Person
+from lifecycle.model import GROUPS, MAX_NEW_CODES, Person
+from lifecycle.officers.command_line import CommandLine
+from lifecycle.officers.desk import Desk
 from lifecycle.steps.mail import catch_up
 
 FOUNDERS, MIN_MEMBERS = 12, 8
@@ -229,3 +232,63 @@ def erase(world, choose):
     if world.attempt(world.officer.erase, person, allowed=club.allows_erasure(person)):
         club.remove(person)
         person.is_erased = True
+
+
+def _errand(world, choose, kind, person, people):
+    """Return an action for any officer, and the function that notes its effect in the model."""
+    club = world.club
+    match kind:
+        case "add":
+            new = _newcomer(choose, [], [], [each.weight for each in club.members])
+            new.name = _name(choose, people)
+            free = {str(each) for each in range(100, 200)} - {each.number for each in people}
+            new.number = choose.one("number", free)
+            people.append(new)
+            world.say(f"{new.line} joins")
+            return lambda it: it.add(new, is_namesake=False), lambda: _admit(world, new)
+        case "edit":
+            edited = copy(person)
+            edited.email = _address(choose)
+            world.say(f"{person} moves to {edited.email}")
+            return (
+                lambda it: it.edit(person, edited, replace_code=False),
+                lambda: _correct(person, edited),
+            )
+        case "new code":
+            world.say(f"{person} gets a new code")
+            return lambda it: it.new_code(person), lambda: world.issue_code(person)
+        case _:
+            world.say(f"{person}: {kind}")
+
+            def note():
+                club.remove(person)
+                person.is_erased = kind == "erase"
+
+            return lambda it: getattr(it, kind)(person), note
+
+
+def two_officers(world, choose):
+    """Two officers change the members at once. Only a removal may stand in the other's way."""
+    club, people = world.club, list(world.club.people)
+    one = _somebody(world, choose)
+    other = one if choose.chance("the same member", 0.7) else choose.one("other", club.members)
+    has_codes_left = all(each.new_codes + 2 <= MAX_NEW_CODES for each in club.freezes)
+    may_recode = has_codes_left and all(map(club.allows_new_code, (one, other)))
+    may_go = len(club.members) > MIN_MEMBERS and not club.freezes
+    kinds = ["add", *["new code"] * may_recode]
+    endings = ["remove", *["erase"] * club.allows_erasure(other)] * may_go
+    first, second = choose.one("first", [*kinds, "edit"]), choose.one("second", kinds + endings)
+    errands = [
+        _errand(world, choose.about(1), first, one, people),
+        _errand(world, choose.about(2), second, other, people),
+    ]
+    order = slice(None, None, choose.one("who does which", [1, -1]))
+    officers = [CommandLine(world), Desk(world)][order]
+    actions = [partial(act, it) for (act, _), it in zip(errands, officers, strict=True)]
+    refusals = world.race(*actions[order])[order]
+    if one is other and first != "add" and second in endings and refusals[0]:
+        del errands[0], refusals[0]
+    for (_, note), refusal in zip(errands, refusals, strict=True):
+        assert not refusal, f"one officer is refused because of the other: {refusal}"
+        note()
+    catch_up(world, choose)

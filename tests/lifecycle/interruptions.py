@@ -1,0 +1,235 @@
+"""Kills and races, at the points where a command or the desk acts on the world outside it.
+
+The points are calls to the cluster, transactions of the store, changes to files, and mails.
+
+Rule 1. Commands and the desk share this process with the node. A context variable says whose code
+        is running, and their tasks and jobs inherit it.
+Rule 2. A killed program still unwinds, but every later point raises too. So its handlers have no
+        effect, and it only gives up its locks, as a process does that ends.
+Rule 3. In a race, one officer runs at a time. Turns change at points, and at a lock that is taken.
+Rule 4. Only commands, forms and the jobs that forms start draw choices. Periodic jobs do not, so a
+        seed replays.
+"""
+
+import asyncio
+import fcntl
+import io
+import logging
+import os
+import smtplib
+import threading
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack, contextmanager, suppress
+from contextvars import ContextVar
+from itertools import count
+from pathlib import Path
+from unittest.mock import patch
+
+from quorate_client.transport.call import Call
+from quorate_office.store.database import Store
+
+TURN_S = 60
+_WRITING = os.O_WRONLY | os.O_RDWR
+_running = ContextVar("running", default=(None, False))
+_in_transaction = ContextVar("in_transaction", default=False)
+
+
+class KilledError(Exception):
+    """The program is dead."""
+
+
+class Program:
+    """One run of a command, or of the desk. `place` is "command line" or "desk"."""
+
+    plan = None
+    """The kill or race in progress."""
+
+    def __init__(self, place):
+        self.place, self.is_dead = place, False
+
+    @contextmanager
+    def running(self, *, is_asked=True):
+        token = _running.set((self, is_asked))
+        try:
+            yield
+        finally:
+            _running.reset(token)
+
+
+class Kill:
+    """Kills a program at one of its points, or at none. `victim` and `point` say which."""
+
+    def __init__(self, choose):
+        self._choose, self._serial = choose, count()
+        self._chance = choose.one("chance of a kill", [0.5, 0.25, 0.1])
+        self.victim = self.point = None
+
+    def __enter__(self):
+        Program.plan = self
+        return self
+
+    def __exit__(self, kind, *_):
+        Program.plan = None
+        return bool(self.victim) and kind is not None and issubclass(kind, Exception)
+
+    def reach(self, program, point, *, changes):
+        if changes and not self.victim:
+            if self._choose.chance(f"kill {next(self._serial)}", self._chance):
+                self.victim, self.point, program.is_dead = program, point, True
+                logging.disable()  # until `buried`
+
+    def is_blocked(self, program):
+        """Nobody waits for a turn."""
+
+
+def buried():
+    """Note that the last thread of a killed program has ended."""
+    logging.disable(logging.NOTSET)
+
+
+class Race:
+    """Lets an officer at the command line and one at the desk take turns."""
+
+    def __init__(self, choose):
+        self._choose, self._serial = choose, {"command line": count(), "desk": count()}
+        self._chance = choose.one("chance of a turn", [0.6, 0.3, 0.15])
+        self._turn = choose.one("first", self._serial)
+        self._changed = threading.Condition()
+        self.turns = 1
+
+    def run(self, at_command_line, at_desk):
+        """Run both functions, and return their results."""
+        Program.plan = self
+        try:
+            with ThreadPoolExecutor() as threads:
+                other = threads.submit(self._take_part, "desk", at_desk)
+                return self._take_part("command line", at_command_line), other.result()
+        finally:
+            Program.plan = None
+
+    def _take_part(self, place, work):
+        try:
+            self._await_turn(place, gives_way=False)
+            return work()
+        finally:
+            with self._changed:
+                self._turn = None
+                self._changed.notify_all()
+
+    def reach(self, program, _point, *, changes):
+        place = program.place
+        gives_way = self._choose.chance(f"{place} {next(self._serial[place])}", self._chance)
+        return lambda: self._await_turn(place, gives_way=gives_way)
+
+    def is_blocked(self, program):
+        self._await_turn(program.place, gives_way=True)
+
+    def _await_turn(self, place, *, gives_way):
+        with self._changed:
+            if gives_way and self._turn == place:
+                [self._turn] = self._serial.keys() - {place}
+                self.turns += 1
+                self._changed.notify_all()
+            is_mine = self._changed.wait_for(lambda: self._turn in {place, None}, TURN_S)
+            assert is_mine, f"the officer at the {place} never gets a turn"
+
+
+def _reach(point, *, changes=True):
+    """Raise KilledError if the running program is dead now. Return what waits for its turn."""
+    (program, is_asked), plan, wait = _running.get(), Program.plan, None
+    if program and plan and is_asked and not program.is_dead:
+        wait = plan.reach(program, point, changes=changes)
+    if program and program.is_dead:
+        raise KilledError(point)
+    return wait
+
+
+def _may_wait():
+    """A turn cannot end in a transaction, nor on an event loop, which the node may share."""
+    with suppress(RuntimeError):
+        return not asyncio.get_running_loop()
+    return not _in_transaction.get()
+
+
+def _pass(point):
+    if (wait := _reach(point)) and _may_wait():
+        wait()
+
+
+def _calling(run):
+    async def at_points(self, route, method, request, *, mutates, **options):
+        name = type(request).__name__.removesuffix("Request")
+        if wait := _reach(f"before the call {name}", changes=mutates):
+            assert not _in_transaction.get(), "a transaction waits for the cluster"
+            await asyncio.to_thread(wait)
+        answer = await run(self, route, method, request, mutates=mutates, **options)
+        if mutates and (wait := _reach(f"after the call {name}")):
+            await asyncio.to_thread(wait)
+        return answer
+
+    return at_points
+
+
+def _transacting(transaction):
+    @contextmanager
+    def at_points(self, **options):
+        is_seen = self.is_on_disk and not _in_transaction.get()
+        if is_seen:
+            _pass("before a transaction")
+        token = _in_transaction.set(True)
+        try:
+            with transaction(self, **options) as database:
+                yield database
+        finally:
+            _in_transaction.reset(token)
+
+    return at_points
+
+
+def _changing(function, verb, is_change=lambda *_, **__: True):
+    def at_point(subject, *arguments, **options):
+        if _running.get()[0] and is_change(*arguments, **options):
+            name = Path(subject).name if isinstance(subject, str | Path) else ""
+            if not isinstance(subject, int) and ".pyc" not in name:
+                _pass(f"before {verb} {name}".strip())
+        return function(subject, *arguments, **options)
+
+    return at_point
+
+
+def _locking(flock):
+    def giving_way(descriptor, operation):
+        while (program := _running.get()[0]) and isinstance(plan := Program.plan, Race):
+            try:
+                return flock(descriptor, operation | fcntl.LOCK_NB)
+            except BlockingIOError:
+                if _may_wait():
+                    plan.is_blocked(program)
+                if operation & fcntl.LOCK_NB:
+                    raise
+        return flock(descriptor, operation)
+
+    return giving_way
+
+
+@contextmanager
+def points():
+    """Put the points into the running code."""
+    opening = _changing(io.open, "writing", lambda mode="r", *_, **__: bool({*mode} & {*"wax+"}))
+    replacements = [
+        (Call, "run", _calling(Call.run)),
+        (Store, "transaction", _transacting(Store.transaction)),
+        (Store, "scrub", _changing(Store.scrub, "scrubbing the store")),
+        (smtplib.SMTP, "mail", _changing(smtplib.SMTP.mail, "a mail")),
+        (fcntl, "flock", _locking(fcntl.flock)),
+        (io, "open", opening),
+        (os, "open", _changing(os.open, "writing", lambda flags, *_, **__: flags & _WRITING)),
+        *((os, it, _changing(getattr(os, it), "renaming")) for it in ("replace", "rename", "link")),
+        *((os, it, _changing(getattr(os, it), "deleting")) for it in ("unlink", "rmdir")),
+    ]
+    with ExitStack() as stack:
+        for each in replacements:
+            stack.enter_context(patch.object(*each))
+        stack.enter_context(patch("builtins.open", opening))
+        stack.callback(buried)
+        yield
