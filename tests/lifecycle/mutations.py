@@ -1,75 +1,130 @@
-"""Faults that a release has had, each put back by editing its fix out of the running code."""
+"""Known faults, put into the running code: by wrapping a public method, or by editing a fix out."""
 
+import ast
 import inspect
 import textwrap
 from contextlib import ExitStack, contextmanager
+from functools import partial, reduce
+from importlib import import_module
+from pathlib import Path
 from pkgutil import resolve_name
 from types import CodeType
+from unittest.mock import patch
+
+
+def _wrapped(path, wrapper):
+    """Call `wrapper` in place of a method, with the method as its first argument."""
+    method = resolve_name(path)
+    return patch(path, lambda *arguments, **options: wrapper(method, *arguments, **options))
+
+
+@contextmanager
+def _edited(package, fix, fault):
+    """Replace a text in the one function of a package that has it, whatever that is called."""
+    found = list(_functions_with(package, fix))
+    assert len(found) == 1, f"{package} has {fix!r} in {len(found)} functions; update its mutation"
+    [function] = found
+    source = textwrap.dedent(inspect.getsource(function))
+    module = compile(source.replace(fix, fault), "<mutation>", "exec")
+    [code] = (
+        it
+        for it in module.co_consts
+        if isinstance(it, CodeType) and it.co_name == function.__name__
+    )
+    original, function.__code__ = function.__code__, code
+    try:
+        yield
+    finally:
+        function.__code__ = original
+
+
+def _functions_with(package, text):
+    folder = Path(import_module(package).__file__).parent
+    for file in folder.rglob("*.py"):
+        if text in (source := file.read_text()):
+            parts = file.relative_to(folder).with_suffix("").parts
+            module = import_module(".".join((package, *parts)))
+            for names, node in _functions(ast.parse(source)):
+                if text in ast.get_source_segment(source, node):
+                    yield inspect.unwrap(reduce(getattr, names, module))
+
+
+def _functions(scope, *names):
+    for node in scope.body:
+        if isinstance(node, ast.ClassDef):
+            yield from _functions(node, *names, node.name)
+        elif isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef):
+            yield (*names, node.name), node
+
+
+def _keep_refused_codes(replace_codes, updater, voters):
+    result = replace_codes(updater, voters := list(voters))
+    if result.done < len(voters):
+        with updater.locked():
+            for each in voters:
+                updater.letters.reissue_code(each)
+            updater.letters.save()
+    return result
+
+
+def _send_first_codes_only(put_voter_details, client, details):
+    put_voter_details(client, [each for each in details if each.key_pairs == 1])
+
+
+def _wrap(*arguments):
+    return partial(_wrapped, *arguments)
+
+
+def _edit(*arguments):
+    return partial(_edited, *arguments)
+
 
 MUTATIONS = {
     "equal-votes-sorted-by-weight": [
-        (
-            "quorate_client.sealed.definition:build_definition",
-            "by_heads = is_stated",
-            "by_heads = False",
-        ),
+        _edit("quorate_client", "by_heads = is_stated", "by_heads = False")
     ],
-    "withheld-ballots-decide": [
-        ("quorate_counting.withheld:could_change", "if not votes or", "if True or"),
-    ],
+    "withheld-ballots-decide": [_edit("quorate_counting", "if not votes or", "if True or")],
     "new-motion-counts-heads": [
-        ("quorate_office.meetings.weighting:weigh", "rule = rule_of(meeting)", "rule = None"),
-        (
-            "quorate_web.desk.meetings.meeting_votes:_new_fields",
-            "weighting.rule_of(meeting)",
-            "False",
-        ),
+        _edit("quorate_office.meetings", "rule = rule_of(meeting)", "rule = None"),
+        _edit("quorate_web.desk", "[WEIGHTED[weighting.rule_of(meeting)]]", "[WEIGHTED[False]]"),
     ],
     "restore-annuls-result": [
-        (
-            "quorate_operations.recovery.sealed:SealedRestore.amend",
+        _edit(
+            "quorate_operations.recovery",
             "batch.commands.add(hold_election=hold)",
-            (
-                "_annul(batch, definition, registrar) if definition.title in self.held else "
-                "batch.commands.add(hold_election=hold)"
-            ),
+            "_annul(batch, definition, registrar) if definition.title in self.held else "
+            "batch.commands.add(hold_election=hold)",
         ),
     ],
-    "number-passes-code-on": [
-        ("quorate_office.roll.matching:Matcher._match", " and self._has_similar_name(*at)", ""),
-    ],
+    "number-passes-code-on": [_edit("quorate_office", " and self._has_similar_name(*at)", "")],
     "refusal-overwrites-code": [
-        ("quorate_office.roll.apply:RollUpdater.replace_codes", "undo_from(result.done)", "pass"),
+        _wrap("quorate_office.roll.apply.RollUpdater.replace_codes", _keep_refused_codes)
     ],
     "new-code-does-not-log-in": [
-        ("quorate_office.roll.apply:RollUpdater._activate", "self.publish(voters)", "pass"),
+        _wrap("quorate_client.Client.put_voter_details", _send_first_codes_only)
     ],
-    "proxy-outlives-member": [("quorate_office.roll.cards:end_proxies", "set(removed)", "set()")],
+    "proxy-outlives-member": [_edit("quorate_office", "numbers = set(removed)", "numbers = set()")],
     "latecomer-is-invited": [
-        (
-            "quorate_office.letters.recipients:AddressBook.excluded",
-            "self._client.who_is_excluded(self._election.name, numbers=numbers)",
-            "frozenset()",
-        ),
+        _wrap("quorate_client.Client.who_is_excluded", lambda *_, **__: frozenset())
+    ],
+    "minutes-follow-the-roll": [
+        _edit("quorate_office.meetings", "each._replace(group=group) for each in fixed.members", "each for each in roll if each.number in numbers")
+    ],
+    "intents-stay-open": [
+        _edit("quorate_office.roll", "if not is_nested:", "if False:"),
+        _edit("quorate_office.roll", "if _unchecked_at(client, letters):", "if False:"),
+    ],
+    "writers-do-not-take-turns": [
+        _edit("quorate_office.roll", "stack.enter_context(lock_code_list(self.path, timeout_s))", "pass")
     ],
 }
-"""By name: each function, the text of its fix, and what stands there instead."""
+"""The last two show what kills and races find. A release has had each of the others."""
 
 
 @contextmanager
 def mutated(name):
     """Run with a fault of `MUTATIONS`, or with None as the product is."""
     with ExitStack() as stack:
-        for path, fix, fault in MUTATIONS[name] if name else ():
-            function = resolve_name(path)
-            source = textwrap.dedent(inspect.getsource(function))
-            assert source.count(fix) == 1, f"{path} has changed; update the mutation {name}"
-            module = compile(source.replace(fix, fault), f"<{name}>", "exec")
-            [code] = (
-                it
-                for it in module.co_consts
-                if isinstance(it, CodeType) and it.co_name == function.__name__
-            )
-            stack.callback(setattr, function, "__code__", function.__code__)
-            function.__code__ = code
+        for change in MUTATIONS[name] if name else ():
+            stack.enter_context(change())
         yield
