@@ -46,8 +46,11 @@ def _parser():
     return group
 
 
-def quorate(folder, *words):
-    """Run a command in a folder, and return its standard output. Raises RefusedError."""
+def quorate(folder, *words, shown=None):
+    """Run a command in a folder, and return its standard output. Raises RefusedError.
+
+    Its refusal and its warnings are added to the list `shown`.
+    """
     words = [str(word) for word in words]
     out, err = (io.TextIOWrapper(io.BytesIO(), "utf-8", write_through=True) for _ in range(2))
     with (
@@ -61,6 +64,8 @@ def quorate(folder, *words):
         status = program.run(words)
     printed, errors = (each.buffer.getvalue().decode() for each in (out, err))
     report = f"`quorate {' '.join(words)}` ended with {status}: {printed}{errors}"
+    if shown is not None:
+        shown.append(errors)
     if status in _REFUSING_STATUSES:
         raise RefusedError(report)
     assert status == 0, report
@@ -114,8 +119,8 @@ class Installation(ExitStack):
     def is_ready(self):
         return all(node.ready for node in self.client.cluster_status().nodes)
 
-    def run(self, *words):
-        return quorate(self.folder, *words)
+    def run(self, *words, shown=None):
+        return quorate(self.folder, *words, shown=shown)
 
     def ask(self, *words):
         return json.loads(self.run(*words, "--json"))

@@ -34,6 +34,7 @@ class World(ExitStack):
         officer: the interface of the current step.
         mishap: "refused", "repeated", "killed" or "raced", if that happens to the step's actions.
         luck, actions: the step's choices for kills and races, and the count of those.
+        shown: the commands' messages and the desk's pages that officers have seen.
         backup: the latest backup's file, with the model and the entries of that time.
         lost_keys: the secret ballots whose keys were at a desk that is gone.
     """
@@ -49,7 +50,7 @@ class World(ExitStack):
         self.last_day = self.now + timedelta(days=SPAN_DAYS)
         self.post = Post(self, self.enter_context(MailServer()))
         self.club, self.officer, self.mishap, self.backup = Club(), None, None, None
-        self.entries, self.lost_keys, self._definitions = {}, set(), {}
+        self.entries, self.lost_keys, self._definitions, self.shown = {}, set(), {}, []
         self.serial, self._is_forbidden = count(1), False
         self.enter_context(points())
         self.invariants = Invariants(self)

@@ -29,7 +29,7 @@ class CommandLine:
         """Type a command. Its mishap is to be typed with a voter's files, which permit nothing."""
         here = self.world.installation
         return self.world.submit(
-            lambda: here.run(*words),
+            lambda: here.run(*words, shown=self.world.shown),
             spoiled=lambda: here.run(f"--cluster={here.public}", *words),
             **options,
         )

@@ -39,6 +39,7 @@ class Desk(CommandLine):
         assert response.status_code < 500, f"{response.url.path}: {response.text}"
         if response.headers["Content-Type"].startswith("text/html"):
             self._html, self._page = response.text, DeskPage(response.text)
+            self.world.shown.append(self._page.text)
             if response.is_error or any(each in self._html for each in _REFUSALS):
                 raise RefusedError(f"{response.url.path}: {self._text}")
         return response

@@ -111,18 +111,18 @@ def _changes_rights(person, edited):
     return (person.group, person.weight) != (edited.group, edited.weight)
 
 
-def _correct(person, edited):
+def correct(person, edited):
     person.former_details += (person.name, person.email)
     person.name, person.email = edited.name, edited.email
 
 
-def _admit(world, person):
+def admit(world, person):
     if person not in world.club.people:
         world.club.people.append(person)
     world.issue_code(person)
 
 
-def _import(world, choose, people, **options):
+def import_people(world, choose, people, **options):
     file, people = world.drawer / "members.csv", choose.shuffled("order", people)
     with file.open("w", newline="", encoding="utf-8") as table:
         heading = ("name", "email", "member number", "group", "weight")
@@ -135,9 +135,9 @@ def found(world, choose):
     for at in range(FOUNDERS):
         people.append(_newcomer(choose.about(at), people, people, weights))
     world.say(f"{FOUNDERS} members, with the weights {sorted(each.weight for each in people)}")
-    _import(world, choose, people, remove=False, replace_codes=False)
+    import_people(world, choose, people, remove=False, replace_codes=False)
     for each in people:
-        _admit(world, each)
+        admit(world, each)
 
 
 def import_list(world, choose):
@@ -161,16 +161,16 @@ def import_list(world, choose):
     is_refused = club.freezes and (leavers or any(_changes_rights(*each) for each in edits.items()))
     refusal = suppress(RefusedError) if edits or joiners else world.refusal()
     with refusal if is_refused else nullcontext():
-        _import(world, choose, listed + joiners, remove=True, replace_codes=replace)
+        import_people(world, choose, listed + joiners, remove=True, replace_codes=replace)
     for person, edited in edits.items():
-        _correct(person, edited)
+        correct(person, edited)
     if not is_refused:
         for person, edited in edits.items():
             person.group, person.weight = edited.group, edited.weight
         for each in leavers:
             club.remove(each)
         for each in joiners + moved * replace:
-            _admit(world, each)
+            admit(world, each)
     catch_up(world, choose)
 
 
@@ -183,7 +183,7 @@ def _add(world, choose, person):
     club = world.club
     world.say(f"{person.line} joins")
     world.officer.add(person, is_namesake=any(each.name == person.name for each in club.members))
-    _admit(world, person)
+    admit(world, person)
     catch_up(world, choose)
 
 
@@ -196,7 +196,7 @@ def edit_member(world, choose):
     world.say(f"{person.line} becomes {edited.line}{', with a new code' * replace}")
     allowed = not (club.freezes and _changes_rights(person, edited))
     if world.attempt(world.officer.edit, person, edited, replace_code=replace, allowed=allowed):
-        _correct(person, edited)
+        correct(person, edited)
         person.group, person.weight = edited.group, edited.weight
         if replace:
             world.issue_code(person)
@@ -245,14 +245,14 @@ def _errand(world, choose, kind, person, people):
             new.number = choose.one("number", free)
             people.append(new)
             world.say(f"{new.line} joins")
-            return lambda it: it.add(new, is_namesake=False), lambda: _admit(world, new)
+            return lambda it: it.add(new, is_namesake=False), lambda: admit(world, new)
         case "edit":
             edited = copy(person)
             edited.email = _address(choose)
             world.say(f"{person} moves to {edited.email}")
             return (
                 lambda it: it.edit(person, edited, replace_code=False),
-                lambda: _correct(person, edited),
+                lambda: correct(person, edited),
             )
         case "new code":
             world.say(f"{person} gets a new code")
@@ -285,7 +285,7 @@ def two_officers(world, choose):
     order = slice(None, None, choose.one("who does which", [1, -1]))
     officers = [CommandLine(world), Desk(world)][order]
     actions = [partial(act, it) for (act, _), it in zip(errands, officers, strict=True)]
-    refusals = world.race(*actions[order])[order]
+    refusals = list(world.race(*actions[order])[order])
     if one is other and first != "add" and second in endings and refusals[0]:
         del errands[0], refusals[0]
     for (_, note), refusal in zip(errands, refusals, strict=True):
