@@ -106,7 +106,8 @@ class Installation(ExitStack):
         address, _, secret = link.partition("/#")
         options = {"headers": {"Origin": address}, "follow_redirects": True, "timeout": WAIT_S}
         self.browser = self._desk.enter_context(
- httpx2.Client(base_url=address, verify=_NO_TLS, **options))
+            httpx2.Client(base_url=address, verify=_NO_TLS, **options)
+        )
         self.browser.post("/open", data={"secret": secret}, follow_redirects=False)
 
     def _reserve_port(self):

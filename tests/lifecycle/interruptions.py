@@ -16,6 +16,7 @@ import fcntl
 import io
 import logging
 import os
+import re
 import smtplib
 import threading
 from concurrent.futures import ThreadPoolExecutor
@@ -30,6 +31,7 @@ from quorate_office.store.database import Store
 
 TURN_S = 60
 _WRITING = os.O_WRONLY | os.O_RDWR
+_TEMPORARY = re.compile(r"\.\w+\.tmp$")
 _running = ContextVar("running", default=(None, False))
 _in_transaction = ContextVar("in_transaction", default=False)
 
@@ -73,17 +75,14 @@ class Kill:
         return bool(self.victim) and kind is not None and issubclass(kind, Exception)
 
     def reach(self, program, point, *, changes):
-        if changes and not self.victim:
-            if self._choose.chance(f"kill {next(self._serial)}", self._chance):
-                self.victim, self.point, program.is_dead = program, point, True
-                logging.disable()  # until `buried`
-
-    def is_blocked(self, program):
-        """Nobody waits for a turn."""
+        may_die = changes and not self.victim
+        if may_die and self._choose.chance(f"kill {next(self._serial)}", self._chance):
+            self.victim, self.point, program.is_dead = program, point, True
+            logging.disable()  # until `resume_logging`
 
 
-def buried():
-    """Note that the last thread of a killed program has ended."""
+def resume_logging():
+    """Call it when a killed program has ended. Its errors are of no interest."""
     logging.disable(logging.NOTSET)
 
 
@@ -116,7 +115,7 @@ class Race:
                 self._turn = None
                 self._changed.notify_all()
 
-    def reach(self, program, _point, *, changes):
+    def reach(self, program, _point, **_):
         place = program.place
         gives_way = self._choose.chance(f"{place} {next(self._serial[place])}", self._chance)
         return lambda: self._await_turn(place, gives_way=gives_way)
@@ -191,7 +190,7 @@ def _changing(function, verb, is_change=lambda *_, **__: True):
         if _running.get()[0] and is_change(*arguments, **options):
             name = Path(subject).name if isinstance(subject, str | Path) else ""
             if not isinstance(subject, int) and ".pyc" not in name:
-                _pass(f"before {verb} {name}".strip())
+                _pass(f"before {verb} {_TEMPORARY.sub('.tmp', name)}".strip())
         return function(subject, *arguments, **options)
 
     return at_point
@@ -231,5 +230,5 @@ def points():
         for each in replacements:
             stack.enter_context(patch.object(*each))
         stack.enter_context(patch("builtins.open", opening))
-        stack.callback(buried)
+        stack.callback(resume_logging)
         yield

@@ -7,7 +7,13 @@ from contextlib import suppress
 from pathlib import Path
 from urllib.parse import quote
 
-from lifecycle.results import check_every_form, check_same_minutes, check_text, read_minutes, words_of
+from lifecycle.results import (
+    check_every_form,
+    check_same_minutes,
+    check_text,
+    read_minutes,
+    words_of,
+)
 from quorate_client import VoterKey
 from quorate_common import age
 from quorate_operations.backups.keys import load_identity

@@ -118,7 +118,7 @@ AVAILABLE_PROVIDERS["lifecycle"] = SeededProvider
 
 
 def explore(number, *, shrink=True, mishap=""):
-    """Play a seed's story, and return the `Search`. Every step has the `mishap`, if one is given."""
+    """Play a seed's story, and return the `Search`. With `mishap`, every step has that."""
     search = Search(mishap)
     SeededProvider.seed = number
     chosen = settings(

@@ -108,14 +108,22 @@ MUTATIONS = {
         _wrap("quorate_client.Client.who_is_excluded", lambda *_, **__: frozenset())
     ],
     "minutes-follow-the-roll": [
-        _edit("quorate_office.meetings", "each._replace(group=group) for each in fixed.members", "each for each in roll if each.number in numbers")
+        _edit(
+            "quorate_office.meetings",
+            "each._replace(group=group) for each in fixed.members",
+            "each for each in roll if each.number in numbers",
+        )
     ],
     "intents-stay-open": [
         _edit("quorate_office.roll", "if not is_nested:", "if False:"),
         _edit("quorate_office.roll", "if _unchecked_at(client, letters):", "if False:"),
     ],
     "writers-do-not-take-turns": [
-        _edit("quorate_office.roll", "stack.enter_context(lock_code_list(self.path, timeout_s))", "pass")
+        _edit(
+            "quorate_office.roll",
+            "stack.enter_context(lock_code_list(self.path, timeout_s))",
+            "pass",
+        )
     ],
 }
 """The last two show what kills and races find. A release has had each of the others."""

@@ -112,9 +112,7 @@ class Story:
         if mishap == "raced":
             world.officer = Pair(world, world.officer)
         place = "desk" if is_at_desk else "command line"
-        self.lines.append(
-            f"{step} ({place}{f', {mishap}' * bool(world.mishap)})"
-        )
+        self.lines.append(f"{step} ({place}{f', {mishap}' * bool(world.mishap)})")
         try:
             STEPS[step.name](world, choose)
         except NothingToDoError:

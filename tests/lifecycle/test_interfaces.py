@@ -35,7 +35,9 @@ class Scene:
     def __init__(self, world):
         self.world, self.club, self.officer = world, world.club, world.officer
         self.people = [
-            Person(name, name, f"m{at}@members.test", f"10{at}", GROUPS[at == 6], (1, 5, 1)[at // 3])
+            Person(
+                name, name, f"m{at}@members.test", f"10{at}", GROUPS[at == 6], (1, 5, 1)[at // 3]
+            )
             for at, name in enumerate(NAMES)
         ]
         import_people(world, CHOOSE, self.people, remove=False, replace_codes=False)
@@ -51,7 +53,16 @@ class Scene:
         self.world.attempt(action, *arguments, allowed=allowed, **options)
         shown, is_desk = " ".join(" ".join(self.world.shown).split()), type(self.officer) is Desk
         found = {name for name, words in REASONS.items() if re.search(words[is_desk], shown)}
-        print("##", told, allowed, [" ".join(x.split())[(0,60)[is_desk]:(400,650)[is_desk]] for x in self.world.shown[-2:]]); return
+        print(
+            "##",
+            told,
+            allowed,
+            [
+                " ".join(x.split())[(0, 60)[is_desk] : (400, 650)[is_desk]]
+                for x in self.world.shown[-2:]
+            ],
+        )
+        return
         assert found == set(told), shown
 
     def is_refused(self, reason, action, *arguments, **options):

@@ -49,6 +49,21 @@ FOUND = {
     ),
     "latecomer-is-invited": (2, "found:72263 announce:58684 import_list:80200", "may not vote"),
     "proxy-outlives-member": (None, "found:1 call_meeting:2 remove_member:4", "the proxies"),
+    "minutes-follow-the-roll": (
+        None,
+        "found:7 call_meeting:3 end_meeting:5 import_list:4",
+        "minutes have changed",
+    ),
+    "intents-stay-open": (
+        None,
+        "found:7 " + " ".join(f"new_code:{each}:killed" for each in range(1, 9)),
+        "does not accept the listed code",
+    ),
+    "writers-do-not-take-turns": (
+        None,
+        "found:7 " + " ".join(f"add_member:{each}:raced" for each in range(1, 5)),
+        "the roll",
+    ),
 }
 """By mutation: the first seed that finds it, if known, a short story, and its violation."""
 
@@ -79,6 +94,14 @@ def test_a_failing_seed_shrinks_to_the_steps_that_matter():
         search = explore(seed)
     assert list(search.failure.steps) == parse_steps(steps)
     assert len(search.story.taken) > len(search.failure.steps)
+
+
+def test_kills_and_turns_follow_from_the_numbers():
+    steps = parse_steps("found:7:killed new_code:2:killed two_officers:2 add_member:5:raced")
+    first, second = (play(steps) for _ in range(2))
+    assert not first.failure, first.failure.report()
+    assert any("is killed" in line for line in first.lines)
+    assert first.lines == second.lines
 
 
 def test_the_model_imports_only_the_standard_library():

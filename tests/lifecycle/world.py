@@ -11,7 +11,7 @@ from unittest.mock import patch
 
 from lifecycle.clock import SPAN_DAYS, injected_clock
 from lifecycle.installation import Installation, RefusedError, until
-from lifecycle.interruptions import Kill, Race, buried, points
+from lifecycle.interruptions import Kill, Race, points, resume_logging
 from lifecycle.invariants import Invariants
 from lifecycle.model import Club
 from lifecycle.post import Post
@@ -177,7 +177,7 @@ class World(ExitStack):
         self.post.allow_one_copy()
         if kill.victim.place == "desk":
             self.installation.start_desk()
-        buried()
+        resume_logging()
         if choose.chance("looks first"):
             self.invariants.check_codes(self.read_roll())
         self.mishap, answer = None, None
@@ -200,7 +200,9 @@ class World(ExitStack):
 
         race, mishap, self.mishap = Race(self.luck.about(next(self.actions))), self.mishap, None
         refusals = race.run(lambda: refusal_of(at_command_line), lambda: refusal_of(at_desk))
-        self.say(f"two officers take {race.turns} turns, and {sum(map(bool, refusals))} are refused")
+        self.say(
+            f"two officers take {race.turns} turns, and {sum(map(bool, refusals))} are refused"
+        )
         self.mishap = mishap
         return refusals
 

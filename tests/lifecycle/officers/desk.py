@@ -55,7 +55,7 @@ class Desk(CommandLine):
         forms = (each for each in self._page.forms if each.action == action and each.buttons)
         return [it for it in forms if all(it.fields.get(k) == [v] for k, v in hidden.items())]
 
-    def _send(self, action, given=(), *, if_asked=(), button=(), files=None, then=(), **hidden):
+    def _send(self, action, given=(), *, if_asked=(), button=(), files=None, then=(), **hidden):  # noqa: PLR0913
         """Fill in a form and send it. Its mishap is that the box to confirm is not ticked.
 
         `then` has further options of `World.submit`.
@@ -82,7 +82,9 @@ class Desk(CommandLine):
 
     def _has_mailed(self, occasions, kind="invitation"):
         queries = ({"election": each.name, "kind": kind} for each in occasions)
-        return all('id="sending"' not in self._browser.get("/mail", params=it).text for it in queries)
+        return all(
+            'id="sending"' not in self._browser.get("/mail", params=it).text for it in queries
+        )
 
     def _await_mail(self, occasions, kind="invitation"):
         until(lambda: self._has_mailed(occasions, kind), "the mail is sent")
