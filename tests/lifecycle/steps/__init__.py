@@ -4,7 +4,7 @@ A step takes the `World` and its `Choices`. It acts through `world.officer` or a
 changes the model to match. It raises NothingToDoError before it does anything, or not at all.
 """
 
-from lifecycle.steps import elections, mail, meetings, members, recovery
+from lifecycle.steps import elections, mail, meetings, members, races, recovery
 
 FREQUENCIES = {
     members.import_list: 5,
@@ -12,7 +12,7 @@ FREQUENCIES = {
     members.edit_member: 3,
     members.remove_member: 2,
     members.new_code: 3,
-    members.two_officers: 2,
+    races.two_officers: 2,
     members.erase: 2,
     mail.close_mailbox: 1,
     mail.remind: 1,

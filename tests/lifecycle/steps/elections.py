@@ -59,10 +59,13 @@ def announce(world, choose):
     if election.is_sealed:
         election.fixed = {it: (it, it.weight) for it in club.members if it.group in voting}
     world.say(describe(election))
-    if not world.attempt(world.officer.announce, election, allowed=election.can_open):
-        return
-    club.elections.append(election)
-    if kind == "secret":
+    if world.attempt(world.officer.announce, election, allowed=election.can_open):
+        begin_voting(world, choose, election)
+
+
+def begin_voting(world, choose, election):
+    world.club.elections.append(election)
+    if election.kind == "secret":
         backup = world.installation.browser.get("/secret/backup", params={"name": election.name})
         world.kept(election, "key").write_bytes(backup.content)
     invite(world, choose, election)

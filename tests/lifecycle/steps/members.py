@@ -3,14 +3,11 @@
 import csv
 from contextlib import nullcontext, suppress
 from copy import copy
-from functools import partial
 from itertools import product
 
 from lifecycle.choices import NothingToDoError
 from lifecycle.installation import RefusedError
-from lifecycle.model import GROUPS, MAX_NEW_CODES, Person
-from lifecycle.officers.command_line import CommandLine
-from lifecycle.officers.desk import Desk
+from lifecycle.model import GROUPS, Person
 from lifecycle.steps.mail import catch_up
 
 FOUNDERS, MIN_MEMBERS = 12, 8
@@ -27,30 +24,33 @@ _FAMILY = (
 )
 
 
-def _name(choose, people, given=_GIVEN, family=_FAMILY):
+def new_name(choose, people, given=_GIVEN, family=_FAMILY):
     taken = {name for each in people for name in (each.name, *each.former_details)}
     pairs = product(choose.shuffled("given", given), choose.shuffled("family", family))
     return next(name for name in map(" ".join, pairs) if name not in taken)
 
 
-def _address(choose):
+def new_address(choose):
     return f"m{choose.key.replace('/', '.')}@members.test"
+
+
+def free_numbers(people):
+    return {str(each) for each in range(100, 200)} - {each.number for each in people}
 
 
 def _weight(choose, weights):
     return weights[choose.one("weight", range(len(weights)))]
 
 
-def _newcomer(choose, people, members, weights):
+def newcomer(choose, people, members, weights):
     """Return a stranger, a namesake or somebody's partner, perhaps with a leaver's number."""
-    email = _address(choose) if choose.chance("has mail", 0.9) else ""
-    free = {str(each) for each in range(100, 200)} - {each.number for each in people}
+    email = new_address(choose) if choose.chance("has mail", 0.9) else ""
     group = GROUPS[choose.chance("young", 0.15)]
     new = Person(
         choose.key,
-        _name(choose, people),
+        new_name(choose, people),
         email,
-        choose.one("number", free),
+        choose.one("number", free_numbers(people)),
         group,
         _weight(choose, weights),
     )
@@ -59,9 +59,12 @@ def _newcomer(choose, people, members, weights):
     names = {it.name for it in known} - {it.name for it in known if it.code and it not in members}
     if known and choose.chance("partner", 0.2):
         partner = choose.one("partner", known)
-        new.name, new.email = _name(choose, people, family=partner.name.split()[1:]), partner.email
+        new.name, new.email = (
+            new_name(choose, people, family=partner.name.split()[1:]),
+            partner.email,
+        )
     elif names and choose.chance("namesake", 0.2):
-        new.name, new.email = choose.one("namesake", names), _address(choose)
+        new.name, new.email = choose.one("namesake", names), new_address(choose)
     # The same number with the same address or a like name is the same person, by the manual.
     alike = {
         it.number
@@ -82,7 +85,7 @@ def _joiner(world, choose, people, members):
     former = [each for each in former if each.name not in given_up]
     if former and choose.chance("returns", 0.3):
         return choose.one("who returns", former)
-    return _newcomer(choose, people, members, [each.weight for each in members])
+    return newcomer(choose, people, members, [each.weight for each in members])
 
 
 def _edited(world, choose, person, people):
@@ -90,9 +93,9 @@ def _edited(world, choose, person, people):
     edited = copy(person)
     match choose.one("detail", ["email", "group", "weight", *["name"] * bool(person.email)]):
         case "name":
-            edited.name = _name(choose, people, given=person.name.split()[:1])
+            edited.name = new_name(choose, people, given=person.name.split()[:1])
         case "email":
-            edited.email = _address(choose)
+            edited.email = new_address(choose)
         case "group":
             edited.group = GROUPS[person.group == GROUPS[0]]
         case "weight":
@@ -100,7 +103,7 @@ def _edited(world, choose, person, people):
     return edited
 
 
-def _somebody(world, choose):
+def somebody(world, choose):
     """Return a member. In a meeting, it is often one with a proxy."""
     club = world.club
     pairs = club.meeting.proxies.items() if club.meeting and choose.chance("proxy") else ()
@@ -133,7 +136,7 @@ def import_people(world, choose, people, **options):
 def found(world, choose):
     weights, people = choose.one("shares", [(1,), (1, 4), (2, 7), (1, 1, 5), (1, 1, 2, 9)]), []
     for at in range(FOUNDERS):
-        people.append(_newcomer(choose.about(at), people, people, weights))
+        people.append(newcomer(choose.about(at), people, people, weights))
     world.say(f"{FOUNDERS} members, with the weights {sorted(each.weight for each in people)}")
     import_people(world, choose, people, remove=False, replace_codes=False)
     for each in people:
@@ -189,7 +192,7 @@ def _add(world, choose, person):
 
 def edit_member(world, choose):
     club = world.club
-    person = _somebody(world, choose)
+    person = somebody(world, choose)
     edited = _edited(world, choose, person, club.people)
     replace = person.email not in {"", edited.email} and club.allows_new_code(person)
     replace = replace and choose.chance("replace code", 0.7)
@@ -207,7 +210,7 @@ def remove_member(world, choose):
     club = world.club
     if len(club.members) <= MIN_MEMBERS:
         raise NothingToDoError
-    person = _somebody(world, choose)
+    person = somebody(world, choose)
     world.say(f"{person}")
     if world.attempt(world.officer.remove, person, allowed=not club.freezes):
         club.remove(person)
@@ -216,7 +219,7 @@ def remove_member(world, choose):
 
 
 def new_code(world, choose):
-    person = _somebody(world, choose)
+    person = somebody(world, choose)
     world.say(f"for {person}")
     if world.attempt(world.officer.new_code, person, allowed=world.club.allows_new_code(person)):
         world.issue_code(person)
@@ -232,63 +235,3 @@ def erase(world, choose):
     if world.attempt(world.officer.erase, person, allowed=club.allows_erasure(person)):
         club.remove(person)
         person.is_erased = True
-
-
-def _errand(world, choose, kind, person, people):
-    """Return an action for any officer, and the function that notes its effect in the model."""
-    club = world.club
-    match kind:
-        case "add":
-            new = _newcomer(choose, [], [], [each.weight for each in club.members])
-            new.name = _name(choose, people)
-            free = {str(each) for each in range(100, 200)} - {each.number for each in people}
-            new.number = choose.one("number", free)
-            people.append(new)
-            world.say(f"{new.line} joins")
-            return lambda it: it.add(new, is_namesake=False), lambda: admit(world, new)
-        case "edit":
-            edited = copy(person)
-            edited.email = _address(choose)
-            world.say(f"{person} moves to {edited.email}")
-            return (
-                lambda it: it.edit(person, edited, replace_code=False),
-                lambda: correct(person, edited),
-            )
-        case "new code":
-            world.say(f"{person} gets a new code")
-            return lambda it: it.new_code(person), lambda: world.issue_code(person)
-        case _:
-            world.say(f"{person}: {kind}")
-
-            def note():
-                club.remove(person)
-                person.is_erased = kind == "erase"
-
-            return lambda it: getattr(it, kind)(person), note
-
-
-def two_officers(world, choose):
-    """Two officers change the members at once. Only a removal may stand in the other's way."""
-    club, people = world.club, list(world.club.people)
-    one = _somebody(world, choose)
-    other = one if choose.chance("the same member", 0.7) else choose.one("other", club.members)
-    has_codes_left = all(each.new_codes + 2 <= MAX_NEW_CODES for each in club.freezes)
-    may_recode = has_codes_left and all(map(club.allows_new_code, (one, other)))
-    may_go = len(club.members) > MIN_MEMBERS and not club.freezes
-    kinds = ["add", *["new code"] * may_recode]
-    endings = ["remove", *["erase"] * club.allows_erasure(other)] * may_go
-    first, second = choose.one("first", [*kinds, "edit"]), choose.one("second", kinds + endings)
-    errands = [
-        _errand(world, choose.about(1), first, one, people),
-        _errand(world, choose.about(2), second, other, people),
-    ]
-    order = slice(None, None, choose.one("who does which", [1, -1]))
-    officers = [CommandLine(world), Desk(world)][order]
-    actions = [partial(act, it) for (act, _), it in zip(errands, officers, strict=True)]
-    refusals = list(world.race(*actions[order])[order])
-    if one is other and first != "add" and second in endings and refusals[0]:
-        del errands[0], refusals[0]
-    for (_, note), refusal in zip(errands, refusals, strict=True):
-        assert not refusal, f"one officer is refused because of the other: {refusal}"
-        note()
-    catch_up(world, choose)
