@@ -50,6 +50,7 @@ async def _form(
     return ctx.render_desk(
         "members/voter.html",
         422 if ctx.filled else 200,
+        affected=ctx.query("affected").splitlines(),
         asks_namesake=asks_namesake,
         elections=[e for e in elections if member and member.group in e.groups],
         errors=errors,
@@ -80,7 +81,7 @@ async def save(ctx: DeskContext) -> Response:
     """Add a member, or edit the one whose login id is `name`."""
     login = form_value(ctx.filled, "name")
     try:
-        member, is_exposed = await _with_codes(
+        member, is_exposed, affected = await _with_codes(
             ctx, lambda client, letters: _save(ctx, client, letters)
         )
     except RollRefused as refusal:
@@ -93,13 +94,14 @@ async def save(ctx: DeskContext) -> Response:
         errors = (FieldError("namesake" if is_namesake else field, describe_error(failure)),)
     else:
         if is_exposed and form_value(ctx.filled, "replace-code"):
-            return await _replace_and_send(ctx, login)
-        return redirect("/voter", name=member.login_id, done="saved" if login else "added")
+            return await _replace_and_send(ctx, login, affected)
+        done = "saved" if login else "added"
+        return redirect("/voter", name=member.login_id, done=done, affected="\n".join(affected))
     known = await _get(ctx, login) if login else None
     return await _form(ctx, known, *errors, asks_namesake=is_namesake)
 
 
-async def _replace_and_send(ctx: DeskContext, login: str) -> Response:
+async def _replace_and_send(ctx: DeskContext, login: str, affected: list[str]) -> Response:
     try:
         await _with_codes(ctx, lambda client, codes: members.reissue_code(client, codes, login))
     except RollRefused as refusal:
@@ -108,13 +110,13 @@ async def _replace_and_send(ctx: DeskContext, login: str) -> Response:
         reasons = (describe_error(error),)
     else:
         resends = await send_new_codes(ctx.desk, {login})
-        return redirect("/voter", name=login, done="resent" if resends else "reissued")
+        done = "resent" if resends else "reissued"
+        return redirect("/voter", name=login, done=done, affected="\n".join(affected))
     title = lazy("The address is saved, but the old link still works")
     return ctx.show_message(title, *reasons, status=409)
 
 
-def _save(ctx: DeskContext, client: Client, letters: CodeList) -> tuple[Member, bool]:
-    """Return the member, and whether their code may have gone to somebody else's address."""
+def _save(ctx: DeskContext, client: Client, letters: CodeList) -> members.Edited:
     name, email, number, group = (
         form_value(ctx.filled, field).strip()
         for field in ("display_name", "email", "member_number", "group")
@@ -127,9 +129,10 @@ def _save(ctx: DeskContext, client: Client, letters: CodeList) -> tuple[Member, 
         "weight": weight,
     }
     if login := form_value(ctx.filled, "name"):
-        return members.correct_member(client, letters, login, display_name=name, **details)[:2]
+        return members.correct_member(client, letters, login, display_name=name, **details)
     namesake = bool(form_value(ctx.filled, "namesake"))
-    return members.add_member(client, letters, name, namesake=namesake, **details), False
+    added = members.add_member(client, letters, name, namesake=namesake, **details)
+    return members.Edited(added, is_code_exposed=False, elections=[])
 
 
 @desk_page
