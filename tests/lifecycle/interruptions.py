@@ -63,7 +63,8 @@ class Kill:
 
     def __init__(self, choose):
         self._choose, self._serial = choose, count()
-        self._chance = choose.one("chance of a kill", [0.5, 0.25, 0.1])
+        self._chance = choose.one("chance of a kill", [0.6, 0.3, 0.1])
+        self._is_due = choose.chance("also before the cluster has acted")
         self.victim = self.point = None
 
     def __enter__(self):
@@ -75,7 +76,8 @@ class Kill:
         return bool(self.victim) and kind is not None and issubclass(kind, Exception)
 
     def reach(self, program, point, *, changes):
-        may_die = changes and not self.victim
+        self._is_due |= point.startswith("after the call")
+        may_die = changes and self._is_due and not self.victim
         if may_die and self._choose.chance(f"kill {next(self._serial)}", self._chance):
             self.victim, self.point, program.is_dead = program, point, True
             logging.disable()  # until `resume_logging`

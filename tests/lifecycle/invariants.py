@@ -145,7 +145,10 @@ class Invariants:
         world, club = self._world, self._world.club
         erased = {each.id: each for each in club.people if each.is_erased}
         for meeting in club.past_meetings:
-            deleted = [it.id for it in club.elections if it.meeting is meeting and it.is_deleted]
+            votes = [each for each in club.elections if each.meeting is meeting]
+            deleted = [each.id for each in votes if each.is_deleted]
+            if votes and len(deleted) == len(votes):
+                continue  # the attendance goes with the last vote
             if not self._is_new(
                 meeting.name, str([(it.line, it.code) for it in club.people]), *erased, *deleted
             ):

@@ -23,8 +23,29 @@ from lifecycle.world import World
 
 pytestmark = pytest.mark.long
 
-REASONS = {}
+REASONS = {
+    "exists": ("on the roll already; another", "already a member. Another"),
+    "namesake": ("may be the same person", "Is this really another person"),
+    "no address": ("is not an e-mail address",) * 2,
+    "code exposed": ("former address of .* still work", "old address still works"),
+    "changes a vote": ("may gain or lose the right to vote",) * 2,
+    "takes part": ("can vote in budget",) * 2,
+    "frozen": ("roll is frozen for a sealed election", "(roll|list of members) is frozen"),
+    "has voted": ("has voted in a sealed election",) * 2,
+    "latecomer": ("cannot vote in 'board'", "cannot vote in board"),
+    "not invited": ("no invitation has been sent", "You have not sent the invitation"),
+    "earlier end": ("only be moved to a later time",) * 2,
+    "withholds": ("ewer than 3 ballots have the weight 5",) * 2,
+    "may withhold": ("too few members of one weight", "If too few of them vote"),
+    "unmasks": ("ewer than 20 voters share a weight",) * 2,
+    "rare weight": (r"have these weights: 1 \(2\), 2 \(1\)",) * 2,
+    "too many proxies": ("as many proxies as the meeting allows",) * 2,
+    "chain": ("both give a proxy and hold one",) * 2,
+    "has a proxy": ("has given a proxy already",) * 2,
+}
 """The words of each refusal and warning: at the command line, and at the desk."""
+STANDING = {"code exposed", "frozen", "withholds", "may withhold", "unmasks"}
+"""The desk's pages say these for as long as they may matter, and so also beside other actions."""
 NAMES = ("Ada Aalto", "Bert Brook", "Cleo Cruz", "Dina Dahl", "Emil Eck", "Fay Fox", "Gus Grey")
 CHOOSE = Choices("scenario")
 
@@ -53,17 +74,7 @@ class Scene:
         self.world.attempt(action, *arguments, allowed=allowed, **options)
         shown, is_desk = " ".join(" ".join(self.world.shown).split()), type(self.officer) is Desk
         found = {name for name, words in REASONS.items() if re.search(words[is_desk], shown)}
-        print(
-            "##",
-            told,
-            allowed,
-            [
-                " ".join(x.split())[(0, 60)[is_desk] : (400, 650)[is_desk]]
-                for x in self.world.shown[-2:]
-            ],
-        )
-        return
-        assert found == set(told), shown
+        assert set(told) <= found <= {*told, *(STANDING if is_desk else ())}, f"{found}: {shown}"
 
     def is_refused(self, reason, action, *arguments, **options):
         self.does(action, *arguments, told=[reason] * bool(reason), allowed=False, **options)
@@ -175,7 +186,7 @@ def meetings(scene):
     for each in present:
         meeting.arrive(each)
     vote = scene.draft("motion", "secret", weighted=True, meeting=meeting)
-    scene.does(officer.add_vote, vote, None, told=["may withhold"])
+    scene.does(officer.add_vote, vote, None, told=["may withhold", "unmasks"])
     [vote.name] = [each.name for each in scene.world.installation.client.get_meeting("agm").votes]
     scene.does(officer.open_vote, vote)
     scene.club.elections.append(vote)

@@ -56,13 +56,13 @@ FOUND = {
     ),
     "intents-stay-open": (
         None,
-        "found:7 " + " ".join(f"new_code:{each}:killed" for each in range(1, 9)),
+        "found:7 " + " ".join(f"new_code:{each}:killed" for each in range(1, 5)),
         "does not accept the listed code",
     ),
     "writers-do-not-take-turns": (
         None,
-        "found:7 " + " ".join(f"add_member:{each}:raced" for each in range(1, 5)),
-        "the roll",
+        "found:7 two_officers:7 two_officers:20 two_officers:26 two_officers:80",
+        "refused because of the other",
     ),
 }
 """By mutation: the first seed that finds it, if known, a short story, and its violation."""

@@ -68,8 +68,13 @@ class CommandLine:
         def code():
             return self.world.read_codes()[self._login(person)]
 
-        old = self.world.mishap == "killed" and code()
-        return lambda: self.world.read_roll() and code() == old and action(*arguments)
+        def again():
+            self.world.invariants.check_codes(self.world.read_roll())
+            if code() == old:
+                action(*arguments)
+
+        old = code()
+        return again
 
     def erase(self, person):
         self._type("roll", "erase", self._login(person), CODES, "--yes")
