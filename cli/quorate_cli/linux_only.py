@@ -20,7 +20,7 @@ INSTEAD = {
     "init": ON_A_LINUX_MACHINE,
     "up": _HAS_THE_FOLDER,
     "down": _HAS_THE_FOLDER,
-    "doctor": f"use `quorate status` here, or {_HAS_THE_FOLDER}",
+    "doctor": f'use `quorate status` or the desk\'s "Check and repair" here, or {_HAS_THE_FOLDER}',
     "member add": _HAS_THE_FOLDER,
     "member remove": _HAS_THE_FOLDER,
     "member move": _HAS_THE_FOLDER,

@@ -121,7 +121,7 @@ def _examine(folder: Path, connect: Callable[[], Client]) -> tuple[Checkup, list
     try:
         if salvage.is_damaged(folder):
             path = folder / STORE_FILE
-            text = f"{path} is damaged; a repair keeps that file, and saves all that can be read"
+            text = f"{path} is damaged"
             found.repairable.append(Message(text, code="check-damaged", file=path))
             return found, []
         found.losses += _losses(folder)
@@ -199,8 +199,10 @@ def _is_stale(directory: Directory) -> bool:
 
 
 def _losses(folder: Path) -> Iterator[str]:
-    for kept, lost in salvage.losses(folder).items():
-        yield from dict.fromkeys(map(_describe, lost))
+    for has_earlier, (kept, lost) in enumerate(salvage.losses(folder).items()):
+        yield from dict.fromkeys(
+            _describe(each) for each in lost if has_earlier or each.subject != "losses"
+        )
         text = (
             f"{kept} is the damaged store; mail that was being sent is paused; the file has codes "
             "and names, so delete it once you have dealt with any losses"

@@ -1,14 +1,18 @@
 """The desk starts with a damaged store, and its page repairs that."""
 
 import re
+import subprocess
+from functools import partial
 
 import httpx2
 import pytest
 
 from quorate_client import Client
+from quorate_office.checkup import check_folder
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.members import add_member
-from support.cluster import LocalCluster
+from support import programs
+from support.cluster import LocalCluster, free_ports
 from support.pages.officer import open_desk
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
@@ -40,3 +44,24 @@ def test_the_desk_repairs_an_empty_store_and_makes_missing_codes(tmp_path):
                 assert desk.get("/roll").url.path == "/roll"
         letters = CodeList(tmp_path / "letters.csv")
         assert [client.voter_by_code(code=each.code).name for each in letters] == ["Ann", "Ben"]
+
+
+def test_a_hosted_desk_starts_with_an_empty_store_and_serves_after_the_repair(tmp_path):
+    (tmp_path / "office.sqlite").touch()
+    [port] = free_ports(1)
+    url = f"http://localhost:{port}"
+    words = ["desk", "--public-url", url, "--listen", f"127.0.0.1:{port}"]
+    command = [programs.installed("quorate"), *words]
+    with (
+        LocalCluster(tmp_path / "cluster", nodes=1),
+        subprocess.Popen(command, cwd=tmp_path, stdout=subprocess.PIPE, text=True) as process,
+    ):
+        try:
+            assert "listens on" in process.stdout.readline()
+            assert httpx2.get(f"{url}/ready", timeout=60).status_code == 200
+            assert check_folder(
+                tmp_path, partial(Client, tmp_path / "cluster"), repair=True
+            ).repaired
+            assert "passkey" in httpx2.get(url, timeout=60).text
+        finally:
+            process.terminate()

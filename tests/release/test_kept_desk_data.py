@@ -4,7 +4,11 @@ import shutil
 
 import pytest
 
+from quorate_client import Client
 from quorate_office.accounts.store import AccountStore
+from quorate_office.checkup import Checkup, check_folder
+from quorate_office.mail.queue import MailQueue, State
+from quorate_office.roll.credentials import CodeList
 from release.archives import check_reports, counts, expected, unpack
 from release.make_desk_data import KEPT_DESKS, MEMBERS, OWN_WORDS, type_in
 from release.user import KEPT_PORT, REJECTED, RELEASES, kept_ports
@@ -32,10 +36,37 @@ def check_mail_and_voting_go_on(user):
     assert counts(user, "steward") == [[1, 1, 0]]
 
 
+def check_store_is_fine(user):
+    assert check_folder(user.folder, lambda: Client(user.folder / "cluster")) == Checkup()
+
+
+def check_erasure_covers_the_old_files(user):
+    def files_with_address():
+        paths = (*user.folder.glob("*.*"), *user.folder.glob("mail/*"))
+        return {p.name for p in paths if p.is_file() and b"cleo@example.org" in p.read_bytes()}
+
+    assert files_with_address() > {"office.sqlite", "queue.sqlite", "letters.csv", "codes.csv"}
+    user.run("roll", "erase", "Cleo", "--yes")
+    assert files_with_address() == {"members.csv", "expected.json"}
+    check_store_is_fine(user)
+
+
+def test_an_emptied_store_falls_back_on_the_old_files(user):
+    (user.folder / "office.sqlite").touch()
+    found = check_folder(user.folder, lambda: Client(user.folder / "no cluster"), repair=True)
+    assert found.repaired
+    assert AccountStore(user.folder).current().invitations
+    with MailQueue.open(user.folder) as queue:
+        [batch] = queue.batches()
+    assert batch.counts[State.SENT] == len(expected(user)["invited"])
+    assert [each.name for each in CodeList(user.folder / "letters.csv")] == list(MEMBERS[:-1])
+
+
 def test_the_mailing_the_secret_ballot_and_the_meeting_go_on(user):
     assert [each.name for each in AccountStore(user.folder).current().invitations] == ["Ines"]
     fingerprint = expected(user)["fingerprint"]
     with kept_ports(), user.cluster():
+        check_store_is_fine(user)
         check_reports(user)
         check_mail_and_voting_go_on(user)
         user.vote("bursar", "Cleo", {"q1": "Uma"}, "--fingerprint", fingerprint)
@@ -54,6 +85,7 @@ def test_the_mailing_the_secret_ballot_and_the_meeting_go_on(user):
             user.vote("spring-2", voter, {"q1": choice}, "--fingerprint", secret)
         type_in(user, "meeting close spring", "meeting end spring --yes", "meeting audit spring")
         assert counts(user, "spring-2") == [[2, 1]]
+        check_erasure_covers_the_old_files(user)
 
 
 def test_the_encrypted_backup_restores_the_cluster_and_the_folder(user):
@@ -66,5 +98,6 @@ def test_the_encrypted_backup_restores_the_cluster_and_the_folder(user):
     for name in ("codes.csv", "expected.json"):
         shutil.copy(user.folder / name, restored.folder)
     with kept_ports(), restored.cluster():
+        check_store_is_fine(restored)
         check_reports(restored)
         check_mail_and_voting_go_on(restored)

@@ -18,6 +18,7 @@ from typing import Any, NamedTuple
 from quorate_client.errors import LocalError
 from quorate_client.files.io import read_file
 from quorate_common.files.reading import MIB
+from quorate_common.system import WINDOWS
 from quorate_office.store import database
 from quorate_office.store.database import STORE_FILE, Store
 from quorate_office.store.schema import MIGRATIONS, TABLES, create_tables, mail, members
@@ -73,7 +74,7 @@ def salvage(folder: Path) -> None:
     with database.replacing(folder), ExitStack() as stack:
         if database.identity(path) != before:  # somebody else has done it
             return
-        if not database.is_too_short(path):
+        if not WINDOWS and not database.is_too_short(path):  # Windows renames no open file
             writers = stack.enter_context(closing(database.connect(path)))
             with suppress(sqlite3.DatabaseError):  # then nobody else can write either
                 writers.execute("BEGIN IMMEDIATE")

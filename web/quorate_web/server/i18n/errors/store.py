@@ -5,7 +5,10 @@ from quorate_web.server.i18n import lazy
 TEXTS = {
     # The store
     "store-busy": lazy("Another command or desk is saving a change. Try again in a moment."),
-    "store-full": lazy("The disk is full, so this was not saved. Free some space, and try again."),
+    "store-full": lazy(
+        "The disk is full. Free some space. Then check whether your change was made, "
+        "and repeat it if not."
+    ),
     "store-damaged": lazy("The file %(file)s is damaged. Open “Check and repair” in the settings."),
     "store-newer": lazy("A newer version of Quorate has written %(file)s. Upgrade this one."),
     "store-unusable": lazy(
