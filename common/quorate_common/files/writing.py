@@ -5,6 +5,7 @@ Everything here raises OSError.
 """
 
 import errno
+import glob
 import os
 import secrets
 import shutil
@@ -120,6 +121,14 @@ class AtomicFile:
             self.file.close()
         if self._temporary is not None:
             self._temporary.unlink(missing_ok=True)
+
+    def discard_others(self) -> None:
+        """Remove the target's hidden files that killed writers have left. A living one fails."""
+        if self._temporary is not None:
+            name = glob.escape(self._target.name[:_NAME_CHARACTERS])
+            for path in self._target.parent.glob(f".{name}.{'[0-9a-f]' * 12}.tmp"):
+                with suppress(OSError):
+                    path.unlink()
 
 
 def write_all(descriptor: int, content: bytes) -> None:

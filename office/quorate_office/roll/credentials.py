@@ -234,7 +234,9 @@ class CodeList:
     def drop_group(self, group: str) -> None:
         """Remove a group's entries, and save the list. A list that is left empty is deleted."""
         with self.locked():
-            if names := [letter.name for letter in self if letter.group == group]:
+            if self._unsaved:
+                self.save()
+            if names := self.rows.in_group(group):
                 self.restore((), drop=names)
 
     def erase(self, login: str, *, keeps_number: bool = True) -> None:

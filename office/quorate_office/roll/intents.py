@@ -21,7 +21,7 @@ from quorate_office.roll.roll_copy import (
     mark_stale,
     voters_by_number,
 )
-from quorate_office.roll.stored_codes import ENTRY, Intent
+from quorate_office.roll.stored_codes import ENTRY, NOT_SENT, Intent
 from quorate_proto.signing.codes import derive_lookup
 from quorate_proto.v1.roll_pb2 import GetRollHeadResponse, Voter, VoterDetails
 
@@ -50,7 +50,7 @@ def settle_if_idle(client: Client, letters: CodeList) -> None:
                 stack.enter_context(letters.locked(timeout_s=0))
             except LocalError:
                 return
-            with suppress(PermissionDenied):  # an operator may read the roll, but not change it
+            with suppress(LocalError, PermissionDenied):  # an operator may only read the roll
                 settle(client, letters)
 
 
@@ -153,17 +153,19 @@ def _settle_page(
     arrived, renewed = dict[str, Letter](), list[Letter]()
     waiting, dropped = list[int](), list[str]()
     for row, kind, seq, letter in intents:
-        voter, listed = roll.get(letter.name), letters.get(letter.name)
+        voter, listed = roll.get(letter.name), arrived.get(letter.name) or letters.get(letter.name)
         if voter is not None and _has_arrived(kind, letter, voter, head.cluster):
             is_outdated = (
                 kind == Intent.CODE
                 and listed != letter
                 and code_state(voter, listed, head.cluster) not in _IN_FORCE
             )
-            if kind == Intent.EDIT or listed is None or is_outdated:
+            if kind == Intent.EDIT and listed is not None and listed.number == letter.number:
+                listed = letter._replace(code=listed.code)
+            elif kind == Intent.EDIT or listed is None or is_outdated:
                 listed = letter
             arrived[letter.name] = listed
-            renewed += [listed] if kind == Intent.CODE else []
+            renewed += [listed] if kind == Intent.CODE and seq != NOT_SENT else []
         elif seq is None:
             waiting.append(row)
         elif kind == Intent.ADD and listed is not None and listed.number == letter.number:

@@ -114,10 +114,11 @@ class RollCopy:
     def catch_up(self) -> None:
         """Apply rules 1 and 2."""
         for _ in range(_ATTEMPTS):
-            sql = "SELECT log_rows FROM roll_heads WHERE list = ? AND cluster = ?"
-            if not (known := self._store.query(sql, (self._list, self._head.cluster))):
-                self.rebuild()
-                return
+            if not (known := self._followed()):
+                with self._store.transaction(sync=False):
+                    if not self._followed():  # or somebody else is filling the copy, or reading it
+                        self._empty()
+                break
             behind = self._head.rows - known[0][0]
             if not self._head.HasField("checksum") or behind > _MAX_FOLLOWED_ROWS:
                 break
@@ -132,13 +133,20 @@ class RollCopy:
 
     def rebuild(self) -> None:
         """Make the copy again from nothing."""
+        self._empty()
+        self._list_all()
+
+    def _followed(self) -> list[tuple[int]]:
+        sql = "SELECT log_rows FROM roll_heads WHERE list = ? AND cluster = ?"
+        return self._store.query(sql, (self._list, self._head.cluster))
+
+    def _empty(self) -> None:
         with self._store.transaction(sync=False) as database:
             for table in ("members", "member_counts"):
                 database.execute(f"DELETE FROM {table} WHERE list = ?", (self._list,))  # noqa: S608
             sql = "INSERT OR IGNORE INTO stale_members SELECT list, login FROM codes WHERE list = ?"
             database.execute(sql, (self._list,))
             self._set_rows(0)
-        self._list_all()
 
     def _follow(self, after: int | None) -> None:
         sql = """SELECT number FROM stale_members CROSS JOIN members USING (list, login)

@@ -3,7 +3,7 @@
 Rule 1. The store is changed first, and then the file is replaced, atomically and with mode 0600.
 Rule 2. A file that somebody else has changed or deleted is taken up, except over rows that it has
         yet to get. A code that it lacks becomes an intent, and so returns if the roll accepts it.
-Rule 3. An older copy of the file brings back nobody who was erased.
+Rule 3. An older copy of the file brings back nobody who was erased, and no corrected address.
 """
 
 import sqlite3
@@ -24,6 +24,8 @@ from quorate_office.store.database import Store
 
 ENTRY = "number, login, group_name, weight, code, salt, email, shown_as, member_number"
 """The columns of a `Letter`."""
+NOT_SENT = -1
+"""The `seq` of an intent for which no batch is under way."""
 _ALWAYS_READ_BYTES = 256 << 10  # a quick edit may leave a file's size and times as they were
 _PAGE_ROWS = 2000
 
@@ -74,6 +76,11 @@ class StoredCodes:
         sql = f"SELECT {ENTRY} FROM codes WHERE login = ? AND list = ?"
         return next(map(Letter._make, self.store.query(sql, (login, self.name))), None)
 
+    def in_group(self, group: str) -> list[str]:
+        """Return the login ids of a group's entries."""
+        sql = "SELECT login FROM codes WHERE group_name = ? AND +list = ?"
+        return [login for (login,) in self.store.query(sql, (group, self.name))]
+
     def has_number(self, number: int) -> bool:
         """Return whether an entry has a number."""
         return bool(self.store.query("SELECT 1 FROM codes WHERE number = ?", (number,)))
@@ -93,7 +100,7 @@ class StoredCodes:
 
     def intend(self, kind: Intent, letters: Iterable[Letter], *, may_arrive: bool = True) -> None:
         """Store intents. Without `may_arrive`, no batch is under way for them."""
-        columns, seq = f"list, kind, seq, {ENTRY}", None if may_arrive else -1
+        columns, seq = f"list, kind, seq, {ENTRY}", None if may_arrive else NOT_SENT
         with self.store.transaction() as database:
             database.executemany(
                 f"REPLACE INTO intents ({columns}) VALUES (?, ?, ?{', ?' * len(ALL_COLUMNS)})",
@@ -143,6 +150,7 @@ class StoredCodes:
                         new.commit()
                     elif self.path.is_file():
                         self.path.unlink()
+                    new.discard_others()  # a writer who is still alive will begin again
                     self._set(_Status(now.revision, before.revision, self._stamp(), _hash(content)))
                     return
 
@@ -169,7 +177,7 @@ class StoredCodes:
         erased: list[int],
         written: int,
     ) -> bool:
-        """Take up a file's rows. Returns whether it has none of an erased person."""
+        """Take up a file's rows. Returns whether rule 3 has left them as they are."""
         sql = "REPLACE INTO erased_numbers VALUES (?, ?, 1)"
         database.executemany(sql, ((self.name, number) for number in erased))
         sql = "SELECT number FROM erased_numbers WHERE list = ?"
@@ -177,6 +185,12 @@ class StoredCodes:
         revived = [each.name for each in letters.values() if each.number in banned]
         for login in revived:
             del letters[login]
+        sql = """SELECT login, former, email FROM corrections JOIN codes USING (list, login)
+            WHERE list = ? AND field = 'email' AND former != email"""
+        for login, former, email in database.execute(sql, (self.name,)):
+            if login in letters and letters[login].email == former:
+                letters[login] = letters[login]._replace(email=email)
+                revived.append(login)
         displaced, dropped = list[Letter](), list[str]()
         sql = f"SELECT revision, {ENTRY} FROM codes WHERE +list = ?"
         for revision, *row in database.execute(sql, (self.name,)):

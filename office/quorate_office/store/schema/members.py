@@ -52,6 +52,16 @@ ERASED_NUMBERS = Table(
     );
     """,
 )
+_FOLLOW_DETAILS = """
+    CREATE TRIGGER intents_follow AFTER UPDATE ON codes WHEN new.revision BEGIN
+        UPDATE intents SET  -- so that one which takes effect later undoes no change of details
+            email = iif(new.email = old.email, email, new.email),
+            shown_as = iif(new.shown_as = old.shown_as, shown_as, new.shown_as),
+            member_number
+                = iif(new.member_number = old.member_number, member_number, new.member_number)
+        WHERE login = new.login AND list = new.list;
+    END;
+"""
 INTENTS = Table(
     "intents",
     Holds.SECRET | Holds.PERSONAL,
@@ -62,6 +72,7 @@ INTENTS = Table(
         UNIQUE (login, list, number, code)
     );
     CREATE INDEX intents_seq ON intents (list, seq);
+    {_FOLLOW_DETAILS}
     """,
     person="login",
 )

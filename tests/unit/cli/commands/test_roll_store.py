@@ -9,8 +9,13 @@ from quorate_common.files.writing import AtomicFile
 from quorate_office.jobs import code_list
 from quorate_office.jobs.runner import Runner
 from quorate_office.roll import credentials, intents, members
+from quorate_office.roll.apply import RollUpdater
 from quorate_office.roll.credentials import CodeList, open_codes
+from quorate_office.roll.csv_import import Entry
 from quorate_office.roll.directory import Directory
+from quorate_office.roll.plan import Plan
+from quorate_office.roll.stored_codes import Intent, StoredCodes
+from quorate_office.store.database import Store
 from quorate_proto.signing.codes import derive_lookup
 from quorate_proto.v1.roll_pb2 import ListVotersRequest, VoterDetails
 from quorate_replication.state.outcome import Outcome
@@ -103,6 +108,108 @@ def test_a_refusal_leaves_nothing(client, monkeypatch, change):
     with pytest.raises(members.RollRefused):
         CHANGES[change](client)
     assert (FILE.read_bytes(), intents.count_open(CodeList(FILE))) == (before, 0)
+
+
+def test_a_code_that_arrives_late_keeps_an_address_changed_meanwhile(terminal, client, monkeypatch):
+    arrive = interrupted(monkeypatch, lambda: CHANGES["code"](client), arrives=False)
+    members.edit_member(client, open_codes(FILE), "Ann", email="new@example.org")
+    arrive(client)
+    assert directory(client).get("Ann").email == "new@example.org"
+    assert who_logs_in(terminal) == ["Ann", "Ben"]
+
+
+def test_a_lost_edit_does_not_undo_the_import_that_repeats_it(client, monkeypatch):
+    interrupted(monkeypatch, lambda: CHANGES["edit"](client), arrives=False)
+    row = client.get_voter("Ann"), Entry(2, "Ann", "members", 3, email="new@example.org")
+    RollUpdater(client, open_codes(FILE)).apply(Plan(changed=[row], readdressed=[row]))
+    assert directory(client).get("Ann").email == "new@example.org"
+
+
+@pytest.mark.parametrize("kind", [Intent.DETAILS, Intent.EDIT])
+def test_a_later_intent_of_the_same_member_loses_no_code(terminal, client, monkeypatch, kind):
+    arrive = interrupted(monkeypatch, lambda: CHANGES["code"](client), arrives=False)
+    letters = open_codes(FILE)
+    letters.rows.intend(kind, [letters["Ann"]])
+    arrive(client)
+    directory(client)
+    assert who_logs_in(terminal) == ["Ann", "Ben"]
+
+
+def test_an_operator_reads_although_a_change_is_unfinished(terminal, client, monkeypatch):
+    def refuse(*_):
+        raise LocalError("this needs the registrar's certificate")
+
+    interrupted(monkeypatch, lambda: CHANGES["code"](client), arrives=True)
+    with monkeypatch.context() as patch:
+        patch.setattr(Client, "put_voter_details", refuse)
+        assert directory(client).counts().without_code == 0
+    directory(client)
+    assert who_logs_in(terminal) == ["Ann", "Ben"]
+
+
+def test_the_codes_that_a_killed_writer_has_left_are_deleted(client, monkeypatch):
+    def kill(_):
+        raise SystemExit
+
+    with monkeypatch.context() as patch:
+        patch.setattr(AtomicFile, "commit", kill)
+        patch.setattr(AtomicFile, "discard", lambda new: new.file.close())
+        with pytest.raises(SystemExit):
+            CHANGES["add"](client)
+    other = AtomicFile(Path("letters.csv.old"))
+    assert len([*Path().glob(".*.tmp")]) == 2
+    CHANGES["add"](client)
+    other.commit()
+    other.discard()
+    assert not [*Path().glob(".*.tmp")]
+
+
+def test_an_older_file_brings_back_no_address_that_was_corrected(client):
+    older = FILE.read_bytes()
+    members.edit_member(client, open_codes(FILE), "Ann", email="new@example.org")
+    FILE.write_bytes(older.replace(b"Ben@", b"Bob@"))
+    found = directory(client)
+    assert [m.email for m in found.search().members] == ["new@example.org", "Bob@example.org"]
+    found.letters.flush()
+    assert b"Ann@" not in FILE.read_bytes()
+
+
+def test_codes_that_return_to_a_deleted_file_touch_no_voting_card(terminal, client, monkeypatch):
+    renewed = []
+    monkeypatch.setattr(intents, "renew_cards", lambda _, letters: renewed.extend(letters))
+    FILE.unlink()
+    directory(client)
+    assert (sorted(who_logs_in(terminal)), renewed) == (["Ann", "Ben"], [])
+
+
+def test_a_second_first_reader_does_not_empty_the_copy(client, monkeypatch):
+    letters, query, list_voters = open_codes(FILE), Store.query, Client.list_voters
+    letters.store.query("DELETE FROM roll_heads")
+    first, seen = [], []
+
+    def be_overtaken(store, sql, *values):
+        rows = query(store, sql, *values)
+        if store is letters.store and "FROM roll_heads" in sql and not first:
+            first.append(directory(client))
+        return rows
+
+    def look(*arguments, **named):
+        seen.extend(each.counts().total for each in first)
+        return list_voters(*arguments, **named)
+
+    monkeypatch.setattr(Store, "query", be_overtaken)
+    monkeypatch.setattr(Client, "list_voters", look)
+    seen.append(Directory(client, letters).counts().total)
+    assert (len(first), set(seen)) == (1, {2})
+
+
+def test_a_group_is_dropped_without_reading_the_list(client, monkeypatch):
+    members.add_member(client, open_codes(FILE), "Cy", group="staff")
+    monkeypatch.setattr(credentials, "MAX_WRITTEN_AT_ONCE", 1)
+    with monkeypatch.context() as patch:
+        patch.delattr(StoredCodes, "__iter__")
+        open_codes(FILE, background=True).drop_group("staff")
+    assert [each.name for each in CodeList(FILE)] == ["Ann", "Ben"]
 
 
 def test_a_file_that_cannot_be_replaced_delays_nothing_but_itself(terminal, client, monkeypatch):
