@@ -118,6 +118,17 @@ class Office(ExitStack):
                 sys.exit("the mail did not begin, or did not stop")
             time.sleep(0.5)
 
+    def resend(self) -> None:
+        """Find the last member in the invitations' list, and send theirs again."""
+        self._server.script.clear()
+        page = self.get(f"/mail?election=board&q={RARE[:5]}", RARE)
+        self._send(page, "/mail/resend", {"name": RARE}, RARE)
+
+    def print_letter(self) -> None:
+        """Open the form for the last member's letter, and prepare it."""
+        page = self.get(f"/letters?election=board&only={RARE}", RARE)
+        self._send(page, "/letters", {}, "1 letter is ready")
+
     def peak_mb(self) -> float:
         """Return the desk's largest resident size so far."""
         status = Path(f"/proc/{self._desk.pid}/status").read_text("utf-8")
@@ -150,6 +161,10 @@ AFTER_MAIL: Mapping[str, Click] = {
     "Mail overview, queued": _page("/mail", "Board"),
     "Invitations' list, queued": _page("/mail?election=board", "Agnes Family"),
     "Search the invitations": _page(f"/mail?election=board&q={RARE[:5]}", RARE),
+    "Reminder's form": _page("/mail?election=board&kind=reminder", "/mail/write"),
+    "Letters' form": _page("/letters?election=board", "Prepare the letters"),
+    "One letter (form, prepare)": Office.print_letter,
+    "Resend (search, send, page)": Office.resend,
 }
 
 

@@ -77,6 +77,10 @@ class AddressBook:
         sql = f"SELECT login, code_state {_WITHOUT_CODE} ORDER BY sort_key"
         return _by_reason(self._query(sql), excluded)
 
+    def logins(self) -> list[str]:
+        """Return every login id that the roll or the code list has."""
+        return [login for (login,) in self._query("SELECT login FROM members WHERE +list = :list")]
+
     def without_email(self) -> list[str]:
         """Return the login ids of the voters who have no address."""
         sql = f"""SELECT login FROM members m INDEXED BY members_without_email

@@ -8,6 +8,7 @@ import time
 from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, replace
+from itertools import chain
 from typing import NamedTuple
 
 from quorate_client.errors import local_error
@@ -17,6 +18,7 @@ from quorate_office.mail.compose import Words
 from quorate_office.mail.marks import standing_out
 from quorate_office.mail.planning import agrees, failed_addresses, is_over, reconcile
 from quorate_office.mail.queue import FAILED, PENDING, Delivery, Kind, MailQueue, State
+from quorate_office.roll.roll_copy import in_pages
 
 
 @dataclass(frozen=True, slots=True)
@@ -121,13 +123,17 @@ class Planner:
         """Return the login ids of the voters whose delivery no longer fits them, or is missing."""
         kind = self._request.kind
 
-        def find(only: Only) -> Iterator[str]:
+        def compare(only: Collection[str]) -> Iterator[str]:
             known = {each.voter: each for each in self._queue.deliveries(batch, only)}
             for letter in book.letters(only):
                 old = known.pop(letter.name, None)
                 if old is None or old.name != letter.display_name or not agrees(old, letter, kind):
                     yield letter.name
             yield from (of.voter for of in known.values() if of.state not in {State.SENT, *FAILED})
+
+        def find(only: Only) -> Iterator[str]:
+            logins = {*book.logins(), *self._queue.voters(batch)} if only is None else only
+            return chain.from_iterable(map(compare, in_pages(sorted(logins))))
 
         scope = repr((batch, book.directory.list, book.groups))
         return standing_out(book.store, (self._subject.election.name, kind), scope, find)

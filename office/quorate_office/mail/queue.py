@@ -210,6 +210,11 @@ class MailQueue:
         query = f"{_SELECT} WHERE voter {_IN_LIST} AND +batch = ? ORDER BY rowid"
         return _read(self.store.query(query, (json.dumps([*only]), batch)))
 
+    def voters(self, batch: int) -> list[str]:
+        """Return the login ids in a batch."""
+        query = "SELECT voter FROM mail_deliveries WHERE batch = ?"
+        return [voter for (voter,) in self.store.query(query, (batch,))]
+
     def of_the_troubled(
         self, batches: Sequence[int], only: Collection[str] | None = None
     ) -> list[Delivery]:
@@ -281,7 +286,7 @@ class MailQueue:
         """
         former = {each.voter: each for each in self.deliveries(batch or 0, only)}
         changed = [each for each in deliveries if former.pop(each.voter, None) != each]
-        rows = [(*each, *listing(each.name, each.address, each.state)) for each in changed]
+        rows = [listing(each.name, each.address, each.state) for each in changed]
         with self.store.transaction() as database:
             execute = database.execute
             if batch is None:
@@ -304,7 +309,9 @@ class MailQueue:
                 "DELETE FROM mail_deliveries WHERE batch = ? AND voter = ?",
                 ((batch, voter) for voter in former),
             )
-            database.executemany(_UPSERT, ((batch, *row) for row in rows))
+            database.executemany(
+                _UPSERT, ((batch, *each, *row) for each, row in zip(changed, rows, strict=True))
+            )
         return batch or 0
 
     def begin_sending(self, token: str, now: float) -> None:

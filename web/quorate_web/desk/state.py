@@ -12,7 +12,6 @@ from babel.localtime import LOCALTZ
 
 from quorate_client import Client
 from quorate_common.system import LINUX
-from quorate_office.jobs.mail import BackgroundSender
 from quorate_office.jobs.runner import Runner
 from quorate_office.organisation import Organisation
 from quorate_office.roll.credentials import CODES_FILE, CodeList, open_codes
@@ -63,7 +62,6 @@ class DeskState(_TaskStates):
         default_factory=lambda: defaultdict(OfficerState)
     )
     jobs: Runner = field(default_factory=Runner)
-    sender: BackgroundSender | None = None
 
 
 def keep_recent(recent: dict[str, T], key: str, value: T) -> None:
