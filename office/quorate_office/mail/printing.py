@@ -169,9 +169,10 @@ def prepare_letters(client: Client | None, codes: CodeList, order: Order) -> Let
     if order.not_mailed:
         found = replace(found, letters=mailer.unreachable(name, found.letters))
     if not found.letters:
-        code = "letter-all-mailed" if has_voters else "letter-nobody"
         problem = f"{codes.path}: nobody on this list gets a letter; nothing was written"
-        raise NoLettersError(Message(problem, code=code, file=codes.path), found.others)
+        if has_voters:
+            raise NoLettersError(Message(problem, code="letter-all-mailed"), found.others)
+        raise NoLettersError(Message(problem, code="letter-nobody", file=codes.path), found.others)
     text = (order.words or mailer.words(name or "", Kind.INVITATION)).text
     mailing = Mailing(order.organisation, order.contact, sites, order.zone, ballot, text)
     return Letters(order, mailing, found, is_verified)
