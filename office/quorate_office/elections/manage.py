@@ -18,9 +18,9 @@ from quorate_client import (
 )
 from quorate_common.messages import Message
 from quorate_counting.decision import awaits_casting_vote
+from quorate_office.elections.closing import objection_to_closing
 from quorate_office.elections.drafting import election_or_empty
 from quorate_office.elections.refusals import Refused
-from quorate_office.meetings.guards import objection_to_closing
 from quorate_office.publishing import find_publication
 from quorate_office.sealed import actions
 from quorate_office.sealed.election_key import retire_key

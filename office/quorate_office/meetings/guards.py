@@ -1,58 +1,11 @@
-"""Steps that the nodes allow, and that are almost always the chair's mistake.
+"""Steps of a meeting that the nodes allow, and that are almost always the chair's mistake.
 
-The desk refuses an objection. The command line prints it, and asks if there is a terminal, so
-that scripts go on.
+`elections.closing` has the doubts about closing a vote.
 """
 
-from contextlib import suppress
-from typing import NamedTuple
-
-from quorate_client import Client, Meeting, MeetingVote, NotFound, VoteState
+from quorate_client import Meeting, MeetingVote, VoteState
 from quorate_common.messages import Message
 from quorate_counting.decision import check_quorum
-from quorate_office.weighting import withholding_warning
-from quorate_record.formats.meeting_vote import MIN_BALLOTS
-
-
-class Doubt(NamedTuple):
-    """A reason not to go on. Unless it `is_objection`, the desk lets the officer confirm."""
-
-    message: Message
-    is_objection: bool
-
-
-def doubt_about_closing(client: Client, vote: str) -> Doubt | None:
-    """Return an objection to closing a vote now, or else a warning that it withholds ballots."""
-    if objection := objection_to_closing(client, vote):
-        return Doubt(objection, is_objection=True)
-    warning = withholding_warning(client, vote)
-    return Doubt(warning, is_objection=False) if warning else None
-
-
-def objection_to_closing(client: Client, election: str) -> Message | None:
-    """Return why a meeting's open vote should not close yet. Other elections have no objection."""
-    vote = None
-    with suppress(NotFound):  # closing it reports that
-        if meeting := client.get_election(election).meeting:
-            vote = client.get_meeting(meeting).vote(election)
-    if vote is None or vote.state != VoteState.OPEN:
-        return None
-    if not vote.ballots:
-        return Message("nobody has voted, so this vote has no ballots", code="vote-without-ballots")
-    if vote.sealed and _withholds_all(client, vote):
-        return Message(
-            f"with fewer than {MIN_BALLOTS} ballots, a secret vote cannot be counted",
-            code="vote-too-few-ballots",
-            least=MIN_BALLOTS,
-        )
-    return None
-
-
-def _withholds_all(client: Client, vote: MeetingVote) -> bool:
-    return (
-        vote.ballots < MIN_BALLOTS
-        and client.get_sealed_election(vote.name, e=vote.sealed).definition.small == "withhold"
-    )
 
 
 def objection_to_ending(meeting: Meeting) -> Message | None:

@@ -29,8 +29,9 @@ from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.sentences import Translate, untranslated
 from quorate_counting.questions import Question
 from quorate_counting.rules import Majority
+from quorate_office.elections.closing import Doubt, doubt_about_closing
 from quorate_office.i18n import SOURCE_LANGUAGE
-from quorate_office.meetings.guards import Doubt, doubt_about_closing, lacks_quorum
+from quorate_office.meetings.guards import lacks_quorum
 from quorate_office.meetings.refusals import MeetingRefused, require
 from quorate_office.meetings.secret import open_secret_vote, prepare
 from quorate_office.publishing import fetch_publication

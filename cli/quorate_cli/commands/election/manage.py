@@ -39,8 +39,8 @@ from quorate_client import (
     new_request_id,
 )
 from quorate_office.elections import manage
+from quorate_office.elections.closing import doubt_about_closing
 from quorate_office.elections.drafting import election_or_empty
-from quorate_office.meetings.guards import doubt_about_closing
 from quorate_proto.signing.actions import ID_BYTES
 
 

@@ -31,6 +31,7 @@ from quorate_cli.output.outcomes import Rejected
 from quorate_cli.output.results import require_available, result_lines
 from quorate_client import Client, MeetingState, MeetingVote, VoteState
 from quorate_counting.publishing.export import write_json
+from quorate_office.elections.closing import Doubt
 from quorate_office.meetings import chairing, guards, secret, votes
 from quorate_office.publishing import fetch_publication
 
@@ -126,7 +127,7 @@ def close(
         _show_result(settings, client, vote, wait=True)
 
 
-def _accept(vote: str, doubt: guards.Doubt, *, yes: bool) -> bool:
+def _accept(vote: str, doubt: Doubt, *, yes: bool) -> bool:
     console.warn(doubt.message)
     confirm(f"Close {vote} anyway?", yes=yes or not in_terminal())
     return True

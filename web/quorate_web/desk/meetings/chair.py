@@ -20,7 +20,8 @@ from quorate_client import (
     VoteState,
 )
 from quorate_counting.decision import awaits_casting_vote
-from quorate_office.meetings import chairing, guards, secret, votes
+from quorate_office.elections.closing import Doubt
+from quorate_office.meetings import chairing, secret, votes
 from quorate_office.meetings.overview import CountedVote, Item, describe_vote
 from quorate_office.meetings.refusals import require
 from quorate_office.publishing import read_publication
@@ -144,7 +145,7 @@ async def close_vote(ctx: DeskContext) -> Response | None:
     meeting = await read_meeting(ctx)
     vote = votes.opened_vote(meeting, _vote_name(ctx))
 
-    def accepts(doubt: guards.Doubt) -> bool:
+    def accepts(doubt: Doubt) -> bool:
         return confirmed(ctx) and not doubt.is_objection
 
     counts = counts_of(ctx.desk)
