@@ -209,3 +209,17 @@ def test_phone_chair_projector_and_minutes_have_one_wording(
             check(desk.open(f"/{path}?{urlencode({'name': meeting.name})}"), path)
         desk.context.close()
     phone.context.close()
+
+
+def test_the_form_for_a_proxy_suggests_members(chromium: Browser, site: Council) -> None:
+    meeting, member = Assembly(site), site.someone()
+    with open_desk(site.cluster.folder.parent) as link:
+        desk = Window(chromium, link.partition("/#")[0], viewport=DESKTOP)
+        desk.page.goto(link)
+        desk.page.wait_for_selector(".sidebar")
+        page = desk.open(f"/meeting/proxies?{urlencode({'name': meeting.name})}")
+        expect(page.locator("#members option")).to_have_count(0)
+        page.fill("#holder", member.name)
+        expect(page.locator(f"#members option[value='{member.name}']")).to_have_count(1)
+        assert not desk.complaints
+        desk.context.close()

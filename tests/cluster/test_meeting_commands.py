@@ -111,7 +111,7 @@ def test_a_meeting_with_proxies_and_a_late_arrival_ends_in_its_minutes(run):
     assert run.cast("agm-1", 2, NO) == "NOT_ENTITLED"
     assert "is open, with 3 of 19" in run("meeting result agm", 3)
     assert "close it first" in run("meeting repeat agm 1", 3)
-    assert "1 to 500 bytes" in run("meeting annul agm 1 --reason ' ' --yes", 2)
+    assert "1 to 500 are allowed" in run("meeting annul agm 1 --reason ' ' --yes", 2)
     assert "Adopted: 2 yes, 1 no" in run("meeting close agm")
     assert "agm-1 is over" in run("meeting open agm 1", 3)
 

@@ -9,7 +9,7 @@ from quorate_counting.publishing.export import write_csv
 from quorate_counting.publishing.turnout import describe_turnout
 from quorate_counting.rules import Quorum, Threshold
 from quorate_office.meetings import votes
-from quorate_office.publishing import read_publication
+from quorate_office.publishing import find_publication, read_publication
 from quorate_office.roll.apply import RollUpdater
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.csv_import import Entry
@@ -81,9 +81,9 @@ def test_withheld_ballots_leave_no_decision_until_a_repeat_counts_them(club):
     assert client.get_undecided(name) == [votes.motion("Buy?").id]
     assert client.get_undecided(repeat) == []
     desk.press("End the meeting", {"sure": "yes"})
-    [shown] = votes.read_result(client, name).results
+    [shown] = find_publication(client, name).results
     assert client.delete_election(name)
-    assert votes.read_result(client, name).results == (shown,)
+    assert find_publication(client, name).results == (shown,)
 
     older = client.get_sealed_election(name)  # as a node of release 0.3 answers
     older.response.withheld_ballots = older.response.withheld_weight = 0
@@ -103,7 +103,7 @@ def test_a_tie_by_heads_goes_to_a_run_off_and_has_no_turnout_by_weight(club):
     assert "a run-off can decide it" in desk.press("Save", {"weighted": "no", "small": "withhold"})
     desk.press("Open the vote")
     name = club.vote("tie", (0, 0, 1, 1, 2), "It stands.")
-    publication = votes.read_result(client, name)
+    publication = find_publication(client, name)
     assert describe_turnout(publication) == ["5 of 7 voters voted (71.4%)."]
     assert b"weight of the ballots" not in write_csv(publication)
     assert not client.get_election(name).turnout.voted_weight

@@ -3,6 +3,7 @@
 import signal
 import time
 from contextlib import ExitStack
+from pathlib import Path
 from urllib.parse import urlencode
 
 import pytest
@@ -67,7 +68,9 @@ def test_an_old_tab_never_casts_for_the_next_user_of_the_browser(council: Counci
     assert "Receipt of your last ballot" not in meeting.enter(first).text
 
 
-def test_a_form_does_not_count_for_a_vote_that_was_reworded(council: Council) -> None:
+def test_a_form_does_not_count_for_a_vote_that_was_reworded(
+    council: Council, tmp_path: Path
+) -> None:
     meeting, member = Assembly(council), council.someone()
     meeting.admit(member)
     vote = meeting.open()
@@ -75,7 +78,7 @@ def test_a_form_does_not_count_for_a_vote_that_was_reworded(council: Council) ->
     new = draft_of(motion("Shall we sell the house?"))
 
     def reword(client: Client) -> None:
-        annul_vote(client, vote, "a mistake")
+        annul_vote(client, tmp_path, vote, "a mistake")
         old = client.get_meeting(meeting.name).vote(vote).draft.digest
         assert client.put_vote(meeting.name, new, name=vote, replaces=old)
         assert client.open_vote(meeting.name, vote)

@@ -46,10 +46,10 @@ def organisation_of(codes: Path | None, url: str | None) -> Organisation:
 
 def code_list(codes: Path | None) -> CodeList | None:
     """Return the code list, which a second officer may not have. Raises LocalError."""
-    path = codes or Path(CODES_FILE)
-    if codes is not None and not path.exists():
-        raise LocalError(f"{path}: no such file; `quorate roll import --codes` writes it")
-    return open_codes(path) if path.exists() else None
+    letters = open_codes(codes or Path(CODES_FILE))
+    if codes is not None and not letters.exists:
+        raise LocalError(f"{codes}: no such file; `quorate roll import --codes` writes it")
+    return letters if letters.exists else None
 
 
 def find_members(

@@ -11,7 +11,7 @@ from quorate_counting.publishing.publication import Publication
 from quorate_office.i18n import SOURCE_LANGUAGE
 from quorate_office.meetings.attendance import Attendee, attendees, by_name
 from quorate_office.meetings.participants import fixed_participants, forget_deleted, numbers_in
-from quorate_office.meetings.votes import read_result
+from quorate_office.publishing import find_publication
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory
 
@@ -101,7 +101,7 @@ def _record(
     excluded = tuple(sorted(names.get(each, str(each)) for each in vote.draft.excluded))
     record = VoteRecord(number, vote, excluded)
     if vote.state == VoteState.PUBLISHED:
-        return record._replace(publication=read_result(client, vote.name, language))
+        return record._replace(publication=find_publication(client, vote.name, language=language))
     if vote.state == VoteState.ANNULLED:
         return record._replace(annulled_because=client.get_election(vote.name).annulled_because)
     return record

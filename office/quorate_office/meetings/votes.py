@@ -14,30 +14,27 @@ from quorate_client import (
     ActionResult,
     CastBallotOutcome,
     Client,
-    GetResultsOutcome,
     Meeting,
     MeetingState,
     MeetingVote,
     SealedStage,
     VoteState,
 )
-from quorate_client.errors import UsageError, local_error
+from quorate_client.errors import local_error
 from quorate_common.messages import Message
 from quorate_counting.decision import runoff_candidates, runoff_question
 from quorate_counting.display import quoted
-from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.sentences import Translate, untranslated
 from quorate_counting.questions import Question
 from quorate_counting.rules import Majority
+from quorate_office.elections import manage
 from quorate_office.elections.closing import Doubt, doubt_about_closing
-from quorate_office.i18n import SOURCE_LANGUAGE
 from quorate_office.meetings.guards import lacks_quorum
 from quorate_office.meetings.refusals import MeetingRefused, require
 from quorate_office.meetings.secret import open_secret_vote, prepare
-from quorate_office.publishing import fetch_publication
+from quorate_office.publishing import find_publication
 from quorate_office.runoff import require_runoff
 from quorate_office.sealed import actions
-from quorate_record.action_types import MAX_REASON_BYTES
 from quorate_record.meetings import VoteDraft
 
 MAX_TITLE_CHARS = 120
@@ -197,32 +194,17 @@ def close_vote(
         return None
     if accepts and (doubt := doubt_about_closing(client, vote.name)) and not accepts(doubt):
         return doubt
-    act = client.close_election(vote.name)
+    act = manage.close(client, vote.name, despite_objection=True)
     if act.outcome != ActionOutcome.ELECTION_CLOSED:
         require(act)
     return None
 
 
-def annul_vote(client: Client, name: str, reason: str) -> None:
+def annul_vote(client: Client, folder: Path, name: str, reason: str) -> None:
     """Annul a vote. A plain one without ballots is prepared again. Raises MeetingRefused."""
-    reason = reason.strip()
-    if not 0 < len(reason.encode(errors="replace")) <= MAX_REASON_BYTES:
-        text = f"give a reason of 1 to {MAX_REASON_BYTES} bytes"
-        raise UsageError(Message(text, code="vote-reason"))
-    if e := client.get_election(name).sealed:
-        act = client.submit_action_once(*actions.annulment(e, reason))
-    else:
-        act = client.annul_election(name, reason=reason)
+    act = manage.annul(client, folder, name, reason.strip()).act
     if act.outcome != ActionOutcome.ELECTION_ANNULLED:
         require(act)
-
-
-def read_result(client: Client, name: str, language: str = SOURCE_LANGUAGE) -> Publication | None:
-    """Return the result of a vote that has been opened, once it is published."""
-    results = client.get_results(name)
-    if results.outcome != GetResultsOutcome.AVAILABLE:
-        return None
-    return fetch_publication(client, name, results, language=language)
 
 
 def runoff_name(vote: str) -> str:
@@ -241,7 +223,9 @@ def open_runoff(
     """Put a vote's run-off after it, and open that. Raises LocalError and MeetingRefused."""
     found = client.get_meeting(meeting)
     first = _closed_vote(found, which)
-    publication = read_result(client, first.name) if first.state == VoteState.PUBLISHED else None
+    publication = (
+        find_publication(client, first.name) if first.state == VoteState.PUBLISHED else None
+    )
     if publication is None:
         raise local_error(f"{first.name} has no result yet", code="vote-uncounted")
     require_runoff(publication)

@@ -13,8 +13,8 @@ from pathlib import Path
 from quorate_client import QuorateError
 from quorate_counting.publishing.sections import sections
 from quorate_counting.questions import MOTION_CHOICES
-from quorate_office.meetings import votes
 from quorate_office.meetings.audit import audit_meeting
+from quorate_office.publishing import find_publication
 from quorate_operations.demo.common import Demo, Display, Ledger, kill_leader
 from quorate_operations.demo.hall import MEETING, WEB_SERVERS, Hall, open_hall
 from quorate_operations.demo.plain import (
@@ -132,7 +132,7 @@ class _MeetingDemo(Demo):
         await hall.all_show(name, "result")
         answers = await ask_every_node(self.profile, name, within_s=AFTER_END_S)
         findings = await hall.chair(lambda client: audit_meeting(client, MEETING))
-        publication = await hall.chair(lambda client: votes.read_result(client, name))
+        publication = await hall.chair(lambda client: find_publication(client, name))
         outcomes = VoterOutcomes.of(ledger)
         vote = DemoReport(
             voters=members,

@@ -34,6 +34,7 @@ from quorate_counting.publishing.export import write_json
 from quorate_office.elections.closing import Doubt
 from quorate_office.meetings import chairing, guards, secret, votes
 from quorate_office.publishing import fetch_publication
+from quorate_office.roll.credentials import open_codes
 
 _POLL_S = 0.2
 _WAITS = {
@@ -234,7 +235,7 @@ def annul(
     with settings.client() as client:
         vote = votes.opened_vote(client.get_meeting(name), which)
         confirm(f"Annul {vote.name}, {vote.draft.title}? This cannot be undone.", yes=yes)
-        votes.annul_vote(client, vote.name, reason)
+        votes.annul_vote(client, Path(), vote.name, reason)
     document = {"meeting": name, "vote": vote.name, "outcome": "DONE"}
     console.print_result(document, f"annulled: {vote.name}", as_json=settings.json)
 
@@ -257,7 +258,7 @@ def end(
                 console.warn(objection)
             confirm(f"End {name}? Nobody can check in or vote afterwards.", yes=yes)
         folder = officer_folder(codes)  # `codes` may only name the folder
-        letters = None if codes and not codes.exists() else code_list(codes)
+        letters = open_codes(codes) if codes else code_list(None)
         is_new, uncounted = chairing.end_meeting(client, folder, letters, name, force=True)
     if uncounted:
         console.warn(

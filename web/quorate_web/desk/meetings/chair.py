@@ -20,6 +20,7 @@ from quorate_client import (
     VoteState,
 )
 from quorate_counting.decision import awaits_casting_vote
+from quorate_office.elections import decisions, manage
 from quorate_office.elections.closing import Doubt
 from quorate_office.meetings import chairing, secret, votes
 from quorate_office.meetings.overview import CountedVote, Item, describe_vote
@@ -163,7 +164,9 @@ async def close_vote(ctx: DeskContext) -> Response | None:
 @meeting_action("/meeting")
 async def publish(ctx: DeskContext) -> None:
     """Show a result that waits for the chair."""
-    require(await ctx.client.publish_results(form_value(ctx.filled, "vote"), act_id=ctx.action_id))
+    require(
+        await ctx.desk.run(lambda it: manage.publish(it, _vote_name(ctx), act_id=ctx.action_id))
+    )
 
 
 @meeting_action("/meeting")
@@ -171,7 +174,8 @@ async def annul(ctx: DeskContext) -> None:
     """Annul a vote, with a reason."""
     require_confirmed(ctx)
     name = votes.opened_vote(await read_meeting(ctx), _vote_name(ctx)).name
-    await ctx.desk.run(lambda it: votes.annul_vote(it, name, form_value(ctx.filled, "reason")))
+    reason = form_value(ctx.filled, "reason")
+    await ctx.desk.run(lambda client: votes.annul_vote(client, ctx.desk.folder, name, reason))
 
 
 @meeting_action("/meeting")
@@ -181,8 +185,8 @@ async def casting_vote(ctx: DeskContext) -> None:
     answer = form_value(ctx.filled, "answer")
     if answer not in {"yes", "no"}:
         raise DeskError(lazy("Choose how the chair has voted."))
-    yes = answer == "yes"
-    require(await ctx.client.give_casting_vote(name, question, yes=yes, act_id=ctx.action_id))
+    give = partial(decisions.give_casting_vote, yes=answer == "yes", act_id=ctx.action_id)
+    require(await ctx.desk.run(lambda client: give(client, name, question)))
 
 
 @meeting_action("/meeting")

@@ -23,7 +23,6 @@ TEXTS = {
     "vote-opening": lazy("This vote is not open yet. Wait, or annul it."),
     "vote-open": lazy("This vote is still open. Close it first."),
     "vote-over": lazy("This vote is over. You can repeat it."),
-    "vote-reason": lazy("Enter a reason in one or two sentences. Voters will see it."),
     "vote-without-ballots": lazy("Nobody has voted yet. To stop this vote, annul it."),
     "vote-too-few-ballots": lazy(
         "With fewer than %(least)s ballots, a secret vote cannot be counted. Wait for more, or "
