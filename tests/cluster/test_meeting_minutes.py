@@ -125,6 +125,17 @@ def test_the_proxy_of_an_interrupted_removal_is_not_announced_and_ends_in_the_mi
     assert proxy.ended_us
 
 
+def test_the_minutes_tell_namesakes_apart(client, club):
+    holder, excluded = (
+        add_member(client, club.letters, "Jo", group=club.name, member_number=own, namesake=True)
+        for own in ("30", "31")
+    )
+    club.proxy(club.cyn, holder)
+    assert client.put_vote(club.name, votes.draft_of(votes.motion("?"), excluded=[excluded.number]))
+    assert club.minutes().votes[0].excluded == ("Jo (31)",)
+    assert b"Jo (30)" in write_minutes(club.minutes())
+
+
 def test_a_meeting_that_ended_elsewhere_has_the_weights_of_its_end(client, club):
     presence = client.get_meeting(club.name).presence
     assert client.end_meeting(club.name)

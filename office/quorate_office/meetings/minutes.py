@@ -1,5 +1,6 @@
 """Collects what a meeting's minutes state: attendance, proxies, and each vote with its result."""
 
+from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
@@ -14,6 +15,7 @@ from quorate_office.meetings.participants import fixed_participants, forget_dele
 from quorate_office.publishing import find_publication
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory
+from quorate_proto.signing.confusables import name_key
 
 
 class VoteRecord(NamedTuple):
@@ -77,12 +79,25 @@ def read_minutes(
 ) -> Minutes:
     """Return a meeting's minutes. `letters` adds the members' own numbers. Raises NotFound."""
     meeting, attendance = read_attendance(client, folder, letters, name)
-    names = {each.member.number: each.member.display_name for each in attendance}
+    names = distinct_names(attendance)
     votes = [
         _record(client, number, vote, names, language)
         for number, vote in enumerate(meeting.votes, 1)
     ]
     return Minutes(meeting, attendance, votes, _officers(client, meeting))
+
+
+def distinct_names(attendance: Sequence[Attendee]) -> dict[int, str]:
+    """Return each attendee's and holder's name, by number. Namesakes get their member number."""
+    members = {each.member for each in attendance}
+    members |= {proxy.holder for each in attendance for proxy in each.proxies}
+    sharing = Counter(name_key(each.display_name) for each in members)
+    return {
+        each.number: f"{each.display_name} ({each.member_number})"
+        if each.member_number and sharing[name_key(each.display_name)] > 1
+        else each.display_name
+        for each in members
+    }
 
 
 def _officers(client: Client, meeting: Meeting) -> list[AuditLogEntry]:

@@ -11,7 +11,7 @@ from quorate_counting.publishing.sections import sections
 from quorate_office.i18n import SOURCE_LANGUAGE, translations
 from quorate_office.letters.mailing import LetterElection
 from quorate_office.letters.wording import Wording
-from quorate_office.meetings.minutes import Minutes
+from quorate_office.meetings.minutes import Minutes, distinct_names
 from quorate_office.meetings.weighting import describe_weighting
 
 
@@ -61,6 +61,7 @@ def write_minutes(
         meeting=meeting,
         members=presence.members,
         moment=moment,
+        names=distinct_names(minutes.attendance),
         number=wording.number,
         officers=minutes.officers,
         organisation=organisation.strip(),

@@ -156,9 +156,11 @@ async def give_proxy(ctx: DeskContext) -> Response:
     meeting = await read_meeting(ctx)
 
     def give(directory: Directory) -> list[Text]:
-        member, holder = _read_proxy(ctx, MeetingMembers(directory, meeting.terms))
+        members = MeetingMembers(directory, meeting.terms)
+        member, holder = _read_proxy(ctx, members)
+        unique = members.names([member.number, holder.number])
         warning = steps.give_proxy(directory, meeting.name, member, holder).warning
-        names = {"holder": holder.display_name, "member": member.display_name}
+        names = {"holder": unique[holder.number], "member": unique[member.number]}
         title = lazy("%(holder)s holds the proxy of %(member)s", **names)
         return [title, error_text(warning)] if warning else [title]
 
