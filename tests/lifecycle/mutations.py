@@ -114,6 +114,9 @@ MUTATIONS = {
             "each for each in roll if each.number in numbers",
         )
     ],
+    "proxy-outlives-killed-removal": [
+        _edit("quorate_web.desk", "if numbers - names.keys() and", "if False and")
+    ],
     "intents-stay-open": [
         _edit("quorate_office.roll", "if not is_nested:", "if False:"),
         _edit("quorate_office.roll", "if _unchecked_at(client, letters):", "if False:"),
@@ -126,7 +129,7 @@ MUTATIONS = {
         )
     ],
 }
-"""The last two show what kills and races find. A release has had each of the others."""
+"""The last three show what kills and races find. A release has had each of the others."""
 
 
 @contextmanager

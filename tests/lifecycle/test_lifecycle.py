@@ -54,6 +54,11 @@ FOUND = {
         "found:7 call_meeting:3 end_meeting:5 import_list:4",
         "minutes have changed",
     ),
+    "proxy-outlives-killed-removal": (
+        None,
+        "found:1 call_meeting:2 remove_member:39:killed",
+        "the proxies",
+    ),
     "intents-stay-open": (
         None,
         "found:7 " + " ".join(f"new_code:{each}:killed" for each in range(1, 5)),

@@ -11,7 +11,7 @@ import zxingcpp
 from starlette.exceptions import HTTPException
 from starlette.responses import JSONResponse, Response
 
-from quorate_client import LocalError
+from quorate_client import LocalError, MeetingState
 from quorate_office.meetings import door as steps
 from quorate_office.meetings.members import MeetingMembers, is_scanned
 from quorate_office.meetings.refusals import MeetingRefused
@@ -131,6 +131,9 @@ async def _show_proxies(ctx: DeskContext, errors: Sequence[FieldError] = ()) -> 
     meeting = await read_meeting(ctx, numbers=True)
     numbers = {number for each in meeting.proxies for number in (each.member, each.holder)}
     names = await read_names(ctx, meeting, numbers)
+    if numbers - names.keys() and meeting.state != MeetingState.ENDED:
+        await ctx.desk.run(lambda client: steps.end_stale_proxies(client, meeting.name))
+        meeting = await read_meeting(ctx, numbers=True)
     return show(
         ctx,
         "proxies.html",
