@@ -51,23 +51,20 @@ def announce_file(settings: Settings, file: Path, words_from: Path | None, *, ye
     with settings.client() as client:
         shown, is_done, warnings, seen = announcing.review(client, setup)
         is_held = bool(shown.key_holder)
-        if not (is_held and is_done):
-            warnings = [
-                *warnings,
-                *[ROLL_FROZEN_LATE if shown.late_roll else ROLL_FROZEN] * is_held,
-            ]
+        if is_new := not (is_held and is_done):
+            if is_held:
+                warnings = [*warnings, ROLL_FROZEN_LATE if shown.late_roll else ROLL_FROZEN]
             lines = sealed_definition_lines(shown, frozen=not is_held)
             console.print_preview(*lines, as_json=settings.json)
             console.warn(*warnings)
             confirm(f"Announce {shown.title}? It can't be changed afterwards.", yes=yes)
-            key = setups.key_of(setup)
-            passphrase = _read_passphrase(words_from) or (
-                _ask_passphrase(key.read()) if key else ""
-            )
+            passphrase = _read_passphrase(words_from)
+            if not passphrase and (key := setups.key_of(setup)):
+                passphrase = _ask_passphrase(key.read())
         with interrupt_hint(["election", "list", *settings.flags()]):
             done = announcing.announce(client, setup, passphrase, seen=seen, makes_key=True)
     require_done(done.act)
-    _print_announcement(settings, file.parent, done, warnings, is_new=not (is_held and is_done))
+    _print_announcement(settings, file.parent, done, warnings, is_new=is_new)
 
 
 def _print_announcement(
