@@ -48,7 +48,7 @@ def test_the_desk_repairs_an_empty_store_and_makes_missing_codes(tmp_path):
 
 def test_a_hosted_desk_starts_with_an_empty_store_and_serves_after_the_repair(tmp_path):
     (tmp_path / "office.sqlite").touch()
-    [port] = free_ports(1)
+    port = free_ports(1)
     url = f"http://localhost:{port}"
     words = ["desk", "--public-url", url, "--listen", f"127.0.0.1:{port}"]
     command = [programs.installed("quorate"), *words]
