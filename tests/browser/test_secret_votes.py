@@ -65,6 +65,10 @@ def audited(hall, record, charter):
     return read.outcome.questions[0]["counts"]
 
 
+def close(hall, vote):
+    votes.close_vote(hall.client, hall.client.get_meeting(hall.name).vote(vote))
+
+
 def test_phones_vote_and_another_machine_takes_over(chromium, run, served, hall, tmp_path):
     client, site = served
     charter = run(secret.prepare, client, hall.folder, hall.name)
@@ -89,7 +93,7 @@ def test_phones_vote_and_another_machine_takes_over(chromium, run, served, hall,
         assert phone("cast", "dan", [0]) == {"outcome": "NOT_ENTITLED"}
         assert phone("cast", "flo", [0]) == {"outcome": "COUNTED"}
         assert phone("verify", "flo") == "not-yet"
-        run(votes.close_vote, client, vote)
+        run(close, hall, vote)
         assert phone("cast", "bob", [0]) == {"outcome": "ELECTION_CLOSED"}
 
         first, hall.folder = hall.folder, tmp_path / "second"
@@ -110,7 +114,7 @@ def test_phones_vote_and_another_machine_takes_over(chromium, run, served, hall,
 
     empty = run(hall.prepare, MOTION)
     run(hall.open, empty)
-    run(votes.close_vote, client, empty)
+    run(close, hall, empty)
     assert run(audited, hall, run(hall.count, empty), charter) == [0, 0, 0]
     assert run(client.end_meeting, hall.name)
     for folder in (first, hall.folder):
@@ -127,7 +131,7 @@ def test_the_chair_learns_that_the_charters_nodes_are_gone(run, hall, monkeypatc
     vote = run(hall.prepare, MOTION)
     with pytest.raises(LocalError, match="annul it and vote openly"):
         run(hall.open, vote)
-    run(votes.annul_vote, hall.client, vote, "The servers were replaced")
+    run(votes.annul_vote, hall.client, hall.folder, vote, "The servers were replaced")
     assert run(hall.client.end_meeting, hall.name)
 
 
@@ -164,7 +168,7 @@ def test_tellers_open_each_vote_with_one_click(chromium, run, served, hall):
         run(hall.open, vote)
         for name in ("ada", "bob", "flo"):
             assert run(hall.cast, vote, name, choice).is_cast
-        run(votes.close_vote, client, vote)
+        run(close, hall, vote)
         tom.sees("It is the turn of Tess")
         assert run(hall.advance, vote) == (False, "teller", "Tess")
         tess.reads("Ballots to open: 3. Members who could vote: 4.")
