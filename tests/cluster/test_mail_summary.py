@@ -27,6 +27,8 @@ from quorate_office.organisation import Organisation
 from quorate_office.roll.credentials import CodeList, open_codes
 from quorate_office.roll.members import add_member, edit_member, reissue_code, remove_member
 from quorate_office.store.database import Store
+from quorate_proto.v1.roll_pb2 import ListVotersRequest
+from quorate_proto.v1.roll_pb2_grpc import RollServiceStub
 from support.cluster import LocalCluster, eventually
 from support.mail_server import MailServer, text_of
 
@@ -43,13 +45,19 @@ def server():
 
 
 @pytest.fixture
-def client(tmp_path, monkeypatch, server):
+def cluster(tmp_path):
+    with LocalCluster(tmp_path / "cluster", nodes=1) as running:
+        yield running
+
+
+@pytest.fixture
+def client(tmp_path, monkeypatch, cluster, server):
     """The registrar of an open election, in a folder with the codes and a mail account."""
     monkeypatch.chdir(tmp_path)
     rows = [f"M{at:03},members,m{at}@example.org" for at in range(MEMBERS)]
     rows += ["Paper,members,", "Guest,guests,guest@example.org"]
     Path("members.csv").write_text("\n".join(("name,group,email", *rows)))
-    with LocalCluster(tmp_path / "cluster", nodes=1), Client(tmp_path / "cluster") as connected:
+    with Client(cluster.folder) as connected:
         assert main(["roll", "import", "members.csv", f"--codes={CODES}", "--cluster=cluster"]) == 0
         ends = int((datetime.now(UTC) + timedelta(days=9)).timestamp()) * 10**6
         question = {"id": "1", "text": "Who?", "choices": ["Ann", "Bo"], "method": "plurality"}
@@ -173,6 +181,20 @@ def test_pages_letters_and_a_resend_do_not_cost_the_whole_roll(client, server, m
     with little_work(client, monkeypatch):
         letters = prepare_letters(client, open_codes(CODES), order).found.letters
     assert [each.name for each in letters] == ["Paper"]
+
+
+def test_those_who_voted_are_paged_without_the_rest_of_the_roll(client, cluster):
+    for name in ("M150", "M003", "M199", "M020", "M070"):
+        by = client.voter_by_code(name, open_codes(CODES)[name].code)
+        client.cast_vote("board", [[0]], by=by)
+    remove_member(client, "M020")
+    request, pages = ListVotersRequest(voted_in="board", page_size=2), []
+    with cluster.officer_channel("n1", "registrar") as channel:
+        while request.page_token or not pages:
+            page = RollServiceStub(channel).ListVoters(request)
+            pages.append([each.name for each in page.voters])
+            request.page_token = page.next_page_token
+    assert pages == [["M003", "M070"], ["M150", "M199"]]
 
 
 def test_a_code_that_is_replaced_during_a_run_is_not_sent(client, server):

@@ -387,6 +387,8 @@ class Application(AdminApplication):
             election = state.elections.get(name)
             if election is None or election.box.is_sealed or election.deletion is not None:
                 return None
+            if not numbers:
+                return state.roll.page_of(election.participation.keys_after(after), size)
             page = queries.list_voters(state, after, size, numbers)
             voted = [voter for voter in page.records if voter.name in election.participation]
             return Page(voted, page.next_after)

@@ -78,6 +78,11 @@ class SortedView(Mapping[str, V]):
             for name in names[start:]:
                 yield chunk[name]
 
+    def keys_after(self, key: str) -> Iterator[str]:
+        """Yield the keys that come after `key`, in order."""
+        for chunk in self._chunks[bisect_right(self._bounds, key) - 1 :]:
+            yield from (name for name in sorted(chunk) if name > key)
+
     def unordered(self) -> Iterator[V]:
         """Yield every value, much faster than in order. Replicas differ in the order."""
         for chunk in self._chunks:

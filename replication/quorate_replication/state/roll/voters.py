@@ -418,7 +418,14 @@ class Roll:
 
     def page(self, after: str, size: int) -> Page[Voter]:
         """Return up to `size` registered voters whose names come after `after`, in order."""
-        entries = ((packed, unpack(packed)) for packed in self._voters.after(after))
+        return self._page(self._voters.after(after), size)
+
+    def page_of(self, names: Iterable[str], size: int) -> Page[Voter]:
+        """Like `page`, for the voters who have one of some sorted names."""
+        return self._page(filter(None, map(self._voters.get, names)), size)
+
+    def _page(self, voters: Iterable[bytes], size: int) -> Page[Voter]:
+        entries = ((packed, unpack(packed)) for packed in voters)
         return paginate(
             ((voter.name, voter, len(packed)) for packed, voter in entries),
             size,
