@@ -35,7 +35,8 @@ TICK_S = 0.2
 
 Usage = tuple[float, float]
 """CPU seconds, and peak memory in MB."""
-Importer = Callable[[], Usage]
+Steps = tuple[Callable[[], Usage], Callable[[], Usage] | None]
+"""The import, and a look at the list of members. The first one builds the desk's index."""
 
 
 def main() -> None:
@@ -78,19 +79,20 @@ def _measure(through: str, voters: int, nodes: int) -> Iterator[tuple[str, list[
         f"{GIVEN[at % 7]} Family{at},m{at}@example.org,{at + 1},members" for at in range(voters)
     )
     members = "\n".join(["name,email,member number,group", *rows])
-    lists = {"first": members, "again": members.replace(",m1@", ",moved@")}
     with (
         tempfile.TemporaryDirectory() as scratch,
         LocalCluster(Path(scratch) / "cluster", nodes=nodes) as cluster,
-        INTERFACES[through](Path(scratch)) as run,
+        INTERFACES[through](Path(scratch)) as (run, look),
         ThreadPoolExecutor() as pool,
     ):
-        for name, text in lists.items():
+        steps = [("first", run), ("next page", look), ("again", run)]
+        for name, step in (each for each in steps if each[1]):
+            text = members.replace(",m1@", ",moved@") if name == "again" else members
             Path(scratch, "members.csv").write_text(text, "utf-8")
             over, began = threading.Event(), time.monotonic()
             wait = pool.submit(_longest_wait, cluster, over)
             try:
-                usage = run()
+                usage = step()
             finally:
                 over.set()
             yield f"{through}, {name}", [time.monotonic() - began, *usage, wait.result()]
@@ -106,7 +108,7 @@ def _longest_wait(cluster: LocalCluster, over: threading.Event) -> float:
 
 
 @contextmanager
-def _command(folder: Path) -> Generator[Importer]:
+def _command(folder: Path) -> Generator[Steps]:
     def run() -> Usage:
         command = [*QUORATE, "roll", "import", "members.csv", "--codes=letters.csv", "--json"]
         with subprocess.Popen(command, cwd=folder, stdout=subprocess.DEVNULL) as process:
@@ -115,11 +117,11 @@ def _command(folder: Path) -> Generator[Importer]:
             sys.exit("the import failed")
         return usage.ru_utime + usage.ru_stime, usage.ru_maxrss * 1024 / 1e6
 
-    yield run
+    yield run, None
 
 
 @contextmanager
-def _desk(folder: Path) -> Generator[Importer]:
+def _desk(folder: Path) -> Generator[Steps]:
     def run() -> Usage:
         before, _ = _usage(desk.pid)
         browser.post("/roll/upload", files={"file": (folder / "members.csv").read_bytes()})
@@ -133,6 +135,11 @@ def _desk(folder: Path) -> Generator[Importer]:
             time.sleep(TICK_S)
         if "Your members are imported" not in browser.get("/roll/progress").text:
             sys.exit("the import failed")
+        after, peak = _usage(desk.pid)
+        return after - before, peak
+
+    def list_members() -> Usage:
+        before, _ = _usage(desk.pid)
         browser.get("/roll").raise_for_status()
         after, peak = _usage(desk.pid)
         return after - before, peak
@@ -144,7 +151,7 @@ def _desk(folder: Path) -> Generator[Importer]:
             options = {"headers": {"Origin": address}, "follow_redirects": True, "timeout": 600}
             with httpx2.Client(base_url=address, **options) as browser:
                 browser.post("/open", data={"secret": secret}, follow_redirects=False)
-                yield run
+                yield run, list_members
         finally:
             desk.terminate()
 

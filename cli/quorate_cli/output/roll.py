@@ -1,10 +1,10 @@
 """Output of `quorate roll import`: the differences between a file and the roll."""
 
 from collections.abc import Iterator, Mapping, Sequence
-from shlex import quote
 
 from quorate_cli.output import console
 from quorate_client import PutRollBatchOutcome
+from quorate_common.system import quote_word
 from quorate_counting.display import quoted
 from quorate_counting.formats.model import listing
 from quorate_office.roll.findings import summarize
@@ -30,8 +30,8 @@ def counted(number: int, what: str) -> str:
 
 def as_flags(last: Remembered) -> str:
     """Return remembered columns and filters as options."""
-    flags = [f"--map {quote(f'{field}={title}')}" for field, title in last.named.items()]
-    return " ".join([*flags, *(f"--where {quote(str(each))}" for each in last.filters)])
+    flags = [f"--map {quote_word(f'{field}={title}')}" for field, title in last.named.items()]
+    return " ".join([*flags, *(f"--where {quote_word(str(each))}" for each in last.filters)])
 
 
 def print_findings(plan: Plan, *, with_columns: bool) -> None:

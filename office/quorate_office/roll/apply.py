@@ -170,16 +170,20 @@ class RollUpdater:
         """Return the voters who stay on the roll, and whose valid code is not in the code list."""
         exempt = {entry.name for entry in plan.known if entry.keys}
         exempt.update(voter.name for voter in plan.absent if remove)
-        voters = [v for v in roll if v.number and not v.own_keys and v.name not in exempt]
+        voters = {
+            v.name: v
+            for v in roll
+            if v.number and not v.own_keys and v.name not in exempt
+            if v.group != sample_members.GROUP
+        }
         if self.letters is None or not voters:
             return []
         cluster = self.client.get_roll_head().cluster
-        return [
-            voter
-            for voter in voters
-            if voter.group != sample_members.GROUP
-            if code_state(voter, self.letters.get(voter.name), cluster) in _WITHOUT_CODE
-        ]
+        for letter in self.letters:
+            voter = voters.get(letter.name)
+            if voter and code_state(voter, letter, cluster) not in _WITHOUT_CODE:
+                del voters[letter.name]
+        return list(voters.values())
 
     def replace_after(self, plan: Plan, voters: Iterable[Voter]) -> RollChanged:
         """Replace codes after a plan was applied. Voters new to the code list get their details.

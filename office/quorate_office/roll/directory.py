@@ -184,7 +184,10 @@ class Directory:
             WHERE (name_hash = ? OR email_hash = ? OR number_hash = ? OR login_hash = ?)
             AND +list = ? ORDER BY +login"""
         rows = self.store.query(sql, (*trait_hashes(name, email, member_number, name), self.list))
-        return [Person._make((*known, voter and Voter.FromString(voter))) for *known, voter in rows]
+        return [
+            Person(login, shown, at, number, raw and Voter.FromString(raw))
+            for login, shown, at, number, raw in rows
+        ]
 
     def unused_login_id(self, name: str) -> str:
         """Return a login id for a new member."""

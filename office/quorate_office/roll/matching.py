@@ -13,6 +13,7 @@ Rule 4. A removed voter who returns gets their former login id, and so no second
 
 from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from functools import cached_property
 from itertools import count, islice
 from typing import NamedTuple
 
@@ -39,6 +40,9 @@ class Person(NamedTuple):
     email: str
     member_number: str
     voter: Voter | None
+    is_listed: bool = False
+    """Whether the code list has them."""
+    has_code: bool = False
 
 
 class Doubt(NamedTuple):
@@ -89,19 +93,25 @@ def assumed_same(entry: Entry, person: Person) -> Finding:
 
 def person_of(voter: Voter, letter: Letter | None) -> Person:
     """Combine a voter's entries on the roll and in the code list."""
-    letter = letter or Letter(voter.number, voter.name, voter.group, voter.weight, "", "")
-    name = letter.shown_as or voter.display_name or letter.name
-    return Person(letter.name, name, letter.email, letter.member_number, voter)
+    if letter is None:
+        return Person(voter.name, voter.display_name or voter.name, "", "", voter)
+    return _listed(letter, letter.shown_as or voter.display_name or letter.name, voter)
+
+
+def _listed(letter: Letter, name: str, voter: Voter | None) -> Person:
+    details = letter.name, name, letter.email, letter.member_number, voter
+    return Person(*details, is_listed=True, has_code=bool(letter.code))
 
 
 def known_people(roll: Iterable[Voter], letters: Iterable[Letter]) -> list[Person]:
     """Return the voters, and then those who were removed or whose import was interrupted."""
-    listed = {letter.name: letter for letter in letters}
-    people = [person_of(voter, listed.pop(voter.name, None)) for voter in roll]
-    return people + [
-        Person(each.name, each.display_name, each.email, each.member_number, None)
-        for each in listed.values()
-    ]
+    people = {(each := person_of(voter, None)).login_id: each for voter in roll}
+    for letter in letters:
+        voter = people[letter.name].voter if letter.name in people else None
+        people[letter.name] = (
+            person_of(voter, letter) if voter else _listed(letter, letter.display_name, None)
+        )
+    return list(people.values())
 
 
 def typo_variants(name: str) -> set[str]:
@@ -177,6 +187,7 @@ class _Traits:
 
 
 _Check = Callable[[int, int], bool]
+_Indexed = Iterable[tuple[int, _Traits]]
 
 
 class Matcher:
@@ -192,14 +203,23 @@ class Matcher:
         answers: Mapping[int, str] | None = None,
     ) -> None:
         self._entries, self._people = entries, people
-        self._lines = {at: _Traits(e) for at, e in enumerate(entries) if people and e.name}
-        self._left = {at: _Traits(person) for at, person in enumerate(people)}
-        self._on_roll = {person.login_id for person in people if person.voter}
+        lines = ((at, _Traits(e)) for at, e in enumerate(entries) if people and e.name)
         self.found: dict[int, Person] = {}
         """The person of each line that has one."""
+        if not any(each.number for each in entries):  # most of a long list needs no more than this
+            pairs = self._pairs(lines, enumerate(map(_Traits, people)), ("number", "name"))
+            self.found = {line: people[at] for line, at in pairs}
+        taken = {each.login_id for each in self.found.values()}
+        self._left = {at: _Traits(p) for at, p in enumerate(people) if p.login_id not in taken}
+        unmatched = (each for each in enumerate(entries) if each[0] not in self.found)
+        self._lines = {at: _Traits(entry) for at, entry in unmatched if people and entry.name}
         self.unanswered: dict[int, Doubt] = {}
         self._match()
         self._settle(answers or {})
+
+    @cached_property
+    def _on_roll(self) -> set[str]:
+        return {person.login_id for person in self._people if person.voter}
 
     def _match(self) -> None:
         self._pair(("roll_number",), self._has_no_other_login_id)
@@ -231,15 +251,25 @@ class Matcher:
 
     def _pair(self, fields: Sequence[str], allows: _Check | None = None) -> None:
         """Match those who alone share these values (rule 2)."""
-        if not self._left or not (lines := _owners(self._lines.items(), fields)):
-            return
-        left = self._left.items()
-        voters = _owners((each for each in left if self._people[each[0]].voter), fields)
-        others = _owners((each for each in left if not self._people[each[0]].voter), fields)
-        for values, line in lines.items():
-            at = voters[values] if values in voters else others.get(values)
-            if line is not None and at is not None and (not allows or allows(line, at)):
-                self._join(line, at)
+        if self._lines and self._left:
+            for line, at in self._pairs(self._lines.items(), self._left.items(), fields):
+                if allows is None or allows(line, at):
+                    self._join(line, at)
+
+    def _pairs(
+        self, lines: _Indexed, people: _Indexed, fields: Sequence[str]
+    ) -> Iterator[tuple[int, int]]:
+        """Yield lines with the one voter who shares their values, or else the one former voter."""
+        line_of = _owners(_keys(lines, fields))
+        voters, others = dict[int, int | None](), dict[int, int | None]()
+        for key, at in _keys(people, fields) if line_of else ():
+            if (line := line_of.get(key)) is not None:
+                owners = voters if self._people[at].voter else others
+                owners[line] = None if line in owners else at
+        del line_of
+        for line in sorted(voters | others if others else voters):
+            if (only := voters.get(line, others.get(line))) is not None:
+                yield line, only
 
     def _has_no_other_login_id(self, line: int, at: int) -> bool:
         name = self._entries[line].name
@@ -344,9 +374,8 @@ class Matcher:
         return not self._numbers_agree(line, at) and (is_partial or has_moved)
 
 
-def _owners(traits: Iterable[tuple[int, _Traits]], fields: Sequence[str]) -> dict[str, int | None]:
-    """Return who has each combination of values, or None if several have it."""
-    owners = dict[str, int | None]()
+def _keys(traits: _Indexed, fields: Sequence[str]) -> Iterator[tuple[str, int]]:
+    """Yield those who have all of these fields, after one text for their values."""
     for at, each in traits:
         key = ""
         for field in fields:
@@ -354,7 +383,14 @@ def _owners(traits: Iterable[tuple[int, _Traits]], fields: Sequence[str]) -> dic
                 break
             key += repr(value)
         else:
-            owners[key] = None if key in owners else at
+            yield key, at
+
+
+def _owners(keys: Iterable[tuple[str, int]]) -> dict[str, int | None]:
+    """Return who has each key, or None if several have it."""
+    owners = dict[str, int | None]()
+    for key, at in keys:
+        owners[key] = None if key in owners else at
     return owners
 
 

@@ -15,6 +15,7 @@ import uvicorn
 from quorate_client import Client, LocalError, Profile
 from quorate_client.files.io import write_file
 from quorate_common.browser import open_privately
+from quorate_common.memory import reuse_freed_memory
 from quorate_web.desk import jobs
 from quorate_web.desk.app import make_desk
 from quorate_web.desk.auth import DeskSecret
@@ -28,6 +29,7 @@ LOOPBACK = "127.0.0.1"
 
 def main(arguments: list[str] | None = None) -> int:
     """Serve the desk until Ctrl-C; return the exit status."""
+    reuse_freed_memory()
     parser = argparse.ArgumentParser(prog="quorate desk")
     parser.add_argument("--cluster", required=True, type=Path)
     parser.add_argument("--port", type=int, default=0)

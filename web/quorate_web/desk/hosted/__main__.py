@@ -15,6 +15,7 @@ from quorate_client import Client, LocalError
 from quorate_client.errors import UsageError
 from quorate_client.files.io import writing
 from quorate_common.address import parse_address
+from quorate_common.memory import reuse_freed_memory
 from quorate_common.messages import message_of
 from quorate_common.process import prepare_process
 from quorate_office.accounts.address import check_apart, host_of, parse_origin, parse_public_url
@@ -35,6 +36,7 @@ _THIS_MACHINE = ("127.0.0.0/8", "::1")
 
 def main(arguments: list[str] | None = None) -> int:
     """Serve the desk until SIGTERM or Ctrl-C; return the exit status."""
+    reuse_freed_memory()
     parser = argparse.ArgumentParser(prog="quorate desk")
     parser.add_argument("--cluster", required=True, type=Path)
     parser.add_argument("--public-url", required=True)

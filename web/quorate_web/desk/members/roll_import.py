@@ -216,7 +216,7 @@ async def preview_import(ctx: DeskContext) -> Response:
     own.previews.clear()
     try:
         preview = await desk.run(
-            lambda client: importing.preview_import(client, _codes(desk), file.read(desk), choices)
+            lambda client: importing.preview_import(client, desk.codes(), file.read(desk), choices)
         )
     except LocalError as failure:
         return await _ask_for_columns(ctx, file, _field_error(failure))
@@ -250,11 +250,6 @@ async def _show_plan(ctx: DeskContext, file: _Upload, preview: importing.Preview
         most=MAX_SHOWN,
         preview=preview,
     )
-
-
-def _codes(desk: DeskSite) -> CodeList:
-    """Read the whole code list at once. An import needs nearly every entry."""
-    return CodeList(desk.letters, background=True)
 
 
 def _field_error(error: LocalError) -> FieldError:
@@ -316,9 +311,10 @@ def _start(desk: DeskSite, preview: importing.Preview, filled: FormFields) -> Im
     )
 
     def work(progress: Callable[[int], None]) -> importing.Imported:
+        letters = CodeList(desk.letters, background=True)  # whole, since it needs every entry
         with desk.connect() as client:
             done = importing.apply_import(
-                client, _codes(desk), preview, recoded, new_people=new_people, progress=progress
+                client, letters, preview, recoded, new_people=new_people, progress=progress
             )
         if done.new_codes.done:
             job.resends = sender_of(desk).send_new_codes({voter.name for voter in recoded})

@@ -1,0 +1,21 @@
+"""Keeps a long-running process small."""
+
+import ctypes
+from contextlib import suppress
+
+from quorate_common.system import LINUX
+
+_M_MMAP_THRESHOLD, _M_ARENA_MAX = -3, -8
+_LARGE_BYTES = 128 << 10
+
+
+def reuse_freed_memory() -> None:
+    """Let all threads share one heap, and return large blocks at once. Call it before any thread.
+
+    With glibc each thread keeps what it has freed, so the peaks of their work would add up.
+    """
+    if LINUX:
+        with suppress(AttributeError):  # another C library
+            mallopt = ctypes.CDLL(None).mallopt
+            mallopt(_M_ARENA_MAX, 1)
+            mallopt(_M_MMAP_THRESHOLD, _LARGE_BYTES)
