@@ -213,6 +213,13 @@ def test_the_key_of_an_announced_election_survives_a_thaw(client, tmp_path):
     finish(client, setup)
 
 
+def test_a_thaw_before_the_freeze_is_refused_and_keeps_the_trustees_links(client, tmp_path):
+    links = (relay := invite(client, setup := write(tmp_path, TRUSTEES))).links()
+    assert setups.thaw(client, setup).outcome == ActionOutcome.ACT_REFUSED
+    assert relay.links() == links
+    assert setup.draft() is not None
+
+
 def test_only_the_reviewed_file_is_announced_and_only_with_a_saved_key(client, tmp_path):
     seen = announcing.review(client, setup := write(tmp_path)).seen
     with pytest.raises(LocalError, match="first make its key"):
@@ -237,6 +244,7 @@ def test_links_are_in_the_store_and_an_old_file_of_them_is_taken_up(client, tmp_
 
 def test_links_go_with_the_elections_file_once_nobody_needs_them(client, tmp_path):
     relay = invite(client, setup := write(tmp_path, TRUSTEES))
+    announcing.freeze(client, setup)
     setup.file.unlink()
     relay.advance(client)
     assert relay.is_used

@@ -92,9 +92,9 @@ def thaw(client: Client, setup: SetupFolder, *, discard: bool = False) -> Action
                 _clear(client, setup, election_id)
             elif act.outcome != ActionOutcome.ACT_REFUSED or _is_logged(client, "freeze", setup):
                 return act  # frozen, and yet refused: it is announced
-            elif begun is None:
+            elif begun is None and (discard or setup.is_held):
                 _clear(client, setup, election_id)
-            elif discard or begun.cluster == client.get_roll_head().cluster:
+            elif begun and (discard or begun.cluster == client.get_roll_head().cluster):
                 setup.clear()  # frozen on another cluster, or before a restore: rule 4
             else:
                 return act
