@@ -12,6 +12,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from enum import StrEnum, auto
 from hashlib import blake2b
 from itertools import islice
+from threading import Lock
 from typing import TypeVar
 
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
@@ -19,7 +20,7 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from quorate_client import Client
 from quorate_office.roll.codes_file import Letter
 from quorate_office.roll.csv_import import member_number_key
-from quorate_office.roll.stored_codes import StoredCodes
+from quorate_office.roll.stored_codes import ENTRY, StoredCodes
 from quorate_proto.signing.codes import derive_seeds
 from quorate_proto.signing.confusables import name_key, visual_form
 from quorate_proto.signing.roll import MAX_LISTED_NUMBERS
@@ -30,6 +31,8 @@ T = TypeVar("T")
 PAGE_SIZE = MAX_LISTED_NUMBERS
 _MAX_FOLLOWED_ROWS = 50  # each may have 500 changes, and all are read at once
 _ATTEMPTS = 3
+_LISTING = Lock()
+"""Only saves work: a desk's pages and jobs would each index the same long import."""
 
 
 class CodeState(StrEnum):
@@ -98,10 +101,24 @@ def mark_stale(codes: StoredCodes, numbers: Iterable[int]) -> None:
     """Note changes of voters that the roll's log does not have."""
     with codes.store.transaction(sync=False) as database:
         database.executemany(
-            """INSERT OR IGNORE INTO stale_members
+            """INSERT OR IGNORE INTO stale_members (list, login)
             SELECT list, login FROM members WHERE number = ? AND +list = ?""",
             ((number, codes.name) for number in numbers),
         )
+
+
+def mark_valid(codes: StoredCodes, valid: Iterable[tuple[Voter, Letter]]) -> None:
+    """Note codes that the roll accepts, so that indexing them need not derive their keys again."""
+    with codes.store.transaction(sync=False) as database:
+        database.executemany(
+            "UPDATE stale_members SET proof = ? WHERE list = ? AND login = ?",
+            ((_proof(voter, letter), codes.name, letter.name) for voter, letter in valid),
+        )
+
+
+def _proof(voter: Voter, letter: Letter) -> bytes:
+    pair = f"{voter.number} {letter.number} {letter.code}".encode() + voter.public_key
+    return blake2b(pair, digest_size=16).digest()
 
 
 class RollCopy:
@@ -144,7 +161,8 @@ class RollCopy:
         with self._store.transaction(sync=False) as database:
             for table in ("members", "member_counts"):
                 database.execute(f"DELETE FROM {table} WHERE list = ?", (self._list,))  # noqa: S608
-            sql = "INSERT OR IGNORE INTO stale_members SELECT list, login FROM codes WHERE list = ?"
+            sql = """INSERT OR IGNORE INTO stale_members (list, login)
+                SELECT list, login FROM codes WHERE list = ?"""
             database.execute(sql, (self._list,))
             self._set_rows(0)
 
@@ -165,6 +183,10 @@ class RollCopy:
             self._set_rows(self._head.rows)
 
     def _list_all(self) -> None:
+        with _LISTING:
+            self._copy_all()
+
+    def _copy_all(self) -> None:
         sql = "SELECT login FROM members WHERE list = ? AND voter IS NOT NULL"
         unseen = {login for (login,) in self._store.query(sql, (self._list,))}
         for page in in_pages(self._client.list_voters(page_size=PAGE_SIZE)):
@@ -193,20 +215,32 @@ class RollCopy:
         if not voters:
             return
         with self._store.transaction(sync=False) as database:
-            keys = [(login, self._list) for login in voters]
+            keys, chosen = (
+                [(each, self._list) for each in voters],
+                (json.dumps([*voters]), self._list),
+            )
+            sql = "SELECT {} FROM json_each(?) CROSS JOIN {} ON login = value WHERE list = ?"
+            listed = database.execute(sql.format(ENTRY, "codes"), chosen)
+            letters = {each.name: each for each in map(Letter._make, listed)}
+            proofs = {
+                each for (each,) in database.execute(sql.format("proof", "stale_members"), chosen)
+            }
             database.executemany("DELETE FROM members WHERE login = ? AND list = ?", keys)
             database.executemany("DELETE FROM stale_members WHERE login = ? AND list = ?", keys)
-            rows = (self._row(voter, self._codes.get(login)) for login, voter in voters.items())
+            rows = (self._row(voter, letters.get(login), proofs) for login, voter in voters.items())
             database.executemany(f"INSERT INTO members VALUES (?{', ?' * 16})", filter(None, rows))  # noqa: S608
 
-    def _row(self, voter: Voter | None, letter: Letter | None) -> tuple[object, ...]:
+    def _row(
+        self, voter: Voter | None, letter: Letter | None, proofs: set[bytes]
+    ) -> tuple[object, ...]:
         if (who := voter or letter) is None:
             return ()
         email, number = (letter.email, letter.member_number) if letter else ("", "")
         name = (letter and letter.shown_as) or (voter and voter.display_name) or who.name
+        is_valid = voter and letter and not voter.own_keys and _proof(voter, letter) in proofs
         return (
             *(self._list, who.name, who.number, who.group, who.weight or 1, name, email, number),
-            code_state(voter, letter, self._head.cluster),
+            CodeState.VALID if is_valid else code_state(voter, letter, self._head.cluster),
             *((voter.SerializeToString(), _checksum_term(voter)) if voter else (None, 0)),
             "\x01".join(map(name_key, name.split())),
             search_text(name, who.name, email, number),

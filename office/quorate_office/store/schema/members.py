@@ -25,8 +25,8 @@ CODE_LISTS = Table(
     """,
 )
 _MARK = """
-    INSERT INTO stale_members SELECT list, {row}.login FROM roll_heads WHERE list = {row}.list
-    ON CONFLICT DO NOTHING;
+    INSERT INTO stale_members (list, login)
+    SELECT list, {row}.login FROM roll_heads WHERE list = {row}.list ON CONFLICT DO NOTHING;
 """
 CODES = Table(
     "codes",
@@ -91,7 +91,9 @@ STALE_MEMBERS = Table(
     Holds.DERIVED | Holds.PERSONAL,
     """
     CREATE TABLE stale_members (  -- their rows in `members` are out of date, or missing
-        list TEXT NOT NULL, login TEXT NOT NULL, PRIMARY KEY (list, login)
+        list TEXT NOT NULL, login TEXT NOT NULL,
+        proof BLOB,  -- a hash of a code and the login key that it is known to derive
+        PRIMARY KEY (list, login)
     ) WITHOUT ROWID;
     """,
     person="login",
