@@ -20,10 +20,8 @@ from quorate_cli.output.outcomes import CommandInterrupted, Rejected, outcome_me
 from quorate_cli.output.progress import count_progress
 from quorate_cli.output.roll import counted
 from quorate_client import (
-    Client,
     LocalError,
     NotDone,
-    NotFound,
     PutRollBatchOutcome,
     QuorateError,
     RollChanged,
@@ -44,7 +42,7 @@ from quorate_office.roll.importing import (
     preview_import,
     unused_settings,
 )
-from quorate_proto.v1.roll_pb2 import Voter
+from quorate_office.roll.members import remove_members
 
 PAGE = 1000
 
@@ -340,24 +338,10 @@ def remove(
 
     Example: quorate roll remove "Ada Lovelace"
     """
-    with settings.client() as client:
-        voters = [_voter_to_remove(client, name) for name in dict.fromkeys(names)]
-        if missing := [voter.name for voter in voters if not voter.number]:
-            raise Rejected("NUMBER_UNKNOWN", f"{missing[0]!r} is not on the signed roll")
-        with interrupt_hint(["roll", "export", *settings.flags()]):
-            done = _require_applied(RollUpdater(client, None).remove(voters))
-    console.print_result(
-        {"struck": [voter.name for voter in voters]},
-        f"removed: {counted(done, 'voter')}",
-        as_json=settings.json,
-    )
-
-
-def _voter_to_remove(client: Client, name: str) -> Voter:
-    try:
-        return client.get_voter(name)
-    except NotFound as error:
-        raise NotFound(f"the roll has no voter {quoted(name)}; nobody was removed") from error
+    with settings.client() as client, interrupt_hint(["roll", "export", *settings.flags()]):
+        logins, result = remove_members(client, names)
+    told = f"removed: {counted(_require_applied(result), 'voter')}"
+    console.print_result({"struck": logins}, told, as_json=settings.json)
 
 
 def _require_applied(result: RollChanged, corrections: int = 0) -> int:

@@ -12,6 +12,7 @@ from typing import NamedTuple, TypedDict, Unpack
 from quorate_client import (
     Client,
     LocalError,
+    NotFound,
     PutRollBatchOutcome,
     QuorateError,
     RollChange,
@@ -38,7 +39,7 @@ from quorate_office.roll.plan import DEFAULT_GROUP, Plan, leaves_address
 from quorate_office.roll.roll_copy import search_text
 from quorate_office.roll.stored_codes import Intent
 from quorate_proto.signing.confusables import name_key, tidy
-from quorate_proto.signing.roll import Change
+from quorate_proto.signing.roll import Change, Remove
 from quorate_proto.v1.roll_pb2 import Voter
 
 
@@ -220,10 +221,22 @@ def correct_member(
 
 def remove_member(client: Client, login: str) -> None:
     """Take a member off the roll. Their ballots still count. Raises NotFound."""
-    voter = client.get_voter(login)
-    if not voter.number:
-        raise RollRefused(RollChanged(PutRollBatchOutcome.NUMBER_UNKNOWN, 0))
-    _require_done(RollUpdater(client, None).remove([voter]))
+    _require_done(remove_members(client, [login])[1])
+
+
+def remove_members(client: Client, names: Iterable[str]) -> tuple[list[str], RollChanged]:
+    """Like `remove_member`, for nobody unless all are found. Returns login ids and the outcome."""
+    voters = dict[str, Voter]()
+    for name in names:
+        try:
+            voter = client.get_voter(name)
+        except NotFound as error:
+            raise NotFound(f"the roll has no voter {quoted(name)}; nobody was removed") from error
+        if not voter.number:
+            refused = RollChange(Remove(0), voter.name)
+            return [], RollChanged(PutRollBatchOutcome.NUMBER_UNKNOWN, 0, refused)
+        voters[voter.name] = voter
+    return list(voters), RollUpdater(client, None).remove(list(voters.values()))
 
 
 def reissue_code(client: Client, letters: CodeList, login: str, *, replaces: int = 0) -> Letter:

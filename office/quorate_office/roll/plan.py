@@ -54,7 +54,8 @@ def find_renamed(new: Sequence[Entry], others: Sequence[Voter]) -> Iterator[Find
     reported = set[int]()
     for voter in others if written else ():
         former = voter.display_name or voter.name
-        entry = next((written[each] for each in typo_variants(former) if each in written), None)
+        close = (written[each] for each in typo_variants(former) if each in written)
+        entry = min(close, key=lambda each: each.line, default=None)  # a set has no order
         if entry is not None and entry.line not in reported:
             reported.add(entry.line)
             message = Message(
