@@ -28,7 +28,6 @@ def schedule(runner: Runner, path: Path, connect: Callable[[], Client]) -> None:
             except LocalError as error:
                 if getattr(error.args[0], "code", "") == "code-list-busy":
                     return  # or an import's members would be copied twice
-                    return
                 raise
             with connect() as client:
                 Directory(client, letters)
