@@ -10,6 +10,7 @@ from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from difflib import get_close_matches
+from functools import cache
 
 from quorate_client import LocalError
 from quorate_common import sample_members
@@ -231,10 +232,15 @@ def compare(  # noqa: PLR0913 - the officer's choices
 
 def _sharing_texts(letters: Iterable[Letter], entries: Sequence[Entry]) -> Iterator[Letter]:
     """Yield letters that use the entries' equal strings. That saves a tenth of the memory."""
-    texts = {text: text for e in entries for text in (e.name, e.email, e.member_number)}
+    by_name = {entry.name: entry for entry in entries}
     for each in letters:
-        name, email, number = (texts.get(t, t) for t in (each.name, each.email, each.member_number))
-        yield each._replace(name=name, email=email, member_number=number)
+        entry = by_name.get(each.name)
+        if entry and (entry.email, entry.member_number) == (each.email, each.member_number):
+            yield each._replace(
+                name=entry.name, email=entry.email, member_number=entry.member_number
+            )
+        else:
+            yield each
 
 
 def _match(
@@ -360,11 +366,12 @@ def _with_login_ids(
 ) -> Iterator[Entry]:
     """Yield the entries with their login ids. `found` has the known people by index."""
     # A name on the unsigned roll is not avoided: `_conflict` reports it.
-    matched = {person.login_id for person in found.values()}
+    unsigned = {each.login_id for each in people if each.voter and not each.voter.number}
+    unsigned.difference_update(person.login_id for person in found.values())
     ids = LoginIds(
         each.login_id
-        for each in people
-        if each.voter is None or each.voter.number or each.login_id in matched
+        for each in (people if len(found) < len(entries) else ())
+        if each.login_id not in unsigned
     )
     for at, entry in enumerate(entries):
         if (person := found.get(at)) is None:
@@ -386,11 +393,11 @@ def _with_login_ids(
 
 def _with_groups(entries: Iterable[Entry], roll: Sequence[Voter], group: str) -> Iterator[Entry]:
     """Yield the entries with default groups, and with groups spelled as on the roll."""
-    signed = {voter.name for voter in roll if voter.number}
+    signed = cache(lambda: {voter.name for voter in roll if voter.number})  # rarely needed
     groups = {voter.group for voter in roll}
     spelt = {tidy(group): group for group in groups} | {group: group for group in groups}
     for entry in entries:
-        named = entry.group or ("" if entry.name in signed else group)
+        named = entry.group or ("" if entry.name in signed() else group)
         named = spelt.get(named) or spelt.get(without_leading_zeros(named), named)
         yield entry if named == entry.group else entry._replace(group=named)
 
