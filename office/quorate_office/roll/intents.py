@@ -1,6 +1,6 @@
 """Changes of both the code list and the roll: store the intent, ask the cluster, and settle.
 
-Rule 1. An intent takes effect if the roll has its change. Whoever locks the list next finishes it.
+Rule 1. An intent takes effect if the roll has its change. The next command finishes it.
 Rule 2. It is dropped only when its change can never arrive: the cluster has refused it, or the roll
         has got another batch. A batch is signed for one place in the roll's log.
 Rule 3. It is deleted last, so settling may be interrupted and repeated.

@@ -7,7 +7,7 @@ Rule 3. Only SQLite opens the store's files: closing any other descriptor of one
         process's locks on it.
 Rule 4. Deleted rows are overwritten, and no temporary file is used.
 Rule 5. A store's file appears whole, so an empty one is damaged. It is written under another name,
-        and whoever finds that file puts it in place.
+        and the next opening puts that file in place.
 Rule 6. An open store notices that its file was replaced, and goes on with the new one.
 """
 
