@@ -161,7 +161,7 @@ def test_an_erased_name_is_in_no_later_backup(cluster, quorate, tmp_path, monkey
 
     with scheduled(cluster, backups, desk_folder=tmp_path):
         [before] = eventually(lambda: list_backups(backups), "a backup is made at the start")
-        assert places(before) == {"state", "desk/letters.csv"}
+        assert places(before) == {"state", "desk/letters.csv", "desk/office.sqlite"}
         quorate("roll", "erase", "Zaphod Gone", "--yes")
         [after] = eventually(lambda: list_backups(backups)[1:], "the erasure causes another")
     assert places(after) == set()
