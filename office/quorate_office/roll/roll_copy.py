@@ -31,6 +31,8 @@ T = TypeVar("T")
 PAGE_SIZE = MAX_LISTED_NUMBERS
 _MAX_FOLLOWED_ROWS = 50  # each may have 500 changes, and all are read at once
 _ATTEMPTS = 3
+_INDEXED_AT_ONCE = 10_000  # a transaction rewrites most pages of each index, however few its rows
+_CACHE_KIB = 16_000
 _LISTING = Lock()
 """Only saves work: a desk's pages and jobs would each index the same long import."""
 
@@ -70,10 +72,10 @@ def code_state(voter: Voter | None, letter: Letter | None, cluster: bytes) -> Co
     return CodeState.VALID if accepts(voter, letter, cluster) else CodeState.REPLACED
 
 
-def in_pages(items: Iterable[T]) -> Iterator[list[T]]:
-    """Yield as many at a time as one call to the cluster takes."""
+def in_pages(items: Iterable[T], size: int = PAGE_SIZE) -> Iterator[list[T]]:
+    """Yield lists of items, by default as long as one call to the cluster takes."""
     left = iter(items)
-    while page := list(islice(left, PAGE_SIZE)):
+    while page := list(islice(left, size)):
         yield page
 
 
@@ -183,13 +185,14 @@ class RollCopy:
             self._set_rows(self._head.rows)
 
     def _list_all(self) -> None:
+        self._store.query(f"PRAGMA cache_size = -{_CACHE_KIB}")
         with _LISTING:
             self._copy_all()
 
     def _copy_all(self) -> None:
         sql = "SELECT login FROM members WHERE list = ? AND voter IS NOT NULL"
         unseen = {login for (login,) in self._store.query(sql, (self._list,))}
-        for page in in_pages(self._client.list_voters(page_size=PAGE_SIZE)):
+        for page in in_pages(self._client.list_voters(page_size=PAGE_SIZE), _INDEXED_AT_ONCE):
             copied = self._copied([each.name for each in page])
             unseen.difference_update(copied)
             self._index({each.name: each for each in page if each != copied[each.name]})
