@@ -181,7 +181,7 @@ def connect(path: Path | str) -> sqlite3.Connection:
     """Open a file that exists, or else a URI or `:memory:`."""
     name = f"{path.absolute().as_uri()}?mode=rw" if isinstance(path, Path) else path
     return sqlite3.connect(
-        name, BUSY_TIMEOUT_S, isolation_level=None, check_same_thread=False, uri=True
+        name, timeout=BUSY_TIMEOUT_S, isolation_level=None, check_same_thread=False, uri=True
     )
 
 
