@@ -134,7 +134,7 @@ def test_a_dead_server_is_replaced_with_its_receipt_key_and_its_desk(
 ) -> None:
     receipt_key = servers.status()["n1"]["receipt_key"]
     servers["n1"].run("""
-runuser -u quorate-office -- sh -c 'echo kept-in-the-store >/var/lib/quorate-desk/files/practice.txt'
+runuser -u quorate-office -- sh -c 'echo from-the-store >/var/lib/quorate-desk/files/practice.txt'
 before=$(ls /var/lib/quorate-backup/backups)
 systemctl restart quorate-backup
 until [ "$(ls /var/lib/quorate-backup/backups)" != "$before" ]; do sleep 0.5; done
@@ -164,7 +164,7 @@ curl -fsSk --retry {PATIENCE_S} --retry-delay 1 --retry-all-errors --connect-to 
         voters.await_ballots(1)
     assert (status["ready"], status["receipt_key"]) == (True, receipt_key)
     store = "/var/lib/quorate-desk/files/office.sqlite"
-    assert servers["n1"].output(f"grep -l kept-in-the-store {store}") == store
+    assert servers["n1"].output(f"grep -l from-the-store {store}") == store
     servers.type(f"{CURL} https://{DESK}/ready")
     eventually(
         lambda: any(servers["n1"].files.glob(f"{BACKUPS}/*.age")), "it makes backups", PATIENCE_S
