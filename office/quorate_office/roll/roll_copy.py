@@ -34,7 +34,7 @@ _ATTEMPTS = 3
 _INDEXED_AT_ONCE = 10_000  # a transaction rewrites most pages of each index, however few its rows
 _CACHE_KIB = 16_000
 _LISTING = Lock()
-"""Only saves work: a desk's pages and jobs would each index the same long import."""
+"""Only saves work: a desk's pages and jobs would each list the same long import."""
 
 
 class CodeState(StrEnum):
@@ -142,8 +142,7 @@ class RollCopy:
             if not self._head.HasField("checksum") or behind > _MAX_FOLLOWED_ROWS:
                 break
             self._follow(known[0][0] if behind > 0 else None)
-            sql = "SELECT coalesce(sum(checksum), 0) FROM member_counts WHERE list = ?"
-            if self._store.query(sql, (self._list,)) == [(self._head.checksum,)]:
+            if self._has_checksum():
                 return
             before, self._head = self._head, self._client.get_roll_head()
             if before == self._head:
@@ -158,6 +157,11 @@ class RollCopy:
     def _followed(self) -> list[tuple[int]]:
         sql = "SELECT log_rows FROM roll_heads WHERE list = ? AND cluster = ?"
         return self._store.query(sql, (self._list, self._head.cluster))
+
+    def _has_checksum(self) -> bool:
+        sql = "SELECT coalesce(sum(checksum), 0) FROM member_counts WHERE list = ?"
+        [(checksum,)] = self._store.query(sql, (self._list,))
+        return self._head.HasField("checksum") and checksum == self._head.checksum
 
     def _empty(self) -> None:
         with self._store.transaction(sync=False) as database:
@@ -187,9 +191,12 @@ class RollCopy:
     def _list_all(self) -> None:
         self._store.query(f"PRAGMA cache_size = -{_CACHE_KIB}")
         with _LISTING:
-            self._copy_all()
+            if not self._has_checksum():  # or another thread has listed it meanwhile
+                self._copy_voters()
+            self._index_stale()
+            self._set_rows(self._head.rows)
 
-    def _copy_all(self) -> None:
+    def _copy_voters(self) -> None:
         sql = "SELECT login FROM members WHERE list = ? AND voter IS NOT NULL"
         unseen = {login for (login,) in self._store.query(sql, (self._list,))}
         for page in in_pages(self._client.list_voters(page_size=PAGE_SIZE), _INDEXED_AT_ONCE):
@@ -198,8 +205,6 @@ class RollCopy:
             self._index({each.name: each for each in page if each != copied[each.name]})
         for logins in in_pages(unseen):
             self._index(dict.fromkeys(logins))
-        self._index_stale()
-        self._set_rows(self._head.rows)
 
     def _index_stale(self) -> None:
         sql = "SELECT login FROM stale_members WHERE list = ? LIMIT ?"

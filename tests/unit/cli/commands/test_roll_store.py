@@ -1,5 +1,6 @@
 """The store, its file and the roll agree after an interruption or a change from outside."""
 
+from contextlib import contextmanager, nullcontext
 from pathlib import Path
 
 import pytest
@@ -8,7 +9,7 @@ from quorate_client import Client, LocalError, Unknown
 from quorate_common.files.writing import AtomicFile
 from quorate_office.jobs import code_list
 from quorate_office.jobs.runner import Runner
-from quorate_office.roll import credentials, intents, members
+from quorate_office.roll import credentials, intents, members, roll_copy
 from quorate_office.roll.apply import RollUpdater
 from quorate_office.roll.credentials import CodeList, open_codes
 from quorate_office.roll.csv_import import Entry
@@ -201,6 +202,22 @@ def test_a_second_first_reader_does_not_empty_the_copy(client, monkeypatch):
     monkeypatch.setattr(Client, "list_voters", look)
     seen.append(Directory(client, letters).counts().total)
     assert (len(first), set(seen)) == (1, {2})
+
+
+def test_a_reader_who_waited_for_a_listing_does_not_repeat_it(terminal, client, monkeypatch):
+    @contextmanager
+    def wait_for_another_reader():
+        monkeypatch.setattr(roll_copy, "_LISTING", nullcontext())
+        directory(client)
+        yield
+
+    with Store(Path()).transaction() as database:
+        database.execute("DELETE FROM roll_heads")
+    monkeypatch.setattr(roll_copy, "_MAX_FOLLOWED_ROWS", 0)
+    monkeypatch.setattr(roll_copy, "_LISTING", wait_for_another_reader())
+    before = whole_listings(terminal)
+    assert directory(client).counts().total == 2
+    assert whole_listings(terminal) == before + 1
 
 
 def test_a_group_is_dropped_without_reading_the_list(client, monkeypatch):
