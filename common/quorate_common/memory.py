@@ -19,3 +19,13 @@ def reuse_freed_memory() -> None:
             mallopt = ctypes.CDLL(None).mallopt
             mallopt(_M_ARENA_MAX, 1)
             mallopt(_M_MMAP_THRESHOLD, _LARGE_BYTES)
+
+
+def return_freed_memory() -> None:
+    """Give the heap's free pages back to the system, before work that needs many Python objects.
+
+    Python keeps its objects outside that heap, so it cannot reuse what SQLite and protobuf free.
+    """
+    if LINUX:
+        with suppress(AttributeError):  # another C library
+            ctypes.CDLL(None).malloc_trim(ctypes.c_size_t(0))

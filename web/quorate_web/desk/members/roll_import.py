@@ -13,6 +13,7 @@ from pathlib import Path
 from starlette.responses import JSONResponse, Response
 
 from quorate_client import LocalError, PutRollBatchOutcome
+from quorate_common.memory import return_freed_memory
 from quorate_office import practice
 from quorate_office.jobs.roll_import import ImportJob
 from quorate_office.roll import importing
@@ -77,6 +78,7 @@ class _Upload:
     def inspect(self, desk: DeskSite) -> tuple[ListOverview, Remembered]:
         """Return its columns, and what the last import did with them. Forms refer to both."""
         if self._seen is None:
+            return_freed_memory()
             encoding, sheet = (form_value(self.filled, name) for name in ("encoding", "sheet"))
             overview = inspect_member_list(
                 self.content, self.path, encoding=encoding or None, sheet=sheet
@@ -214,6 +216,7 @@ async def preview_import(ctx: DeskContext) -> Response:
         undo_corrections=bool(form_value(filled, "undo")),
     )
     own.previews.clear()
+    return_freed_memory()
     try:
         preview = await desk.run(
             lambda client: importing.preview_import(client, desk.codes(), file.read(desk), choices)
@@ -311,7 +314,8 @@ def _start(desk: DeskSite, preview: importing.Preview, filled: FormFields) -> Im
     )
 
     def work(progress: Callable[[int], None]) -> importing.Imported:
-        letters = CodeList(desk.letters, background=True)  # whole, since it needs every entry
+        is_update = len(preview.plan.new) < len(preview.plan.known)  # need not hold every entry
+        letters = CodeList(desk.letters, live=is_update, background=True)
         with desk.connect() as client:
             done = importing.apply_import(
                 client, letters, preview, recoded, new_people=new_people, progress=progress
