@@ -179,3 +179,14 @@ def test_a_changed_file_is_not_announced_as_it_was_and_an_empty_election_ends(cl
     assert officer.ask("election", "open", "empty", "--yes")["outcome"] == "DONE"
     assert officer.ask("election", "announce", write("next"), "--yes")["election"] == "next"
     officer.type("election", "annul", "next", "--reason", "a test", "--yes")
+
+
+def test_a_code_beyond_the_limit_is_refused_with_that_limit(officer):
+    file = Path(write("limited"))
+    file.write_text("reissues = 1\n" + file.read_text())
+    officer.type("roll", "add", "Cy Late", "--group=guests", "--codes=letters.csv")
+    officer.type("election", "announce", str(file), "--yes")
+    reissue = ("code", "reissue", "Cy Late", "--codes=letters.csv")
+    officer.type(*reissue)
+    assert "reached its limit of replaced codes (1)" in officer.type(*reissue, exit_code=3)
+    officer.type("election", "annul", "limited", "--reason=Test", "--yes")

@@ -188,7 +188,7 @@ def reissue(
         letters, name = open_codes(codes), client.get_voter(name).name
         with interrupt_hint(["roll", "export", *settings.flags()]):
             result = RollUpdater(client, letters, lambda _: None).reissue(name)
-    require_outcome(result.outcome, PutRollBatchOutcome.DONE)
+    require_outcome(result.outcome, PutRollBatchOutcome.DONE, reason=result.refused_because)
     letter = letters.get(name)
     number = letter.number if letter else 0
     document = {"voter": name, "number": number, "codes": str(codes)}

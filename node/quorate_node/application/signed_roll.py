@@ -197,12 +197,14 @@ def check_officer_name(replica: Replica, officer: str) -> None:
 
 def _describe_freezes(state: Elections) -> str:
     waits: list[str] = []
-    for election_id, _ in state.freezes:
+    for election_id, freeze in state.freezes:
         election = state.by_id(election_id)
         if election is None:
             waits.append(_describe_setup(state, election_id))
-        else:
-            waits.append(f"until the end of {election.name}, {format_time(election.end_us)}")
+            continue
+        waits.append(f"until the end of {election.name}, {format_time(election.end_us)}")
+        if freeze.reissued >= election.box.terms.reissues:
+            waits.append(f"it has reached its limit of replaced codes ({freeze.reissued})")
     return "; ".join(waits)
 
 
