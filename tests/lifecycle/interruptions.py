@@ -19,9 +19,10 @@ import os
 import re
 import smtplib
 import threading
+import weakref
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, contextmanager, suppress
-from contextvars import ContextVar
+from contextvars import Context, ContextVar
 from itertools import count
 from pathlib import Path
 from unittest.mock import patch
@@ -213,6 +214,15 @@ def _locking(flock):
     return giving_way
 
 
+def _finalizing(finalize):
+    """The garbage collector runs finalizers at any time, in the midst of any program."""
+
+    def without_points(*arguments):
+        return Context().run(finalize, *arguments)
+
+    return without_points
+
+
 @contextmanager
 def points():
     """Put the points into the running code."""
@@ -223,6 +233,7 @@ def points():
         (Store, "scrub", _changing(Store.scrub, "scrubbing the store")),
         (smtplib.SMTP, "mail", _changing(smtplib.SMTP.mail, "a mail")),
         (fcntl, "flock", _locking(fcntl.flock)),
+        (weakref.finalize, "__call__", _finalizing(weakref.finalize.__call__)),
         (io, "open", opening),
         (os, "open", _changing(os.open, "writing", lambda flags, *_, **__: flags & _WRITING)),
         *((os, it, _changing(getattr(os, it), "renaming")) for it in ("replace", "rename", "link")),
