@@ -215,6 +215,16 @@ class Club:
             for each in self.freezes
         )
 
+    def codes_of(self, person):
+        """Return how many codes a new one replaces: each proxy that they hold has its own."""
+        proxies = self.meeting.proxies if self.meeting else {}
+        return 1 + sum(holder is person for holder in proxies.values())
+
+    def has_codes_left(self, *people):
+        """If not, the manual has the officer enter their proxies again after the secret vote."""
+        needed = sum(map(self.codes_of, people))
+        return all(each.new_codes + needed <= MAX_NEW_CODES for each in self.freezes)
+
     def allows_erasure(self, person):
         takes_part = any(each.rights(person) or person in each.ballots for each in self.open)
         is_needed = self.freezes or (self.meeting and self.meeting.involves(person))

@@ -80,7 +80,7 @@ class World(ExitStack):
     def issue_code(self, person):
         """Note in the model that a person has a new code."""
         for each in self.club.freezes:
-            each.new_codes += bool(person.code)
+            each.new_codes += self.club.codes_of(person) * bool(person.code)
         person.code = next(self.serial)
 
     def read_roll(self):

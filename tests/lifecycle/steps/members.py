@@ -195,7 +195,7 @@ def edit_member(world, choose):
     person = somebody(world, choose)
     edited = _edited(world, choose, person, club.people)
     replace = person.email not in {"", edited.email} and club.allows_new_code(person)
-    replace = replace and choose.chance("replace code", 0.7)
+    replace = replace and club.has_codes_left(person) and choose.chance("replace code", 0.7)
     world.say(f"{person.line} becomes {edited.line}{', with a new code' * replace}")
     allowed = not (club.freezes and _changes_rights(person, edited))
     if world.attempt(world.officer.edit, person, edited, replace_code=replace, allowed=allowed):
@@ -220,8 +220,11 @@ def remove_member(world, choose):
 
 def new_code(world, choose):
     person = somebody(world, choose)
+    allowed = world.club.allows_new_code(person)
+    if allowed and not world.club.has_codes_left(person):
+        raise NothingToDoError
     world.say(f"for {person}")
-    if world.attempt(world.officer.new_code, person, allowed=world.club.allows_new_code(person)):
+    if world.attempt(world.officer.new_code, person, allowed=allowed):
         world.issue_code(person)
         catch_up(world, choose)
 

@@ -4,7 +4,7 @@ from copy import copy
 from datetime import timedelta
 from functools import partial
 
-from lifecycle.model import GROUPS, MAX_NEW_CODES
+from lifecycle.model import GROUPS
 from lifecycle.officers.command_line import CommandLine
 from lifecycle.officers.desk import Desk
 from lifecycle.steps import elections, members
@@ -50,8 +50,7 @@ def _change_members(world, choose, *, may_remove):
     club, people = world.club, list(world.club.people)
     one = members.somebody(world, choose)
     other = one if choose.chance("the same member", 0.7) else choose.one("other", club.members)
-    has_codes_left = all(each.new_codes + 2 <= MAX_NEW_CODES for each in club.freezes)
-    may_recode = has_codes_left and all(map(club.allows_new_code, (one, other)))
+    may_recode = club.has_codes_left(one, other) and all(map(club.allows_new_code, (one, other)))
     kinds = ["add", *["new code"] * may_recode]
     endings = ["remove", *["erase"] * club.allows_erasure(other)] * may_remove
     first, second = choose.one("first", [*kinds, "edit"]), choose.one("second", kinds + endings)
