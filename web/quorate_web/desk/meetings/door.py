@@ -40,7 +40,6 @@ DOOR, PROXIES = "/meeting/door", "/meeting/proxies"
 MAX_SEARCH_CHARS = 1000
 MAX_FRAME_PIXELS = 1 << 21
 _MAX_FRAME_SIDE_PX = 65_535  # the decoder's limit
-_QR_CODES = zxingcpp.BarcodeFormats(zxingcpp.BarcodeFormat.QRCode)
 
 
 @desk_page
@@ -73,7 +72,8 @@ async def read_frame(ctx: DeskContext) -> Response:
     if max(width, size // width) > _MAX_FRAME_SIDE_PX:
         raise HTTPException(400)
     picture = memoryview(frame.content).cast("B", shape=[size // width, width])
-    codes = await asyncio.to_thread(zxingcpp.read_barcodes, picture, _QR_CODES)
+    formats = zxingcpp.BarcodeFormats(zxingcpp.BarcodeFormat.QRCode)  # a global would leak at exit
+    codes = await asyncio.to_thread(zxingcpp.read_barcodes, picture, formats)
     return JSONResponse({"text": codes[0].text if codes else ""})
 
 
