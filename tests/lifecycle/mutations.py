@@ -114,6 +114,13 @@ MUTATIONS = {
             "each for each in roll if each.number in numbers",
         )
     ],
+    "new-group-hides-ballot": [
+        partial(
+            patch,
+            "quorate_web.site.meeting_member.Member.takes_part",
+            property(lambda it: it.mine.is_member),
+        )
+    ],
     "proxy-outlives-killed-removal": [
         _edit("quorate_web.desk", "if numbers - names.keys() and", "if False and")
     ],

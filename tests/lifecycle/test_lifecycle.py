@@ -54,6 +54,14 @@ FOUND = {
         "found:7 call_meeting:3 end_meeting:5 import_list:4",
         "minutes have changed",
     ),
+    "new-group-hides-ballot": (
+        195,
+        (
+            "found:54772 erase:87393 erase:56352 call_meeting:29664 proxy:36092 "
+            "come_and_go:90171 put_to_vote:77599 import_list:14720"
+        ),
+        "is offered 0 ballots",
+    ),
     "proxy-outlives-killed-removal": (
         None,
         "found:1 call_meeting:2 remove_member:39:killed",

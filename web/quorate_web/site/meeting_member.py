@@ -54,6 +54,11 @@ class Member:
         self._names |= {each.member: each.display_name for each in mine.holds}
         self._names |= {each.member: each.display_name for each in mine.ballots}
 
+    @property
+    def takes_part(self) -> bool:
+        """Whether they are in the meeting's groups, or were when the current vote was opened."""
+        return self.mine.is_member or bool(self.mine.ballots)
+
     def lacks_names(self, snapshot: Snapshot) -> bool:
         """Return whether the snapshot has a proxy of this member that `update` has not seen."""
         return not self._links(snapshot) <= self._asked_for

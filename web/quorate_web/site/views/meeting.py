@@ -176,7 +176,7 @@ async def _show(
     errors: Sequence[AnswerError] = (),
 ) -> Response:
     live, member = await _find_member(ctx, session)
-    if not member.mine.is_member:
+    if not member.takes_part:
         return ctx.show_message(_NOT_A_MEMBER, status=403)
     response = ctx.render(
         "meeting.html",
@@ -224,7 +224,7 @@ async def events(ctx: RequestContext, session: Session) -> Response:
     if meetings.phone_count >= ctx.site.settings.limits.connections // 2:
         return JSONResponse({"outcome": "SERVER_FULL"}, 503)  # the other half is for ballots
     live, member = await _find_member(ctx, session)
-    if not member.mine.is_member:
+    if not member.takes_part:
         return JSONResponse({"outcome": "NOT_A_MEMBER"}, 403)
     return StreamingResponse(
         _stream(ctx, _extended(session, member), live, member),
