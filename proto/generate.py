@@ -15,7 +15,7 @@ from grpc_tools import protoc
 
 ROOT = Path(__file__).parent
 PACKAGE = ROOT / "quorate_proto"
-BY_HAND = {PACKAGE / "signing"}  # what .proto files cannot say
+BY_HAND = {PACKAGE / "signing", PACKAGE / "store_limits.py"}  # what .proto files cannot say
 # Python package below quorate_proto -> folder of .proto files below this one.
 SOURCES = {"": "", "v1": "quorate/v1", "internal": "quorate/internal/v1"}
 
@@ -50,7 +50,7 @@ def made_files(root: Path) -> dict[str, bytes]:
     """Every generated file below `root`: its path from there, and its bytes."""
     kept = ("*.py", "*.pyi", "py.typed")
     paths = [path for pattern in kept for path in root.rglob(pattern)]
-    made = sorted(path for path in paths if BY_HAND.isdisjoint(path.parents))
+    made = sorted(path for path in paths if BY_HAND.isdisjoint((path, *path.parents)))
     return {str(path.relative_to(root)): path.read_bytes() for path in made}
 
 

@@ -30,6 +30,7 @@ from quorate_client.errors import (
     QuorateError,
     Unauthenticated,
     Unknown,
+    Unsupported,
     Untrusted,
     UsageError,
 )
@@ -180,6 +181,7 @@ __all__ = [
     "Unauthenticated",
     "Unknown",
     "UnregisterVoterOutcome",
+    "Unsupported",
     "Untrusted",
     "UsageError",
     "Vote",

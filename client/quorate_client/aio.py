@@ -6,6 +6,7 @@ from quorate_client.api.decisions import DecisionsApi
 from quorate_client.api.deletion import DeletionApi
 from quorate_client.api.erasure import ErasureApi
 from quorate_client.api.meetings import MeetingsApi
+from quorate_client.api.store import StoreApi
 from quorate_client.sealed.admin import SealedAdminApi
 from quorate_client.sealed.relay import RelayApi
 from quorate_client.sealed.withheld import WithheldApi
@@ -24,6 +25,7 @@ class AsyncClient(
     ClusterApi,
     AttachmentApi,
     RelayApi,
+    StoreApi,
 ):
     """An asynchronous client of a cluster. Use it with `async with`.
 

@@ -9,6 +9,7 @@
     +-- NotFound           the election, draft or voter does not exist
     +-- Untrusted          a node could not prove its response; nothing was sent
     +-- NotDone            definite failure: nothing was changed
+    |   +-- Unsupported    the cluster must finish an upgrade first
     +-- Unknown            indefinite failure: repeat the call with the same request id
         +-- Interrupted    Ctrl-C ended the call
 
@@ -94,6 +95,10 @@ class NotDone(QuorateError):  # noqa: N818 - an outcome's name
 
     exit_code = 4
     code = "not_done"
+
+
+class Unsupported(NotDone):
+    """The cluster must finish an upgrade before it can do this; nothing was changed."""
 
 
 class Unknown(QuorateError):  # noqa: N818 - an outcome's name

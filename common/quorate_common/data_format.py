@@ -30,7 +30,10 @@ class DataFormat(enum.IntEnum):
     general meetings, erasure, deletion and retention, and officers' names in the audit log.
     """
     SEALED_V4 = 6
-    """Sealed definitions of version 4, and the withheld totals of a deleted election."""
+    """Sealed definitions of version 4, and the withheld totals of a deleted election.
+
+    Also the officers' replicated store.
+    """
 
 
 LATEST_FORMAT = int(max(DataFormat))
@@ -43,6 +46,10 @@ NEEDS_FORMAT_5 = (
 NEEDS_FORMAT_6 = (
     "this use of the members' weights needs data format 6, which the cluster enables once every "
     "node runs version 0.4 or newer; finish the upgrade and try again"
+)
+STORE_NEEDS_FORMAT_6 = (
+    "sharing a desk needs data format 6, which the cluster enables once every node runs version "
+    "0.4 or newer; finish the upgrade and try again"
 )
 
 

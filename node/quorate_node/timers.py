@@ -82,7 +82,7 @@ def _knows_members(state: Elections, replica: Replica) -> bool:
 
 
 async def close_on_time(replica: Replica, member: str, clock: Clock) -> None:
-    """Propose a clock reading whenever an election ends, until cancelled.
+    """Propose a clock reading whenever an election, a lease or an upload ends, until cancelled.
 
     Also propose one if this member's last reading is in the future, so that a corrected clock
     replaces its wrong reading.
@@ -104,4 +104,6 @@ async def close_on_time(replica: Replica, member: str, clock: Clock) -> None:
 
 
 def _next_end(state: Elections, member: str) -> tuple[int | None, int]:
-    return state.next_end_us(), state.clock.readings.get(member, NEVER_US)
+    ends = (state.next_end_us(), state.office.next_end_us(state.clock.now_us))
+    first = min((end_us for end_us in ends if end_us is not None), default=None)
+    return first, state.clock.readings.get(member, NEVER_US)

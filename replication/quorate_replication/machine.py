@@ -95,6 +95,7 @@ class ElectionMachine:
         return (step for step in old.dismantle())  # all at once would block every thread
 
     def leave_cluster(self) -> None:
-        """Drop the members and their clock readings. The time stays, so nothing reopens."""
+        """Drop the members, their clock readings and leases. The time stays, so nothing reopens."""
         self.state.cluster_config = None
+        self.state.office.leave_cluster()
         self.state.clock = ClusterClock(now_us=self.state.clock.now_us)

@@ -75,6 +75,7 @@ def test_reflection_lists_the_services_and_describes_the_contract(cluster: Local
         "quorate.v1.BatchService",
         "quorate.v1.ElectionService",
         "quorate.v1.RelayService",
+        "quorate.v1.StoreService",
         "quorate.v1.MeetingService",
         "quorate.v1.RollService",
         "quorate.v1.ClusterService",

@@ -27,6 +27,7 @@ from quorate_client.errors import (
     QuorateError,
     Unauthenticated,
     Unknown,
+    Unsupported,
 )
 from quorate_client.transport.channels import Lease, NotConnected
 from quorate_client.transport.retry_policy import EndpointHealth, GiveUp, RetryPolicy, Try, Wait
@@ -216,7 +217,7 @@ class Call:
         """Whether an attempt of this call may still be applied after the call ends."""
         self._indefinite = repeated
 
-    async def run(
+    async def run(  # noqa: PLR0913 - options by keyword
         self,
         route: Route,
         method: Method[Q, A],
@@ -224,8 +225,12 @@ class Call:
         *,
         mutates: bool,
         hedge_delay_s: float | None = None,
+        if_unsupported: str = "",
     ) -> A:
         """Send `request` until there is a response.
+
+        Give `if_unsupported` for a call that no node can serve while one is too old for it. The
+        first such node then ends the call with Unsupported and this message.
 
         Raises:
             QuorateError: a rejection: InvalidRequest, Unauthenticated, PermissionDenied, NotFound.
@@ -251,7 +256,9 @@ class Call:
                 jitter = random.random()  # noqa: S311 - it spreads retries, it guards nothing
                 match policy.next_step(time.monotonic(), jitter):
                     case Try() as step:
-                        work = self._attempt(route, step, method, request, attempts.connected)
+                        work = self._attempt(
+                            route, step, method, request, attempts.connected, if_unsupported
+                        )
                         attempts.start(step.endpoint, work)
                     case Wait(seconds):
                         await attempts.wait(seconds)
@@ -274,13 +281,14 @@ class Call:
         """Return `error` for an unusable response, or Unknown if the call is indefinite."""
         return self._failed(error, indefinite=self._indefinite)
 
-    async def _attempt(
+    async def _attempt(  # noqa: PLR0913, PLR0917 - as `run`
         self,
         route: Route,
         step: Try,
         method: Method[Q, A],
         request: Q,
         connected: Callable[[str], None],
+        if_unsupported: str,
     ) -> A | Failure:
         began = time.monotonic()
         end = began + step.timeout_s
@@ -296,6 +304,9 @@ class Call:
                     trailing = trailing_metadata(error)
                     route.discovery.update(trailing.get(MEMBERS_KEY, ""))
                     route.discovery.hint(trailing.get(LEADER_KEY, ""))
+                    is_unknown = error.code() is grpc.StatusCode.UNIMPLEMENTED
+                    if if_unsupported and is_unknown and OUTCOME_KEY in trailing:
+                        raise Unsupported(if_unsupported) from error
                     return classify_error(error, trailing)
                 lease.answered_at = time.monotonic()
                 return answer

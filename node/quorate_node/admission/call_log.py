@@ -7,6 +7,8 @@ Rule 1. A log line has the officer, the method, the outcome and the request id. 
 Rule 2. A change is a request with an id, or a request about the roll or the members, which needs
         none. A request with a token always counts as a voter's.
 Rule 3. A voter's call is logged only if the cluster failed it, at debug level and without a name.
+Rule 4. A desk may commit to its store hundreds of times a second. That is logged at debug level,
+        unless it asks for a purge.
 """
 
 import logging
@@ -88,6 +90,7 @@ def with_metrics(method: str, serve: Method, observer: CallObserver) -> Method:
 log = logging.getLogger("quorate_node.deeds")
 
 _FAILURES = (CallOutcome.NOT_DONE, CallOutcome.UNKNOWN, CallOutcome.FAILED)
+_STORE = "quorate.v1.StoreService/"
 _WITHOUT_ID = (
     "voting.eVoting/RegisterVoter",
     "voting.eVoting/UnregisterVoter",
@@ -119,7 +122,9 @@ def _log_change(method: str, request: object, context: Context, end: object) -> 
         if end in _FAILURES:
             _write(logging.DEBUG, "a voter", method, str(end), request_id)
     elif (who := calling_officer(context)).roles:
-        _write(logging.INFO, f"officer {who.name}", method, _outcome(end), request_id)
+        is_routine = method.startswith(_STORE) and not getattr(request, "purge", False)
+        level = logging.DEBUG if is_routine else logging.INFO
+        _write(level, f"officer {who.name}", method, _outcome(end), request_id)
 
 
 def _write(level: int, who: str, method: str, outcome: str, request_id: bytes) -> None:

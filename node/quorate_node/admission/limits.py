@@ -124,6 +124,8 @@ _KINDS = {
         "GetEntitled",
         "ListAttendance",
         "ListMeetings",
+        "ReadRecords",
+        "GetPublicRecord",
     ),
     CostClass.LIGHT: (
         "GetChallenge",
@@ -149,7 +151,7 @@ for _name in ("Ballots", "SealedBallots"):
 _RULES["Act"] = MethodLimits(
     CostClass.LARGE_WRITE, MAX_DEFINITION_BYTES + MAX_OBJECT_BYTES + MAX_MESSAGE_BYTES
 )
-for _name in ("PutRollBatch", "PutVoterDetails"):
+for _name in ("PutRollBatch", "PutVoterDetails", "CommitRecords", "PutCommitPart"):
     _RULES[_name] = MethodLimits(CostClass.LARGE_WRITE, MAX_LARGE_MESSAGE_BYTES)
 _RULES["ListVoters"] = MethodLimits(CostClass.LISTING, 6 * MAX_MESSAGE_BYTES)  # 1,000 numbers
 _RULES["PlanErasure"] = MethodLimits(CostClass.LISTING, 4 * MAX_MESSAGE_BYTES)

@@ -13,6 +13,7 @@ from quorate_node.application import feed, queries, validation
 from quorate_node.application.admin import AdminApplication, reports_outcome
 from quorate_node.application.erasure import erased_among
 from quorate_node.application.meetings import MeetingApplication
+from quorate_node.application.office_store import StoreApplication
 from quorate_node.application.queries import (
     AnswerPage,
     BallotView,
@@ -166,6 +167,7 @@ class Application(AdminApplication):
         )
         self._forms = BallotFormCache(replica)
         self.relay = RelayApplication(replica, clock_is_sane)
+        self.store = StoreApplication(replica, self._check_clock)
         self.meetings = MeetingApplication(replica, tokens, clock_us, self._check_clock)
         self.signed_roll = SignedRollApplication(replica, tokens, clock_us, self._check_clock)
 

@@ -43,6 +43,7 @@ from quorate_node.services.meetings import MeetingService
 from quorate_node.services.records import RecordService
 from quorate_node.services.relay import RelayService
 from quorate_node.services.roll import RollService
+from quorate_node.services.store import StoreService
 from quorate_proto import voting_pb2, voting_pb2_grpc
 from quorate_proto.v1 import (
     attachment_pb2_grpc,
@@ -58,6 +59,7 @@ from quorate_proto.v1 import (
     relay_pb2_grpc,
     roll_pb2_grpc,
     sealed_pb2_grpc,
+    store_pb2_grpc,
 )
 
 _NAMES = (
@@ -76,6 +78,7 @@ _NAMES = (
     "quorate.v1.RelayService",
     "quorate.v1.MeetingService",
     "quorate.v1.BackupService",
+    "quorate.v1.StoreService",
     "grpc.health.v1.Health",
 )
 
@@ -105,6 +108,7 @@ class ServiceSet:
         self._office = OfficeService(application, officers, sealed.record_store)
         self._attachments = AttachmentService(sealed.record_store.attachments, officers)
         self._relay = RelayService(application.relay, officers)
+        self._store = StoreService(config.cluster_id, application.store, officers)
         self._meetings = MeetingService(application, officers)
         self._roll = RollService(application, officers)
         self._cluster = ClusterService(config.cluster_id, officers, own, peers)
@@ -144,6 +148,7 @@ class ServiceSet:
         record_pb2_grpc.add_RecordServiceServicer_to_server(self._new_records(), server)
         attachment_pb2_grpc.add_AttachmentServiceServicer_to_server(self._attachments, server)
         relay_pb2_grpc.add_RelayServiceServicer_to_server(self._relay, server)
+        store_pb2_grpc.add_StoreServiceServicer_to_server(self._store, server)
         meeting_pb2_grpc.add_MeetingServiceServicer_to_server(self._meetings, server)
         backup_pb2_grpc.add_BackupServiceServicer_to_server(self._backups, server)
         add_health = cast(Any, health_pb2_grpc).add_HealthServicer_to_server  # half-typed stubs

@@ -79,8 +79,15 @@ class Command(_message.Message):
     CHECK_IN_FIELD_NUMBER: _builtins.int
     EXPIRE_ELECTION_FIELD_NUMBER: _builtins.int
     HOLD_ELECTION_FIELD_NUMBER: _builtins.int
+    COMMIT_RECORDS_FIELD_NUMBER: _builtins.int
+    PUT_COMMIT_PART_FIELD_NUMBER: _builtins.int
+    PUT_LEASE_FIELD_NUMBER: _builtins.int
     BY_FIELD_NUMBER: _builtins.int
     OFFICER_FIELD_NUMBER: _builtins.int
+    commit_records: _builtins.bytes
+    """Serialized requests of quorate.v1.StoreService. A new field in one of them needs a new version."""
+    put_commit_part: _builtins.bytes
+    put_lease: _builtins.bytes
     by: _builtins.bytes
     """For an officer's unsigned call: the first 16 bytes of their certificate's SHA-256. Empty in lab mode. Since
     version 4.
@@ -147,7 +154,7 @@ class Command(_message.Message):
 
     @_builtins.property
     def hold_election(self) -> Global___HoldElection:
-        """since version 6"""
+        """since version 6, as are the next three"""
 
     def __init__(
         self,
@@ -175,14 +182,17 @@ class Command(_message.Message):
         check_in: Global___CheckIn | None = ...,
         expire_election: Global___ExpireElection | None = ...,
         hold_election: Global___HoldElection | None = ...,
+        commit_records: _builtins.bytes = ...,
+        put_commit_part: _builtins.bytes = ...,
+        put_lease: _builtins.bytes = ...,
         by: _builtins.bytes = ...,
         officer: _builtins.str = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _typing.Literal["act", b"act", "attest", b"attest", "cast_ballot", b"cast_ballot", "cast_sealed", b"cast_sealed", "check_in", b"check_in", "create_election", b"create_election", "enter_signer", b"enter_signer", "expire_election", b"expire_election", "extend_election", b"extend_election", "hold_election", b"hold_election", "kind", b"kind", "put_note", b"put_note", "put_relay", b"put_relay", "put_relay_file", b"put_relay_file", "put_roll_batch", b"put_roll_batch", "put_step", b"put_step", "put_voter_details", b"put_voter_details", "record_result", b"record_result", "register_voter", b"register_voter", "replace_keys", b"replace_keys", "set_creators", b"set_creators", "set_members", b"set_members", "unregister_voter", b"unregister_voter", "withdraw_election", b"withdraw_election"]  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["act", b"act", "attest", b"attest", "cast_ballot", b"cast_ballot", "cast_sealed", b"cast_sealed", "check_in", b"check_in", "commit_records", b"commit_records", "create_election", b"create_election", "enter_signer", b"enter_signer", "expire_election", b"expire_election", "extend_election", b"extend_election", "hold_election", b"hold_election", "kind", b"kind", "put_commit_part", b"put_commit_part", "put_lease", b"put_lease", "put_note", b"put_note", "put_relay", b"put_relay", "put_relay_file", b"put_relay_file", "put_roll_batch", b"put_roll_batch", "put_step", b"put_step", "put_voter_details", b"put_voter_details", "record_result", b"record_result", "register_voter", b"register_voter", "replace_keys", b"replace_keys", "set_creators", b"set_creators", "set_members", b"set_members", "unregister_voter", b"unregister_voter", "withdraw_election", b"withdraw_election"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["act", b"act", "attest", b"attest", "by", b"by", "cast_ballot", b"cast_ballot", "cast_sealed", b"cast_sealed", "check_in", b"check_in", "create_election", b"create_election", "enter_signer", b"enter_signer", "expire_election", b"expire_election", "extend_election", b"extend_election", "hold_election", b"hold_election", "kind", b"kind", "officer", b"officer", "put_note", b"put_note", "put_relay", b"put_relay", "put_relay_file", b"put_relay_file", "put_roll_batch", b"put_roll_batch", "put_step", b"put_step", "put_voter_details", b"put_voter_details", "record_result", b"record_result", "register_voter", b"register_voter", "replace_keys", b"replace_keys", "set_creators", b"set_creators", "set_members", b"set_members", "unregister_voter", b"unregister_voter", "withdraw_election", b"withdraw_election"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["act", b"act", "attest", b"attest", "by", b"by", "cast_ballot", b"cast_ballot", "cast_sealed", b"cast_sealed", "check_in", b"check_in", "commit_records", b"commit_records", "create_election", b"create_election", "enter_signer", b"enter_signer", "expire_election", b"expire_election", "extend_election", b"extend_election", "hold_election", b"hold_election", "kind", b"kind", "officer", b"officer", "put_commit_part", b"put_commit_part", "put_lease", b"put_lease", "put_note", b"put_note", "put_relay", b"put_relay", "put_relay_file", b"put_relay_file", "put_roll_batch", b"put_roll_batch", "put_step", b"put_step", "put_voter_details", b"put_voter_details", "record_result", b"record_result", "register_voter", b"register_voter", "replace_keys", b"replace_keys", "set_creators", b"set_creators", "set_members", b"set_members", "unregister_voter", b"unregister_voter", "withdraw_election", b"withdraw_election"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
-    _WhichOneofReturnType_kind: _TypeAlias = _typing.Literal["set_members", "register_voter", "unregister_voter", "create_election", "extend_election", "cast_ballot", "withdraw_election", "set_creators", "act", "record_result", "enter_signer", "put_roll_batch", "replace_keys", "cast_sealed", "attest", "put_step", "put_note", "put_voter_details", "put_relay", "put_relay_file", "check_in", "expire_election", "hold_election"]  # noqa: Y015
+    _WhichOneofReturnType_kind: _TypeAlias = _typing.Literal["set_members", "register_voter", "unregister_voter", "create_election", "extend_election", "cast_ballot", "withdraw_election", "set_creators", "act", "record_result", "enter_signer", "put_roll_batch", "replace_keys", "cast_sealed", "attest", "put_step", "put_note", "put_voter_details", "put_relay", "put_relay_file", "check_in", "expire_election", "hold_election", "commit_records", "put_commit_part", "put_lease"]  # noqa: Y015
     _WhichOneofArgType_kind: _TypeAlias = _typing.Literal["kind", b"kind"]  # noqa: Y015
     def WhichOneof(self, oneof_group: _WhichOneofArgType_kind) -> _WhichOneofReturnType_kind | None: ...
 

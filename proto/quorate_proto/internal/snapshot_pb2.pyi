@@ -50,6 +50,9 @@ class SnapshotRecord(_message.Message):
     MEETING_PART_FIELD_NUMBER: _builtins.int
     RETENTION_S_FIELD_NUMBER: _builtins.int
     FORGOTTEN_FIELD_NUMBER: _builtins.int
+    STORE_FIELD_NUMBER: _builtins.int
+    STORE_CHUNK_FIELD_NUMBER: _builtins.int
+    STORE_PART_FIELD_NUMBER: _builtins.int
     roster: _builtins.bytes
     """since version 4: a Roster (command.proto)"""
     roll_row: _builtins.bytes
@@ -112,6 +115,14 @@ class SnapshotRecord(_message.Message):
 
     @_builtins.property
     def meeting_part(self) -> Global___MeetingPart: ...
+    @_builtins.property
+    def store(self) -> Global___StoreState:
+        """since version 7, as are the next two"""
+
+    @_builtins.property
+    def store_chunk(self) -> Global___StoreChunk: ...
+    @_builtins.property
+    def store_part(self) -> Global___StorePart: ...
     def __init__(
         self,
         *,
@@ -140,12 +151,15 @@ class SnapshotRecord(_message.Message):
         meeting_part: Global___MeetingPart | None = ...,
         retention_s: _builtins.int = ...,
         forgotten: _builtins.int = ...,
+        store: Global___StoreState | None = ...,
+        store_chunk: Global___StoreChunk | None = ...,
+        store_part: Global___StorePart | None = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _typing.Literal["acts", b"acts", "answers", b"answers", "clock", b"clock", "creators", b"creators", "draft", b"draft", "election", b"election", "footer", b"footer", "forgotten", b"forgotten", "former", b"former", "freeze", b"freeze", "header", b"header", "kind", b"kind", "late", b"late", "meeting", b"meeting", "meeting_part", b"meeting_part", "participation", b"participation", "profile", b"profile", "relay", b"relay", "replaced", b"replaced", "retention_s", b"retention_s", "roll_row", b"roll_row", "roster", b"roster", "signed_roll", b"signed_roll", "signer", b"signer", "voter", b"voter", "withdrawal", b"withdrawal"]  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["acts", b"acts", "answers", b"answers", "clock", b"clock", "creators", b"creators", "draft", b"draft", "election", b"election", "footer", b"footer", "forgotten", b"forgotten", "former", b"former", "freeze", b"freeze", "header", b"header", "kind", b"kind", "late", b"late", "meeting", b"meeting", "meeting_part", b"meeting_part", "participation", b"participation", "profile", b"profile", "relay", b"relay", "replaced", b"replaced", "retention_s", b"retention_s", "roll_row", b"roll_row", "roster", b"roster", "signed_roll", b"signed_roll", "signer", b"signer", "store", b"store", "store_chunk", b"store_chunk", "store_part", b"store_part", "voter", b"voter", "withdrawal", b"withdrawal"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["acts", b"acts", "answers", b"answers", "clock", b"clock", "creators", b"creators", "draft", b"draft", "election", b"election", "footer", b"footer", "forgotten", b"forgotten", "former", b"former", "freeze", b"freeze", "header", b"header", "kind", b"kind", "late", b"late", "meeting", b"meeting", "meeting_part", b"meeting_part", "participation", b"participation", "profile", b"profile", "relay", b"relay", "replaced", b"replaced", "retention_s", b"retention_s", "roll_row", b"roll_row", "roster", b"roster", "signed_roll", b"signed_roll", "signer", b"signer", "voter", b"voter", "withdrawal", b"withdrawal"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["acts", b"acts", "answers", b"answers", "clock", b"clock", "creators", b"creators", "draft", b"draft", "election", b"election", "footer", b"footer", "forgotten", b"forgotten", "former", b"former", "freeze", b"freeze", "header", b"header", "kind", b"kind", "late", b"late", "meeting", b"meeting", "meeting_part", b"meeting_part", "participation", b"participation", "profile", b"profile", "relay", b"relay", "replaced", b"replaced", "retention_s", b"retention_s", "roll_row", b"roll_row", "roster", b"roster", "signed_roll", b"signed_roll", "signer", b"signer", "store", b"store", "store_chunk", b"store_chunk", "store_part", b"store_part", "voter", b"voter", "withdrawal", b"withdrawal"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
-    _WhichOneofReturnType_kind: _TypeAlias = _typing.Literal["header", "clock", "voter", "election", "participation", "footer", "late", "creators", "withdrawal", "roster", "acts", "draft", "answers", "profile", "replaced", "signer", "signed_roll", "roll_row", "freeze", "former", "relay", "meeting", "meeting_part", "retention_s", "forgotten"]  # noqa: Y015
+    _WhichOneofReturnType_kind: _TypeAlias = _typing.Literal["header", "clock", "voter", "election", "participation", "footer", "late", "creators", "withdrawal", "roster", "acts", "draft", "answers", "profile", "replaced", "signer", "signed_roll", "roll_row", "freeze", "former", "relay", "meeting", "meeting_part", "retention_s", "forgotten", "store", "store_chunk", "store_part"]  # noqa: Y015
     _WhichOneofArgType_kind: _TypeAlias = _typing.Literal["kind", b"kind"]  # noqa: Y015
     def WhichOneof(self, oneof_group: _WhichOneofArgType_kind) -> _WhichOneofReturnType_kind | None: ...
 
@@ -1585,6 +1599,136 @@ class SignedRollState(_message.Message):
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
 Global___SignedRollState: _TypeAlias = SignedRollState  # noqa: Y015
+
+@_typing.final
+class StoreState(_message.Message):
+    """The officers' store without its records; see quorate.v1.StoreService."""
+
+    DESCRIPTOR: _descriptor.Descriptor
+
+    REVISION_FIELD_NUMBER: _builtins.int
+    HEAD_FIELD_NUMBER: _builtins.int
+    HORIZON_FIELD_NUMBER: _builtins.int
+    RECOVERY_KEY_FIELD_NUMBER: _builtins.int
+    PUBLIC_RECORD_FIELD_NUMBER: _builtins.int
+    REQUEST_IDS_FIELD_NUMBER: _builtins.int
+    LEASES_FIELD_NUMBER: _builtins.int
+    revision: _builtins.int
+    head: _builtins.bytes
+    horizon: _builtins.int
+    recovery_key: _builtins.bytes
+    public_record: _builtins.bytes
+    @_builtins.property
+    def request_ids(self) -> _containers.RepeatedScalarFieldContainer[_builtins.bytes]:
+        """of the latest commits, oldest first"""
+
+    @_builtins.property
+    def leases(self) -> _containers.RepeatedCompositeFieldContainer[Global___LeaseState]:
+        """by name"""
+
+    def __init__(
+        self,
+        *,
+        revision: _builtins.int = ...,
+        head: _builtins.bytes = ...,
+        horizon: _builtins.int = ...,
+        recovery_key: _builtins.bytes = ...,
+        public_record: _builtins.bytes | None = ...,
+        request_ids: _abc.Iterable[_builtins.bytes] | None = ...,
+        leases: _abc.Iterable[Global___LeaseState] | None = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _typing.Literal["_public_record", b"_public_record", "public_record", b"public_record"]  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["_public_record", b"_public_record", "head", b"head", "horizon", b"horizon", "leases", b"leases", "public_record", b"public_record", "recovery_key", b"recovery_key", "request_ids", b"request_ids", "revision", b"revision"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    _WhichOneofReturnType__public_record: _TypeAlias = _typing.Literal["public_record"]  # noqa: Y015
+    _WhichOneofArgType__public_record: _TypeAlias = _typing.Literal["_public_record", b"_public_record"]  # noqa: Y015
+    def WhichOneof(self, oneof_group: _WhichOneofArgType__public_record) -> _WhichOneofReturnType__public_record | None: ...
+
+Global___StoreState: _TypeAlias = StoreState  # noqa: Y015
+
+@_typing.final
+class LeaseState(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    NAME_FIELD_NUMBER: _builtins.int
+    HOLDER_FIELD_NUMBER: _builtins.int
+    END_US_FIELD_NUMBER: _builtins.int
+    name: _builtins.str
+    holder: _builtins.bytes
+    end_us: _builtins.int
+    def __init__(
+        self,
+        *,
+        name: _builtins.str = ...,
+        holder: _builtins.bytes = ...,
+        end_us: _builtins.int = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["end_us", b"end_us", "holder", b"holder", "name", b"name"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___LeaseState: _TypeAlias = LeaseState  # noqa: Y015
+
+@_typing.final
+class StoreChunk(_message.Message):
+    """Records of the store, oldest change first."""
+
+    DESCRIPTOR: _descriptor.Descriptor
+
+    REVISIONS_FIELD_NUMBER: _builtins.int
+    CHANGES_FIELD_NUMBER: _builtins.int
+    @_builtins.property
+    def revisions(self) -> _containers.RepeatedScalarFieldContainer[_builtins.int]: ...
+    @_builtins.property
+    def changes(self) -> _containers.RepeatedScalarFieldContainer[_builtins.bytes]:
+        """parallel to revisions: the id, followed by the value"""
+
+    def __init__(
+        self,
+        *,
+        revisions: _abc.Iterable[_builtins.int] | None = ...,
+        changes: _abc.Iterable[_builtins.bytes] | None = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["changes", b"changes", "revisions", b"revisions"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___StoreChunk: _TypeAlias = StoreChunk  # noqa: Y015
+
+@_typing.final
+class StorePart(_message.Message):
+    """An uploaded part of a commit. Parts are sorted by request id and number."""
+
+    DESCRIPTOR: _descriptor.Descriptor
+
+    REQUEST_ID_FIELD_NUMBER: _builtins.int
+    NUMBER_FIELD_NUMBER: _builtins.int
+    CONTENT_FIELD_NUMBER: _builtins.int
+    END_US_FIELD_NUMBER: _builtins.int
+    request_id: _builtins.bytes
+    number: _builtins.int
+    content: _builtins.bytes
+    end_us: _builtins.int
+    def __init__(
+        self,
+        *,
+        request_id: _builtins.bytes = ...,
+        number: _builtins.int = ...,
+        content: _builtins.bytes = ...,
+        end_us: _builtins.int = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["content", b"content", "end_us", b"end_us", "number", b"number", "request_id", b"request_id"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___StorePart: _TypeAlias = StorePart  # noqa: Y015
 
 @_typing.final
 class SnapshotFooter(_message.Message):

@@ -12,6 +12,7 @@ instead of pausing every thread to walk them.
 """
 
 from bisect import bisect_left, bisect_right
+from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from heapq import heappop, heappush
 from typing import Generic, NamedTuple, TypeVar, overload
@@ -158,15 +159,23 @@ class SortedMap(SortedView[V]):
                 self._size, at = self._size + end - at, end
 
     def __delitem__(self, key: str) -> None:
-        position = bisect_right(self._bounds, key) - 1
-        rest = self._chunks[position].copy()  # a frozen view may have this one
-        del rest[key]
-        self._size -= 1
-        if rest or position == 0:
-            self._chunks[position] = rest
-            self._shared[position] = 0
-        else:  # the chunk before it takes over its keys
-            del self._bounds[position], self._chunks[position], self._shared[position]
+        self.delete_all((key,))
+
+    def delete_all(self, keys: Iterable[str]) -> None:
+        """Delete keys that the map has. Each chunk that loses some is copied once."""
+        by_position = defaultdict[int, list[str]](list)
+        for key in keys:
+            by_position[bisect_right(self._bounds, key) - 1].append(key)
+        for position, gone in sorted(by_position.items(), reverse=True):
+            rest = self._chunks[position].copy()  # a frozen view may have this one
+            for key in gone:
+                del rest[key]
+            self._size -= len(gone)
+            if rest or position == 0:
+                self._chunks[position] = rest if len(gone) == 1 else dict(rest.items())  # shrinks
+                self._shared[position] = 0
+            else:  # the chunk before it takes over its keys
+                del self._bounds[position], self._chunks[position], self._shared[position]
 
     def rename(self, key: str, new: str) -> None:
         """Move a key's value, if it has one, to another key."""

@@ -10,7 +10,14 @@ from quorate_replication.state import limits
 from quorate_replication.state.ballot_box import BoxSummary
 from quorate_replication.state.ballot_box.contest import ContestBox
 from quorate_replication.state.ballot_box.sealed import SealedBox
-from quorate_replication.state.commands import audit_rows, deletion, meetings, restored, sealed
+from quorate_replication.state.commands import (
+    audit_rows,
+    deletion,
+    meetings,
+    office_store,
+    restored,
+    sealed,
+)
 from quorate_replication.state.commands.officers import apply_action
 from quorate_replication.state.commands.sealed import cast_sealed, close_sealed
 from quorate_replication.state.commands.voters import (
@@ -49,6 +56,7 @@ class Elections(StateStore):
         self.clock.observe(batch.proposer, batch.clock_us)
         self._close_due()
         self.forgetting.settle()
+        self.office.expire_uploads(self.clock.now_us)
         may_start = batch.version >= DataFormat.ELECTORATES
         self.electorates.settle(may_start=may_start)
         outcomes = list[Outcome]()
@@ -57,6 +65,8 @@ class Elections(StateStore):
                 outcomes.append(self._cast_ballot(command.cast_ballot, batch))
             elif command.HasField("check_in"):
                 outcomes.append(self._check_in(command.check_in, batch))
+            elif command.WhichOneof("kind") in office_store.COMMANDS:
+                outcomes.append(office_store.apply(self, command, batch))
             else:
                 outcomes.append(self._apply_command(command, batch))
                 self.electorates.settle(may_start=may_start)

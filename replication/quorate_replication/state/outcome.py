@@ -145,6 +145,12 @@ class Outcome(enum.IntEnum):
     VOTER_IN_ELECTION = 110
     """Erasure: the person takes part in an election or a meeting that is not over."""
 
+    # The officers' store. `quorate/v1/store.proto` explains each.
+    LEASE_NOT_HELD = 120
+    REVISION_DIFFERS = 121
+    PARTS_MISSING = 122
+    STORE_FULL = 123
+
     @property
     def is_acceptance(self) -> bool:
         """Whether the command changed the state, now or when it was first applied."""

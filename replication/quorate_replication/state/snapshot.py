@@ -77,8 +77,11 @@ _RECORD_ORDER = {
     "meeting_part": 14,
     "forgotten": 15,
     "retention_s": 16,
+    "store": 17,
+    "store_chunk": 18,
+    "store_part": 19,
 }
-_ONCE = {"clock", "roster", "creators", "signed_roll", "forgotten", "retention_s"}
+_ONCE = {"clock", "roster", "creators", "signed_roll", "forgotten", "retention_s", "store"}
 
 
 class SnapshotLoader:
@@ -130,6 +133,8 @@ class SnapshotLoader:
                 self.state.forgetting.recorded = record.forgotten
             case "retention_s":
                 self.state.retention_s = record.retention_s
+            case "store" | "store_chunk" | "store_part":
+                self.state.office.load(record)
             case "election":
                 self._begin_election(record.election)
             case _:
@@ -496,6 +501,7 @@ def _frames_of(frozen: FrozenElections) -> Iterator[bytes]:
         yield _frame(pb.SnapshotRecord(forgotten=frozen.forgotten_by_commands))
     if frozen.retention_s:
         yield _frame(pb.SnapshotRecord(retention_s=frozen.retention_s))
+    yield from map(_frame, frozen.office.records())
 
 
 def _election_frames(election: Election) -> Iterator[bytes]:

@@ -25,6 +25,7 @@ from quorate_replication.state.election import Box_co, Deletion, Election, holds
 from quorate_replication.state.electorates import Electorates
 from quorate_replication.state.forgetting import Forgetting
 from quorate_replication.state.meetings.meeting import Meeting, Meetings
+from quorate_replication.state.office_store import FrozenOfficeStore, OfficeStore
 from quorate_replication.state.quotas import Creators, Quotas
 from quorate_replication.state.relays import Relay, Relays
 from quorate_replication.state.roll.signed import (
@@ -54,6 +55,7 @@ class FrozenElections:
     signers: tuple[Signer, ...]
     freezes: tuple[tuple[bytes, Freeze], ...]
     elections: SortedView[Election]
+    office: FrozenOfficeStore
     relays: tuple[Relay, ...] = ()
     meetings: tuple[Meeting, ...] = ()
     retention_s: int = 0
@@ -69,7 +71,7 @@ class FrozenElections:
         late = [election.late.freeze() for election in elections if election.late]
         boxes = [election.box.copy() for election in elections]
         yield from self.elections.dismantle()
-        for view in (self.voters, *ballots):
+        for view in (self.voters, self.office.changes, *ballots):
             yield from view.dismantle()
         for latecomers in late:
             yield from latecomers.dismantle()
@@ -97,10 +99,11 @@ class StateStore:
         self.elections = SortedMap[Election]()
         self.relays = Relays(self._is_over)
         self.meetings = Meetings()
+        self.office = OfficeStore()
         self.listing_version = object()
         """Replaced whenever an election is added or removed, to invalidate caches by name."""
         self.version = object()
-        """Replaced by every command but ballots and check-ins, and by a new configuration."""
+        """Replaced by a new configuration, and commands but ballots, check-ins and `office`'s."""
         self.attendance_version = object()
         """Replaced by every check-in that changes who is present."""
         self.quotas = Quotas()
@@ -286,6 +289,7 @@ class StateStore:
             self.signed.signers.freeze(),
             self.freezes.frozen(),
             self.elections.freeze(),
+            self.office.freeze(),
             self.relays.freeze(),
             self.meetings.freeze(),
             retention_s=self.retention_s,

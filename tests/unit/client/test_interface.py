@@ -41,6 +41,7 @@ from quorate_proto.v1 import (
     sealed_pb2,
 )
 from quorate_proto.v1.roll_pb2 import VoterDetails
+from quorate_proto.v1.store_pb2 import CommitRecordsRequest
 from quorate_record.formats.definition import Definition as SealedDefinition
 from support import trust
 from support.client_fakes import FakeCluster, Fault
@@ -80,6 +81,9 @@ ARGUMENTS: dict[str, tuple[tuple[object, ...], dict[str, object]]] = {
     "get_my_entry": ((), {"by": BOTH}),
     "put_voter_details": (([VoterDetails(number=1)],), {}),
     "put_relay": ((bytes(16), ["t" * 43]), {}),
+    "commit_records": ((CommitRecordsRequest(request_id=bytes(16)),), {}),
+    "put_commit_part": ((bytes(16), 0, b""), {}),
+    "put_lease": (("jobs", bytes(16), 1000), {}),
     "get_relay": (("t" * 43,), {}),
     "put_relay_file": (("t" * 43, b"{}"), {}),
     "replace_my_keys": ((), {"by": BOTH, "new": BOTH}),
