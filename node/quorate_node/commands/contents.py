@@ -116,7 +116,7 @@ def _write(target: Path, stream: Iterator[bytes]) -> None:
 
 
 def _summary(state: Elections) -> dict[str, object]:
-    clock = state.clock
+    clock, office = state.clock, state.office.summary
     return {
         "members": clock.members,
         "cluster_time": _time(clock.now_us),
@@ -126,6 +126,7 @@ def _summary(state: Elections) -> dict[str, object]:
         "rights": _rights(state).hex(),
         "elections": [_election(state, election) for election in state.in_order()],
         "signing_id": state.signed.log.cluster.hex(),
+        "office": {"revision": office.revision, "recovery_key": office.recovery_key.hex()},
         "unfinished_sealed": {
             election.name: election.box.e.hex()
             for election in state.in_order()
