@@ -62,7 +62,7 @@ def test_a_second_desk_counts_the_vote_that_the_first_one_opened(tmp_path):
             stuck = desk.open(f"/election?name={vote}")
             assert "There is evidence of a problem" in stuck
             assert "Restore the key" not in stuck
-            assert "Take over the secret votes" in restore("six other words")
+            assert "not the passphrase" in restore("six other words")
             assert "can now hold secret votes" in restore(fields["words"])
             eventually(lambda: "Adopted" in desk.open(CHAIR), "the second desk publishes", 90)
             assert client.end_meeting("agm")

@@ -20,6 +20,7 @@ from support.sealed.hall import Hall, enroll
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 OF_MEETING, OF_ELECTION = "/meeting/secret/backup", "/secret/backup"
+SHEET = "/meeting/secret/sheet"
 BOARD = """name = "board"
 groups = ["members"]
 ends = 2099-01-01T12:00:00Z
@@ -101,6 +102,11 @@ def test_a_meetings_key_goes_only_to_its_maker(folder, client, ben, name):
     assert not is_key(maker.post(OF_MEETING, data=form))
     assert is_key(save(maker, OF_MEETING, **form))
     assert not is_key(save(ben, OF_MEETING, name=name))
+    assert 'id="lines"' not in save(ben, SHEET, name=name).text
+    assert 'id="lines"' not in maker.post(SHEET, data={"name": name}).text
+    sheet = save(maker, SHEET, name=name)
+    assert 'id="lines"' in sheet.text
+    assert "no-store" in sheet.headers["cache-control"]
     assert "Saved a backup of the key" in ben.get(OFFICERS).text
 
     eventually(lambda: datetime.now(UTC).replace(microsecond=0) > made, "the next second")
@@ -110,7 +116,7 @@ def test_a_meetings_key_goes_only_to_its_maker(folder, client, ben, name):
     successor.portal = ben.portal
     successor.enrol(token)
     assert "passkeys were replaced" in save(successor, OF_MEETING, **form).text
-    assert savers(ben, name) == [account.name]
+    assert savers(ben, name) == [account.name] * 2
 
 
 def test_an_elections_key_and_passphrase_go_only_to_its_maker(folder, ben):

@@ -19,6 +19,7 @@ from quorate_record.trustees import keystore
 from support import second_reader
 from support.cli_user import Desk
 from support.cluster import LocalCluster, eventually
+from support.qr_codes import seen_in
 from support.sealed.on_nodes import enroll, set_peers
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
@@ -145,6 +146,10 @@ def test_a_copy_of_the_key_opens_on_another_machine(club, client, officer, monke
     Path("words").write_text("acid acorn acre acts afar affix\n")
     secret = ("--yes", "--words-from", str(Path("words").absolute()))
     key = Path(officer.ask("election", "announce", write("chair"), *secret)["key"])
+    sheet = ("election", "announce", "office/board.toml", "--sheet", "sheet.html")
+    assert "passphrase" not in officer.ask(*sheet)
+    assert "already exists" in officer.type(*sheet, exit_code=6)
+    scanned = seen_in(Path("sheet.html").read_text())
     set_peers(client, "chair", SealedStage.OPEN)
     for file in seal(client, "chair", list(club[1].values())[:3]):
         assert client.cast_sealed(file).is_cast
@@ -161,6 +166,11 @@ def test_a_copy_of_the_key_opens_on_another_machine(club, client, officer, monke
     assert "not the backup" in opens(*secret, "--key", secret[-1], exit_code=6)
     assert "--words-from" in opens("--yes", "--key", backup, exit_code=2)
     assert "--never-opened" in opens(*secret, "--key", backup, exit_code=6)
+    next(Path("keys").glob("*.secret")).unlink()
+    Path("typed").write_text(scanned[:-6])
+    assert "line 4 of the backup sheet" in opens("--yes", "--key", "typed", exit_code=6)
+    Path("typed").write_text(scanned.lower())
+    assert "--never-opened" in opens(*secret, "--key", "typed", exit_code=6)
     assert "checked and published" in opens(*secret, "--never-opened", exit_code=0)
 
 
@@ -177,7 +187,8 @@ def test_a_changed_file_is_not_announced_as_it_was_and_an_empty_election_ends(cl
     eventually(lambda: client.get_sealed_election("empty").stage == SealedStage.OPEN, "it is open")
     client.close_election("empty")
     assert officer.ask("election", "open", "empty", "--yes")["outcome"] == "DONE"
-    assert officer.ask("election", "announce", write("next"), "--yes")["election"] == "next"
+    announced = officer.ask("election", "announce", write("next"), "--yes", "--sheet=sheet.html")
+    assert (announced["election"], len(announced["passphrase"].split())) == ("next", 6)
     officer.type("election", "annul", "next", "--reason", "a test", "--yes")
 
 

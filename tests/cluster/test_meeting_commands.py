@@ -275,6 +275,10 @@ def test_another_machine_takes_over_a_secret_vote_with_the_backup(run, monkeypat
     monkeypatch.chdir("other")
     assert "restore it from its backup" in run("meeting close winter", 6)
     run("meeting key winter --restore ../copy.key --words-from ../words")
+    words = run.json("meeting key winter --sheet sheet.html")["passphrase"]
+    Path("words").write_text(words)
+    shutil.rmtree("keys")
+    run("meeting key winter --restore sheet.html --words-from words")
     assert "Adopted: 2 yes, 1 no" in run("meeting close winter")
     run("meeting end winter --yes")
     assert "PASS" in run("meeting audit winter")

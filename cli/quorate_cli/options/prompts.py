@@ -20,7 +20,7 @@ from quorate_cli.options.common import Settings, check_name, file_option, name_o
 from quorate_cli.output import console
 from quorate_client import LocalError, Unauthenticated, VoterKey, load_private_key
 from quorate_client.files.io import read_file_or_pipe
-from quorate_common.files.reading import format_size
+from quorate_common.files.reading import MIB, format_size
 from quorate_proto.signing.codes import read_code
 from quorate_proto.signing.confusables import lookalikes, spellings
 
@@ -70,6 +70,16 @@ def read_line(source: Path, what: str) -> str:
     if not line or "\n" in line:
         raise LocalError(f"{source}: must hold one line, which is {what}")
     return line
+
+
+def read_key_backup(source: Path) -> bytes:
+    """Read a key's backup. For `-`, that is standard input, or its sheet's lines in a terminal."""
+    if str(source) != "-":
+        return read_file_or_pipe(source, MIB)
+    if not in_terminal():
+        return read_text(source).encode()
+    console.print_note("Type the lines of the backup sheet, or scan it. End with an empty line.")
+    return "\n".join(iter(lambda: ask_once("> "), "")).encode()
 
 
 def read_text(source: Path) -> str:

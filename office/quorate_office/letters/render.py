@@ -14,7 +14,6 @@ from io import StringIO
 from pathlib import Path
 
 import jinja2
-import segno
 
 from quorate_client.errors import local_error
 from quorate_client.files.io import write_error
@@ -22,24 +21,13 @@ from quorate_common.files.writing import atomic_write, folder_entries, sync_fold
 from quorate_counting.publishing.markup import FILTERS
 from quorate_office.letters.mailing import PAPERS, Mailing
 from quorate_office.letters.wording import Wording
+from quorate_office.qr_code import qr_svg
 from quorate_office.roll.credentials import Letter
 from quorate_office.roll.csv_table import escape_formulas, format_roll_number
 from quorate_proto.signing.codes import format_code
 
 MAX_OWN_LINES = 10
 _LINE_CHARACTERS = 75
-_QR_MASK = 3
-"""A fixed mask pattern, one of the eight in ISO/IEC 18004.
-
-Trying all eight takes three times as long, and helps only repetitive content.
-"""
-
-
-def qr_svg(link: str) -> str:
-    """Return a QR code as SVG, with the white border that readers need."""
-    code = segno.make(link, error="m", mask=_QR_MASK, micro=False, boost_error=False)
-    drawn: str = code.svg_inline(omitsize=True, svgclass=None, lineclass=None, border=4)
-    return drawn
 
 
 def write_pages(

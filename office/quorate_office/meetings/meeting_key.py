@@ -20,9 +20,14 @@ from quorate_client.files.io import read_file, write_file, writing
 from quorate_office.relay.links import Contact, Contacts
 from quorate_office.sealed.election_key import (
     ElectionKey,
+    WantedKey,
     check_passphrase,
+    parse_backup,
     read_backup,
+    relocked,
+    unlock_backup,
     unlock_file,
+    with_passphrase,
 )
 from quorate_office.sealed.passphrase import forget_passphrases
 from quorate_office.store.database import Store
@@ -33,7 +38,7 @@ from quorate_record.formats.definition import MAX_NAME_BYTES, Trustee
 from quorate_record.formats.meeting_vote import MAX_TELLERS
 from quorate_record.meetings import MeetingTerms
 from quorate_record.trustees.files import Draft, PublicKeys
-from quorate_record.trustees.keystore import KeyFile, new_passphrase
+from quorate_record.trustees.keystore import KeyFile
 from quorate_record.trustees.session import TrusteeSession
 
 
@@ -60,22 +65,24 @@ def charter_of(terms: MeetingTerms) -> Charter:
 def needs_key(folder: Path, terms: MeetingTerms) -> bool:
     """Return whether the meeting has secret votes, and its key is not on this machine."""
     key = ElectionKey.at(folder, terms.meeting_id)
-    return bool(terms.charter) and not (
-        key.exists and key.read().trustee.signing_key == charter_of(terms).chair
-    )
+    return bool(terms.charter) and not key.holds(charter_of(terms).chair)
 
 
 @contextmanager
 def unlock(folder: Path, terms: MeetingTerms) -> Generator[TrusteeSession]:
     """Yield the meeting's private keys. Raises LocalError."""
+    with _own_key(folder, terms).unlock("") as session:
+        yield session
+
+
+def _own_key(folder: Path, terms: MeetingTerms) -> ElectionKey:
     charter_of(terms)
     if needs_key(folder, terms):
         raise local_error(
             "the meeting's key is not on this computer; restore it from its backup",
             code="meeting-key-missing",
         )
-    with ElectionKey.at(folder, terms.meeting_id).unlock("") as session:
-        yield session
+    return ElectionKey.at(folder, terms.meeting_id)
 
 
 def prepare(client: Client, folder: Path, meeting: str) -> Charter:
@@ -110,11 +117,8 @@ def key_backup(folder: Path, terms: MeetingTerms, words: str = "") -> tuple[byte
 
     Without `words`, new ones are drawn.
     """
-    words = words or new_passphrase()
-    check_passphrase(words)
-    with unlock(folder, terms) as session:
-        file = ElectionKey.at(folder, terms.meeting_id).read()
-        return _locked(session.keys.seed, file, words), words
+    backup, words = with_passphrase(_own_key(folder, terms).read(), words)
+    return backup.written, words
 
 
 def kept_backup(folder: Path, terms: MeetingTerms) -> KeyFile | None:
@@ -147,19 +151,13 @@ def _backup_file(folder: Path, terms: MeetingTerms) -> Path:
 
 
 def restore_key(folder: Path, terms: MeetingTerms, backup: bytes, words: str) -> None:
-    """Put the meeting's key on this machine. Raises LocalError."""
-    file = read_backup(backup)
-    if (file.election_id, file.trustee.signing_key) != (terms.meeting_id, charter_of(terms).chair):
-        raise local_error("this is the backup of another key", code="backup-foreign")
-    seed = unlock_file(file, words).seed
+    """Put the meeting's key on this machine, from its file or its sheet. Raises LocalError."""
+    wanted = WantedKey(terms.meeting_id, charter_of(terms).chair, terms.title, "chair")
+    file, seed = unlock_backup(parse_backup(backup), wanted, words)
     key = ElectionKey.at(folder, terms.meeting_id)
     key.make_folder()
-    key.write(_locked(seed, file, ""))
+    key.write(relocked(file, seed, "").written)
     write_file(_backup_file(folder, terms), file.written)
-
-
-def _locked(seed: bytes, file: KeyFile, words: str) -> bytes:
-    return KeyFile.lock(seed, file.election_id, file.title, file.trustee.name, words).written
 
 
 def invite_tellers(  # noqa: PLR0913 - the tellers, and where their links lead

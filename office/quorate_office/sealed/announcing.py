@@ -243,16 +243,28 @@ def _make_key(
     client: Client, setup: SetupFolder, written: WrittenElection, passphrase: str
 ) -> ElectionKey:
     """Return the officer's key. It is made under `passphrase` if there is none yet."""
+    _refuse_second_key(setup)
     if (begun := setup.definition()) is not None:
         return ElectionKey.at(setup.file.parent, begun.election_id)
     draft, _ = setup.write_draft(written.name, (client.officer_name(),))
     key = ElectionKey.at(setup.file.parent, draft.election_id)
     key.create(draft, passphrase)
+    setup.put(setup.own_keys_file, PublicKeys(draft.election_id, key.read().trustee).written)
     forget_passphrases(setup.file.parent, setup.file.name)
     return key
 
 
+def _refuse_second_key(setup: SetupFolder) -> None:
+    if setups.lacks_key(setup):
+        raise local_error(
+            f"{setup.file}: its key was made elsewhere; restore it on the draft's page at the "
+            f"desk, or start again with a new key: {setups.command('thaw', setup)}",
+            code="key-elsewhere",
+        )
+
+
 def _saved_key(setup: SetupFolder) -> ElectionKey:
+    _refuse_second_key(setup)
     if (key := setups.key_of(setup)) is None:
         raise local_error(f"{setup.file}: first make its key, and save it", code="key-unsaved")
     forget_passphrases(setup.file.parent, setup.file.name)  # `make_key` may have been killed

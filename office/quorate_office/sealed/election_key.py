@@ -2,7 +2,8 @@
 
 It is an ordinary trustee's key file with its signing log: `keys/ID.secret` and `keys/ID.signed`
 beside the election's file, where ID is the election id. Neither is ever sent to a node. A copy of
-the key file is the backup. A key that was made without a passphrase has the empty one.
+the key file is the backup, and so is its printed sheet.
+A key that was made without a passphrase has the empty one.
 At a hosted desk, `keys/ID.maker` names the officer who made or restored the key.
 """
 
@@ -22,11 +23,12 @@ from quorate_client.errors import local_error
 from quorate_client.files.io import read_file, write_file, writing
 from quorate_common.files.staging import PRIVATE_FOLDER
 from quorate_common.files.writing import sync_folder
+from quorate_office.sealed.key_sheet import KeySheet
 from quorate_record.crypto.onion import SEED_BYTES
-from quorate_record.crypto.trustee_keys import TrusteeKeys
+from quorate_record.crypto.trustee_keys import TrusteeKeys, derive_keys
 from quorate_record.formats.definition import Definition
 from quorate_record.trustees.files import MAX_BYTES, Draft
-from quorate_record.trustees.keystore import KeyFile
+from quorate_record.trustees.keystore import KeyFile, new_passphrase, unlock_seed
 from quorate_record.trustees.session import (
     MADE,
     MAX_LOG_BYTES,
@@ -46,6 +48,24 @@ class KeyMaker(NamedTuple):
 
     name: str
     at: datetime
+
+
+Backup = KeyFile | KeySheet
+
+
+class WantedKey(NamedTuple):
+    """The key that a backup must hold. `title` and `name` label a file made from a sheet."""
+
+    election_id: bytes
+    signing_key: bytes
+    title: str
+    name: str
+
+    @classmethod
+    def of(cls, definition: Definition) -> Self:
+        """Return the key of an election's only trustee."""
+        [own] = definition.trustees
+        return cls(definition.election_id, own.signing_key, definition.title, own.name)
 
 
 @dataclass(frozen=True, slots=True)
@@ -128,13 +148,17 @@ class ElectionKey:
                 file = KeyFile.lock(seed, draft.election_id, draft.title, name, passphrase)
                 self.write(file.written)
 
-    def restore(self, backup: KeyFile, definition: Definition, passphrase: str) -> None:
-        """Put a backup in place, if it is this election's key and unlocks. Raises LocalError."""
-        if backup.trustee not in definition.trustees:
-            raise local_error("this is the backup of another key", code="backup-foreign")
+    def holds(self, signing_key: bytes) -> bool:
+        """Return whether the file is there, can be read, and has this key."""
+        with suppress(LocalError):
+            return self.read().trustee.signing_key == signing_key
+        return False
+
+    def restore(self, backup: Backup, wanted: WantedKey, passphrase: str) -> None:
+        """Put a backup in place, if it has the wanted key and unlocks. Raises LocalError."""
+        file, _ = unlock_backup(backup, wanted, passphrase)
         with self._signing_log():
-            unlock_file(backup, passphrase)
-            self.write(backup.written)
+            self.write(file.written)
 
     @contextmanager
     def unlock(self, passphrase: str) -> Generator[TrusteeSession]:
@@ -205,6 +229,38 @@ def read_backup(content: bytes) -> KeyFile:
         return KeyFile.read(content.strip())
     except ValueError:
         raise local_error("this is not the backup of a key", code="backup-invalid") from None
+
+
+def parse_backup(content: bytes) -> Backup:
+    """Parse a copy of a key file, or the text of its sheet. Raises LocalError."""
+    text = content.decode(errors="ignore")  # which also leaves the letters of UTF-16
+    return read_backup(content) if text.lstrip().startswith("{") else KeySheet.read(text)
+
+
+def unlock_backup(backup: Backup, wanted: WantedKey, passphrase: str) -> tuple[KeyFile, bytes]:
+    """Return a backup as a key file with the same passphrase, and its seed. Raises LocalError."""
+    foreign = local_error("this is the backup of another key", code="backup-foreign")
+    if isinstance(backup, KeyFile):
+        if (backup.election_id, backup.trustee.signing_key) != wanted[:2]:
+            raise foreign
+        return backup, unlock_file(backup, passphrase).seed
+    if not wanted.signing_key.startswith(backup.hint):
+        raise foreign
+    seed = unlock_seed(backup.locked_seed, passphrase)
+    if derive_keys(seed, wanted.election_id).public("").signing_key != wanted.signing_key:
+        raise local_error("wrong passphrase", code="passphrase-wrong")
+    return KeyFile.lock(seed, wanted.election_id, wanted.title, wanted.name, passphrase), seed
+
+
+def with_passphrase(file: KeyFile, words: str = "") -> tuple[KeyFile, str]:
+    """Encrypt a key that has no passphrase under `words`, or new ones. Raises LocalError."""
+    check_passphrase(words := words or new_passphrase())
+    return relocked(file, unlock_file(file, "").seed, words), words
+
+
+def relocked(file: KeyFile, seed: bytes, passphrase: str) -> KeyFile:
+    """Return a key file with another passphrase."""
+    return KeyFile.lock(seed, file.election_id, file.title, file.trustee.name, passphrase)
 
 
 def unlock_file(file: KeyFile, passphrase: str) -> TrusteeKeys:

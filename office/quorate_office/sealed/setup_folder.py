@@ -147,6 +147,11 @@ class SetupFolder:
         """Return the definition, if the roll was frozen for it."""
         return _read_if_any(self.definition_file, Definition.read)
 
+    def own_keys(self) -> PublicKeys | None:
+        """Return the officer's public keys for the current draft, once any desk has made them."""
+        keys = _read_if_any(self.own_keys_file, PublicKeys.read)
+        return keys if keys is not None and keys.election_id == self.election_id() else None
+
     def write_draft(self, title: str, trustees: tuple[str, ...]) -> tuple[Draft, bool]:
         """Write the draft, keeping any existing id. Return it, and whether the file changed."""
         present = self.draft()

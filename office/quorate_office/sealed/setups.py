@@ -26,9 +26,9 @@ from quorate_client.errors import local_error
 from quorate_client.validation import from_microseconds
 from quorate_common.messages import Message
 from quorate_counting.pitfalls import find_pitfalls
-from quorate_office.sealed.election_key import ElectionKey
+from quorate_office.sealed.election_key import Backup, ElectionKey, WantedKey
 from quorate_office.sealed.passphrase import forget_passphrases
-from quorate_office.sealed.setup_folder import SetupFolder, missing_keys
+from quorate_office.sealed.setup_folder import SetupFolder, delete_document, missing_keys
 from quorate_office.weighting import count_weights, state_weighting
 from quorate_proto.signing.encoding import to_base64
 from quorate_record.formats.definition import Definition, format_fingerprint
@@ -63,6 +63,7 @@ def draft(client: Client, setup: SetupFolder) -> Drafted:
         act = ActionResult(ActionOutcome.DONE, warnings=warnings)
         if terms.key_holder:
             return Drafted(act)
+        delete_document(setup.own_keys_file)  # the officer held the key before
         made, is_new = setup.write_draft(written.name, terms.trustees)
         return Drafted(act, is_new, missing_keys(made, setup))
 
@@ -126,10 +127,25 @@ def _is_logged(client: Client, what: str, setup: SetupFolder) -> bool:
 
 
 def key_of(setup: SetupFolder) -> ElectionKey | None:
-    """Return the officer's key for a setup, if it was made."""
-    election_id = setup.election_id()
-    key = None if election_id is None else ElectionKey.at(setup.file.parent, election_id)
-    return key if key is not None and key.exists else None
+    """Return the officer's key for a setup, if it was made and is here."""
+    if (election_id := setup.election_id()) is None:
+        return None
+    key, made = ElectionKey.at(setup.file.parent, election_id), setup.own_keys()
+    return key if (key.holds(made.trustee.signing_key) if made else key.exists) else None
+
+
+def lacks_key(setup: SetupFolder) -> bool:
+    """Return whether the officer's key for a setup was made, and is not here."""
+    return setup.own_keys() is not None and key_of(setup) is None
+
+
+def restore_key(setup: SetupFolder, backup: Backup, passphrase: str) -> None:
+    """Put the officer's key for a setup in place, before the election is announced."""
+    if (made := setup.own_keys()) is None:
+        raise local_error("this is the backup of another key", code="backup-foreign")
+    own, title = made.trustee, setup.election()[0].name
+    wanted = WantedKey(made.election_id, own.signing_key, title, own.name)
+    ElectionKey.at(setup.file.parent, made.election_id).restore(backup, wanted, passphrase)
 
 
 def find_sealed(client: Client, name: str) -> SealedElection:

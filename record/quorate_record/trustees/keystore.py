@@ -111,7 +111,7 @@ PASSPHRASE_WORDS = 6
 
 SCRYPT_COST = 1 << 16
 """The parameter N."""
-_SALT_BYTES = 16
+_SALT_BYTES = _TAG_BYTES = 16
 _NONCE = bytes(12)  # each key is used once: its salt is new
 _NO_LETTERS = re.compile("[^a-z]+")
 
@@ -149,6 +149,11 @@ class KeyFile(TrusteeFile):
             raise ValueError("wrong passphrase, or the key file is damaged") from None
         return derive_keys(seed, self.election_id)
 
+    @property
+    def locked_seed(self) -> bytes:
+        """The salt and the encrypted seed, without the authentication tag; see `unlock_seed`."""
+        return self.salt + self.sealed[:-_TAG_BYTES]
+
     def has_passphrase(self) -> bool:
         """Return whether it takes more than the empty passphrase to unlock."""
         try:
@@ -175,6 +180,13 @@ class KeyFile(TrusteeFile):
             members.data("salt", _SALT_BYTES),
             members.data("sealed"),
         )
+
+
+def unlock_seed(locked_seed: bytes, passphrase: str) -> bytes:
+    """Decrypt a `KeyFile.locked_seed`. Only the public keys tell whether the result is right."""
+    salt, encrypted = locked_seed[:_SALT_BYTES], locked_seed[_SALT_BYTES:]
+    cipher = AESGCM(_derive_key(passphrase, salt))
+    return cipher.encrypt(_NONCE, encrypted, None)[:-_TAG_BYTES]  # counter mode is its own inverse
 
 
 def new_passphrase() -> str:

@@ -8,7 +8,7 @@ from typing import Annotated
 
 import typer
 
-from quorate_cli.commands.election.key_holder import PassphraseOption, announce_file
+from quorate_cli.commands.election.key_holder import PassphraseOption, SheetOption, announce_file
 from quorate_cli.commands.election.sealed_setup import (
     draft_sealed,
 )
@@ -184,12 +184,14 @@ def _list(settings: Settings) -> None:
 
 
 @with_settings
-def announce(
+def announce(  # noqa: PLR0913 - one argument per option
     settings: Settings,
     name: NameArgument,
+    *,
     yes: YesOption = False,
     request_id_hex: RequestIdOption = None,
     words_from: PassphraseOption = None,
+    sheet: SheetOption = None,
 ) -> None:
     """Announce a draft, which makes it an election.
 
@@ -203,8 +205,10 @@ def announce(
     Example: quorate election announce board.toml
     """
     if name.endswith(".toml"):
-        _announce_file(settings, file_name(name), words_from, yes=yes)
+        _announce_file(settings, file_name(name), words_from, sheet, yes=yes)
         return
+    if sheet is not None:
+        raise typer.BadParameter("--sheet needs the election's file, such as board.toml")
     repeated, outcome = action_id(request_id_hex), "UNCHANGED"
     with settings.client() as client:
         found = draft_or_empty(client, name)
@@ -230,7 +234,9 @@ def announce(
     console.print_result(document, message, as_json=settings.json)
 
 
-def _announce_file(settings: Settings, file: Path, words_from: Path | None, *, yes: bool) -> None:
+def _announce_file(
+    settings: Settings, file: Path, words_from: Path | None, sheet: Path | None, *, yes: bool
+) -> None:
     """Announce a sealed election. Raises LocalError for the file of any other."""
     written = None
     with suppress(LocalError):  # trustees may have accepted its definition, whatever it says now
@@ -238,7 +244,7 @@ def _announce_file(settings: Settings, file: Path, words_from: Path | None, *, y
     if written is not None and written.sealed is None:
         by_name = command_line("quorate", *settings.election_command("announce", written.name))
         raise LocalError(f"{file} names no trustees, so its draft is announced by name: {by_name}")
-    announce_file(settings, file, words_from, yes=yes)
+    announce_file(settings, file, words_from, sheet, yes=yes)
 
 
 def _document(found: Draft) -> dict[str, object]:

@@ -1,6 +1,6 @@
 """`announce FILE` for every sealed election, and `open` for `key_holder = "officer"`."""
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Annotated
 
@@ -17,15 +17,23 @@ from quorate_cli.output.elections import sealed_definition_lines
 from quorate_cli.output.outcomes import Rejected
 from quorate_cli.output.times import format_time
 from quorate_client import LocalError, SealedStage
-from quorate_client.files.io import read_file_or_pipe
+from quorate_client.files.io import write_file
+from quorate_office.organisation import Organisation
 from quorate_office.sealed import announcing, key_holder, setups
 from quorate_office.sealed.announcing import Announcement
-from quorate_office.sealed.election_key import ElectionKey, read_backup, remember_folder
+from quorate_office.sealed.election_key import (
+    Backup,
+    ElectionKey,
+    WantedKey,
+    parse_backup,
+    remember_folder,
+    with_passphrase,
+)
+from quorate_office.sealed.key_sheet import write_sheet
 from quorate_office.sealed.restored import require_resumed
 from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_proto.signing.encoding import FieldReader, from_json
 from quorate_record.formats.definition import Definition, format_fingerprint
-from quorate_record.trustees.files import MAX_BYTES
 from quorate_record.trustees.keystore import KeyFile
 
 ROLL_FROZEN = (
@@ -42,15 +50,29 @@ PassphraseOption = Annotated[
         "or from standard input with -.",
     ),
 ]
+SheetOption = Annotated[
+    Path | None,
+    file_option(
+        "--sheet",
+        'With key_holder = "officer": write the key\'s backup as a page to print, to this new '
+        "file. It also works after the announcement.",
+    ),
+]
 
 
-def announce_file(settings: Settings, file: Path, words_from: Path | None, *, yes: bool) -> None:
+def announce_file(
+    settings: Settings, file: Path, words_from: Path | None, sheet: Path | None, *, yes: bool
+) -> None:
     """Announce a sealed election, or finish what an earlier run began."""
     setup, passphrase = SetupFolder(file), ""
+    if sheet is not None and sheet.exists():
+        raise LocalError(f"{sheet}: already exists; choose another name")
     relay_files(settings, file)
     with settings.client() as client:
         shown, is_done, warnings, seen = announcing.review(client, setup)
         is_held = bool(shown.key_holder)
+        if sheet is not None and not is_held:
+            raise typer.BadParameter('--sheet needs key_holder = "officer"')
         if is_new := not (is_held and is_done):
             if is_held:
                 warnings = [*warnings, ROLL_FROZEN_LATE if shown.late_roll else ROLL_FROZEN]
@@ -64,11 +86,32 @@ def announce_file(settings: Settings, file: Path, words_from: Path | None, *, ye
         with interrupt_hint(["election", "list", *settings.flags()]):
             done = announcing.announce(client, setup, passphrase, seen=seen, makes_key=True)
     require_done(done.act)
-    _print_announcement(settings, file.parent, done, warnings, is_new=is_new)
+    printed = dict[str, str]()
+    if sheet is not None:
+        words = passphrase or _read_passphrase(words_from)
+        printed = _write_sheet(file.parent, done.definition, sheet, words)
+    _print_announcement(settings, file.parent, done, warnings, printed, is_new=is_new)
 
 
-def _print_announcement(
-    settings: Settings, folder: Path, done: Announcement, warnings: Sequence[str], *, is_new: bool
+def _write_sheet(folder: Path, definition: Definition, sheet: Path, words: str) -> dict[str, str]:
+    """Write the key's sheet. Return its path, and any passphrase that was drawn for it."""
+    file, printed = ElectionKey.at(folder, definition.election_id).read(), {"sheet": str(sheet)}
+    if not file.has_passphrase():
+        file, used = with_passphrase(file, words)
+        printed |= {} if words else {"passphrase": used}
+    language = Organisation.load(folder).language
+    write_file(sheet, write_sheet(file, definition.title, is_meeting=False, language=language))
+    return printed
+
+
+def _print_announcement(  # noqa: PLR0913 - all that the command reports
+    settings: Settings,
+    folder: Path,
+    done: Announcement,
+    warnings: Sequence[str],
+    printed: Mapping[str, str],
+    *,
+    is_new: bool,
 ) -> None:
     name, e = done.definition.title, format_fingerprint(done.definition.e)
     outcome, is_signed = "DONE" if is_new else "UNCHANGED", done.stage != SealedStage.ANNOUNCED
@@ -83,22 +126,27 @@ def _print_announcement(
         lines = [
             lines[1],
             f"  key          {document['key']}",
+            *(f"  {kind:13}{value}" for kind, value in printed.items()),
+            *["Write the sheet's passphrase down. It is not shown again."]
+            * ("passphrase" in printed),
             "Copy the key to a safe place that is not a server. Without it no vote can be counted,",
             "and with it every vote can be read.",
             *["Send no invitations until a majority of the nodes has signed it."] * (not is_signed),
             f"After the end: {command_line('quorate', *settings.election_command('open', name))}",
         ]
     message = f"{'announced' if is_new else 'already announced'}: {name}"
-    console.print_result(document | {"warnings": warnings}, message, *lines, as_json=settings.json)
+    console.print_result(
+        {**document, **printed, "warnings": warnings}, message, *lines, as_json=settings.json
+    )
 
 
 def _read_passphrase(source: Path | None) -> str:
     return "" if source is None else prompts.read_line(source, "the key's passphrase")
 
 
-def _ask_passphrase(file: KeyFile) -> str:
+def _ask_passphrase(file: Backup) -> str:
     """Ask for a key's passphrase, if it has one."""
-    if not file.has_passphrase():
+    if isinstance(file, KeyFile) and not file.has_passphrase():
         return ""
     if not prompts.in_terminal():
         raise typer.BadParameter("the key has a passphrase; give it with --words-from")
@@ -111,7 +159,12 @@ def open_(  # noqa: PLR0913 - one argument per option
     name: NameArgument,
     *,
     backup: Annotated[
-        Path | None, file_option("--key", "Restore the election's key from this copy first.")
+        Path | None,
+        file_option(
+            "--key",
+            "First restore the election's key from this copy, or from a sheet's text. With -, "
+            "type the text.",
+        ),
     ] = None,
     never_opened: Annotated[
         bool,
@@ -181,8 +234,8 @@ def _prepare_key(
             f"{key.path}: the election's key is not here; run this in the folder of the "
             "election's file, or give a copy of the key with --key"
         )
-    file = key.read() if backup is None else read_backup(read_file_or_pipe(backup, MAX_BYTES))
+    file = key.read() if backup is None else parse_backup(prompts.read_key_backup(backup))
     passphrase = _read_passphrase(words_from) or _ask_passphrase(file)
     if backup is not None:
-        key.restore(file, definition, passphrase)
+        key.restore(file, WantedKey.of(definition), passphrase)
     return passphrase

@@ -16,10 +16,12 @@ from quorate_cli.options.meeting import (
 )
 from quorate_cli.output import console
 from quorate_client import LocalError
-from quorate_client.files.io import read_file_or_pipe, write_file
+from quorate_client.files.io import write_file
 from quorate_office.meetings import secret
 from quorate_office.meetings.meeting_key import Teller
-from quorate_record.trustees.files import MAX_BYTES
+from quorate_office.organisation import Organisation
+from quorate_office.sealed.election_key import parse_backup, read_backup
+from quorate_office.sealed.key_sheet import write_sheet
 
 
 @with_settings
@@ -37,8 +39,16 @@ def key(  # noqa: PLR0913 - one argument per option
     backup: Annotated[
         Path | None, file_option("--backup", "Write an encrypted copy of the key to this new file.")
     ] = None,
+    sheet: Annotated[
+        Path | None,
+        file_option("--sheet", "Write the encrypted copy as a page to print, to this new file."),
+    ] = None,
     restore: Annotated[
-        Path | None, file_option("--restore", "Take over on this machine, with this copy.")
+        Path | None,
+        file_option(
+            "--restore",
+            "Take over on this machine, with this copy or a sheet's text. With -, type the text.",
+        ),
     ] = None,
     words_from: Annotated[
         Path | None,
@@ -54,12 +64,16 @@ def key(  # noqa: PLR0913 - one argument per option
 
     Example: quorate meeting key agm --backup /media/stick/agm.key
 
+    Example: quorate meeting key agm --sheet agm-key.html
+
     Example: quorate meeting key agm --restore /media/stick/agm.key
     """
-    if sum(map(bool, (tellers, backup, restore))) > 1:
-        raise typer.BadParameter("give only one of --teller, --backup and --restore")
-    if backup is not None and backup.exists():
-        raise LocalError(f"{backup}: already exists; choose another name")
+    if sum(map(bool, (tellers, backup or sheet, restore))) > 1:
+        raise typer.BadParameter(
+            "give only one of --teller, --backup and --restore; --sheet counts as --backup"
+        )
+    copies = {kind: path for kind, path in (("backup", backup), ("sheet", sheet)) if path}
+    _require_new(list(copies.values()))
     folder = officer_folder(codes)
     words = "" if words_from is None else prompts.read_line(words_from, "the copy's passphrase")
     with settings.client() as client:
@@ -68,7 +82,8 @@ def key(  # noqa: PLR0913 - one argument per option
             _print_links(settings, name, secret.invite_tellers(client, folder, name, tellers, site))
             return
         if restore is not None:
-            content, terms = read_file_or_pipe(restore, MAX_BYTES), client.get_meeting(name).terms
+            terms, content = client.get_meeting(name).terms, prompts.read_key_backup(restore)
+            parse_backup(content)  # report a typo before asking for the passphrase
             secret.restore_key(folder, terms, content, words or _ask_passphrase())
         charter = secret.prepare(client, folder, name)
         terms = client.get_meeting(name).terms
@@ -92,16 +107,28 @@ def key(  # noqa: PLR0913 - one argument per option
     ]
     if has_tellers:
         lines.append("Each teller must follow their link once more, and accept the meeting.")
-    if backup is not None:
+    if copies:
         content, passphrase = secret.key_backup(folder, terms, words)
-        write_file(backup, content)
-        document |= {"backup": str(backup), "passphrase": None if words else passphrase}
-        lines.append(f"  backup       {backup}")
+        file, language = read_backup(content), Organisation.load(folder).language
+        page = write_sheet(file, terms.title, is_meeting=True, language=language)
+        for kind, path in copies.items():
+            write_file(path, page if kind == "sheet" else content)
+            document[kind] = str(path)
+            lines.append(f"  {kind:13}{path}")
+        document["passphrase"] = None if words else passphrase
         if not words:
             lines += [f"  passphrase   {passphrase}", "Write it down. It is not shown again."]
     elif is_here and restore is None:
         lines.append("Save a copy with --backup FILE, so that another machine can take over.")
     console.print_result(document, *lines, as_json=settings.json)
+
+
+def _require_new(files: list[Path]) -> None:
+    if len({each.resolve() for each in files}) < len(files):
+        raise typer.BadParameter("--backup and --sheet need different files")
+    for each in files:
+        if each.exists():
+            raise LocalError(f"{each}: already exists; choose another name")
 
 
 def _print_links(settings: Settings, name: str, tellers: list[Teller]) -> None:

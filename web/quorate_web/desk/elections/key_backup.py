@@ -1,7 +1,7 @@
-"""The one way in which the key of an election or a meeting leaves the desk.
+"""The one way in which the key of an election or a meeting leaves the desk, and comes back.
 
-At a hosted desk only the key's maker gets it. Their passkey confirms each download, and the account
-log records it first.
+At a hosted desk only the key's maker gets it. Their passkey confirms each download or printed
+sheet, and the account log records it first.
 """
 
 import asyncio
@@ -14,10 +14,13 @@ from starlette.responses import Response
 from quorate_office.sealed.election_files import file_for
 from quorate_office.sealed.election_key import ElectionKey
 from quorate_office.sealed.key_backup import objection_to_saving
+from quorate_office.sealed.key_sheet import write_sheet
 from quorate_record.meetings import MeetingTerms
 from quorate_record.trustees.keystore import KeyFile
+from quorate_web.desk.documents import document_response
 from quorate_web.desk.refusals import DeskError
 from quorate_web.desk.request import DeskContext
+from quorate_web.server.forms import form_value
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.i18n.errors import error_text
 
@@ -34,19 +37,39 @@ async def backup_refusal(
     return None if objection is None else error_text(objection)
 
 
-async def send_backup(
+async def send_backup(  # noqa: PLR0913 - the key, and the page that asked for it
     ctx: DeskContext,
     title: str,
     read: Callable[[], KeyFile],
     key: ElectionKey | None,
     terms: MeetingTerms | None = None,
+    *,
+    back: str = "",
 ) -> Response:
-    """Respond with the backup that `read` makes in a thread, if allowed. Raises LocalError."""
+    """Respond with the backup that `read` makes in a thread, if allowed. Raises LocalError.
+
+    At a route for sheets it is a page to print, which leads on to the address `back`.
+    """
     if refusal := await backup_refusal(ctx, key, terms):
         raise DeskError(refusal)
     if ctx.desk.hosted:
         await ctx.request.app.state.confirm_key_download(ctx, title)
     file = await asyncio.to_thread(read)
+    if ctx.request.url.path.endswith("/sheet"):
+        if not await asyncio.to_thread(file.has_passphrase):
+            raise DeskError(lazy("This key has no passphrase, so it cannot be printed."))
+        shown = terms.title if terms else title
+        return document_response(
+            write_sheet(file, shown, is_meeting=bool(terms), language=ctx.language, back=back)
+        )
     name = quote(file_for(Path(), title).with_suffix(".secret").name)
     headers = {"Content-Disposition": f"attachment; filename*=UTF-8''{name}"}
     return Response(file.written, media_type="application/octet-stream", headers=headers)
+
+
+def sent_backup(ctx: DeskContext) -> bytes:
+    """Return the file or else the sheet's text that a form has. Raises DeskError for neither."""
+    file = ctx.files.get("backup")
+    if content := (file and file.content) or form_value(ctx.filled, "sheet").strip().encode():
+        return content
+    raise DeskError(lazy("Choose the backup's file, or type the lines of its printed sheet."))

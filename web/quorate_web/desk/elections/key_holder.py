@@ -7,20 +7,26 @@ both the backup and the words on paper.
 
 import asyncio
 from collections.abc import Sequence
+from urllib.parse import urlencode
 
 from starlette.responses import Response
 
 from quorate_client import ActionOutcome, LocalError, SealedElection
 from quorate_office.sealed import announcing, key_holder, setups
 from quorate_office.sealed.election_files import load_setup
-from quorate_office.sealed.election_key import ElectionKey, read_backup, unlock_file
+from quorate_office.sealed.election_key import ElectionKey, WantedKey, parse_backup, unlock_file
 from quorate_office.sealed.passphrase import suggest_passphrase
 from quorate_record.trustees.keystore import KeyFile
 from quorate_web.desk.elections import sealed
 from quorate_web.desk.elections.ballot_preview import preview_ballot
 from quorate_web.desk.elections.election_form import fields_of
 from quorate_web.desk.elections.elections import show_error
-from quorate_web.desk.elections.key_backup import RIGHT_PASSPHRASE, backup_refusal, send_backup
+from quorate_web.desk.elections.key_backup import (
+    RIGHT_PASSPHRASE,
+    backup_refusal,
+    send_backup,
+    sent_backup,
+)
 from quorate_web.desk.elections.stated_rules import stated_rules
 from quorate_web.desk.fields import FieldError
 from quorate_web.desk.refusals import ACTION_ERRORS, DeskError, describe_error
@@ -52,8 +58,8 @@ async def _show_draft(
         problem = describe_error(error)
     if found and found.is_done:
         return redirect("/election", name=found.definition.title)
-    key = setups.key_of(setup)
-    if ctx.query("saved") and not key:
+    key, lacks_key = setups.key_of(setup), setups.lacks_key(setup)
+    if ctx.query("saved") and not key and not lacks_key:
         errors = [_UNSAVED]
     return ctx.render_desk(
         "elections/key_holder.html",
@@ -61,16 +67,18 @@ async def _show_draft(
         definition=written.definition,
         errors=errors,
         file=file,
+        filled=ctx.filled,
         has_key=bool(key),
+        lacks_key=lacks_key,
         is_frozen=setup.definition() is not None,
         preview=preview_ballot(fields_of(written.name, written.definition, ctx.zone)),
         problem=problem,
         refusal=await backup_refusal(ctx, key),
         rules=stated_rules(ctx, written.definition),
         seen=found and found.seen,
-        suggested="" if key or problem else suggest_passphrase(ctx.desk.folder, file),
+        suggested="" if key or lacks_key or problem else suggest_passphrase(ctx.desk.folder, file),
         terms=written.sealed,
-        unsure=status != 200 and not confirmed(ctx),  # noqa: PLR2004 - HTTP
+        unsure=status != 200 and "seen" in ctx.filled and not confirmed(ctx),  # noqa: PLR2004 - HTTP
         voters=found and sum(each.holders for each in found.definition.classes),
         warnings=list(map(error_text, found.warnings if found else ())),
     )
@@ -78,10 +86,11 @@ async def _show_draft(
 
 @desk_page
 async def save_backup(ctx: DeskContext) -> Response:
-    """Download a key's backup. A draft's key is made under the passphrase that its page shows."""
+    """Send a key's backup. A draft's key is made under the passphrase that its page shows."""
     if name := form_value(ctx.filled, "name"):
         _, held = await _held(ctx, name)
-        return await send_backup(ctx, name, held.read, held)
+        back = f"/secret/key?{urlencode({'name': name})}"
+        return await send_backup(ctx, name, held.read, held, back=back)
     file, passphrase = form_value(ctx.filled, "file"), form_value(ctx.filled, "suggested")
     setup, written = load_setup(ctx.desk.folder, file)
     key = setups.key_of(setup)
@@ -94,7 +103,8 @@ async def save_backup(ctx: DeskContext) -> Response:
             raise DeskError(lazy("That file is not there yet."))
         return key.read()
 
-    return await send_backup(ctx, written.name, read, key)
+    back = f"/secret?{urlencode({'file': file})}"
+    return await send_backup(ctx, written.name, read, key, back=back)
 
 
 @desk_page
@@ -171,11 +181,24 @@ async def restore(ctx: DeskContext) -> Response:
     name, passphrase = form_value(ctx.filled, "name"), form_value(ctx.filled, "passphrase")
     election, key = await _held(ctx, name)
     try:
-        backup = read_backup(sealed.required_file(ctx, "backup").content)
-        await asyncio.to_thread(key.restore, backup, election.definition, passphrase)
+        backup = parse_backup(sent_backup(ctx))
+        await asyncio.to_thread(key.restore, backup, WantedKey.of(election.definition), passphrase)
     except LocalError as error:
         return await show_error(ctx, describe_error(error))
     return redirect("/election", name=name)
+
+
+@desk_page
+async def restore_for_draft(ctx: DeskContext) -> Response:
+    """Put the key that another desk has made for a draft here, from its backup."""
+    file, passphrase = form_value(ctx.filled, "file"), form_value(ctx.filled, "passphrase")
+    setup, _ = load_setup(ctx.desk.folder, file)
+    try:
+        backup = parse_backup(sent_backup(ctx))
+        await asyncio.to_thread(setups.restore_key, setup, backup, passphrase)
+    except LocalError as error:
+        return await _show_draft(ctx, file, 422, [FieldError("backup", describe_error(error))])
+    return redirect("/secret", file=file)
 
 
 @desk_page

@@ -1,6 +1,7 @@
 """Desk views for a meeting's secret votes: who holds the keys, the backup, and taking over."""
 
 import asyncio
+from urllib.parse import urlencode
 
 from starlette.responses import Response
 
@@ -19,8 +20,12 @@ from quorate_office.sealed.passphrase import suggest_passphrase
 from quorate_record.formats.meeting_vote import MAX_TELLERS, MIN_BALLOTS
 from quorate_record.meetings import MeetingTerms
 from quorate_record.trustees.keystore import KeyFile
-from quorate_web.desk.elections import sealed
-from quorate_web.desk.elections.key_backup import RIGHT_PASSPHRASE, backup_refusal, send_backup
+from quorate_web.desk.elections.key_backup import (
+    RIGHT_PASSPHRASE,
+    backup_refusal,
+    send_backup,
+    sent_backup,
+)
 from quorate_web.desk.meetings.meeting_request import (
     back_to,
     meeting_action,
@@ -96,7 +101,7 @@ async def invite_tellers(ctx: DeskContext) -> None:
 
 @meeting_action(PATH)
 async def save_backup(ctx: DeskContext) -> Response:
-    """Download the key, encrypted under the words that the page shows or once showed."""
+    """Send the key, encrypted under the words that the page shows or once showed."""
     meeting, words = await read_meeting(ctx), form_value(ctx.filled, "words")
     folder, terms = ctx.desk.folder, meeting.terms
     if secret.needs_key(folder, terms) or not terms.charter:
@@ -105,7 +110,8 @@ async def save_backup(ctx: DeskContext) -> Response:
     def read() -> KeyFile:
         return keep_backup(folder, terms, words) if words else _kept(ctx, terms)
 
-    return await send_backup(ctx, meeting.name, read, _key(ctx, terms), terms)
+    back = f"{PATH}?{urlencode({'name': meeting.name})}"
+    return await send_backup(ctx, meeting.name, read, _key(ctx, terms), terms, back=back)
 
 
 @meeting_action(PATH)
@@ -128,11 +134,11 @@ async def renew_passphrase(ctx: DeskContext) -> None:
     forget_backup(ctx.desk.folder, terms)
 
 
-@meeting_action(PATH)
+@meeting_action("/meeting")
 async def restore(ctx: DeskContext) -> Response:
     """Put the key on this machine, from its backup."""
     terms, words = (await read_meeting(ctx)).terms, form_value(ctx.filled, "passphrase")
-    backup = sealed.required_file(ctx, "backup").content
+    backup = sent_backup(ctx)
     await asyncio.to_thread(secret.restore_key, ctx.desk.folder, terms, backup, words)
     return back_to(ctx, "/meeting", "good", [lazy("This desk can now hold secret votes")])
 

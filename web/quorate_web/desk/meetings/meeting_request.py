@@ -31,10 +31,14 @@ _REFUSALS: Mapping[str, Text] = {each.name: text for each, text in ACTION_ERRORS
 
 
 class Notice(NamedTuple):
-    """The outcome of an action, for the page that follows: a title, and paragraphs."""
+    """The outcome of an action, for the page that follows: a title, and paragraphs.
+
+    `sheet` is the text of a key's sheet, so that the officer need not type it again.
+    """
 
     tone: str
     texts: Sequence[Text]
+    sheet: str = ""
 
 
 class _Notices(dict[str, Notice]):
@@ -97,7 +101,9 @@ def back_to(
     notices, key = ctx.desk.state.of(_Notices), ""
     if texts:
         key = secrets.token_urlsafe(9)
-        keep_recent(notices, key, Notice(tone, texts))
+        keep_recent(
+            notices, key, Notice(tone, texts, form_value(ctx.filled, "sheet") * (tone == "bad"))
+        )
     return redirect(path, name=name or meeting_name(ctx), notice=key)
 
 

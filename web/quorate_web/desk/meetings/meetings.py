@@ -1,12 +1,10 @@
 """Desk views of meetings as a whole: the list, a meeting's settings, and its minutes."""
 
-import re
-from base64 import b64encode
 from collections.abc import Sequence
 from hashlib import sha256
 from zoneinfo import ZoneInfo
 
-from starlette.responses import HTMLResponse, Response
+from starlette.responses import Response
 
 from quorate_client import Client, InvalidRequest, LocalError, Meeting, MeetingState
 from quorate_client.validation import from_microseconds, parse_time, timestamp
@@ -22,6 +20,7 @@ from quorate_office.meetings.minutes_page import write_minutes
 from quorate_office.meetings.refusals import MeetingRefused
 from quorate_office.roll.directory import Directory
 from quorate_record.meetings import ID_BYTES, MAX_PROXIES_HELD, MeetingTerms
+from quorate_web.desk.documents import document_response
 from quorate_web.desk.elections.drafts import count_groups
 from quorate_web.desk.elections.election_form import groups_in, names_for
 from quorate_web.desk.elections.question_form import rule_fields, rule_table
@@ -51,7 +50,6 @@ from quorate_web.server.request import redirect
 _ORDER = {MeetingState.OPEN: 0, MeetingState.PLANNED: 1, MeetingState.ENDED: 2}
 WEIGHTED = {True: "yes", False: "no", None: ""}
 """The values of the field `weighted`."""
-_STYLE = re.compile(rb"<style>(.*?)</style>", re.DOTALL)
 
 
 @desk_page
@@ -220,10 +218,7 @@ async def minutes(ctx: DeskContext) -> Response:
         language=ctx.language,
         zone=ZoneInfo(ctx.zone),
     )
-    styles = (b64encode(sha256(each).digest()).decode() for each in _STYLE.findall(page))
-    allowed = " ".join(f"'sha256-{each}'" for each in styles)
-    policy = f"default-src 'none'; style-src {allowed}; base-uri 'none'; frame-ancestors 'none'"
-    headers = {"Content-Security-Policy": policy}
+    response = document_response(page)
     if ctx.query("download"):
-        headers["Content-Disposition"] = 'attachment; filename="minutes.html"'
-    return HTMLResponse(page, headers=headers)
+        response.headers["Content-Disposition"] = 'attachment; filename="minutes.html"'
+    return response

@@ -44,6 +44,7 @@ ROUTES = [
     Route("/meeting/secret", meeting_key.set_up, methods=_POST),
     Route("/meeting/secret/tellers", meeting_key.invite_tellers, methods=_POST),
     Route("/meeting/secret/backup", meeting_key.save_backup, methods=_POST),
+    Route("/meeting/secret/sheet", meeting_key.save_backup, methods=_POST),
     Route("/meeting/secret/test", meeting_key.try_passphrase, methods=_POST),
     Route("/meeting/secret/renew", meeting_key.renew_passphrase, methods=_POST),
     Route("/meeting/secret/restore", meeting_key.restore, methods=_POST),

@@ -38,10 +38,10 @@ from quorate_client.files.ballot_file import SavedBallot, encode_ballot
 from quorate_counting.answers import Answer
 from quorate_counting.paper import complete
 from quorate_counting.publishing.sections import sections
-from quorate_office.letters.render import qr_svg
 from quorate_office.meetings.members import door_code
 from quorate_office.meetings.weighting import describe_weighting
 from quorate_office.publishing import describe_irregularities
+from quorate_office.qr_code import qr_svg
 from quorate_proto.signing.encoding import to_base64
 from quorate_record.meetings import card_name
 from quorate_web.server import messages

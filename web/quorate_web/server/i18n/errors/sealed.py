@@ -28,8 +28,12 @@ TEXTS = {
     "passphrase-short": lazy("A passphrase needs at least %(least)s letters from a to z."),
     "passphrase-wrong": lazy("That is not the passphrase of this key. Check all six words."),
     "backup-invalid": lazy(
-        "This file is not the backup of a key. Choose the one whose name ends in .secret."
+        "This is not the backup of a key. Choose the file whose name ends in .secret, or type the "
+        "four lines of the printed sheet."
     ),
+    "sheet-typo": lazy("Line %(line)s has a typo. Compare it with the printed sheet."),
+    "sheet-incomplete": lazy("Line %(line)s is missing. Type all four lines of the printed sheet."),
+    "key-elsewhere": lazy("The key was made at another desk. Restore it here from its backup."),
     "backup-foreign": lazy("This is the backup of another key. Choose this election's."),
     "changed-after-freeze": lazy(
         "The draft was changed after the member list was frozen for it. Start again with a new key."
