@@ -1,7 +1,7 @@
 """What a backup has of an officer's folder. It follows from the schema.
 
-Rule 1. A backup has the store, the carried documents and `letters.csv`, by their paths in the
-        folder. A restore writes those, or the loose files of an earlier release's backup.
+Rule 1. A backup has the store, the carried documents, `letters.csv` and any office key, by their
+        paths in the folder. A restore writes those, or an earlier release's loose files.
 Rule 2. No opening key is in it: none matches a table's patterns, and symbolic links are not
         followed. A key opens ballots that are public, so it must be gone once the desk deletes it.
 Rule 3. The store is copied in one transaction. The copy has no derived table, no other code list,
@@ -11,7 +11,6 @@ Rule 4. The file of a meeting or a plain election stays out. The cluster has its
 """
 
 import json
-import tomllib
 from collections.abc import Collection, Iterator
 from contextlib import suppress
 from pathlib import Path
@@ -21,13 +20,19 @@ from quorate_client.files.io import read_file
 from quorate_common.files.reading import MIB
 from quorate_office.roll.credentials import CODES_FILE, CodeList
 from quorate_office.store.database import STORE_FILE, Store
-from quorate_office.store.released import Documents, is_document
+from quorate_office.store.released import Documents, is_sealed
+from quorate_office.store.replication.office_key import KEY_FILE
 from quorate_office.store.schema import TABLES
 from quorate_office.store.schema.documents import ACCOUNTS, ELECTION_FILES, SETTINGS
-from quorate_office.store.schema.table import Holds
+from quorate_office.store.schema.table import Holds, is_document
 
 _MAX_CODES_BYTES = 256 * MIB
-_OTHER_FILES = (STORE_FILE, CODES_FILE, "mail/queue.sqlite")  # the last is of earlier releases
+_OTHER_FILES = (
+    STORE_FILE,
+    CODES_FILE,
+    KEY_FILE,
+    "mail/queue.sqlite",
+)  # the last is of earlier releases
 
 
 def backup_files(folder: Path) -> Iterator[tuple[str, bytes]]:
@@ -40,6 +45,8 @@ def backup_files(folder: Path) -> Iterator[tuple[str, bytes]]:
         _leave_out(copy)
         if any(copy.query(f"SELECT 1 FROM {table.name} LIMIT 1") for table in TABLES):  # noqa: S608
             yield STORE_FILE, copy.content()
+    if (key := folder / KEY_FILE).exists():
+        yield KEY_FILE, read_file(key)
 
 
 def is_backed_up(name: str) -> bool:
@@ -113,10 +120,7 @@ def _is_linked(path: Path) -> bool:
 
 def _may_be_sealed(content: bytes) -> bool:
     """Apply rule 4. A file that is being edited may be a sealed election's."""
-    with suppress(ValueError, RecursionError):
-        table = tomllib.loads(content.decode("utf-8-sig"))
-        return "trustees" in table or "key_holder" in table
-    return True
+    return is_sealed(content) is not False
 
 
 def _without_invitations(accounts: bytes) -> bytes:

@@ -28,13 +28,18 @@ from quorate_office.letters.mailing import LetterElection, Mailing, parse_root_u
 from quorate_office.mail_account import MailAccount, SettingError, check_line, checking
 from quorate_office.store.database import Store
 from quorate_office.store.released import Documents
-from quorate_office.store.schema.documents import MAIL_PASSWORD, SETTINGS
+from quorate_office.store.schema.documents import (
+    MAIL_PASSWORD,
+    PUBLIC_SETTINGS,
+    SETTINGS,
+    SETTINGS_FILE,
+)
+from quorate_office.store.schema.documents import MAX_LOGO_BYTES as MAX_LOGO_BYTES  # noqa: PLC0414
 
-FILE_NAME = "organisation.toml"
+FILE_NAME = SETTINGS_FILE
 PASSWORD_FILE_NAME = "mail-password"  # noqa: S105 - a file's name
 PUBLIC_FOLDER = "public"
 MAX_NAME_CHARS = 200
-MAX_LOGO_BYTES = 256 << 10
 LOGO_SUFFIXES = (".svg", ".png", ".webp", ".jpg", ".jpeg")
 
 
@@ -109,8 +114,7 @@ class Organisation:
     @property
     def public_settings(self) -> bytes:
         """The content of a settings file that has only what the voting site shows."""
-        shown = ("name", "logo", "time_zone", "language", "contact", "colour")
-        return tomli_w.dumps({name: getattr(self, name) for name in shown}).encode()
+        return tomli_w.dumps({name: getattr(self, name) for name in PUBLIC_SETTINGS}).encode()
 
     def publish(self, folder: Path) -> None:
         """Bring the public copy up to date, if the folder has one (rule 4). Raises LocalError."""

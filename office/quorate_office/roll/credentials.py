@@ -6,7 +6,8 @@ have the codes.
 Rule 1. An entry is synced to disk before anything derived from it is sent. An interrupted import
         resumes with the same numbers and codes.
 Rule 2. A voter who is on the list keeps their number and code.
-Rule 3. A writer holds the lock from reading the list until the cluster has answered.
+Rule 3. A writer holds the lock from reading the list until the cluster has answered. It keeps
+        out the other desks of a shared folder too.
 """
 
 import os
@@ -24,11 +25,13 @@ from quorate_office.roll.codes_file import COLUMNS as COLUMNS  # noqa: PLC0414
 from quorate_office.roll.codes_file import Letter as Letter  # noqa: PLC0414
 from quorate_office.roll.stored_codes import StoredCodes
 from quorate_office.store.database import Store
+from quorate_office.store.locks import lease
+from quorate_office.store.schema.members import OWN_LIST
 from quorate_proto.signing.codes import RANDOM_BYTES, make_code
 from quorate_proto.signing.roll import SALT_BYTES
 from quorate_proto.v1.roll_pb2 import Voter
 
-CODES_FILE = "letters.csv"
+CODES_FILE = OWN_LIST
 """The code list of an officer's folder."""
 FIRST_NUMBER, END_OF_NUMBERS = 10**11, 10**12
 """Twelve digits: enough that a former voter's number is hardly ever drawn again."""
@@ -45,6 +48,10 @@ def lock_code_list(path: Path, timeout_s: float | None = None) -> Generator[None
     with ExitStack() as stack:
         try:
             stack.enter_context(lock_file(target.parent / f".{target.name}.lock", timeout_s))
+            if path.name == OWN_LIST and not stack.enter_context(
+                lease(path.parent, "codes", timeout_s=timeout_s)
+            ):
+                raise TimeoutError  # noqa: TRY301
         except TimeoutError as error:
             problem = f"{path}: another command or desk is changing it; try again when that is done"
             raise local_error(problem, code="code-list-busy", file=path) from error
@@ -123,6 +130,9 @@ class CodeList:
         self.rows.take_up()
         self._loaded: int | None = None
         self._load()
+        if store.is_shared and not self._background and self.path.name == OWN_LIST:
+            with suppress(LocalError):  # it may lack another desk's changes
+                self.flush()
 
     def _open_on_disk(self) -> None:
         if not (self.store.is_on_disk or self._is_stream or self._has_given_store):

@@ -5,7 +5,7 @@ import os
 from collections import Counter
 from collections.abc import Collection, Iterable, Iterator
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, Self
 
 from quorate_client import Client
 from quorate_office.roll.credentials import CodeList, Letter
@@ -14,7 +14,7 @@ from quorate_office.roll.matching import LoginIds, Person
 from quorate_office.roll.roll_copy import PAGE_SIZE, CodeState, RollCopy, trait_hashes
 from quorate_office.roll.stored_codes import ENTRY
 from quorate_proto.signing.confusables import name_key
-from quorate_proto.v1.roll_pb2 import Voter
+from quorate_proto.v1.roll_pb2 import GetRollHeadResponse, Voter
 
 # ruff: noqa: S608 - only constants are put into statements
 
@@ -68,6 +68,14 @@ class Directory:
         self.head = client.get_roll_head()
         self.store, self.list = self.letters.store, self.letters.rows.name
         RollCopy(client, self.letters.rows, self.head).catch_up()
+
+    @classmethod
+    def offline(cls, client: Client, letters: CodeList) -> Self:
+        """Return the members as the store last saw them, without asking the cluster."""
+        directory = cls.__new__(cls)
+        directory.client, directory.letters, directory.head = client, letters, GetRollHeadResponse()
+        directory.store, directory.list = letters.store, letters.rows.name
+        return directory
 
     def rebuild(self) -> None:
         """Make the copy of the roll again from nothing."""

@@ -4,6 +4,7 @@ Rule 1. The store is changed first, and then the file is replaced, atomically an
 Rule 2. A file that somebody else has changed or deleted is taken up, except over rows that it has
         yet to get. A code that it lacks becomes an intent, and so returns if the roll accepts it.
 Rule 3. An older copy of the file brings back nobody who was erased, and no corrected address.
+Rule 4. In a shared folder, a deleted file is only written again.
 """
 
 import sqlite3
@@ -19,6 +20,7 @@ from quorate_common.files.writing import AtomicFile
 from quorate_office.roll.codes_file import ALL_COLUMNS, COLUMNS, Letter, format_codes, parse_codes
 from quorate_office.roll.csv_table import MAX_BYTES
 from quorate_office.store.database import Store
+from quorate_office.store.schema.members import OWN_LIST
 
 # ruff: noqa: S608 - only constants are put into statements
 
@@ -163,7 +165,9 @@ class StoredCodes:
             return
         with self.store.transaction() as database:
             status, stamp, content = self.status, self._stamp(), self._read()
-            if _hash(content) != status.hash:
+            if not stamp and self.store.is_shared and self.name == OWN_LIST:
+                status = status._replace(revision=status.revision + 1)
+            elif _hash(content) != status.hash:
                 is_whole = self._merge(database, *parse_codes(content, self.path), status.written)
                 is_written = is_whole and status.written == status.revision
                 revision = status.revision + 1

@@ -27,9 +27,9 @@ from quorate_common.files.locking import lock_file
 from quorate_common.files.writing import PRIVATE, PUBLIC
 from quorate_office.election_toml import read_election_file
 from quorate_office.store.database import Store
-from quorate_office.store.released import Documents, is_document
+from quorate_office.store.released import Documents
 from quorate_office.store.schema.documents import ELECTION_FILES, SETUPS, TRUSTEE_LINKS
-from quorate_office.store.schema.table import Table
+from quorate_office.store.schema.table import Table, is_document
 from quorate_record.formats.definition import ID_BYTES, Definition, Trustee
 from quorate_record.formats.setup import (
     Accept,

@@ -2,24 +2,26 @@
 
 Rule 1. A transaction that has ended is on disk. A failed one changes nothing.
 Rule 2. Any number of threads and processes may use a store. Writers take turns, and never block
-        readers. So no transaction waits for the cluster or a mail server.
+        readers. So a transaction waits for no mail server, and for the cluster only by rule 7.
 Rule 3. Only SQLite opens the store's files: closing any other descriptor of one would drop this
         process's locks on it.
 Rule 4. Deleted rows are overwritten, and no temporary file is used.
 Rule 5. A store's file appears whole, so an empty one is damaged. It is written under another name,
         and the next opening puts that file in place.
 Rule 6. An open store notices that its file was replaced, and goes on with the new one.
+Rule 7. In a folder with an office key, the store is a copy of the cluster's. Opening it reads the
+        cluster's changes. So does a transaction, which then commits there first.
 """
 
 import os
 import shutil
 import sqlite3
 import weakref
-from collections.abc import Generator, Mapping, Sequence
-from contextlib import AbstractContextManager, closing, contextmanager, suppress
+from collections.abc import Callable, Generator, Mapping, Sequence
+from contextlib import AbstractContextManager, ExitStack, closing, contextmanager, suppress
 from itertools import count
 from pathlib import Path
-from threading import RLock
+from threading import RLock, local
 from typing import Any, Self
 
 from quorate_client.errors import LocalError, local_error
@@ -27,12 +29,20 @@ from quorate_client.files.io import write_file, writing
 from quorate_common.files.locking import lock_file
 from quorate_common.files.writing import sync_folder
 from quorate_common.messages import Message
+from quorate_office.store.replication import rows
+from quorate_office.store.replication.connection import connection_of
+from quorate_office.store.replication.office_key import KEY_FILE, load_key
+from quorate_office.store.replication.replica import Amendment, Replica
 from quorate_office.store.schema import MIGRATIONS
+from quorate_office.store.schema.mail import prune_released
 from quorate_office.store.schema.table import Table
 
 STORE_FILE = "office.sqlite"
 KEPT_PREFIX = f"{STORE_FILE}.damaged-"
 BUSY_TIMEOUT_S = 60
+READ_TIMEOUT_S = 4.0
+"""A reader waits this long for the cluster, and then uses the copy as it is."""
+_CHANGING = ("INSERT", "REPLACE", "UPDATE", "DELETE")
 _REPLACEMENT = f".{STORE_FILE}.new"
 _MIN_FILE_BYTES = 512
 _MIN_FREE_BYTES = 64 << 10
@@ -45,6 +55,15 @@ _SETTINGS = """
 """
 
 Values = Sequence[object] | Mapping[str, object]
+
+
+class _Thread(local):
+    """`writing` counts this thread's open transactions, in any stores."""
+
+    writing = 0
+
+
+_thread = _Thread()
 
 
 class StoreDamagedError(LocalError):
@@ -65,8 +84,20 @@ class Store:
         if not copy and (folder / _REPLACEMENT).exists() and os.access(folder, os.W_OK):
             with replacing(folder):  # finishes what was begun
                 pass
-        self.is_on_disk = not copy and (create or _is_writable(self.path))
+        is_to_fill = _is_writable(folder / KEY_FILE) and not self.path.exists()
+        self.is_on_disk = not copy and (create or is_to_fill or _is_writable(self.path))
+        self._undo, self._has_log = ExitStack(), False
         self._open()
+        if self.is_shared:
+            connection = connection_of(folder)
+            if not (connection.followed or connection.is_failing or _thread.writing):
+                with suppress(LocalError):  # the next change reports it
+                    self.catch_up(READ_TIMEOUT_S)
+
+    @property
+    def is_shared(self) -> bool:
+        """Whether rule 7 holds."""
+        return self.is_on_disk and os.path.exists(self.folder / KEY_FILE)  # noqa: PTH110 - never raises
 
     def __enter__(self) -> Self:
         return self
@@ -81,9 +112,12 @@ class Store:
             self._database.close()
 
     def query(self, sql: str, values: Values = ()) -> list[Any]:
-        """Return the rows of one statement."""
+        """Return the rows of one statement. One that changes rows is a transaction."""
         with self._lock, self._errors():
             self._follow_replacement()
+            if sql.lstrip().startswith(_CHANGING):
+                with self.transaction() as database:
+                    return database.execute(sql, values).fetchall()
             return self._database.execute(sql, values).fetchall()
 
     def reading(self) -> AbstractContextManager[sqlite3.Connection]:
@@ -95,11 +129,48 @@ class Store:
         """Change the store atomically. A nested call joins the outer transaction.
 
         Without `sync`, the change survives a kill at once, and a power cut from the next synced
-        transaction on.
+        transaction on. It then begins on a shared store's copy as that is.
         """
-        synchronous = f"PRAGMA synchronous = {'FULL' if sync else 'NORMAL'}"
-        with self._within(synchronous, "BEGIN IMMEDIATE") as database:
-            yield database
+        with self._lock:
+            if self._database.in_transaction:
+                with self._errors():
+                    yield self._database
+            else:
+                with self._replicated(sync=sync):
+                    yield self._database
+
+    def on_failure(self, undo: Callable[[], object]) -> None:
+        """Undo a change of a file, if a shared store's current transaction fails."""
+        self._undo.callback(undo)
+
+    def catch_up(self, timeout_s: float | None = None) -> None:
+        """Read the cluster's changes into a shared store."""
+        with self._lock, self._errors():
+            self._follow_replacement()
+            if replica := self.replica():
+                self._start_log(is_needed=replica.head is None)
+                replica.catch_up(lambda: self._writing(sync=False), timeout_s)
+                if self.query("SELECT 1 FROM office_head WHERE is_scrub_due"):
+                    self._scrub_copy()
+
+    def amend(self, amendment: Amendment) -> None:
+        """Commit a change of a shared store's head."""
+        with self._lock, self._replicated(sync=True, amendment=amendment):
+            pass
+
+    def choose(self, *, own: bool) -> None:
+        """Replace the cluster's store by this copy, or the reverse."""
+        with self._lock, self._errors():
+            self._start_log(is_needed=True)
+            if replica := self.replica():
+                with self._writing(sync=True):
+                    replica.choose(own=own)
+                self.catch_up()
+
+    def replica(self) -> Replica | None:
+        """Return what makes a shared store a copy."""
+        key = load_key(self.folder) if self.is_on_disk else None
+        return Replica(self._database, key, connection_of(self.folder)) if key else None
 
     def columns(self, table: Table) -> list[str]:
         """Return the names of a table's columns."""
@@ -112,11 +183,71 @@ class Store:
             return _serialize(self._database)
 
     def scrub(self) -> None:
-        """Remove the copies of deleted rows from unused space and from the write-ahead log."""
+        """Remove the copies of deleted rows from unused space and from the write-ahead log.
+
+        The nodes and the other desks of a shared store do the same.
+        """
+        if self.is_shared:
+            self.amend(Amendment(lambda head: head._replace(scrubs=head.scrubs + 1)))
+        self._vacuum()
+
+    def _scrub_copy(self) -> None:
+        """Follow another desk's `scrub`. After a failure, the next read tries again."""
+        due = "SELECT json_extract(CAST(head AS TEXT), '$.scrubs') FROM office_head"
+        before = self.query(due)
+        with suppress(LocalError):
+            self._vacuum()
+            prune_released(self._database, self.folder)
+            with self._writing(sync=False) as database:
+                if self.query(due) == before:
+                    database.execute("UPDATE office_head SET is_scrub_due = false")
+
+    def _vacuum(self) -> None:
         self.query("VACUUM")  # rows that moved have left copies behind
         [(is_busy, *_)] = self.query("PRAGMA wal_checkpoint(TRUNCATE)")
         if is_busy:
             raise _busy(self.path)
+
+    @contextmanager
+    def _replicated(self, *, sync: bool, amendment: Amendment | None = None) -> Generator[None]:
+        """Run an outermost transaction. One that changes no replicated row needs no cluster."""
+        while True:
+            is_shared, problem = self.is_shared, None
+            if is_shared:
+                try:
+                    if sync or not self.query("SELECT 1 FROM office_records LIMIT 1"):
+                        self.catch_up()
+                except LocalError as error:
+                    problem = error
+                self._start_log(is_needed=True)
+            with self._writing(sync=sync), ExitStack() as undo:
+                replica = self.replica()
+                if replica is not None and not self._has_log:  # shared or replaced meanwhile
+                    continue
+                self._undo = undo if replica else ExitStack()
+                yield
+                if replica is not None:
+                    replica.commit(amendment, problem)
+                elif self._has_log:
+                    rows.clear_log(self._database)
+                undo.pop_all()
+            return
+
+    def _start_log(self, *, is_needed: bool) -> None:
+        if is_needed and not self._has_log:
+            with self._errors():
+                rows.start_log(self._database)
+            self._has_log = True
+
+    @contextmanager
+    def _writing(self, *, sync: bool) -> Generator[sqlite3.Connection]:
+        synchronous = f"PRAGMA synchronous = {'FULL' if sync else 'NORMAL'}"
+        _thread.writing += 1
+        try:
+            with self._within(synchronous, "BEGIN IMMEDIATE") as database:
+                yield database
+        finally:
+            _thread.writing -= 1
 
     @contextmanager
     def _within(self, *begin: str) -> Generator[sqlite3.Connection]:
@@ -152,12 +283,12 @@ class Store:
             # Not at exit, when a daemon thread may still be using it.
             weakref.finalize(self, database.close).atexit = False
             database.executescript(_SETTINGS)
-        self._database, self._identity = database, found
+        self._database, self._identity, self._has_log = database, found, False
         self._migrate()
 
     def _migrate(self) -> None:
         if self._version() < len(MIGRATIONS):
-            with self.transaction() as database:
+            with self._writing(sync=True) as database:
                 for migrate in MIGRATIONS[self._version() :]:
                     migrate(database, self.folder)
                 database.execute(f"PRAGMA user_version = {len(MIGRATIONS)}")

@@ -5,30 +5,21 @@ A document's name is the path that earlier releases gave its file, in the office
 Rule 1. A file that exists is the document: the store takes it up, and a change rewrites it. So an
         old folder opens as it is, and keeps its files.
 Rule 2. A carried document always has a file, and deleting that deletes the document. The others
-        get no file that they do not have already.
+        get no file that they do not have already. In a shared folder, a deleted file comes back.
 Rule 3. Opening keys match no pattern, and symbolic links are not taken up. So no key enters.
 """
 
-from fnmatch import fnmatchcase
+import tomllib
+from collections.abc import Iterable
+from contextlib import suppress
 from pathlib import Path
 
+from quorate_client import LocalError
 from quorate_client.files.io import read_file, write_file, writing
-from quorate_common.files.reading import MIB
 from quorate_common.files.writing import PRIVATE
 from quorate_office.store.database import Store
-from quorate_office.store.schema.table import Table
-
-MAX_DOCUMENT_BYTES = 64 * MIB
-
-
-def is_document(table: Table, name: str) -> bool:
-    """Return whether a path, with forward slashes, is a name that the table may have."""
-    parts = name.split("/")
-    is_plain = name.isprintable() and all(part and not part.startswith(".") for part in parts)
-    return is_plain and any(
-        pattern.count("/") == len(parts) - 1 and fnmatchcase(name, pattern)
-        for pattern in table.files
-    )
+from quorate_office.store.schema.documents import ELECTION_FILES, MAX_DOCUMENT_BYTES
+from quorate_office.store.schema.table import Table, is_document
 
 
 class Documents:
@@ -41,8 +32,12 @@ class Documents:
         """Return a document, if there is one."""
         content = self._current(name)
         if content != self._stored(name) and not self._path(name).is_symlink():
-            with self.store.transaction(sync=False):  # a writer may have been half done
-                self._store(name, content := self._current(name))
+            is_shared = self.store.is_shared  # then reading must work without the cluster
+            with suppress(*[LocalError] * is_shared), self.store.transaction(sync=is_shared):
+                content = self._current(name)  # a writer may have been half done
+                if content is None and is_shared and (content := self._stored(name)) is not None:
+                    write_file(self._path(name), content)
+                self._store(name, content)
         return content
 
     def put(self, name: str, content: bytes, *, mode: int | None = PRIVATE) -> None:
@@ -50,12 +45,14 @@ class Documents:
         with self.store.transaction():
             self._store(name, content)
             if self._table.is_carried or self._path(name).exists():
+                self._keep_for_failure(name)
                 write_file(self._path(name), content, mode=mode)
 
     def delete(self, name: str) -> None:
         """Delete a document and its file, if there are any."""
         with self.store.transaction(), writing(self._path(name)):
             self._store(name, None)
+            self._keep_for_failure(name)
             self._path(name).unlink(missing_ok=True)
 
     def names(self) -> list[str]:
@@ -71,6 +68,19 @@ class Documents:
         """Take up the changes to the files of all stored documents."""
         for (name,) in self.store.query(f"SELECT name FROM {self._table.name}"):  # noqa: S608
             self.get(name)
+
+    def _keep_for_failure(self, name: str) -> None:
+        """The cluster may still refuse the change that a file is about to get."""
+        if self.store.is_shared:
+            path = self._path(name)
+            before = read_file(path, limit=MAX_DOCUMENT_BYTES) if path.exists() else None
+            self.store.on_failure(
+                lambda: (
+                    path.unlink(missing_ok=True)
+                    if before is None
+                    else write_file(path, before, mode=None if path.exists() else PRIVATE)
+                )
+            )
 
     def _path(self, name: str) -> Path:
         return self.store.folder / name
@@ -90,3 +100,30 @@ class Documents:
             self.store.query(f"DELETE FROM {self._table.name} WHERE name = ?", (name,))  # noqa: S608
         else:
             self.store.query(f"REPLACE INTO {self._table.name} VALUES (?, ?)", (name, content))  # noqa: S608
+
+
+def take_up_files(store: Store, tables: Iterable[Table]) -> None:
+    """Take up some tables' files. Of new election files, only those of sealed elections."""
+    for table in tables:
+        documents = Documents(store, table)
+        if table.is_carried:
+            documents.refresh()
+        found = (path for pattern in table.files for path in store.folder.glob(pattern))
+        for path in found:
+            name = path.relative_to(store.folder).as_posix()
+            if (
+                is_document(table, name)
+                and path.is_file()
+                and path.resolve() == store.folder.resolve() / name
+            ):
+                with suppress(LocalError):  # it is too large, or was deleted meanwhile
+                    if table != ELECTION_FILES or is_sealed(read_file(path)):
+                        documents.get(name)
+
+
+def is_sealed(election_file: bytes) -> bool | None:
+    """Return whether a file is a sealed election's, or None if it cannot be parsed."""
+    with suppress(ValueError, RecursionError):
+        table = tomllib.loads(election_file.decode("utf-8-sig"))
+        return "trustees" in table or "key_holder" in table
+    return None

@@ -21,7 +21,8 @@ from quorate_common.files.reading import MIB
 from quorate_common.system import WINDOWS
 from quorate_office.store import database
 from quorate_office.store.database import STORE_FILE, Store
-from quorate_office.store.schema import MIGRATIONS, TABLES, create_tables, mail, members
+from quorate_office.store.replication.office_key import KEY_FILE, Head
+from quorate_office.store.schema import MIGRATIONS, TABLES, create_tables, mail, members, replica
 from quorate_office.store.schema.table import Holds, Table
 
 _MAX_BYTES = 4096 * MIB
@@ -83,6 +84,10 @@ def salvage(folder: Path) -> None:
         create_tables(new)
         lost = _copy_rows(_read_pages(path), new)
         _fall_back_on_files(new, folder, {each.subject for each in lost})
+        if (folder / KEY_FILE).exists():  # the cluster has all that matters, and replaces the rest
+            new.execute("INSERT OR IGNORE INTO office_head VALUES (1, ?, true)", (Head().written,))
+            lost = []
+        lost = [each for each in lost if each.subject != replica.HEAD.name]
         kept = database.kept_path(folder).name
         new.execute("DELETE FROM losses WHERE kept = ?", (kept,))
         new.executemany("INSERT INTO losses VALUES (?, ?, ?, ?, ?)", [(kept, *it) for it in lost])

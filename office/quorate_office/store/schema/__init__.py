@@ -4,7 +4,15 @@ import sqlite3
 from collections.abc import Callable
 from pathlib import Path
 
-from quorate_office.store.schema import documents, imports, mail, meetings, members, repairs
+from quorate_office.store.schema import (
+    documents,
+    imports,
+    mail,
+    meetings,
+    members,
+    repairs,
+    replica,
+)
 
 TABLES = (
     *documents.TABLES,
@@ -13,13 +21,15 @@ TABLES = (
     *mail.TABLES,
     *meetings.TABLES,
     *repairs.TABLES,
+    *replica.TABLES,
 )
 
 
 def create_tables(database: sqlite3.Connection) -> None:
-    """Create every table, as the newest version has it."""
-    statement = ""
-    for line in "\n".join(table.sql for table in TABLES).splitlines(keepends=True):
+    """Create every table that is missing, as the newest version has it."""
+    statement, found = "", {name for (name,) in database.execute("SELECT name FROM sqlite_master")}
+    missing = (table.sql for table in TABLES if table.name not in found)
+    for line in "\n".join(missing).splitlines(keepends=True):
         if sqlite3.complete_statement(statement := statement + line):
             database.execute(statement)  # `executescript` would end the transaction
             statement = ""
@@ -30,5 +40,9 @@ def _create(database: sqlite3.Connection, folder: Path) -> None:
     mail.import_released(database, folder)
 
 
-MIGRATIONS: tuple[Callable[[sqlite3.Connection, Path], None], ...] = (_create,)
+def _add_tables(database: sqlite3.Connection, _: Path) -> None:
+    create_tables(database)
+
+
+MIGRATIONS: tuple[Callable[[sqlite3.Connection, Path], None], ...] = (_create, _add_tables)
 """The one at index N leads from version N to N + 1. It gets the officer's folder."""

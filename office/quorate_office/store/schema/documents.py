@@ -2,14 +2,20 @@
 
 from quorate_office.store.schema.table import Holds, Table
 
+MAX_DOCUMENT_BYTES = 64 << 20
+SETTINGS_FILE = "organisation.toml"
+PUBLIC_SETTINGS = ("name", "logo", "time_zone", "language", "contact", "colour")
+"""Those that the voting site shows."""
+MAX_LOGO_BYTES = 256 << 10
+
 
 def _documents(name: str, holds: Holds, *files: str, is_carried: bool = False) -> Table:
     sql = f"CREATE TABLE {name} (name TEXT PRIMARY KEY, content BLOB NOT NULL);"
-    return Table(name, holds, sql, files=files, is_carried=is_carried)
+    return Table(name, holds, sql, files=files, is_carried=is_carried, key=("name",))
 
 
 SETTINGS = _documents(
-    "settings", Holds.PLAIN, "organisation.toml", "organisation-logo.*", is_carried=True
+    "settings", Holds.PLAIN, SETTINGS_FILE, "organisation-logo.*", is_carried=True
 )
 MAIL_PASSWORD = _documents("mail_password", Holds.SECRET, "mail-password")
 ACCOUNTS = _documents("accounts", Holds.PERSONAL, "officers.json")

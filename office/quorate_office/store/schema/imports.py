@@ -11,6 +11,7 @@ SETTINGS = Table(
         UNIQUE (list, headings)
     );
     """,
+    key=("list", "headings"),
 )
 CORRECTIONS = Table(
     "corrections",
@@ -22,6 +23,7 @@ CORRECTIONS = Table(
     );
     """,
     person="login",
+    key=("login", "list", "field", "former"),
 )
 EXPOSED_CODES = Table(
     "exposed_codes",
@@ -32,6 +34,7 @@ EXPOSED_CODES = Table(
     );
     """,
     person="login",
+    key=("login", "list"),
 )
 
 TABLES = (SETTINGS, CORRECTIONS, EXPOSED_CODES)

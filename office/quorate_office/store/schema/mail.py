@@ -36,6 +36,7 @@ BATCHES = Table(
         election TEXT NOT NULL, kind TEXT NOT NULL, identity TEXT NOT NULL, created REAL NOT NULL
     );
     """,
+    key=("id",),
 )
 COUNTS = Table(
     "mail_counts",
@@ -70,6 +71,8 @@ DELIVERIES = Table(
     END;
     """,
     person="voter",
+    key=("voter", "batch"),
+    parent="mail_batches",
 )
 HANDOVERS = Table(
     "mail_handovers",
@@ -78,6 +81,7 @@ HANDOVERS = Table(
     CREATE TABLE mail_handovers (at REAL NOT NULL);
     CREATE INDEX mail_handovers_at ON mail_handovers (at);
     """,
+    key=("rowid",),
 )
 WORDS = Table(
     "mail_words",
@@ -88,16 +92,19 @@ WORDS = Table(
         PRIMARY KEY (election, kind)
     );
     """,
+    key=("election", "kind"),
 )
 REMINDERS = Table(
     "mail_reminders",
     Holds.PLAIN,
     "CREATE TABLE mail_reminders (election TEXT, due REAL, PRIMARY KEY (election, due));",
+    key=("election", "due"),
 )
 RUNS = Table(
     "mail_runs",
     Holds.DERIVED,  # so that a restored desk does not send by itself what has gone out since
     "CREATE TABLE mail_runs (election TEXT, kind TEXT, PRIMARY KEY (election, kind));",
+    key=("election", "kind"),
 )
 MAILBOX_FAILURES = Table(
     "mail_mailbox_failures",
@@ -182,8 +189,31 @@ def import_released(database: sqlite3.Connection, folder: Path) -> None:
         database.executemany("REPLACE INTO mail_runs VALUES (?, ?)", runs)
 
 
+def prune_released(database: sqlite3.Connection, folder: Path) -> None:
+    """Erase from an earlier release's queue what the store no longer has. Raises LocalError."""
+    if not (path := folder / RELEASED_QUEUE).exists():
+        return
+    try:
+        with closing(sqlite3.connect(path, isolation_level=None)) as old:
+            old.execute("PRAGMA secure_delete = ON")
+            for table, key in (
+                (("deliveries", "voter"), ("words", "election")) if _is_filled(old) else ()
+            ):
+                kept = {each for (each,) in database.execute(f"SELECT {key} FROM mail_{table}")}  # noqa: S608
+                gone = {each for (each,) in old.execute(f"SELECT {key} FROM {table}")} - kept  # noqa: S608
+                sql = f"DELETE FROM {table} WHERE {key} IN (SELECT value FROM json_each(?))"  # noqa: S608
+                old.execute(sql, (json.dumps([*gone]),))
+            old.executescript("VACUUM; PRAGMA wal_checkpoint(TRUNCATE)")
+    except sqlite3.Error as error:
+        raise unusable_queue(path, error) from error
+
+
+def _is_filled(old: sqlite3.Connection) -> bool:
+    return bool(old.execute("PRAGMA user_version").fetchone()[0])
+
+
 def _released_tables(old: sqlite3.Connection) -> dict[str, list[tuple[object, ...]]]:
-    if old.execute("PRAGMA user_version").fetchone() == (0,):  # it was never filled
+    if not _is_filled(old):
         return {}
     names = ("batches", "handovers", "words", "reminders")
     tables = {name: old.execute(f"SELECT * FROM {name}").fetchall() for name in names}  # noqa: S608

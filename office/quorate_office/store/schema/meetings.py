@@ -14,6 +14,7 @@ MEETINGS = Table(
         UNIQUE (cluster, meeting_id)
     );
     """,
+    key=("id",),
 )
 MEETING_NAMES = Table(
     "meeting_names",
@@ -26,6 +27,8 @@ MEETING_NAMES = Table(
     );
     """,
     person="login",
+    key=("meeting", "number"),
+    parent="meetings",
 )
 
 TABLES = (MEETINGS, MEETING_NAMES)

@@ -6,6 +6,7 @@ its own, so `list` is the name of a file.
 
 from quorate_office.store.schema.table import Holds, Table
 
+OWN_LIST = "letters.csv"
 _ENTRY = """
     list TEXT NOT NULL, number INTEGER NOT NULL, login TEXT NOT NULL, group_name TEXT NOT NULL,
     weight INTEGER NOT NULL, code TEXT NOT NULL, salt TEXT NOT NULL, email TEXT NOT NULL,
@@ -40,6 +41,7 @@ CODES = Table(
     CREATE TRIGGER codes_delete AFTER DELETE ON codes BEGIN {_MARK.format(row="old")} END;
     """,
     person="login",
+    key=("login", "list"),
 )
 ERASED_NUMBERS = Table(
     "erased_numbers",
@@ -51,6 +53,7 @@ ERASED_NUMBERS = Table(
         UNIQUE (number, list)
     );
     """,
+    key=("number", "list"),
 )
 _FOLLOW_DETAILS = """
     CREATE TRIGGER intents_follow AFTER UPDATE ON codes WHEN new.revision BEGIN
@@ -75,6 +78,7 @@ INTENTS = Table(
     {_FOLLOW_DETAILS}
     """,
     person="login",
+    key=("login", "list", "number", "code"),
 )
 ROLL_HEADS = Table(
     "roll_heads",

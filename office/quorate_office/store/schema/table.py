@@ -1,6 +1,7 @@
-"""How a table is declared. Backup and erasure follow from these declarations."""
+"""How a table is declared. Backup, erasure and replication follow from these declarations."""
 
 from enum import Flag, auto
+from fnmatch import fnmatchcase
 from typing import NamedTuple
 
 
@@ -25,6 +26,8 @@ class Table(NamedTuple):
         person: the column with a member's login id. Erasing that member deletes the row.
         files: for a table of documents, the patterns of their paths in the officer's folder.
         is_carried: people edit these documents or pass them on, so each is also a file.
+        key: up to four columns that are unique together. Only tables with one are replicated.
+        parent: the table whose rows take this one's with them when they are deleted.
     """
 
     name: str
@@ -33,3 +36,15 @@ class Table(NamedTuple):
     person: str = ""
     files: tuple[str, ...] = ()
     is_carried: bool = False
+    key: tuple[str, ...] = ()
+    parent: str = ""
+
+
+def is_document(table: Table, name: str) -> bool:
+    """Return whether a path, with forward slashes, is a name that the table may have."""
+    parts = name.split("/")
+    is_plain = name.isprintable() and all(part and not part.startswith(".") for part in parts)
+    return is_plain and any(
+        pattern.count("/") == len(parts) - 1 and fnmatchcase(name, pattern)
+        for pattern in table.files
+    )

@@ -1,0 +1,409 @@
+"""Shares an officer's folder with other desks, through the cluster. Everything raises LocalError.
+
+Rule 1. A folder is shared if it has `office.key`. Its store then follows the cluster's by itself,
+        so an interrupted `share` or `join` is finished by the next command.
+Rule 2. The cluster keeps the key encrypted to `backup.pub`, from the officer's folder or the
+        cluster's. So a node's backup and `backup.key` restore the office.
+Rule 3. Files that people edit are taken up by `catch_up`, which a desk calls all the time.
+"""
+
+import io
+import logging
+import os
+import time
+from collections.abc import Callable, Generator, Sequence
+from contextlib import contextmanager, suppress
+from datetime import UTC, datetime
+from pathlib import Path
+from threading import Event, Thread
+from typing import NamedTuple, TypeVar
+
+from quorate_client import LocalError, QuorateError
+from quorate_client.errors import local_error
+from quorate_client.files.io import read_file, write_file, writing
+from quorate_common import age
+from quorate_common.files.staging import PRIVATE_FOLDER
+from quorate_common.logs import once_a_minute
+from quorate_office.cluster_choice import using_cluster
+from quorate_office.organisation import Organisation
+from quorate_office.roll.credentials import CODES_FILE, CodeList
+from quorate_office.store.database import READ_TIMEOUT_S, STORE_FILE, Store
+from quorate_office.store.locks import is_leased_elsewhere, lease
+from quorate_office.store.released import take_up_files
+from quorate_office.store.replication import errors, rows
+from quorate_office.store.replication.connection import State, connection_of
+from quorate_office.store.replication.errors import (
+    LeaseLostError,
+    StoreConflictError,
+    StoreOutcomeUnknownError,
+    StoreUnavailableError,
+)
+from quorate_office.store.replication.leases import Lease
+from quorate_office.store.replication.office_key import (
+    KEY_FILE,
+    MAX_KEY_FILE_BYTES,
+    Head,
+    OfficeKey,
+    load_key,
+    parse_key,
+)
+from quorate_office.store.replication.replica import Amendment, no_office
+from quorate_office.store.schema import TABLES
+from quorate_office.store.schema.documents import SETTINGS_FILE
+from quorate_proto.v1.store_pb2 import ReadRecordsResponse
+
+__all__ = [
+    "KEY_FILE",
+    "MAX_KEY_FILE_BYTES",
+    "Lease",
+    "LeaseLostError",
+    "State",
+    "Status",
+    "StoreConflictError",
+    "StoreOutcomeUnknownError",
+    "StoreUnavailableError",
+    "catch_up",
+    "choose_copy",
+    "derive_secret",
+    "following",
+    "handover",
+    "is_leased_elsewhere",
+    "is_shared",
+    "join",
+    "lease",
+    "new_handover",
+    "put_into_service",
+    "recover_handover",
+    "refresh",
+    "retrying",
+    "share",
+    "share_if_new",
+    "status",
+    "using_cluster",
+]
+
+T = TypeVar("T")
+RECIPIENT_FILE = "backup.pub"
+POLL_S = 0.5
+FILES_EVERY_S = 2.0
+_TO_SHARE = ".share-when-possible"
+_ATTEMPTS = 5
+_BEYOND = 2**63  # no revision is higher, so no record comes
+
+log = logging.getLogger(__name__)
+
+
+class Status(NamedTuple):
+    """How a folder stands to its cluster.
+
+    Attributes:
+        state: as of the last call to the cluster.
+        is_recoverable: the cluster has the office key, encrypted to a `backup.pub`.
+        own_changed: for a copy that has diverged, when it last changed.
+        cluster_changed: when the cluster's store last changed.
+    """
+
+    state: State
+    is_recoverable: bool = False
+    own_changed: datetime | None = None
+    cluster_changed: datetime | None = None
+
+
+def is_shared(folder: Path) -> bool:
+    """Return whether a folder's store is a copy of the cluster's."""
+    return os.path.exists(folder / KEY_FILE)  # noqa: PTH110 - this one never raises
+
+
+def status(folder: Path) -> Status:
+    """Return what this process has last seen. It does not ask the cluster."""
+    if not is_shared(folder):
+        return Status(State.LOCAL)
+    connection = connection_of(folder)
+    theirs = connection.head or Head()
+    own = connection.diverged if connection.state == State.DIVERGED else None
+    return Status(connection.state, bool(theirs.recipient), _time(own), _time(theirs))
+
+
+def refresh(folder: Path) -> None:
+    """Read the other desks' changes, unless the cluster is known not to answer. It never raises."""
+    if is_shared(folder) and not connection_of(folder).is_failing:
+        with suppress(LocalError), Store(folder, create=False) as store:
+            store.catch_up(READ_TIMEOUT_S)
+
+
+def catch_up(folder: Path) -> Status:
+    """Read the cluster's changes, take up edited files, and write the code list's.
+
+    A cluster that does not answer, or does not fit, is a `State` and no error.
+    """
+    if is_shared(folder):
+        with Store(folder) as store:
+            if _read(store):
+                _follow_files(store)
+                CodeList(folder / CODES_FILE, live=True, store=store).flush()
+    return status(folder)
+
+
+def share(folder: Path, cluster: Path, *, replace: bool = False) -> Status:
+    """Turn replication on. It is safe to repeat.
+
+    With `replace`, this folder replaces any office that the cluster has, under a new key. The
+    other desks keep their copies, and have to join again.
+    """
+    with _reaching(folder, cluster), Store(folder) as store:
+        if replace or not is_shared(folder):
+            if _first_page(folder, cluster).revision and not replace:
+                raise _exists()
+            take_up_files(store, TABLES)
+            CodeList(folder / CODES_FILE, live=True, store=store)
+            _install(folder, cluster, OfficeKey.generate())
+            try:
+                store.choose(own=True) if replace else store.catch_up()
+            except LocalError as error:
+                if not replace and not isinstance(error, StoreOutcomeUnknownError):
+                    _unshare_unless_published(store, error)
+                raise
+        store.catch_up()
+        return catch_up(folder)
+
+
+def share_if_new(folder: Path, cluster: Path) -> None:
+    """Share a folder that has no data yet: now, or while `following` once the cluster answers.
+
+    It stays as it is if the cluster has an office already.
+    """
+    is_new = not any((folder / name).exists() for name in (STORE_FILE, CODES_FILE, SETTINGS_FILE))
+    if is_new and not is_shared(folder) and not (folder / "officers.json").exists():
+        write_file(folder / _TO_SHARE, b"")
+    _share_if_due(folder, cluster)
+
+
+def handover(folder: Path) -> bytes:
+    """Return the file with which another desk joins. It has the office key."""
+    return _key(folder).written()
+
+
+def new_handover() -> bytes:
+    """Return the file of a new office key. As `office.key`, it founds the office or joins it."""
+    return OfficeKey.generate().written()
+
+
+def recover_handover(recovery_key: bytes, identities: Sequence[age.Identity]) -> bytes:
+    """Return the handover file from the cluster's encrypted copy (rule 2)."""
+    for identity in identities if recovery_key else ():
+        with suppress(age.AgeError):
+            return parse_key(b"".join(age.decrypt(identity, io.BytesIO(recovery_key)))).written()
+    problem = (
+        "the cluster has no office key that this backup.key opens; ask an officer for a file from "
+        "`quorate desk share`"
+    )
+    raise local_error(problem, code="recovery-key-missing")
+
+
+def derive_secret(folder: Path, purpose: str) -> bytes:
+    """Return a key for one purpose, which all desks of a shared folder's office have."""
+    return _key(folder).derive(f"for {purpose}")
+
+
+def join(folder: Path, cluster: Path, handover: bytes) -> Status:
+    """Fill a folder that has no data yet from the cluster. It is safe to repeat."""
+    key = parse_key(handover)
+    own = load_key(folder)
+    if not (own and own.is_same(key)) and (own or _has_data(folder)):
+        problem = f"{folder}: has members or settings of its own; join in an empty folder"
+        raise local_error(problem, code="join-not-empty")
+    page = _first_page(folder, cluster)
+    if not page.revision:
+        raise no_office()
+    if key.open_head(page.head) is None:
+        raise errors.foreign(folder)
+    with writing(folder):
+        folder.mkdir(PRIVATE_FOLDER, parents=True, exist_ok=True)
+    if own:
+        write_file(folder / KEY_FILE, key.written(cluster.absolute()))
+    else:
+        _install(folder, cluster, key)
+    with _reaching(folder, cluster), Store(folder) as store:
+        store.catch_up()
+        return catch_up(folder)
+
+
+def choose_copy(folder: Path, *, own: bool) -> Status:
+    """Replace the cluster's store by a diverged copy, or the reverse, and put it into service."""
+    with Store(folder) as store:
+        _key(folder)
+        try:
+            store.catch_up()
+        except LocalError:
+            if status(folder).state != State.DIVERGED:
+                raise
+            retrying(lambda: store.choose(own=own))
+    return put_into_service(folder)
+
+
+def put_into_service(folder: Path) -> Status:
+    """Let the desks of a restored cluster run their jobs."""
+    with Store(folder) as store:
+        _key(folder)
+        store.catch_up()
+        if status(folder).state == State.RESTORED:
+            store.amend(Amendment(lambda head: head._replace(in_service=head.cluster)))
+    return catch_up(folder)
+
+
+def retrying(work: Callable[[], T]) -> T:
+    """Return the result of `work`, which runs again after a conflict with another desk."""
+    for _ in range(_ATTEMPTS - 1):
+        with suppress(StoreConflictError):
+            return work()
+    return work()
+
+
+@contextmanager
+def following(folder: Path, cluster: Path) -> Generator[None]:
+    """Keep a desk's copy current in the background, also if it is shared only later."""
+    stop = Event()
+    thread = Thread(target=_follow, args=(folder, cluster, stop), name="following", daemon=True)
+    with _reaching(folder, cluster):
+        refresh(folder)
+        thread.start()
+        try:
+            yield
+        finally:
+            stop.set()
+            thread.join(POLL_S)
+
+
+def _follow(folder: Path, cluster: Path, stop: Event) -> None:
+    warnings, files_at = once_a_minute(__name__), 0.0
+    store: Store | None = None
+    while not stop.is_set():
+        try:
+            _share_if_due(folder, cluster)
+            if is_shared(folder):
+                store = store or Store(folder)
+                if _read(store) and time.monotonic() >= files_at:
+                    files_at = time.monotonic() + FILES_EVERY_S
+                    _follow_files(store)
+        except QuorateError as error:
+            store = None
+            warnings.warning(f"shared folder: {error}")
+        except Exception:
+            log.exception("following the cluster failed")
+        is_stuck = status(folder).state in {State.DIVERGED, State.FOREIGN, State.REFUSED}
+        stop.wait(FILES_EVERY_S if is_stuck else POLL_S)
+
+
+def _read(store: Store) -> bool:
+    """Read the cluster's changes, and return whether the copy is current."""
+    try:
+        store.catch_up(READ_TIMEOUT_S)
+    except LocalError:
+        if status(store.folder).state in {State.CURRENT, State.RESTORED}:
+            raise
+        return False
+    return True
+
+
+def _follow_files(store: Store) -> None:
+    """Apply rules 2 and 3."""
+    take_up_files(store, [each for each in TABLES if each.is_carried])
+    _keep_recoverable(store)
+    with suppress(LocalError):  # the desk's pages report damaged settings
+        Organisation.load(store.folder).publish(store.folder)
+
+
+def _keep_recoverable(store: Store) -> None:
+    """Apply rule 2. Of two desks' `backup.pub`, the newer file wins."""
+    connection = connection_of(store.folder)
+    beside = connection.profile and connection.profile.ca_file
+    folders = (store.folder, connection.followed, beside and beside.parent)
+    files = (each / RECIPIENT_FILE for each in folders if each)
+    if (path := next(filter(Path.exists, files), None)) is None or connection.head is None:
+        return
+    try:
+        recipient = age.Recipient.parse(read_file(path))
+        name, at = str(recipient), path.stat().st_mtime_ns
+        if name != connection.head.recipient and at > connection.head.recipient_at:
+            encrypted = age.encrypt(recipient, handover(store.folder))
+            store.amend(
+                Amendment(lambda head: head._replace(recipient=name, recipient_at=at), encrypted)
+            )
+    except (age.AgeError, OSError) as error:
+        raise LocalError(f"{path}: {error}; replace it with the cluster's own") from None
+
+
+def _share_if_due(folder: Path, cluster: Path) -> None:
+    if (marker := folder / _TO_SHARE).exists():
+        try:
+            share(folder, cluster)
+        except LocalError as error:
+            if getattr(error.args[0], "code", "") != "share-exists":
+                return
+            log.warning("this desk is not shared: %s", error)
+        with writing(marker):
+            marker.unlink(missing_ok=True)
+
+
+@contextmanager
+def _reaching(folder: Path, cluster: Path) -> Generator[None]:
+    """Use this cluster, and read its changes only when asked to."""
+    connection = connection_of(folder)
+    before, connection.followed = connection.followed, cluster
+    try:
+        yield
+    finally:
+        connection.followed = before
+
+
+def _first_page(folder: Path, cluster: Path) -> ReadRecordsResponse:
+    """Return the cluster's head, without any record."""
+    with _reaching(folder, cluster):
+        return connection_of(folder).call(
+            lambda client: client.read_records(_BEYOND), READ_TIMEOUT_S
+        )
+
+
+def _install(folder: Path, cluster: Path, key: OfficeKey) -> None:
+    """Write the key, for a copy that has not read the cluster yet."""
+    with Store(folder) as store, store.transaction(sync=False) as database:
+        for table in ("office_head", "office_records"):
+            database.execute(f"DELETE FROM {table}")  # noqa: S608
+    write_file(folder / KEY_FILE, key.written(cluster.absolute()))
+    connection_of(folder).reset()
+
+
+def _unshare_unless_published(store: Store, error: LocalError) -> None:
+    """Leave a folder as it was, after the cluster has refused its store."""
+    state = status(store.folder).state
+    if not store.query("SELECT 1 FROM office_head"):
+        with writing(store.folder / KEY_FILE):
+            (store.folder / KEY_FILE).unlink()
+    if state == State.FOREIGN:  # another folder was quicker
+        raise _exists() from error
+
+
+def _has_data(folder: Path) -> bool:
+    if any((folder / name).exists() for name in (CODES_FILE, SETTINGS_FILE, "officers.json")):
+        return True
+    with Store(folder, create=False) as store, store.reading() as database:
+        return any(rows.all_rows(database))
+
+
+def _key(folder: Path) -> OfficeKey:
+    if (key := load_key(folder)) is None:
+        problem = f"{folder}: is not shared; `quorate desk share` or `quorate desk join` does that"
+        raise local_error(problem, code="not-shared")
+    return key
+
+
+def _exists() -> LocalError:
+    problem = (
+        "this cluster has a shared office already; ask one of its officers for a file, and run "
+        "`quorate desk join FILE` in an empty folder"
+    )
+    return local_error(problem, code="share-exists")
+
+
+def _time(head: Head | None) -> datetime | None:
+    return datetime.fromtimestamp(head.changed, UTC) if head and head.changed else None

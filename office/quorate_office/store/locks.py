@@ -1,0 +1,39 @@
+"""Locks among the desks of a shared store. See `replication.leases`."""
+
+from collections.abc import Generator
+from contextlib import contextmanager
+from pathlib import Path
+
+from quorate_office.store.database import Store
+from quorate_office.store.replication.connection import connection_of
+from quorate_office.store.replication.leases import Lease, holder_of, holding
+from quorate_office.store.replication.office_key import load_key
+
+LEASE_S = 6.0
+"""After the loss of a desk, the others wait this long for its locks."""
+
+
+@contextmanager
+def lease(
+    folder: Path, name: str, *, timeout_s: float = 0.0, duration_s: float = LEASE_S
+) -> Generator[Lease | None]:
+    """Keep other desks out, and read their changes. Yields None if one of them has the lease.
+
+    It fences the transactions of this context. A folder that is not shared always gets it. Raises
+    LocalError.
+    """
+    if load_key(folder) is None:
+        yield Lease()
+        return
+    with holding(connection_of(folder), name, timeout_s, duration_s) as held:
+        if held is not None:
+            with Store(folder, create=False) as store:
+                store.catch_up()
+        yield held
+
+
+def is_leased_elsewhere(folder: Path, name: str) -> bool:
+    """Return whether another desk had a lease when this process last read the cluster."""
+    connection = connection_of(folder)
+    holder = connection.leases.get(name)
+    return holder is not None and holder != holder_of(connection.folder)

@@ -1,0 +1,184 @@
+"""A shared folder's way to its cluster, and what this process has last seen there.
+
+Any thread may call, also one that runs an event loop: the clients have a loop of their own.
+"""
+
+import asyncio
+import atexit
+import time
+from collections.abc import Awaitable, Callable
+from contextlib import suppress
+from enum import StrEnum, auto
+from functools import cache
+from pathlib import Path
+from threading import Lock, Thread
+from typing import TypeVar
+
+from quorate_client import AsyncClient, LocalError, NotDone, Profile, QuorateError, Unknown
+from quorate_client.event_loop import silence_late_grpc_errors
+from quorate_client.files.io import read_file
+from quorate_office.cluster_choice import Loader, chosen_cluster
+from quorate_office.store.replication import errors
+from quorate_office.store.replication.office_key import Head, load_key
+
+T = TypeVar("T")
+TIMEOUT_S = 10.0
+_RELOAD_S = 2.0
+_IDLE_S = 3 * TIMEOUT_S  # then no call is under way any more
+
+
+class State(StrEnum):
+    """How a folder stands to its cluster."""
+
+    LOCAL = auto()
+    """It is not shared."""
+    CURRENT = auto()
+    UNREACHABLE = auto()
+    """No majority of the nodes answers."""
+    REFUSED = auto()
+    """There is no valid registrar's certificate."""
+    DIVERGED = auto()
+    """The copy has changes that the cluster lacks. An officer has to choose between them."""
+    RESTORED = auto()
+    """The cluster was restored from a backup. No job runs until an officer says so."""
+    FOREIGN = auto()
+    """The cluster has the store of another office."""
+
+
+class Connection:
+    """One folder's connection.
+
+    Attributes:
+        state: as of the last call.
+        cluster_id: as of the last read.
+        head: the cluster's, as of the last read.
+        diverged: the copy's head, when it was last found to have diverged.
+        leases: each lease's holder by its name, as of the last read.
+        followed: while a desk keeps the copy current, the cluster's folder that it was given.
+    """
+
+    def __init__(self, folder: Path) -> None:
+        self.folder = folder
+        self.state, self._failed_at = State.CURRENT, 0.0
+        self.cluster_id = ""
+        self.head: Head | None = None
+        self.diverged: Head | None = None
+        self.leases = dict[str, bytes]()
+        self.followed: Path | None = None
+        self.profile: Profile | None = None
+        self._lock = Lock()
+        self._client: AsyncClient | None = None
+        self._certificate, self._loaded_at = b"", 0.0
+        self._loaded_by: Loader | Path | None = None
+
+    @property
+    def is_failing(self) -> bool:
+        """Whether a call has failed lately, and none has succeeded since."""
+        return bool(self._failed_at) and time.monotonic() < self._failed_at + TIMEOUT_S
+
+    def call(
+        self, work: Callable[[AsyncClient], Awaitable[T]], timeout_s: float | None = None
+    ) -> T:
+        """Return what `work` does with the client. Only a read may have its own `timeout_s`.
+
+        Raises Unknown, StoreUnavailableError, and LocalError if the certificate is refused.
+        """
+
+        async def run(client: AsyncClient) -> T:
+            return await asyncio.wait_for(work(client), timeout_s)
+
+        try:
+            result = asyncio.run_coroutine_threadsafe(run(self._current()), _loop()).result()
+        except Unknown:
+            raise
+        except (NotDone, TimeoutError) as error:
+            self._fail(State.UNREACHABLE)
+            raise errors.unavailable(str(error) or "no answer in time") from error
+        except QuorateError as error:
+            self._fail(State.REFUSED)
+            raise errors.refused(error) from error
+        self._failed_at = 0.0
+        return result
+
+    def reset(self) -> None:
+        """Forget what was seen, since the folder has another key now."""
+        self.state, self.head, self._failed_at, self._loaded_at = State.CURRENT, None, 0.0, 0.0
+
+    def _fail(self, state: State) -> None:
+        self.state, self._failed_at = state, time.monotonic()
+
+    def _current(self) -> AsyncClient:
+        """Return the client, which is made again when the cluster's files change."""
+        with self._lock:
+            now, loader = time.monotonic(), self.followed or chosen_cluster()
+            if self._client and loader == self._loaded_by and now < self._loaded_at + _RELOAD_S:
+                return self._client
+            profile = self._load(loader)
+            registrar = profile.officers.get("registrar")
+            certificate = read_file(registrar.certificate) if registrar else b""
+            if not self._client or (profile, certificate) != (self.profile, self._certificate):
+                self._client = AsyncClient(profile, timeout_s=TIMEOUT_S)
+                self.profile, self._certificate = profile, certificate
+                asyncio.run_coroutine_threadsafe(self._close_when_idle(self._client), _loop())
+            self._loaded_by, self._loaded_at = loader, now
+            return self._client
+
+    def _load(self, loader: Loader | Path | None) -> Profile:
+        if isinstance(loader, Path):
+            return Profile.load(loader)
+        with suppress(LocalError):
+            given = loader() if loader else None
+            if given and (given.lab or "registrar" in given.officers):
+                return given
+        if (key := load_key(self.folder)) is None or not key.cluster:
+            raise LocalError("no cluster is named")
+        return Profile.load(self.folder / key.cluster)
+
+    async def _close_when_idle(self, client: AsyncClient) -> None:
+        try:
+            while True:
+                await asyncio.sleep(_IDLE_S)
+                with self._lock:
+                    if self._client is not client:
+                        break
+                    if time.monotonic() > self._loaded_at + _RELOAD_S + _IDLE_S:
+                        self._client = None
+            await asyncio.sleep(_IDLE_S)
+        finally:
+            await client.close()
+
+
+_connections = dict[Path, Connection]()
+
+
+def connection_of(folder: Path) -> Connection:
+    """Return a folder's connection, which all threads share."""
+    folder = folder.resolve()
+    return _connections.get(folder) or _connections.setdefault(folder, Connection(folder))
+
+
+_starting = Lock()
+
+
+def _loop() -> asyncio.AbstractEventLoop:
+    with _starting:
+        return _start_loop()
+
+
+@cache
+def _start_loop() -> asyncio.AbstractEventLoop:
+    runner = silence_late_grpc_errors(asyncio.Runner(loop_factory=asyncio.SelectorEventLoop))
+    loop = runner.get_loop()
+
+    def run() -> None:
+        with runner:  # its end cancels the tasks, which close their clients
+            loop.run_forever()
+
+    def stop() -> None:
+        loop.call_soon_threadsafe(loop.stop)
+        thread.join(_RELOAD_S)
+
+    thread = Thread(target=run, name="shared store", daemon=True)
+    thread.start()
+    atexit.register(stop)
+    return loop
