@@ -9,14 +9,13 @@ Rule 3. Files that people edit are taken up by `catch_up`, which a desk calls al
 
 import io
 import logging
-import os
 import time
-from collections.abc import Callable, Generator, Sequence
+from collections.abc import Generator, Sequence
 from contextlib import contextmanager, suppress
 from datetime import UTC, datetime
 from pathlib import Path
 from threading import Event, Thread
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 from quorate_client import LocalError, QuorateError
 from quorate_client.errors import local_error
@@ -28,7 +27,7 @@ from quorate_office.cluster_choice import using_cluster
 from quorate_office.organisation import Organisation
 from quorate_office.roll.credentials import CODES_FILE, CodeList
 from quorate_office.store.database import READ_TIMEOUT_S, STORE_FILE, Store
-from quorate_office.store.locks import is_leased_elsewhere, lease
+from quorate_office.store.locks import is_leased_elsewhere, is_shared, lease, retrying
 from quorate_office.store.released import take_up_files
 from quorate_office.store.replication import errors, rows
 from quorate_office.store.replication.connection import State, connection_of
@@ -82,12 +81,10 @@ __all__ = [
     "using_cluster",
 ]
 
-T = TypeVar("T")
 RECIPIENT_FILE = "backup.pub"
 POLL_S = 0.5
 FILES_EVERY_S = 2.0
 _TO_SHARE = ".share-when-possible"
-_ATTEMPTS = 5
 _BEYOND = 2**63  # no revision is higher, so no record comes
 
 log = logging.getLogger(__name__)
@@ -107,11 +104,6 @@ class Status(NamedTuple):
     is_recoverable: bool = False
     own_changed: datetime | None = None
     cluster_changed: datetime | None = None
-
-
-def is_shared(folder: Path) -> bool:
-    """Return whether a folder's store is a copy of the cluster's."""
-    return os.path.exists(folder / KEY_FILE)  # noqa: PTH110 - this one never raises
 
 
 def status(folder: Path) -> Status:
@@ -249,14 +241,6 @@ def put_into_service(folder: Path) -> Status:
         if status(folder).state == State.RESTORED:
             store.amend(Amendment(lambda head: head._replace(in_service=head.cluster)))
     return catch_up(folder)
-
-
-def retrying(work: Callable[[], T]) -> T:
-    """Return the result of `work`, which runs again after a conflict with another desk."""
-    for _ in range(_ATTEMPTS - 1):
-        with suppress(StoreConflictError):
-            return work()
-    return work()
 
 
 @contextmanager

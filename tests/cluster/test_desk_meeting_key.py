@@ -68,5 +68,5 @@ def test_a_second_desk_counts_the_vote_that_the_first_one_opened(tmp_path):
             assert client.end_meeting("agm")
             desk.open(PAGE)
             assert "Buy the boat?" in desk.follow("Buy the boat?")
-            desk.open(PAGE)
-            assert "The key is not at this desk" in desk.press("Delete the key", {"sure": "yes"})
+            eventually(lambda: "The key is not at this desk" in desk.open(PAGE), "it is deleted")
+            assert "Make the secret" not in desk.press("Make the secret", {"sure": "yes"})

@@ -418,6 +418,8 @@ def test_after_a_rollback_the_officer_chooses_once(cluster, a, b, tmp_path, own)
     cluster.start("n1")
     cluster.wait_ready()
     set_subject(a, "since")
+    with Store(a) as store, store.transaction() as changing:
+        changing.execute("INSERT INTO openings VALUES (x'01', x'02')")
     assert subject(b) == "since"
     cluster.stop("n1")
     shutil.rmtree(cluster.data("n1"))
@@ -436,5 +438,6 @@ def test_after_a_rollback_the_officer_chooses_once(cluster, a, b, tmp_path, own)
     assert sharing.choose_copy(a, own=own).state == sharing.State.CURRENT
     assert sharing.catch_up(b).state == sharing.State.CURRENT
     assert content(a) == content(b) == content(fresh)
+    assert "openings" in dict(content(fresh)), "a key's recorded input outlives either choice"
     expected = ("since", "") if own else ("in the backup", "2")
     assert (subject(b), subject(b, "second")) == expected

@@ -16,6 +16,7 @@ from quorate_client import Client, LocalError, Meeting, MeetingState, NotFound, 
 from quorate_client.acting import acting_for, acting_officer
 from quorate_office.jobs.runner import Runner
 from quorate_office.meetings import secret
+from quorate_office.sharing import StoreOutcomeUnknownError, StoreUnavailableError
 
 RETRY_S = 2.0
 STUCK_RETRY_S = 60.0
@@ -85,6 +86,9 @@ class SecretCounts:
             with self._connect() as client:
                 last = secret.count_vote(client, self._folder, meeting, vote, wait)
             is_done, count.waits_for, count.problem = last.done, last.waits_for, None
+        except (StoreUnavailableError, StoreOutcomeUnknownError):
+            count.waits_for = "nodes"
+            raise
         except LocalError as error:
             count.waits_for, count.problem = "officer", error
         finally:

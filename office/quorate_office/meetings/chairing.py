@@ -9,6 +9,7 @@ from quorate_office.meetings.door import end_stale_proxies
 from quorate_office.meetings.meeting_key import retire
 from quorate_office.meetings.refusals import MeetingRefused, require
 from quorate_office.roll.credentials import CodeList
+from quorate_office.sealed.key_records import record_abandoned
 
 
 class Ending(NamedTuple):
@@ -57,5 +58,6 @@ def delete_meeting(client: Client, folder: Path, name: str) -> None:
     except NotFound:
         raise MeetingRefused(ActionOutcome.MEETING_NOT_FOUND) from None
     require(client.delete_meeting(name))
+    record_abandoned(folder, terms.meeting_id)
     retire(client, folder, name, terms)
     participants.forget_deleted(client, folder)

@@ -30,6 +30,7 @@ from quorate_office.sealed.election_key import (
     with_passphrase,
 )
 from quorate_office.sealed.passphrase import forget_passphrases
+from quorate_office.sharing import is_shared
 from quorate_office.store.database import Store
 from quorate_office.store.released import Documents
 from quorate_office.store.schema.documents import TELLERS
@@ -125,6 +126,12 @@ def kept_backup(folder: Path, terms: MeetingTerms) -> KeyFile | None:
     """Return the backup that was kept or restored here. Raises LocalError."""
     file = _backup_file(folder, terms)
     return read_backup(read_file(file)) if file.exists() else None
+
+
+def lacks_backup(folder: Path, terms: MeetingTerms) -> bool:
+    """Return whether a desk that shares its data has the key, and knows of no backup."""
+    is_here = bool(terms.charter) and not needs_key(folder, terms)
+    return is_shared(folder) and is_here and not _backup_file(folder, terms).exists()
 
 
 def keep_backup(folder: Path, terms: MeetingTerms, words: str) -> KeyFile:

@@ -4,7 +4,7 @@ Each step first looks at the cluster's state. So any machine that has the meetin
 it, or continue what another one began.
 """
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from contextlib import suppress
 from functools import partial
 from pathlib import Path
@@ -15,6 +15,7 @@ from quorate_client import (
     ActionResult,
     Client,
     LocalError,
+    Meeting,
     MeetingResult,
     MeetingState,
     QuorateError,
@@ -47,12 +48,14 @@ __all__ = [
     "count_vote",
     "finish",
     "invite_tellers",
+    "is_finished",
     "key_backup",
     "list_tellers",
     "needs_key",
     "open_secret_vote",
     "prepare",
     "restore_key",
+    "uncounted_votes",
 ]
 
 SLOW_BOARD_US = 5_000_000
@@ -186,7 +189,7 @@ def _open_ballots(
     with unlock(folder, terms) as session:
         signing_log = session.signing_log.section(definition.e.hex())
         trustee = TrusteeSession(session.keys, definition.election_id, signing_log)
-        key_holder.open_ballots(client, election, trustee, never_opened=True)
+        key_holder.open_ballots(client, [folder], election, trustee, never_opened=True)
 
 
 def finish(client: Client, folder: Path, meeting: str) -> list[str]:
@@ -194,14 +197,28 @@ def finish(client: Client, folder: Path, meeting: str) -> list[str]:
 
     Returns the votes that are not counted yet. The key stays until there is none.
     """
-    found, uncounted = client.get_meeting(meeting), list[str]()
-    for vote in found.votes:
-        if vote.sealed:
-            election = client.get_sealed_election(vote.name, e=vote.sealed)
-            if election.stage is SealedStage.PROVISIONAL:
-                client.submit_action_once(*actions.confirmation(election))
-            elif election.stage not in _OVER:
-                uncounted.append(vote.name)
+    found = client.get_meeting(meeting)
+    for _, election in _elections(client, found):
+        if election.stage is SealedStage.PROVISIONAL:
+            client.submit_action_once(*actions.confirmation(election))
+    uncounted = uncounted_votes(client, found)
     if found.state is MeetingState.ENDED and not uncounted:
         retire(client, folder, meeting, found.terms)
     return uncounted
+
+
+def uncounted_votes(client: Client, meeting: Meeting) -> list[str]:
+    """Return the names of the secret votes that were opened, and may still need the key."""
+    return [name for name, it in _elections(client, meeting) if it.stage not in _OVER]
+
+
+def is_finished(client: Client, meeting: Meeting) -> bool:
+    """Return whether every secret vote that was opened is final or annulled."""
+    final = _OVER - {SealedStage.PROVISIONAL}
+    return all(it.stage in final for _, it in _elections(client, meeting))
+
+
+def _elections(client: Client, meeting: Meeting) -> Iterator[tuple[str, SealedElection]]:
+    for vote in meeting.votes:
+        if vote.sealed:
+            yield vote.name, client.get_sealed_election(vote.name, e=vote.sealed)

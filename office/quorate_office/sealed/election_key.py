@@ -24,9 +24,10 @@ from quorate_client.files.io import read_file, write_file, writing
 from quorate_common.files.staging import PRIVATE_FOLDER
 from quorate_common.files.writing import sync_folder
 from quorate_office.sealed.key_sheet import KeySheet
+from quorate_office.store.locks import is_shared
 from quorate_record.crypto.onion import SEED_BYTES
 from quorate_record.crypto.trustee_keys import TrusteeKeys, derive_keys
-from quorate_record.formats.definition import Definition
+from quorate_record.formats.definition import ID_BYTES, Definition
 from quorate_record.trustees.files import MAX_BYTES, Draft
 from quorate_record.trustees.keystore import KeyFile, new_passphrase, unlock_seed
 from quorate_record.trustees.session import (
@@ -39,6 +40,7 @@ from quorate_record.trustees.session import (
 )
 
 FOLDER = "keys"
+_SUFFIXES = (".secret", ".backup", ".signed", ".maker")
 MIN_PASSPHRASE_LETTERS = 18
 """As in six of the shortest words. The key file's encryption ignores all but a to z."""
 
@@ -85,7 +87,8 @@ class ElectionKey:
         here = cls.at(folder, election_id)
         with suppress(LocalError, RuntimeError):  # no note, or no home
             there = cls.at(Path(os.fsdecode(read_file(_note(election_id)))), election_id)
-            if not here.exists and there.path.parent.is_dir():
+            is_other_desk = is_shared(folder) and is_shared(there.folder)
+            if not here.exists and there.path.parent.is_dir() and not is_other_desk:
                 return there
         return here
 
@@ -93,6 +96,11 @@ class ElectionKey:
     def exists(self) -> bool:
         """Whether the file is there."""
         return self.path.exists()
+
+    @property
+    def folder(self) -> Path:
+        """The officer's folder that the key belongs to."""
+        return self.path.parent.parent
 
     @property
     def _log(self) -> Path:
@@ -168,19 +176,18 @@ class ElectionKey:
             yield TrusteeSession(unlock_file(file, passphrase), file.election_id, signing_log)
 
     def delete(self) -> bool:
-        """Delete the key and its log. Return whether there was a key. Raises LocalError."""
+        """Delete the key and all beside it. Return whether there was a key. Raises LocalError."""
         existed = self.exists
         with writing(self.path):
-            self.path.unlink(missing_ok=True)
-            self._log.unlink(missing_ok=True)
-            self._maker_file.unlink(missing_ok=True)
+            for suffix in _SUFFIXES:
+                self.path.with_suffix(suffix).unlink(missing_ok=True)
         return existed
 
     def make_folder(self) -> None:
         """Create the private folder for keys, unless it exists. Raises LocalError."""
         with writing(self.path):
             self.path.parent.mkdir(PRIVATE_FOLDER, exist_ok=True)
-            sync_folder(self.path.parent.parent)
+            sync_folder(self.folder)
 
     @contextmanager
     def _signing_log(self) -> Generator[SigningLog]:
@@ -202,6 +209,12 @@ class ElectionKey:
                 yield signing_log
             except RefusedError as refused:
                 raise local_error(str(refused), code="key-refused", reason=str(refused)) from None
+
+
+def stored_ids(folder: Path) -> set[bytes]:
+    """Return the ids of the elections and meetings of whose keys a folder has any file."""
+    files = (folder / FOLDER).glob("[0-9a-f]" * 2 * ID_BYTES + ".*")
+    return {bytes.fromhex(it.name[: 2 * ID_BYTES]) for it in files if it.suffix in _SUFFIXES}
 
 
 def check_passphrase(passphrase: str) -> None:

@@ -5,7 +5,8 @@ looks at what is done, so all can be repeated after an interruption at any point
 """
 
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
+from functools import partial
 from pathlib import Path
 
 from quorate_client import (
@@ -19,9 +20,11 @@ from quorate_client import (
 from quorate_client.errors import local_error
 from quorate_office.sealed import actions
 from quorate_office.sealed.election_key import ElectionKey
+from quorate_office.sealed.key_records import record_opening
 from quorate_office.sealed.opening import agreed_record
 from quorate_office.sealed.restored import require_resumed
 from quorate_office.sealed.setups import find_sealed
+from quorate_office.store.locks import is_shared
 from quorate_record.audit.outcome import count_record
 from quorate_record.audit.report import format_utc
 from quorate_record.formats import archive
@@ -65,7 +68,8 @@ def open_and_publish(
         return ActionResult(ActionOutcome.ELECTION_OPEN)
     if election.response.waits_for:
         with key.unlock(passphrase) as trustee:
-            open_ballots(client, election, trustee, never_opened=never_opened)
+            folders = [key.folder, *[folder] * is_shared(folder)]
+            open_ballots(client, folders, election, trustee, never_opened=never_opened)
     return check_and_publish(client, election)
 
 
@@ -78,10 +82,16 @@ def await_board(client: Client, election: SealedElection) -> SealedElection:
 
 
 def open_ballots(
-    client: Client, election: SealedElection, trustee: TrusteeSession, *, never_opened: bool
+    client: Client,
+    folders: Iterable[Path],
+    election: SealedElection,
+    trustee: TrusteeSession,
+    *,
+    never_opened: bool,
 ) -> None:
     """Audit the record, decrypt the ballots and hand them in. Raises LocalError and NotDone.
 
+    The ballots' hash is first recorded in the stores of `folders`.
     A restored key needs `never_opened`: the officer's word that no other copy opened other ballots.
     """
     require_resumed(election)
@@ -103,7 +113,9 @@ def open_ballots(
             "has opened other ballots",
             code="key-is-copy",
         )
-    decrypt.begin(context, _LAYER, first=never_opened)
+    log = partial(decrypt.begin, context, _LAYER, first=never_opened)
+    for folder in folders:
+        record_opening(folder, election.definition, audited.steps[_LAYER - 1], log)
     files = decrypt.open_ballots(context, LayerKey(_LAYER, trustee.keys.opening))
     client.put_opening(election.definition.e, files)
 

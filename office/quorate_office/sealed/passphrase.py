@@ -4,7 +4,7 @@ Rule 1: it stays the same until the backup is saved, because the officer may hav
 Rule 2: it is then deleted, so it is never kept beside what it encrypts.
 Rule 3: each officer of a hosted desk gets their own.
 
-`subject` names the draft or the meeting. Both functions raise LocalError.
+`subject` names the draft or the meeting. All functions raise LocalError.
 """
 
 from hashlib import sha256
@@ -25,6 +25,11 @@ def suggest_passphrase(folder: Path, subject: str) -> str:
             file.parent.mkdir(PRIVATE_FOLDER, exist_ok=True)
         write_file(file, new_passphrase().encode())
     return read_file(file).decode(errors="replace")
+
+
+def has_passphrases(folder: Path, subject: str) -> bool:
+    """Return whether words are kept for any officer."""
+    return any((folder / FOLDER).glob(f"{_hash(subject)}.*.words"))
 
 
 def forget_passphrases(folder: Path, subject: str) -> None:

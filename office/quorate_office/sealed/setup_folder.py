@@ -27,6 +27,7 @@ from quorate_common.files.locking import lock_file
 from quorate_common.files.writing import PRIVATE, PUBLIC
 from quorate_office.election_toml import read_election_file
 from quorate_office.store.database import Store
+from quorate_office.store.locks import is_shared, lease
 from quorate_office.store.released import Documents
 from quorate_office.store.schema.documents import ELECTION_FILES, SETUPS, TRUSTEE_LINKS
 from quorate_office.store.schema.table import Table, is_document
@@ -93,16 +94,23 @@ class SetupFolder:
 
     @contextmanager
     def locked(self) -> Generator[None]:
-        """Hold the setup's lock, against other threads and processes. Raises LocalError."""
-        path = self.file.with_name(f".{self.file.stem}.setup.lock")
+        """Hold the setup's lock, against other threads, processes and desks. Raises LocalError.
+
+        The setups of a shared folder have one lease, and so they have one lock.
+        """
+        folder = self.file.parent
+        own = "" if is_shared(folder) else f".{self.file.stem}"
+        path = folder / f"{own}.setup.lock"
+        busy = f"{self.file}: another command or desk is busy with it; try again"
         with ExitStack() as stack:
             try:
                 stack.enter_context(lock_file(path, LOCK_TIMEOUT_S))
             except TimeoutError:
-                problem = f"{self.file}: another command or desk is busy with it; try again"
-                raise local_error(problem, code="setup-busy") from None
+                raise local_error(busy, code="setup-busy") from None
             except OSError as error:
                 raise write_error(path.parent, error) from error
+            if not stack.enter_context(lease(folder, "setup", timeout_s=LOCK_TIMEOUT_S)):
+                raise local_error(busy, code="setup-busy")
             yield
 
     def election(self) -> tuple[WrittenElection, SealedTerms]:

@@ -27,6 +27,7 @@ from quorate_client.validation import from_microseconds
 from quorate_common.messages import Message
 from quorate_counting.pitfalls import find_pitfalls
 from quorate_office.sealed.election_key import Backup, ElectionKey, WantedKey
+from quorate_office.sealed.key_records import record_abandoned
 from quorate_office.sealed.passphrase import forget_passphrases
 from quorate_office.sealed.setup_folder import SetupFolder, delete_document, missing_keys
 from quorate_office.weighting import count_weights, state_weighting
@@ -115,6 +116,7 @@ def clear_if_thawed(client: Client, setup: SetupFolder) -> None:
 def _clear(client: Client, setup: SetupFolder, election_id: bytes) -> None:
     if setup.links() is not None:
         client.put_relay(election_id, ())
+    record_abandoned(setup.file.parent, election_id)
     ElectionKey.at(setup.file.parent, election_id).delete()
     setup.clear()
 

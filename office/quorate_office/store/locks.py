@@ -1,14 +1,19 @@
-"""Locks among the desks of a shared store. See `replication.leases`."""
+"""Locks and conflicts among the desks of a shared store. See `replication.leases`."""
 
-from collections.abc import Generator
-from contextlib import contextmanager
+import os
+from collections.abc import Callable, Generator
+from contextlib import contextmanager, suppress
 from pathlib import Path
+from typing import TypeVar
 
 from quorate_office.store.database import Store
 from quorate_office.store.replication.connection import connection_of
+from quorate_office.store.replication.errors import StoreConflictError
 from quorate_office.store.replication.leases import Lease, holder_of, holding
-from quorate_office.store.replication.office_key import load_key
+from quorate_office.store.replication.office_key import KEY_FILE, load_key
 
+T = TypeVar("T")
+_ATTEMPTS = 5
 LEASE_S = 6.0
 """After the loss of a desk, the others wait this long for its locks."""
 
@@ -37,3 +42,16 @@ def is_leased_elsewhere(folder: Path, name: str) -> bool:
     connection = connection_of(folder)
     holder = connection.leases.get(name)
     return holder is not None and holder != holder_of(connection.folder)
+
+
+def is_shared(folder: Path) -> bool:
+    """Return whether a folder's store is a copy of the cluster's."""
+    return os.path.exists(folder / KEY_FILE)  # noqa: PTH110 - this one never raises
+
+
+def retrying(work: Callable[[], T]) -> T:
+    """Return the result of `work`, which runs again after a conflict with another desk."""
+    for _ in range(_ATTEMPTS - 1):
+        with suppress(StoreConflictError):
+            return work()
+    return work()

@@ -3,7 +3,7 @@
 from collections.abc import Generator
 from contextlib import closing, contextmanager
 
-from quorate_office.jobs import code_list
+from quorate_office.jobs import code_list, keys
 from quorate_web.desk.elections import relay_state, turnout
 from quorate_web.desk.mail.mail_state import sender_of
 from quorate_web.desk.meetings import secret_count
@@ -16,6 +16,7 @@ def running(desk: DeskSite) -> Generator[None]:
     with closing(desk.state.jobs), sender_of(desk).running():
         code_list.schedule(desk.state.jobs, desk.letters, desk.connect)
         relay_state.schedule(desk)
+        keys.schedule(desk.state.jobs, desk.folder, desk.connect)
         turnout.schedule(desk)
         secret_count.schedule(desk)
         yield

@@ -112,11 +112,13 @@ class Replica:
         elif not page.revision:
             raise no_office()
         else:
+            opened = self._database.execute("SELECT * FROM openings").fetchall()  # write-once
             try:
                 self._replace_copy(page, theirs)
             except MismatchError:
                 problem = "the cluster's copy is incomplete or was tampered with; use a desk's"
                 raise local_error(problem, code="store-untrusted") from None
+            self._database.executemany("INSERT OR IGNORE INTO openings VALUES (?, ?)", opened)
             self.commit(Amendment(lambda head: _in_service(head, passed)))
         self._note_state()
 

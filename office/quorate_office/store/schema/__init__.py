@@ -7,6 +7,7 @@ from pathlib import Path
 from quorate_office.store.schema import (
     documents,
     imports,
+    keys,
     mail,
     meetings,
     members,
@@ -18,6 +19,7 @@ TABLES = (
     *documents.TABLES,
     *members.TABLES,
     *imports.TABLES,
+    *keys.TABLES,
     *mail.TABLES,
     *meetings.TABLES,
     *repairs.TABLES,

@@ -23,6 +23,7 @@ from quorate_counting.decision import awaits_casting_vote
 from quorate_office.elections import decisions, manage
 from quorate_office.elections.closing import Doubt
 from quorate_office.meetings import chairing, secret, votes
+from quorate_office.meetings.meeting_key import lacks_backup
 from quorate_office.meetings.overview import CountedVote, Item, describe_vote
 from quorate_office.meetings.refusals import require
 from quorate_office.publishing import read_publication
@@ -95,6 +96,7 @@ async def chair(ctx: DeskContext) -> Response:
         current=current and items[current.name],
         is_invited=is_planned and (await mail_state(ctx, meeting.name)).invited,
         items=list(items.values()),
+        lacks_backup=lacks_backup(ctx.desk.folder, meeting.terms),
         names=await read_names(
             ctx, meeting, {n for it in meeting.votes for n in it.draft.excluded}
         ),

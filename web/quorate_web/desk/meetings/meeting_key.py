@@ -54,7 +54,8 @@ async def secret_votes(ctx: DeskContext) -> Response:
 
     tellers, needs_key = await ctx.desk.run(read)
     refusal = await backup_refusal(ctx, _key(ctx, terms), terms)
-    is_in_use = bool(terms.charter) and not needs_key and meeting.state != MeetingState.ENDED
+    is_over = meeting.state == MeetingState.ENDED
+    is_in_use = bool(terms.charter) and not needs_key and not is_over
     has_backup = kept_backup(folder, terms) is not None
     shows_words = is_in_use and not has_backup and refusal is None
     if shows_words and ctx.query("saved"):
@@ -65,6 +66,7 @@ async def secret_votes(ctx: DeskContext) -> Response:
         meeting,
         charter=charter_of(terms) if terms.charter else None,
         has_backup=has_backup,
+        is_finished=is_over and await ctx.desk.run(lambda it: secret.is_finished(it, meeting)),
         least=MIN_BALLOTS,
         most=MAX_TELLERS,
         needs_key=needs_key,

@@ -24,6 +24,10 @@ TEXTS = {
     "key-busy": lazy("The key is in use. Try again in a moment."),
     "key-log-unusable": lazy("The file %(file)s cannot be used. Move it away, and try again."),
     "key-refused": lazy("The key may not be used for this: %(reason)s"),
+    "key-opened-other": lazy(
+        "A copy of this key has begun to open other ballots, so these stay closed. If these are "
+        "the right ones, annul the vote and hold it again."
+    ),
     "key-is-copy": lazy("Confirm that no other copy of this key has opened other ballots."),
     "passphrase-short": lazy("A passphrase needs at least %(least)s letters from a to z."),
     "passphrase-wrong": lazy("That is not the passphrase of this key. Check all six words."),
