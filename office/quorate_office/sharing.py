@@ -70,6 +70,7 @@ __all__ = [
     "is_shared",
     "join",
     "lease",
+    "mark_if_new",
     "new_handover",
     "put_into_service",
     "recover_handover",
@@ -164,10 +165,15 @@ def share_if_new(folder: Path, cluster: Path) -> None:
 
     It stays as it is if the cluster has an office already.
     """
+    mark_if_new(folder)
+    _share_if_due(folder, cluster)
+
+
+def mark_if_new(folder: Path) -> None:
+    """Have a folder without data shared when its desk starts, even if it gets accounts first."""
     is_new = not any((folder / name).exists() for name in (STORE_FILE, CODES_FILE, SETTINGS_FILE))
     if is_new and not is_shared(folder) and not (folder / "officers.json").exists():
         write_file(folder / _TO_SHARE, b"")
-    _share_if_due(folder, cluster)
 
 
 def handover(folder: Path) -> bytes:

@@ -4,7 +4,6 @@ import json
 import re
 import shutil
 import signal
-import socket
 import subprocess
 import sys
 from collections.abc import Iterator
@@ -41,7 +40,13 @@ CADDYFILE = """\
 }}
 {desk} {{
     tls web.pem web.key
-    reverse_proxy {listen}
+    reverse_proxy {listen} {spare} {{
+        lb_policy first
+        lb_try_duration 5s
+        health_uri /ready
+        health_interval 250ms
+        health_timeout 2s
+    }}
 }}
 {site} {{
     tls web.pem web.key
@@ -55,28 +60,31 @@ class Server:
     """A desk at `url`, beside a page at `site` that shares its parent domain."""
 
     def __init__(self, folder: Path) -> None:
-        self.folder, port = folder, free_ports(2)
+        self.folder, port = folder, free_ports(3)
         self.url, self.site = f"https://{DESK}:{port}", f"https://{DOMAIN}:{port}"
-        self.ports, self.listen = (port, port + 1), f"127.0.0.1:{port + 1}"
+        self.listen = f"127.0.0.1:{port + 1}"
+        self.spare = f"127.0.0.1:{port + 2}"
         self.store = AccountStore(folder / "files")
         self.log = folder / "desk.log"
 
-    def command(self, *words: str) -> list[str]:
-        return [sys.executable, "-P", "-c", QUORATE, "desk", *words, "--folder", "files"]
+    def command(self, *words: str, folder: str = "files") -> list[str]:
+        return [sys.executable, "-P", "-c", QUORATE, "desk", *words, "--folder", folder]
 
     def start(self) -> None:
-        words = ["--public-url", self.url, "--listen", self.listen, "--site", self.site]
-        with self.log.open("ab") as log:
-            self.process = subprocess.Popen(
-                self.command(*words), cwd=self.folder, stdout=log, stderr=log
-            )
-        eventually(self.is_listening, "the desk and its proxy listen")
+        self.process = self.start_desk(self.listen, "files")
+        eventually(self.is_ready, "the proxy reaches the desk")
 
-    def is_listening(self) -> bool:
-        with suppress(OSError):
-            for port in self.ports:
-                socket.create_connection(("127.0.0.1", port)).close()
-            return True
+    def start_desk(self, listen: str, folder: str) -> subprocess.Popen[bytes]:
+        words = ["--public-url", self.url, "--listen", listen, "--site", self.site]
+        with self.log.open("ab") as log:
+            command = self.command(*words, folder=folder)
+            return subprocess.Popen(command, cwd=self.folder, stdout=log, stderr=log)
+
+    def is_ready(self, url: str = "") -> bool:
+        with suppress(httpx2.HTTPError), httpx2.Client(verify=False, trust_env=False) as client:
+            url = url or self.url.replace(DESK, "127.0.0.1")
+            named = {"headers": {"Host": DESK}, "extensions": {"sni_hostname": DESK}}
+            return client.get(f"{url}/ready", **named).is_success
         return False
 
     def invite(self, name: str) -> str:
@@ -92,13 +100,15 @@ def server(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Server]:
     folder = server.folder
     write_certificate(folder, [DESK, DOMAIN])
     (folder / "Caddyfile").write_text(
-        CADDYFILE.format(desk=server.url, site=server.site, listen=server.listen)
+        CADDYFILE.format(
+            desk=server.url, site=server.site, listen=server.listen, spare=server.spare
+        )
     )
     proxy = subprocess.Popen(
         [caddy, "run"], cwd=folder, env={"HOME": str(folder)}, stderr=subprocess.DEVNULL
     )
     try:
-        with LocalCluster(folder / "cluster", nodes=1):
+        with LocalCluster(folder / "cluster", nodes=1) as server.cluster:
             try:
                 server.start()
                 yield server
@@ -197,8 +207,9 @@ def test_a_half_filled_form_outlives_its_session(cyn: Window):
 
     cyn.open("/settings").fill("#contact", "Ask Cyn")
     page.clock.pause_at(page.evaluate("Date.now()") / 1000 + 5)
-    cyn.context.clear_cookies()  # and the page has had no time to notice
-    cyn.press(save)
+    cyn.context.clear_cookies()
+    with next_page(page):  # as if the session had ended just after the page's check
+        page.evaluate("button => document.querySelector(button).form.submit()", save)
     cyn.press("#sign-in[data-unsent] button")
     expect(page.locator("#contact")).to_have_value("Ask Cyn")
     page.clock.resume()
@@ -267,3 +278,71 @@ def test_a_renewed_certificate_is_used_without_a_restart(cyn: Window, server: Se
     eventually(lambda: not works(), "the nodes refuse the desk")
     renew(cluster, ["registrar"], datetime.now(UTC))
     eventually(works, "the desk uses its new certificate")
+
+
+def test_the_officer_and_the_projector_go_on_when_their_desk_falls_silent(
+    cyn: Window, server: Server
+):
+    for words, folder in ((["share", "--output"], "files"), (["join"], "spare")):
+        command = server.command(*words, "office.handover", folder=folder)
+        subprocess.run(command, cwd=server.folder, capture_output=True, check=True)
+
+    def plan_meeting(title: str) -> None:
+        with Client(server.folder / "cluster") as client:
+            known = [each.name for each in client.list_meetings()]
+            former = client.get_meeting("egm").terms.digest if "egm" in known else b""
+            terms = MeetingTerms(bytes([1]) * 16, title, ("staff",))
+            assert client.put_meeting("egm", terms, replaces=former)
+
+    spare = server.start_desk(server.spare, "spare")
+    try:
+        with ThreadPoolExecutor(1) as thread:
+            thread.submit(plan_meeting, "Before").result()
+            projector = cyn.context.new_page()
+            projector.goto(f"{server.url}/meeting/projector?name=egm")
+            assert barriers(cyn.open("/settings/sharing"), "hosted-sharing", "phone") == []
+            cyn.open("/settings").fill("#contact", "Typed at the first desk")
+            eventually(lambda: server.is_ready(f"http://{server.spare}"), "the spare desk runs")
+            server.process.send_signal(signal.SIGSTOP)
+            thread.submit(plan_meeting, "After").result()
+        cyn.press("form[action='/settings'] button")
+        expect(cyn.page.locator("#contact")).to_have_value("Typed at the first desk")
+        assert "saved=yes" in cyn.page.url
+        expect(projector.locator("h1")).to_have_text("After")
+        projector.close()
+    finally:
+        server.process.send_signal(signal.SIGCONT)
+        spare.terminate()
+        assert spare.wait(60) == 0
+    eventually(server.is_ready, "the proxy is back at the first desk")
+
+
+def test_without_a_majority_a_form_waits_and_after_a_rollback_the_officer_chooses(
+    cyn: Window, server: Server, tmp_path: Path
+):
+    cluster, page, save = server.cluster, cyn.open("/settings"), "form[action='/settings'] button"
+    page.fill("#contact", "Typed in the dark")
+    cluster.kill("n1")
+    shutil.copytree(cluster.data("n1"), tmp_path / "data")
+    page.click(save)
+    page.wait_for_selector("#desk-unsent")
+    expect(page.locator("#contact")).to_have_value("Typed in the dark")
+    assert barriers(page, "hosted-unsent", "phone") == []
+    assert barriers(cyn.open("/mail"), "hosted-saved-mail", "phone") == []
+    assert barriers(cyn.open("/meetings"), "hosted-unreachable", "phone") == []
+    cluster.start("n1")
+    expect(page.locator("h1")).to_have_text("Meetings")  # by itself
+
+    cyn.open("/settings").fill("#contact", "Newer than the node")
+    cyn.press(save)
+    cluster.kill("n1")
+    shutil.rmtree(cluster.data("n1"))
+    (tmp_path / "data").rename(cluster.data("n1"))
+    cluster.start("n1")
+    eventually(lambda: cyn.open("/settings/sharing").is_visible("#keep"), "the desk notices")
+    assert barriers(page, "hosted-diverged", "phone") == []
+    page.check("[name=keep][value=own]")
+    page.check("[name=sure]")
+    cyn.press("main button.danger")
+    expect(page.locator("#sharing-banner")).to_have_count(0)
+    expect(cyn.open("/settings").locator("#contact")).to_have_value("Newer than the node")

@@ -1,4 +1,6 @@
-"""`quorate desk`: the officers' web pages, on this machine or hosted on a server."""
+"""`quorate desk`: the officers' web pages, here or on a server, and sharing their folder."""
+
+# ruff: noqa: PLC0415 - the store and pydantic are slow to import, and `quorate desk` needs neither
 
 import functools
 import os
@@ -6,21 +8,54 @@ import sys
 from collections.abc import Callable, Generator
 from contextlib import contextmanager
 from pathlib import Path
-from typing import Annotated
+from typing import TYPE_CHECKING, Annotated, Literal
 
 import typer
 
 from quorate_cli.linux_only import require_linux
-from quorate_cli.options.common import Settings, file_option, non_empty, with_settings
+from quorate_cli.options.common import (
+    Settings,
+    file_argument,
+    file_option,
+    non_empty,
+    with_settings,
+)
+from quorate_cli.options.prompts import YesOption, confirm
 from quorate_cli.output import console
 from quorate_cli.output.times import format_iso, format_time
 from quorate_client import LocalError
+from quorate_client.files.io import read_file_or_pipe, write_file
 from quorate_common.process import replace_process
 from quorate_office.accounts.address import host_of, invitation_link, parse_public_url
 from quorate_operations.processes.process_table import desk_command, hosted_desk_command
 
+if TYPE_CHECKING:
+    from quorate_office.accounts.model import Invitation, Officer
+    from quorate_office.sharing import Status
+
 DEFAULT_LISTEN = "127.0.0.1:7850"
 _PORTS = 65_535
+_MAX_KEY_BYTES = 64 << 10
+_POWERS = "Each machine with this file and a registrar's certificate holds the registrar's powers."
+_STATES = {
+    "local": "This folder is not shared. `quorate desk share --output FILE` turns sharing on.",
+    "current": "This folder is shared, and up to date.",
+    "unreachable": "This folder is shared, but no majority of the nodes answers. It may be out of"
+    " date, and takes no changes until they are back.",
+    "refused": "This folder is shared, but has no registrar's certificate that the cluster accepts."
+    " Give a cluster's folder with a valid one with --cluster.",
+    "restored": "This office was restored from a backup, and sends no mail until you run"
+    " `quorate desk resume`. Mail that was sent since the backup may then be repeated. Officers who"
+    " were removed since are back.",
+    "diverged": "This folder and the cluster have different data, as after a restore. Choose the"
+    " copy to keep: `quorate desk resume --keep own`, or `--keep cluster`.",
+    "foreign": "The cluster has the store of another office. Check --cluster, or run"
+    " `quorate desk join` in an empty folder with that office's file.",
+}
+
+FolderOption = Annotated[
+    Path | None, file_option("--folder", "The desk's folder. Default: the current one.", "DIR")
+]
 
 app = typer.Typer(invoke_without_command=True, subcommand_metavar="[COMMAND]")
 
@@ -101,18 +136,18 @@ def desk(  # noqa: PLR0913  one argument per option
 
     Example: quorate desk
     """
-    if settings.endpoints is not None:
-        raise typer.BadParameter("a desk needs a folder with your certificate: give --cluster")
     if public_url is None:
         if listen or folder or site or trusted_proxy:
             raise typer.BadParameter("the options of a hosted desk need --public-url")
-        command = desk_command(settings.folder(), port, browser=browser, as_json=settings.json)
+        command = desk_command(
+            _cluster_folder(settings), port, browser=browser, as_json=settings.json
+        )
     else:
         require_linux("desk --public-url")
         if port:
             raise typer.BadParameter("a hosted desk takes --listen HOST:PORT, not --port")
         options = [
-            ("--cluster", settings.folder()),
+            ("--cluster", _cluster_folder(settings)),
             ("--public-url", public_url),
             ("--listen", listen or DEFAULT_LISTEN),
             ("--folder", folder or Path.cwd()),
@@ -132,9 +167,7 @@ def invite(
         typer.Argument(metavar="NAME", help="The officer's name. Without it, the link asks."),
     ] = None,
     *,
-    folder: Annotated[
-        Path | None, file_option("--folder", "The desk's folder. Default: the current one.", "DIR")
-    ] = None,
+    folder: FolderOption = None,
     first: Annotated[
         bool,
         typer.Option(
@@ -153,23 +186,31 @@ def invite(
 
     Example: quorate desk invite "Ada Lovelace" --folder /var/lib/quorate-desk/files
     """
-    from quorate_office.accounts.store import AccountStore  # noqa: PLC0415 - pydantic is slow
+    from quorate_office import sharing
+    from quorate_office.accounts.store import AccountStore
 
     folder = folder or Path.cwd()
-    store = AccountStore(folder)
-    url = store.current().public_url if public_url is None else parse_public_url(public_url)
-    if not url:
-        raise LocalError(
-            f"{folder}: no hosted desk has run in this folder; give its folder with --folder, or"
-            " its address with --public-url"
-        )
-    with _as_owner_of(folder), store.changing() as accounts:
-        enrolled = accounts.who_can_sign_in(host_of(url))
-        known = None if name is None else accounts.named(name)
-        issued = None
-        if not (first and enrolled):
+    store, given = AccountStore(folder), public_url is not None and parse_public_url(public_url)
+
+    def issue() -> "tuple[list[Officer], Officer | None, tuple[Invitation, str] | None]":
+        with store.changing() as accounts:
+            enrolled = accounts.who_can_sign_in(host_of(url))
+            known = None if name is None else accounts.named(name)
+            if first and enrolled:
+                return enrolled, known, None
             issued = accounts.reset(known, None) if known else accounts.invite(name, None)
             issued[0].is_first = name is None and not enrolled
+            return enrolled, known, issued
+
+    with _as_owner_of(folder):  # even reading a shared folder writes to it
+        if not (url := given or store.current().public_url):
+            raise LocalError(
+                f"{folder}: no hosted desk has run in this folder; give its folder with --folder,"
+                " or its address with --public-url"
+            )
+        if folder.is_dir():
+            sharing.mark_if_new(folder)
+        enrolled, known, issued = sharing.retrying(issue)
     if issued is None:
         console.print_note("An officer has a passkey already. Sign in at the desk:")
         document = {"link": None, "name": None, "expires": None, "url": url}
@@ -185,6 +226,196 @@ def invite(
     link, expires = invitation_link(url, token), format_iso(invitation.expires)
     made = {"link": link, "name": invitation.name or None, "expires": expires, "url": url}
     console.print_result(made, link, as_json=settings.json)
+
+
+@app.command()
+@with_settings
+def share(
+    settings: Settings,
+    *,
+    output: Annotated[
+        Path, file_option("--output -o", "Write the handover file here. It has the office key.")
+    ],
+    replace: Annotated[
+        bool,
+        typer.Option(
+            "--replace",
+            help="Discard the office that the cluster has, and share this folder under a new key."
+            " Every other desk must then join again.",
+        ),
+    ] = False,
+    yes: YesOption = False,
+    folder: FolderOption = None,
+) -> None:
+    """Share this folder through the cluster, and write the file with which other desks join.
+
+    The nodes keep the codes, mail and settings encrypted, and cannot read them. From then on, every
+    change needs a majority of the nodes. Run it again for another copy of the file.
+
+    Example: quorate desk share --output office.handover
+    """
+    from quorate_office import sharing
+
+    folder = folder or Path.cwd()
+    _check_exists(folder)
+    is_shared = sharing.is_shared(folder) and not replace
+    is_written = output.exists()
+    if is_written and not (is_shared and _read_key(output) == sharing.handover(folder)):
+        raise LocalError(f"{output}: already exists; choose another name")
+    if not output.absolute().parent.is_dir():
+        raise LocalError(f"{output}: its folder does not exist")
+    cluster = _cluster_folder(settings)
+    if replace:
+        confirm(
+            f"Replace the cluster's office by the data in {folder}, and cut off every other desk?",
+            yes=yes,
+        )
+    with _as_owner_of(folder):
+        found = sharing.share(folder, cluster, replace=replace)
+    write_file(output, sharing.handover(folder), replace=is_written)
+    join_command = console.command_line("quorate", "desk", "join", output.name)
+    _report(
+        settings,
+        folder,
+        found,
+        f"The handover file is {output}. It opens every member's code, so pass it on in person.",
+        _POWERS,
+        f"On the other machine, run this in an empty folder: {join_command}",
+        file=str(output),
+    )
+
+
+@app.command()
+@with_settings
+def join(
+    settings: Settings,
+    file: Annotated[
+        Path,
+        file_argument("FILE", "The file from `quorate desk share`, or the cluster's backup.key."),
+    ],
+    *,
+    folder: FolderOption = None,
+) -> None:
+    """Fetch a shared office into an empty folder: the code list, mail and settings.
+
+    It needs a registrar's certificate. The folder may hold the cluster's folder and FILE. Keys of
+    secret votes are not shared: restore those from their backups.
+
+    Example: quorate desk join office.handover --cluster ada-lovelace
+    """
+    from quorate_common import age
+    from quorate_office import sharing
+
+    folder, cluster, handover = folder or Path.cwd(), _cluster_folder(settings), _read_key(file)
+    try:
+        identity = age.Identity.parse(handover)
+    except age.AgeError:
+        after = [f"This folder has the key now, so you can delete {file}."]
+    else:
+        with settings.client() as client:
+            handover = sharing.recover_handover(client.read_records().recovery_key, [identity])
+        after = []
+    if file.resolve() == (folder / sharing.KEY_FILE).resolve():
+        after = []
+    with _as_owner_of(folder):
+        found = sharing.join(folder, cluster, handover)
+    powers = "This machine now holds the registrar's powers. `quorate desk` opens your desk."
+    _report(settings, folder, found, powers, *after)
+
+
+@app.command()
+@with_settings
+def status(settings: Settings, *, folder: FolderOption = None) -> None:
+    """Show whether this folder is shared, and bring it up to date.
+
+    The state is local, current, unreachable, refused, restored, diverged or foreign. The exit
+    status is 0 for each of them.
+
+    Example: quorate desk status --json
+    """
+    from quorate_office import sharing
+
+    folder = folder or Path.cwd()
+    _check_exists(folder)
+    with _as_owner_of(folder):
+        found = sharing.catch_up(folder)
+    _report(settings, folder, found)
+
+
+@app.command()
+@with_settings
+def resume(
+    settings: Settings,
+    *,
+    keep: Annotated[
+        Literal["own", "cluster"] | None,
+        typer.Option(
+            "--keep",
+            metavar="own|cluster",
+            help="If this folder and the cluster differ: the copy to keep. The other is discarded.",
+        ),
+    ] = None,
+    folder: FolderOption = None,
+) -> None:
+    """Put an office into service that was restored from a backup, so that it sends mail again.
+
+    Do it only if the former servers are gone for good. Mail that was sent since the backup may be
+    repeated, and officers who were removed since are back. An office in service stays as it is.
+
+    Example: quorate desk resume
+    """
+    from quorate_office import sharing
+
+    folder = folder or Path.cwd()
+    _check_exists(folder)
+    with _as_owner_of(folder):
+        found = sharing.catch_up(folder)
+        if found.state is sharing.State.DIVERGED and keep:
+            found = sharing.choose_copy(folder, own=keep == "own")
+        elif found.state not in {sharing.State.LOCAL, sharing.State.CURRENT}:
+            found = sharing.put_into_service(folder)  # or it raises why not
+    _report(settings, folder, found)
+
+
+def _check_exists(folder: Path) -> None:
+    if not folder.is_dir():
+        raise LocalError(f"{folder}: no such folder")
+
+
+def _read_key(file: Path) -> bytes:
+    return read_file_or_pipe(file, _MAX_KEY_BYTES)
+
+
+def _cluster_folder(settings: Settings) -> Path:
+    if settings.endpoints is not None:
+        raise typer.BadParameter("a desk needs a folder with your certificate: give --cluster")
+    return settings.folder()
+
+
+def _report(settings: Settings, folder: Path, found: "Status", *lines: str, **more: str) -> None:
+    times = {"this folder's": found.own_changed, "the cluster's": found.cluster_changed}
+    document = {
+        "folder": str(folder),
+        "state": found.state.value,
+        "recoverable": found.is_recoverable,
+        "own_changed": found.own_changed and format_iso(found.own_changed),
+        "cluster_changed": found.cluster_changed and format_iso(found.cluster_changed),
+    }
+    shown = [
+        f"Last change of {whose} copy: {format_time(at)}"
+        for whose, at in times.items()
+        if at and found.state.value == "diverged"
+    ]
+    console.print_result(
+        document | more, _STATES[found.state.value], *shown, *lines, as_json=settings.json
+    )
+    if settings.json and _POWERS in lines:
+        console.print_note(_POWERS)
+    if found.state.value == "current" and not found.is_recoverable:
+        console.warn(
+            "there is no backup.pub here or in the cluster's folder, so backup.key cannot recover"
+            " this office; copy it here from your operator, or keep the handover file safe"
+        )
 
 
 @contextmanager

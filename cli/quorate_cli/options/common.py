@@ -24,6 +24,7 @@ from quorate_client.validation import (
     parse_duration,
     parse_time,
 )
+from quorate_office.cluster_choice import using_cluster
 from quorate_record.formats.definition import parse_fingerprint
 
 CLUSTER_VARIABLE = "QUORATE_CLUSTER"
@@ -205,7 +206,8 @@ def with_settings(command: Callable[Concatenate[Settings, P], None]) -> Callable
         common = {name: kwargs.pop(name) for name in _COMMON}
         settings = with_defaults(Settings(**common), outer_settings(ctx))  # type: ignore[arg-type] # typer saw to it
         ctx.find_root().obj = settings
-        command(settings, *args, **kwargs)
+        with using_cluster(settings.profile):
+            command(settings, *args, **kwargs)
 
     return add_options(wrapper, _COMMON, Settings())
 

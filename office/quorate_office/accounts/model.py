@@ -6,6 +6,7 @@ Rule 3. A new link for an officer, or their removal, revokes their passkeys at o
         the invitations that they have made: a thief may have made one.
 Rule 4. Officers cannot lock themselves out. The last passkey and the last officer stay.
 Rule 5. Every change is recorded as an event. So are sign-ins and downloads of codes and keys.
+Rule 6. A session belongs to its passkey, and goes with it. Only its token's hash is kept.
 
 Changes raise LocalError. `by` is the acting officer, or None for the server's command line.
 """
@@ -15,6 +16,7 @@ from dataclasses import dataclass, field
 from datetime import UTC, datetime, timedelta
 from enum import StrEnum
 from hashlib import sha256
+from typing import NamedTuple
 
 from quorate_client.errors import LocalError, local_error
 from quorate_office.accounts.names import is_same_name, parse_name
@@ -38,6 +40,25 @@ def hash_token(token: str) -> str:
 
 
 @dataclass(slots=True)
+class Session:
+    """One browser's sign-in, with the Unix times of its start and of its last saved activity."""
+
+    digest: str
+    began_s: float
+    active_s: float
+
+
+class PasskeyUse(NamedTuple):
+    """A passkey's verified answer to a challenge, which is open until `expires_s`."""
+
+    passkey_id: str
+    sign_count: int
+    challenge: str
+    expires_s: float
+    at_s: float
+
+
+@dataclass(slots=True)
 class Passkey:
     """A WebAuthn credential for the desk at `host`. `id` and `public_key` are base64url."""
 
@@ -48,6 +69,7 @@ class Passkey:
     label: str = ""
     created: datetime = field(default_factory=_now)
     used: datetime = field(default_factory=_now)
+    sessions: list[Session] = field(default_factory=list[Session])
 
 
 @dataclass(slots=True)
@@ -89,6 +111,7 @@ class EventKind(StrEnum):
     SIGNED_IN = "signed-in"
     CODES_DOWNLOADED = "codes-downloaded"
     KEY_DOWNLOADED = "key-downloaded"
+    HANDOVER_DOWNLOADED = "handover-downloaded"
 
     @property
     def is_change(self) -> bool:
@@ -112,13 +135,17 @@ class Event:
 
 @dataclass(slots=True)
 class Accounts:
-    """All accounts of one desk, and its own and the voting site's address at its last start."""
+    """All accounts of one desk, and its own and the voting site's address at its last start.
+
+    `answered` has the challenges that passkeys have answered, with the Unix time of their expiry.
+    """
 
     public_url: str = ""
     officers: list[Officer] = field(default_factory=list[Officer])
     invitations: list[Invitation] = field(default_factory=list[Invitation])
     events: list[Event] = field(default_factory=list[Event])
     site_url: str = ""
+    answered: dict[str, float] = field(default_factory=dict[str, float])
 
     def named(self, name: str) -> Officer | None:
         """Return the officer of this name."""
@@ -135,6 +162,15 @@ class Accounts:
         """Return the passkey with this id, after its officer."""
         pairs = ((officer, each) for officer in self.officers for each in officer.passkeys)
         return next((pair for pair in pairs if pair[1].id == passkey_id), None)
+
+    def session(self, digest: str) -> tuple[Officer, Passkey, Session] | None:
+        """Return the session with this digest, after its officer and passkey."""
+        for officer in self.officers:
+            for passkey in officer.passkeys:
+                for session in passkey.sessions:
+                    if session.digest == digest:
+                        return officer, passkey, session
+        return None
 
     def who_can_sign_in(self, host: str) -> list[Officer]:
         """Return the officers who have a passkey for this host."""
@@ -231,6 +267,14 @@ class Accounts:
             officer.passkeys = kept
             self._record(EventKind.PASSKEY_REMOVED, officer, officer.name)
 
+    def record_use(self, use: PasskeyUse) -> None:
+        """Close a challenge, and advance the passkey's counter. It is safe to repeat."""
+        still_open = {each: end for each, end in self.answered.items() if end > use.at_s}
+        self.answered = still_open | {use.challenge: use.expires_s}
+        if found := self.owner_of(use.passkey_id):
+            found[1].sign_count = max(found[1].sign_count, use.sign_count)
+            found[1].used = datetime.fromtimestamp(int(use.at_s), UTC)
+
     def record_sign_in(self, officer: Officer) -> None:
         """Record that an officer has signed in."""
         self._record(EventKind.SIGNED_IN, officer, officer.name)
@@ -242,6 +286,10 @@ class Accounts:
     def record_key_download(self, officer: Officer, title: str) -> None:
         """Record that an officer has downloaded the key of this election or meeting."""
         self._record(EventKind.KEY_DOWNLOADED, officer, title)
+
+    def record_handover(self, officer: Officer) -> None:
+        """Record that an officer has downloaded the file with the office key."""
+        self._record(EventKind.HANDOVER_DOWNLOADED, officer, officer.name)
 
     def _taken_names(self, invitations: list[Invitation]) -> set[str]:
         return {each.name for each in self.officers} | {each.name for each in invitations} - {""}

@@ -1,11 +1,13 @@
 """The desk's jobs for its code list: write the file, and finish what a crash has left open."""
 
+import time
 from collections.abc import Callable
 from pathlib import Path
 from threading import Event
 
 from quorate_client import Client, LocalError, QuorateError
 from quorate_common.logs import once_a_minute
+from quorate_office import sharing
 from quorate_office.jobs.runner import Runner
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory
@@ -20,20 +22,36 @@ CATCH_UP_EVERY_S = 30.0
 def schedule(runner: Runner, path: Path, connect: Callable[[], Client]) -> None:
     """Start both jobs. The file is also written when the runner is closed."""
 
-    def catch_up() -> None:
+    def catch_up() -> bool:
         if (letters := CodeList(path, live=True, background=True)).store.is_on_disk:
             try:
                 with letters.locked(timeout_s=0):
                     pass
             except LocalError as error:
                 if getattr(error.args[0], "code", "") == "code-list-busy":
-                    return  # or an import's members would be copied twice
+                    return False  # or an import's members would be copied twice
                 raise
             with connect() as client:
                 Directory(client, letters)
+        return True
+
+    seen, due_at = 0, 0.0
+
+    def catch_up_if_due() -> None:
+        """A shared desk shows its copy without a majority, so that follows each change soon."""
+        nonlocal seen, due_at
+        is_shared = sharing.is_shared(path.parent)
+        revision = (
+            CodeList(path, live=True, background=True).rows.status.revision if is_shared else 0
+        )
+        if (revision != seen or time.monotonic() >= due_at) and not (
+            is_shared and sharing.is_leased_elsewhere(path.parent, "codes")
+        ):
+            due_at = time.monotonic() + CATCH_UP_EVERY_S
+            seen = revision if catch_up() else seen
 
     runner.start("codes file", lambda stop: _write_file(path, stop))
-    runner.every("copy of the roll", CATCH_UP_EVERY_S, catch_up)
+    runner.every("copy of the roll", POLL_INTERVAL_S, catch_up_if_due)
 
 
 def _write_file(path: Path, stop: Event) -> None:

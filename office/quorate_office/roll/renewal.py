@@ -1,16 +1,18 @@
-"""Fresh codes for one election's voters, so that the codes in old mail stop working.
+"""Fresh codes, so that those in old mail, or in a former officer's hands, stop working.
 
 After an interruption the list has the codes that the roll accepts, old or new.
 """
 
-from collections.abc import Collection
+from collections.abc import Callable, Collection
 
-from quorate_client import Client, ElectionState, LocalError, PutRollBatchOutcome
+from quorate_client import Client, ElectionState, LocalError, MeetingState, PutRollBatchOutcome
 from quorate_client.errors import local_error
+from quorate_common.sample_members import is_practice
 from quorate_office.roll.apply import RollUpdater
 from quorate_office.roll.cards import unended_meetings
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.intents import changing
+from quorate_proto.v1.roll_pb2 import Voter
 
 _PAGE_SIZE = 1000
 
@@ -45,16 +47,43 @@ def renew_codes(client: Client, letters: CodeList, election: str, groups: Collec
     Voters with their own keys keep them.
     """
     check_renewal(client, election, groups)
+    return len(_replace(client, letters, lambda voter: voter.group in groups))
+
+
+def replace_unused_codes(client: Client, letters: CodeList) -> list[str]:
+    """Give every listed voter a new code, and return their login ids. Raises LocalError.
+
+    Those who have voted in all their current elections keep theirs, to check their ballots.
+    """
+    for meeting in unended_meetings(client):
+        if meeting.state == MeetingState.OPEN:
+            raise _in_the_way(meeting.name)
+    current = list[tuple[Collection[str], Collection[str]]]()
+    for each in client.list_elections(page_size=_PAGE_SIZE):
+        if each.state in {ElectionState.ANNOUNCED, ElectionState.OPEN}:
+            if each.sealed:
+                problem = f"{each.name}: the roll is frozen; replace the codes when it has ended"
+                raise local_error(problem, code="renewal-sealed", name=each.name)
+            current.append((each.groups, client.who_has_voted(each.name) or ()))
+
+    def is_unused(voter: Voter) -> bool:
+        has_voted = [voter.name in voted for groups, voted in current if voter.group in groups]
+        return not is_practice([voter.group]) and not (has_voted and all(has_voted))
+
+    return [voter.name for voter in _replace(client, letters, is_unused)]
+
+
+def _replace(client: Client, letters: CodeList, is_due: Callable[[Voter], bool]) -> list[Voter]:
     with changing(client, letters):
         listed = {letter.number for letter in letters}
         voters = [
             voter
             for voter in client.list_voters(page_size=_PAGE_SIZE)
-            if voter.group in groups and voter.number in listed and not voter.own_keys
+            if is_due(voter) and voter.number in listed and not voter.own_keys
         ]
         result = RollUpdater(client, letters).replace_codes(voters)
     if result.outcome != PutRollBatchOutcome.DONE:
         reason = result.refused_because or result.outcome.name
         problem = f"only {result.done} of {len(voters)} codes were replaced: {reason}"
         raise local_error(problem, code="renewal-refused", reason=reason)
-    return len(voters)
+    return voters

@@ -59,6 +59,9 @@ def tour_of_desk(window: Window, secret: str, held: Elections, council: Council)
         "/turnout": "turnout",
         "/log": "log",
         "/settings/check": "check",
+        "/settings/sharing": "sharing, off",
+        "/settings/shut-out": "shutting out",
+        "/roll/progress?plan=gone": "import, lost",
         "/going-public": "going public",
         "/nothing": "no such page",
     }.items():

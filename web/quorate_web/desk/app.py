@@ -11,8 +11,10 @@ from quorate_web.desk.elections import routes as elections
 from quorate_web.desk.mail import routes as mail
 from quorate_web.desk.meetings import routes as meetings
 from quorate_web.desk.members import routes as members
+from quorate_web.desk.refresh import RefreshMiddleware
 from quorate_web.desk.request import LOGIN_PATH, RESPONSE_PATH, answer, http_error
 from quorate_web.desk.settings import routes as settings
+from quorate_web.desk.sharing import routes as sharing
 from quorate_web.desk.state import DeskSite
 from quorate_web.server.middleware.logs import AccessLogMiddleware, ErrorMiddleware
 from quorate_web.server.middleware.security import (
@@ -34,6 +36,7 @@ ROUTES = [
     *meetings.ROUTES,
     *mail.ROUTES,
     *settings.ROUTES,
+    *sharing.ROUTES,
     Route(RESPONSE_PATH, answer),
     Route("/result.{form:str}", result_file),
     Route("/about", site.about_page),  # where a preview's links lead
@@ -59,6 +62,7 @@ def make_desk(desk: DeskSite, key: DeskSecret) -> Starlette:
             Middleware(SecurityHeadersMiddleware, (), secure=False),
             Middleware(CsrfMiddleware, (), loopback_only=True),
             Middleware(AuthMiddleware, key),
+            Middleware(RefreshMiddleware, desk.folder),
             Middleware(BodyLimitMiddleware, MAX_BODY_BYTES),
             Middleware(ErrorMiddleware),
         ],

@@ -20,7 +20,7 @@ from starlette.responses import Response
 from starlette.types import ASGIApp, Receive, Scope, Send
 
 from quorate_common.system import LINUX
-from quorate_web.desk.request import LOGIN_PATH, DeskContext, desk_page
+from quorate_web.desk.request import LOGIN_PATH, DeskContext, offline_page
 from quorate_web.server.forms import form_value
 from quorate_web.server.i18n import lazy
 from quorate_web.server.middleware.rate_limit import Rate
@@ -107,13 +107,13 @@ class AuthMiddleware:
         await self._app(scope, receive, send)
 
 
-@desk_page
+@offline_page
 async def login_form(ctx: DeskContext) -> Response:
     """Ask for the secret."""
     return ctx.render_desk("login.html", 403, error=None)
 
 
-@desk_page
+@offline_page
 async def log_in(ctx: DeskContext) -> Response:
     """Give a browser the cookie if it has the secret."""
     key: DeskSecret = ctx.request.app.state.key

@@ -21,6 +21,10 @@ UNKNOWN = (
         "can't be done twice."
     ),
 )
+NO_MAJORITY = lazy(
+    "Too few of the servers answer. Try again in a moment. If it lasts, tell the person who runs "
+    "them."
+)
 _REFUSED = lazy("That was not done")
 NO_FILE = lazy("Choose a file first.")
 ACTION_ERRORS: Mapping[ActionOutcome, Text] = {

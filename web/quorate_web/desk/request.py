@@ -17,6 +17,7 @@ from quorate_client import (
     ActionResult,
     InvalidRequest,
     LocalError,
+    NotDone,
     NotFound,
     PermissionDenied,
     QuorateError,
@@ -26,9 +27,9 @@ from quorate_client import (
 )
 from quorate_common.address import is_local_url
 from quorate_common.messages import message_of
-from quorate_office import practice
+from quorate_office import practice, sharing
 from quorate_proto.signing.actions import ID_BYTES
-from quorate_web.desk.refusals import RETRYABLE, UNKNOWN, action_error, describe_error
+from quorate_web.desk.refusals import NO_MAJORITY, RETRYABLE, UNKNOWN, action_error, describe_error
 from quorate_web.desk.state import DeskSite, OfficerState, StoredResponse, keep_recent
 from quorate_web.server.forms import FormFields, form_value
 from quorate_web.server.i18n import Text, lazy
@@ -65,6 +66,11 @@ _SECTIONS = {
 }
 """The navigation's entry for the first part of a path. All other pages are about elections."""
 
+GO_BACK = lazy("Your browser's Back button returns to your form, with what you have typed.")
+_OFFLINE_PATHS = {"/mail": "/mail/saved"}
+"""The page that stands in for another while the cluster has no majority."""
+_SECRET_FIELDS = ("credential", "passphrase", "password")
+_NOT_SAVED = lazy("That cannot be done now")
 _DONE = {ActionOutcome.DONE, ActionOutcome.ANNULLED}
 
 
@@ -95,6 +101,11 @@ class DeskContext(RequestContext):
         """The name of the organisation's time zone, or else of the desk's `fallback_zone`."""
         return self.site.settings.time_zone
 
+    @property
+    def is_unreachable(self) -> bool:
+        """Whether the store is shared, and its cluster has no majority."""
+        return sharing.status(self.desk.folder).state is sharing.State.UNREACHABLE
+
     def gettext(self, text: str) -> str:
         """Translate a text into the officer's language."""
         return self.site.renderer.localizers[self.language].catalogue.gettext(text)
@@ -119,6 +130,7 @@ class DeskContext(RequestContext):
             "practising": practice.is_running(self.desk.folder),
             "hosted": self.desk.hosted,
             "officer": self.officer,
+            "sharing": sharing.status(self.desk.folder),
             "served_site": served,
             "local_site": served if is_local_url(served) else "",
             "invited_site": self.desk.organisation.site,
@@ -146,9 +158,15 @@ class DeskContext(RequestContext):
     ) -> Response:
         """Respond with a message page that offers a next step."""
         action = action or self.request.url.path
+        if again and self._has_files_or_secrets(again):  # a page must not carry those
+            again, texts = None, (*texts, GO_BACK)
         return self.render_desk(
             "message.html", status, title=title, texts=texts, again=again or {}, action=action
         )
+
+    def _has_files_or_secrets(self, filled: FormFields) -> bool:
+        has_secret = any(form_value(filled, name) for name in _SECRET_FIELDS)
+        return has_secret or any(each.name for each in self.files.values())
 
     def after_action(self, act: ActionResult, done: Callable[[], Response]) -> Response:
         """Return `done()` if the action succeeded, or else show why it did not."""
@@ -162,7 +180,25 @@ DeskPage = Callable[[DeskContext], Awaitable[Response]]
 
 
 def desk_page(function: DeskPage) -> Endpoint:
-    """Make an endpoint of a desk view, rendering the client's errors as pages."""
+    """Make an endpoint of a view that needs the cluster. Without a majority it refuses at once."""
+
+    @wraps(function)
+    async def view(ctx: DeskContext) -> Response:
+        return _without_majority(ctx) if ctx.is_unreachable else await function(ctx)
+
+    return offline_page(view)
+
+
+def _without_majority(ctx: DeskContext) -> Response:
+    if ctx.request.method == "POST":
+        return ctx.show_message(_NOT_SAVED, NO_MAJORITY, status=503, again=ctx.filled)
+    if instead := _OFFLINE_PATHS.get(ctx.request.url.path):
+        return redirect(instead, language=ctx.chosen)
+    return ctx.render_desk("unreachable.html", 503)
+
+
+def offline_page(function: DeskPage) -> Endpoint:
+    """Make an endpoint of a view that also runs without a majority. Errors become pages."""
 
     @wraps(function)
     async def endpoint(request: Request) -> Response:
@@ -175,10 +211,7 @@ def desk_page(function: DeskPage) -> Endpoint:
         except NotFound:
             return ctx.show_message(lazy("This no longer exists"), status=404)
         except (LocalError, InvalidRequest, Untrusted) as error:
-            is_damaged = getattr(message_of(error), "code", "") == "store-damaged"
-            if is_damaged and request.method == "GET":
-                return redirect("/settings/check", language=ctx.chosen)
-            return ctx.show_message(lazy("That can't be done"), describe_error(error), status=422)
+            return _refusal(ctx, error)
         except PermissionDenied:
             return ctx.show_message(
                 lazy("Your certificate does not allow this."),
@@ -194,12 +227,31 @@ def desk_page(function: DeskPage) -> Endpoint:
     return endpoint
 
 
-@desk_page
+def _refusal(ctx: DeskContext, error: QuorateError) -> Response:
+    code, reason = getattr(message_of(error), "code", ""), describe_error(error)
+    if code == "store-damaged" and ctx.request.method == "GET":
+        return redirect("/settings/check", language=ctx.chosen)
+    if isinstance(error, Unknown):
+        return ctx.show_message(UNKNOWN[0], reason, status=503, again=ctx.filled)
+    if isinstance(error, NotDone | sharing.StoreConflictError | sharing.LeaseLostError):
+        return ctx.show_message(_NOT_SAVED, reason, status=503, again=ctx.filled)
+    return ctx.show_message(lazy("That can't be done"), reason, status=422)
+
+
+@offline_page
 async def answer(ctx: DeskContext) -> Response:
     """Show the stored response to a form."""
     kept = ctx.own.responses.get(ctx.query("id"))
     if kept is None:
-        raise NotFound("it was kept for a while only")
+        return ctx.show_message(
+            lazy("The answer to your form is no longer here"),
+            lazy(
+                "The desk has restarted, or another one has taken over. Check whether your change "
+                "was made, and repeat it if not."
+            ),
+            GO_BACK,
+            status=404,
+        )
     return ctx.html_response(kept.pages[ctx.language], kept.status)
 
 

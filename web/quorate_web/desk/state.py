@@ -16,6 +16,7 @@ from quorate_office.jobs.runner import Runner
 from quorate_office.organisation import Organisation
 from quorate_office.roll.credentials import CODES_FILE, CodeList, open_codes
 from quorate_office.roll.directory import Directory
+from quorate_office.sharing import State
 from quorate_web.server.forms import FormFields
 from quorate_web.server.rendering import Renderer
 from quorate_web.server.request import Site
@@ -23,6 +24,8 @@ from quorate_web.server.settings import Language, Settings
 
 T = TypeVar("T")
 MAX_RESPONSES = 30
+WRITABLE = frozenset({State.LOCAL, State.CURRENT, State.RESTORED})
+"""The states in which the store takes changes."""
 _ZONES = "/zoneinfo/"
 
 

@@ -6,6 +6,7 @@ import { loadPage } from "./desk-refresh.js";
 const WIDTH = 800;
 const PAUSE_MS = 150;
 const SAME_CODE_MS = 5000;
+const TIMEOUT_MS = 5000;
 const REMEMBERED = "camera";
 const form = document.getElementById("find");
 const button = document.getElementById("camera");
@@ -25,7 +26,7 @@ async function readCode() {
   body.set("width", canvas.width);
   body.set("frame", new Blob([green]), "frame");
   try {
-    return (await (await fetch("/meeting/frame", { method: "POST", body })).json()).text;
+    return (await (await fetch("/meeting/frame", { method: "POST", body, signal: AbortSignal.timeout(TIMEOUT_MS) })).json()).text;
   } catch {
     return ""; // the page reports a desk that does not answer
   }
@@ -33,7 +34,7 @@ async function readCode() {
 
 /** Resolve with whether the desk has answered. */
 async function checkIn(text) {
-  const page = await loadPage(form.action, new URLSearchParams({ name: form.elements.name.value, q: text }));
+  const page = await loadPage(form.action, new URLSearchParams({ name: form.elements.name.value, q: text }), TIMEOUT_MS);
   const parts = ["notice", "found"].map((id) => page?.getElementById(id));
   for (const part of parts.filter(Boolean)) document.getElementById(part.id).replaceWith(part);
   return parts.every(Boolean);

@@ -2,6 +2,8 @@
 // base64url for bytes. Browsers before 2025 cannot convert those by themselves.
 
 const FAILURES = { NotAllowedError: "cancelled", AbortError: "cancelled", InvalidStateError: "known", NotSupportedError: "unsupported", SecurityError: "unsupported" };
+const FIRST_TIMEOUT_MS = 4000;
+const TIMEOUT_MS = 20_000;
 
 /** The desk's refusal, in the officer's language. */
 export class Refusal extends Error {}
@@ -16,9 +18,10 @@ function toJson(credential, fields) {
   return JSON.stringify({ id: credential.id, rawId: encode(credential.rawId), type: credential.type, response });
 }
 
-/** Post a form, and resolve with the JSON of the answer. */
+/** Post a form, and resolve with the JSON of the answer. Asking for a challenge is safe to repeat. */
 export async function post(path, fields = {}) {
-  const response = await fetch(path, { method: "POST", body: new URLSearchParams(fields) });
+  const send = (ms) => fetch(path, { method: "POST", body: new URLSearchParams(fields), signal: AbortSignal.timeout(ms) });
+  const response = await (path.endsWith("/options") ? send(FIRST_TIMEOUT_MS).catch(() => send(TIMEOUT_MS)) : send(TIMEOUT_MS));
   const answer = await response.json();
   if (!response.ok) throw new Refusal(answer.error);
   return answer;

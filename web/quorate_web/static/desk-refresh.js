@@ -1,11 +1,19 @@
 // Keeps the parts of a desk page that have `data-refresh` and an id up to date, by loading the page
 // again in the background. The attribute's value is the pause in seconds. A page that is slow
 // to make names another address in `data-refresh-from`. Its `#offline` is shown while none answers.
+//
+// A connection to a machine that has died just goes quiet. So a request that takes much longer than
+// the last one is given up, and sent again. The limit grows, in case the page has become slow.
 
 export const REFRESHED = "refreshed";
 const DEFAULT_S = 5;
 const OFFLINE_MS = 6000;
 const PAUSE_MS = 30_000;
+const MIN_TIMEOUT_MS = 4000;
+const MAX_TIMEOUT_MS = 30_000;
+const QUICK_RETRIES = 2;
+let tookMs = performance.getEntriesByType("navigation").map((each) => each.responseStart - each.requestStart)[0] ?? 0;
+let timeouts = 0;
 let pausedUntil = 0;
 let offlineTimer;
 
@@ -20,8 +28,13 @@ function showOffline(isOffline) {
 
 async function loadAgain() {
   offlineTimer ??= setTimeout(showOffline, OFFLINE_MS, true);
-  const page = await loadPage(document.querySelector("[data-refresh-from]")?.dataset.refreshFrom ?? location.href);
+  const url = document.querySelector("[data-refresh-from]")?.dataset.refreshFrom ?? location.href;
+  const limitMs = Math.min(MAX_TIMEOUT_MS, Math.max(MIN_TIMEOUT_MS, 2 * tookMs) * 2 ** Math.max(0, timeouts - QUICK_RETRIES));
+  const began = performance.now();
+  const page = await loadPage(url, null, limitMs);
+  timeouts = !page && performance.now() - began > 0.9 * limitMs ? timeouts + 1 : 0;
   if (page) {
+    tookMs = performance.now() - began;
     offlineTimer = clearTimeout(offlineTimer);
     showOffline(false);
   }
@@ -29,13 +42,13 @@ async function loadAgain() {
 }
 
 /** Resolve with the page at `url`; with null if there is no good answer. A `form` is posted. */
-export function loadPage(url, form) {
+export function loadPage(url, form, timeoutMs = MAX_TIMEOUT_MS) {
   // Unlike innerHTML, XMLHttpRequest parses HTML without a Trusted Types policy.
   return new Promise((resolve) => {
     const request = new XMLHttpRequest();
     request.open(form ? "POST" : "GET", url);
     request.responseType = "document";
-    request.timeout = 30_000;
+    request.timeout = timeoutMs;
     request.onloadend = () => resolve(request.status === 200 ? request.response : null);
     request.send(form);
   });

@@ -2,6 +2,7 @@
 
 const EVERY_MS = 5000;
 const FASTER_MS = 1000;
+const TIMEOUT_MS = 5000; // a connection to a machine that has died just goes quiet
 const live = document.querySelector("[data-live]");
 
 if (live) setTimeout(look, pause());
@@ -12,7 +13,7 @@ function pause() {
 
 async function look() {
   try {
-    const answer = await fetch(live.dataset.live, { cache: "no-store" });
+    const answer = await fetch(live.dataset.live, { cache: "no-store", signal: AbortSignal.timeout?.(TIMEOUT_MS) });
     const now = await answer.json();
     if (now.over) return location.reload();
     for (const [id, text] of Object.entries(now.texts)) document.getElementById(id).textContent = text;

@@ -18,13 +18,15 @@ from quorate_common.address import parse_address
 from quorate_common.memory import reuse_freed_memory
 from quorate_common.messages import message_of
 from quorate_common.process import prepare_process
+from quorate_office import sharing
 from quorate_office.accounts.address import check_apart, host_of, parse_origin, parse_public_url
-from quorate_office.accounts.store import AccountStore
+from quorate_office.accounts.model import Accounts
 from quorate_office.organisation import Organisation
 from quorate_web.desk import jobs
 from quorate_web.desk.__main__ import load_officer_profile
+from quorate_web.desk.hosted.access import Access
 from quorate_web.desk.hosted.app import make_hosted_desk
-from quorate_web.desk.state import DeskSite
+from quorate_web.desk.state import WRITABLE, DeskSite
 from quorate_web.server.cluster import ClusterClient, reload_profile
 from quorate_web.server.rendering import Renderer
 from quorate_web.server.settings import ServerLimits, Settings, is_loopback
@@ -105,28 +107,46 @@ async def _serve(
             connect=lambda: Client(client.profile),
         )
         app = make_hosted_desk(desk, origin)
+        access: Access = app.state.access
         with open_listener(settings) as listener:
-            _announce(folder, origin, site, settings.listen, as_json=as_json)
-            with jobs.running(desk):
-                async with asyncio.TaskGroup() as group:
-                    reloading = group.create_task(
-                        reload_profile(client, settings.cluster, load_officer_profile)
-                    )
-                    await make_server(app, settings).serve(sockets=[listener])
-                    reloading.cancel()
+            _prepare(folder, settings.cluster)
+            with sharing.following(folder, settings.cluster):
+                await _announce(access, site, settings.listen, as_json=as_json)
+                with jobs.running(desk):
+                    async with asyncio.TaskGroup() as group:
+                        reloading = reload_profile(client, settings.cluster, load_officer_profile)
+                        tasks = [*map(group.create_task, (reloading, access.keep_saving()))]
+                        await make_server(app, settings).serve(sockets=[listener])
+                        for task in tasks:
+                            task.cancel()
 
 
-def _announce(folder: Path, origin: str, site: str, listen: str, *, as_json: bool) -> None:
-    """Prepare the folder, save both addresses there for commands, and print the desk's."""
+def _prepare(folder: Path, cluster: Path) -> None:
+    """Make the folder, and share it if it is new."""
     with writing(folder):
         folder.mkdir(parents=True, exist_ok=True)
-    with suppress(LocalError):  # the desk's pages report damaged settings
+    try:
+        sharing.share_if_new(folder, cluster)
+    except LocalError as error:  # its pages report a store that cannot be used
+        logging.getLogger(__name__).warning("%s", error)
+    with suppress(LocalError):  # and damaged settings
         Organisation.load(folder).publish(folder)
+
+
+async def _announce(access: Access, site: str, listen: str, *, as_json: bool) -> None:
+    """Save both addresses in the folder for commands, and print the desk's."""
+    origin = access.party.origin
+
+    def set_addresses(accounts: Accounts) -> None:
+        accounts.public_url, accounts.site_url = origin, site
+
+    access.store.note(set_addresses)
+    await access.save()
     lines = [f"The desk at {origin} listens on {listen}."]
     try:
-        with AccountStore(folder).changing() as accounts:
-            accounts.public_url, accounts.site_url = origin, site
-        can_sign_in = bool(accounts.who_can_sign_in(host_of(origin)))
+        is_current = sharing.status(access.folder).state in WRITABLE
+        enrolled = (await access.accounts()).who_can_sign_in(host_of(origin))
+        can_sign_in = bool(enrolled) or not is_current
     except LocalError as error:
         if getattr(message_of(error), "code", "") not in {"store-damaged", "store-full"}:
             raise

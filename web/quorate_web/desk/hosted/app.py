@@ -17,6 +17,7 @@ from quorate_web.desk.hosted.access import Access
 from quorate_web.desk.hosted.gate import SessionMiddleware
 from quorate_web.desk.hosted.passkeys import RelyingParty
 from quorate_web.desk.hosted.sessions import Sessions
+from quorate_web.desk.refresh import RefreshMiddleware
 from quorate_web.desk.request import http_error
 from quorate_web.desk.state import DeskSite
 from quorate_web.server.middleware.logs import AccessLogMiddleware, ErrorMiddleware
@@ -49,8 +50,9 @@ def make_hosted_desk(
 ) -> Starlette:
     """Return the application of a desk that browsers reach at `origin`."""
     secure = origin.startswith("https:")
-    sessions = Sessions(secure=secure, clock=clock)
-    access = Access(AccountStore(desk.folder), RelyingParty(origin, clock), sessions)
+    store = AccountStore(desk.folder)
+    sessions = Sessions(store, secure=secure, clock=clock)
+    access = Access(desk.folder, store, RelyingParty(origin, desk.folder, clock), sessions)
     app = Starlette(
         routes=[*sign_in.PUBLIC_ROUTES, *officers.ROUTES, *ROUTES],
         middleware=[
@@ -59,6 +61,7 @@ def make_hosted_desk(
             Middleware(ErrorMiddleware),
             Middleware(_ReadinessMiddleware),
             Middleware(CsrfMiddleware, (origin,), loopback_only=False, exact=True),
+            Middleware(RefreshMiddleware, desk.folder),
             Middleware(SessionMiddleware, access),
         ],
         exception_handlers={HTTPException: _http_error},
@@ -66,4 +69,5 @@ def make_hosted_desk(
     app.state.site = desk
     app.state.access = access
     app.state.confirm_key_download = officers.confirm_key_download
+    app.state.confirm_handover = officers.confirm_handover
     return app

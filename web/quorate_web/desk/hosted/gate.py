@@ -69,7 +69,7 @@ class SessionMiddleware:
         is_navigation = headers.get("sec-fetch-mode", "navigate") == "navigate"
         is_own = headers.get("sec-fetch-site", "none") in {"none", "same-origin"}
         try:
-            signed_in = self._access.identify(headers) if is_own else None
+            signed_in = await self._access.identify(headers) if is_own else None
         except LocalError as error:
             self._log.warning(str(error))
             return PlainTextResponse("The officers' accounts cannot be read.\n", 503)

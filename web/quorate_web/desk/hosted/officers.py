@@ -20,7 +20,7 @@ from quorate_web.desk.hosted.access import access_of, signed_in
 from quorate_web.desk.hosted.passkeys import REFUSED
 from quorate_web.desk.hosted.sign_in import json_text
 from quorate_web.desk.refusals import DeskError, describe_error
-from quorate_web.desk.request import DeskContext, desk_page
+from quorate_web.desk.request import DeskContext, desk_page, offline_page
 from quorate_web.server.forms import form_value
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.request import redirect
@@ -39,6 +39,7 @@ _EVENTS: Mapping[EventKind, Text] = {
     EventKind.SIGNED_IN: lazy("Signed in"),
     EventKind.CODES_DOWNLOADED: lazy("Opened or saved letters with voters' codes"),
     EventKind.KEY_DOWNLOADED: lazy("Saved a backup of the key of %(name)s"),
+    EventKind.HANDOVER_DOWNLOADED: lazy("Saved the handover file, with the office key"),
 }
 
 
@@ -46,13 +47,14 @@ def _describe(event: Event) -> Text:
     return Text(_EVENTS[event.kind].text, {"name": event.subject or lazy("a new officer")})
 
 
-def _render(ctx: DeskContext, status: int = 200, **variables: object) -> Response:
+async def _render(ctx: DeskContext, status: int = 200, **variables: object) -> Response:
     access = access_of(ctx)
-    accounts = access.store.current()
+    accounts = await access.accounts()
     events = [(each, _describe(each)) for each in reversed(accounts.events)]
     return ctx.render_desk(
         "hosted/officers.html",
         status,
+        has_removed=bool(ctx.query("removed")),
         me=signed_in(ctx).officer,
         officers=accounts.officers,
         host=access.party.host,
@@ -66,13 +68,13 @@ def _render(ctx: DeskContext, status: int = 200, **variables: object) -> Respons
     )
 
 
-@desk_page
+@offline_page
 async def officers(ctx: DeskContext) -> Response:
     """List the officers, their passkeys, the open invitations and the account log."""
-    return _render(ctx)
+    return await _render(ctx)
 
 
-@desk_page
+@offline_page
 async def confirmation_options(ctx: DeskContext) -> Response:
     """Issue the challenge for the form that will be sent to the route in `path`."""
     party, me = access_of(ctx).party, signed_in(ctx).officer
@@ -88,9 +90,10 @@ async def _confirmed(ctx: DeskContext, change: Callable[[Accounts, Officer], T])
         raise DeskError(REFUSED)
 
     def apply(accounts: Accounts) -> T:
-        officer, _ = access.party.authenticate(purpose, credential, accounts)
+        officer, use = access.party.authenticate(purpose, credential, accounts)
         if officer.id != me.id:
             raise DeskError(REFUSED)
+        accounts.record_use(use)
         return change(accounts, officer)
 
     return await access.change(apply)
@@ -99,6 +102,11 @@ async def _confirmed(ctx: DeskContext, change: Callable[[Accounts, Officer], T])
 async def confirm_key_download(ctx: DeskContext, title: str) -> None:
     """Log that a key leaves the desk, if the passkey has confirmed this form. Raises LocalError."""
     await _confirmed(ctx, lambda accounts, me: accounts.record_key_download(me, title))
+
+
+async def confirm_handover(ctx: DeskContext) -> None:
+    """Like `confirm_key_download`, for the file with the office key."""
+    await _confirmed(ctx, lambda accounts, me: accounts.record_handover(me))
 
 
 def _show_link(ctx: DeskContext, invitation: Invitation, token: str) -> Response:
@@ -114,7 +122,7 @@ async def invite(ctx: DeskContext) -> Response:
         issued = await _confirmed(ctx, lambda accounts, me: accounts.invite(name, me))
     except LocalError as error:
         errors = [FieldError("invitee", describe_error(error))]
-        return _render(ctx, 422, errors=errors, filled={"invitee": [name]})
+        return await _render(ctx, 422, errors=errors, filled={"invitee": [name]})
     return _show_link(ctx, *issued)
 
 
@@ -131,7 +139,9 @@ async def remove(ctx: DeskContext) -> Response:
     """Remove an officer."""
     other, host = form_value(ctx.filled, "officer"), access_of(ctx).party.host
     await _confirmed(ctx, lambda accounts, me: accounts.remove(accounts.officer(other), me, host))
-    return redirect(PATH)
+    if form_value(ctx.filled, "shut-out"):
+        return redirect("/settings/shut-out", done="removed")
+    return redirect(PATH, removed="yes")
 
 
 @desk_page
@@ -157,9 +167,10 @@ async def add_passkey(ctx: DeskContext) -> Response:
     access, me = access_of(ctx), signed_in(ctx).officer
 
     def add(accounts: Accounts) -> None:
-        if accounts.owner_of(signed_in(ctx).session.passkey_id) is None:  # revoked just now
+        if accounts.owner_of(signed_in(ctx).passkey.id) is None:  # revoked just now
             raise DeskError(REFUSED)
-        passkey = access.party.register(f"add {me.id}", form_value(ctx.filled, "credential"))
+        credential = form_value(ctx.filled, "credential")
+        passkey = access.party.register(f"add {me.id}", credential, accounts)
         label = "".join(filter(str.isprintable, tidy(form_value(ctx.filled, "label"))))
         passkey.label = label[:MAX_NAME_CHARS]
         accounts.add_passkey(accounts.officer(me.id), passkey)
@@ -176,17 +187,19 @@ async def remove_passkey(ctx: DeskContext) -> Response:
     return redirect(PATH)
 
 
-@desk_page
+@offline_page
 async def session(ctx: DeskContext) -> Response:
     """Tell a page's script when the session ends. A POST counts as activity, and a GET does not."""
-    return JSONResponse({"left_s": int(access_of(ctx).sessions.left_s(signed_in(ctx).session))})
+    answer = {"left_s": int(access_of(ctx).sessions.left_s(signed_in(ctx).session))}
+    return JSONResponse(answer | {"unreachable": True} if ctx.is_unreachable else answer)
 
 
-@desk_page
+@offline_page
 async def sign_out(ctx: DeskContext) -> Response:
     """End the session."""
     response = redirect("/")
     access_of(ctx).sessions.end(ctx.request.headers, response)
+    await access_of(ctx).save()
     return response
 
 

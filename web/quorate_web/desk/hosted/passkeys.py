@@ -4,7 +4,8 @@ Passkeys are discoverable, so signing in needs no name, and always verify the us
 
 A challenge is its expiry and a nonce, with a MAC that also covers its purpose. Issuing one stores
 nothing, so a flood of requests can neither fill memory nor evict an officer's challenge. Only those
-that a passkey has answered are remembered, until they expire.
+that a passkey has answered are kept in the accounts, until they expire. Desks that share a store
+derive the same MAC key, so one accepts the answer to another's challenge.
 """
 
 import hmac
@@ -12,14 +13,15 @@ import secrets
 import time
 from collections.abc import Callable, Generator, Sequence
 from contextlib import contextmanager
-from datetime import UTC, datetime
+from pathlib import Path
 
 import webauthn
 from webauthn import helpers
 from webauthn.helpers import structs
 
+from quorate_office import sharing
 from quorate_office.accounts.address import host_of
-from quorate_office.accounts.model import Accounts, Officer, Passkey
+from quorate_office.accounts.model import Accounts, Officer, Passkey, PasskeyUse
 from quorate_web.desk.refusals import DeskError
 from quorate_web.server.i18n import lazy
 
@@ -38,16 +40,15 @@ UNKNOWN = lazy(
 class RelyingParty:
     """Registers and verifies passkeys for one origin.
 
-    `purpose` ties a challenge to one use. `credential` is the browser's answer, as JSON. Verify
-    only inside `AccountStore.changing`, whose lock also guards the answered challenges.
+    `purpose` ties a challenge to one use. `credential` is the browser's answer, as JSON.
     """
 
-    def __init__(self, origin: str, clock: Callable[[], float] = time.time) -> None:
+    def __init__(self, origin: str, folder: Path, clock: Callable[[], float] = time.time) -> None:
         self.origin = origin
         self.host = host_of(origin)
         self._clock = clock
-        self._key = secrets.token_bytes()
-        self._answered = set[bytes]()
+        self._folder = folder
+        self._own_key = secrets.token_bytes()
 
     def creation_options(
         self, purpose: str, officer: Officer, organisation: str, known: Sequence[Passkey] = ()
@@ -78,18 +79,19 @@ class RelyingParty:
         )
         return webauthn.options_to_json(options)
 
-    def register(self, purpose: str, credential: str) -> Passkey:
-        """Return a new passkey. Raises DeskError."""
+    def register(self, purpose: str, credential: str, accounts: Accounts) -> Passkey:
+        """Return a new passkey, and close its challenge in the accounts. Raises DeskError."""
         with _refusing():
             answer = helpers.parse_registration_credential_json(credential[:MAX_CREDENTIAL_CHARS])
-            with self._answering(purpose, answer.response.client_data_json) as challenge:
-                verified = webauthn.verify_registration_response(
-                    credential=answer,
-                    expected_challenge=challenge,
-                    expected_rp_id=self.host,
-                    expected_origin=self.origin,
-                    require_user_verification=True,
-                )
+            challenge = self._open_challenge(purpose, answer.response.client_data_json, accounts)
+            verified = webauthn.verify_registration_response(
+                credential=answer,
+                expected_challenge=challenge,
+                expected_rp_id=self.host,
+                expected_origin=self.origin,
+                require_user_verification=True,
+            )
+        accounts.record_use(self._use("", 0, challenge))
         return Passkey(
             id=helpers.bytes_to_base64url(verified.credential_id),
             public_key=helpers.bytes_to_base64url(verified.credential_public_key),
@@ -99,8 +101,8 @@ class RelyingParty:
 
     def authenticate(
         self, purpose: str, credential: str, accounts: Accounts
-    ) -> tuple[Officer, Passkey]:
-        """Return who has answered with which passkey, and note its use. Raises DeskError."""
+    ) -> tuple[Officer, PasskeyUse]:
+        """Return who has answered, and the use that the caller must record. Raises DeskError."""
         found = accounts.owner_of(passkey_id(credential))
         if found is None:
             raise DeskError(UNKNOWN)
@@ -109,40 +111,46 @@ class RelyingParty:
             answer = helpers.parse_authentication_credential_json(credential)
             if answer.response.user_handle not in {None, b"", officer.id.encode()}:
                 raise ValueError("another user's handle")
-            with self._answering(purpose, answer.response.client_data_json) as challenge:
-                verified = webauthn.verify_authentication_response(
-                    credential=answer,
-                    expected_challenge=challenge,
-                    expected_rp_id=self.host,
-                    expected_origin=self.origin,
-                    credential_public_key=helpers.base64url_to_bytes(passkey.public_key),
-                    credential_current_sign_count=passkey.sign_count,
-                    require_user_verification=True,
-                )
-        passkey.sign_count = verified.new_sign_count
-        passkey.used = datetime.fromtimestamp(int(self._clock()), UTC)
-        return found
+            challenge = self._open_challenge(purpose, answer.response.client_data_json, accounts)
+            verified = webauthn.verify_authentication_response(
+                credential=answer,
+                expected_challenge=challenge,
+                expected_rp_id=self.host,
+                expected_origin=self.origin,
+                credential_public_key=helpers.base64url_to_bytes(passkey.public_key),
+                credential_current_sign_count=passkey.sign_count,
+                require_user_verification=True,
+            )
+        return officer, self._use(passkey.id, verified.new_sign_count, challenge)
+
+    def _use(self, passkey: str, sign_count: int, challenge: bytes) -> PasskeyUse:
+        return PasskeyUse(passkey, sign_count, _nonce(challenge), _expiry(challenge), self._clock())
 
     def _challenge(self, purpose: str) -> bytes:
         expiry = int(self._clock() + CHALLENGE_S).to_bytes(_EXPIRY_BYTES)
         return self._with_mac(expiry + secrets.token_bytes(_NONCE_BYTES), purpose)
 
     def _with_mac(self, head: bytes, purpose: str) -> bytes:
-        return head + hmac.digest(self._key, head + purpose.encode(errors="replace"), "sha256")
+        is_shared = sharing.is_shared(self._folder)
+        key = sharing.derive_secret(self._folder, "challenges") if is_shared else self._own_key
+        return head + hmac.digest(key, head + purpose.encode(errors="replace"), "sha256")
 
-    def _is_fresh(self, challenge: bytes) -> bool:
-        return self._clock() < int.from_bytes(challenge[:_EXPIRY_BYTES])
-
-    @contextmanager
-    def _answering(self, purpose: str, client_data: bytes) -> Generator[bytes]:
-        """Yield the challenge of an answer if it is open, and close it unless the block raises."""
+    def _open_challenge(self, purpose: str, client_data: bytes, accounts: Accounts) -> bytes:
+        """Return the challenge of an answer. Raises ValueError unless it is open."""
         challenge = helpers.parse_client_data_json(client_data).challenge
         expected = self._with_mac(challenge[: _EXPIRY_BYTES + _NONCE_BYTES], purpose)
-        is_ours = hmac.compare_digest(challenge, expected)
-        if not is_ours or not self._is_fresh(challenge) or challenge in self._answered:
+        is_open = self._clock() < _expiry(challenge) and _nonce(challenge) not in accounts.answered
+        if not hmac.compare_digest(challenge, expected) or not is_open:
             raise ValueError("the challenge is not open")
-        yield challenge
-        self._answered = {challenge, *filter(self._is_fresh, self._answered)}
+        return challenge
+
+
+def _expiry(challenge: bytes) -> int:
+    return int.from_bytes(challenge[:_EXPIRY_BYTES])
+
+
+def _nonce(challenge: bytes) -> str:
+    return challenge[_EXPIRY_BYTES : _EXPIRY_BYTES + _NONCE_BYTES].hex()
 
 
 def passkey_id(credential: str) -> str:

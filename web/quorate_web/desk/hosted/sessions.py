@@ -1,77 +1,99 @@
 """Officers' sessions, with an idle and an absolute timeout.
 
-They are kept in memory, so a restart ends them, and no file or backup holds one.
+The cookie has a random token, and the accounts have its hash. So a session is valid at every desk
+that shares the store, and neither a backup nor the office key yields one.
+
+Activity is saved every SAVE_ACTIVITY_S. At another desk a session may therefore end that much
+earlier, and never later.
 """
 
 import secrets
 import time
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import replace
 
 from starlette.datastructures import Headers
 from starlette.responses import Response
 
-from quorate_office.accounts.model import hash_token
+from quorate_office.accounts.model import Accounts, Session, hash_token
+from quorate_office.accounts.store import AccountStore
 
 IDLE_S = 3600
 LIFETIME_S = 12 * 3600
+SAVE_ACTIVITY_S = 120
 MAX_SESSIONS = 20
 """For each passkey. A further sign-in ends its oldest session."""
 
 
-@dataclass(slots=True)
-class Session:
-    """One browser's sign-in, with the times of its start and of its last activity."""
-
-    passkey_id: str
-    began_s: float
-    active_s: float
-
-
 class Sessions:
-    """All sessions, and their cookie. `secure` is false only on http://localhost."""
+    """All sessions, and their cookie. `secure` is false only on http://localhost.
 
-    def __init__(self, *, secure: bool, clock: Callable[[], float] = time.time) -> None:
+    Changes are only noted in the store, so that they need no majority.
+    """
+
+    def __init__(
+        self, store: AccountStore, *, secure: bool, clock: Callable[[], float] = time.time
+    ) -> None:
+        self._store = store
         # With this prefix, no other host of the domain can set the cookie.
         self._cookie = "__Host-desk" if secure else "desk-session"
         self._secure = secure
         self._clock = clock
-        self._by_digest: dict[str, Session] = {}
+        self._active_s: dict[str, float] = {}
 
-    def begin(self, passkey_id: str, response: Response) -> None:
-        """Start a session, and set its cookie."""
-        live = {key: each for key, each in self._by_digest.items() if self.left_s(each) > 0}
-        own = [key for key, each in live.items() if each.passkey_id == passkey_id]
-        if len(own) >= MAX_SESSIONS:
-            del live[own[0]]
+    def begin(self, passkey_id: str, response: Response, *, is_sign_in: bool) -> None:
+        """Start a session, and set its cookie. The account log shows a sign-in."""
         token, now = secrets.token_urlsafe(), self._clock()
-        self._by_digest = live | {hash_token(token): Session(passkey_id, now, now)}
+        session = Session(hash_token(token), now, now)
+
+        def add(accounts: Accounts) -> None:
+            if (found := accounts.owner_of(passkey_id)) and not accounts.session(session.digest):
+                officer, passkey = found
+                live = [each for each in passkey.sessions if self.left_s(each) > 0]
+                passkey.sessions = [*live, replace(session)][-MAX_SESSIONS:]
+                if is_sign_in:
+                    accounts.record_sign_in(officer)
+
+        self._store.note(add)
+        self._active_s = {key: at for key, at in self._active_s.items() if at + IDLE_S > now}
         response.set_cookie(
             self._cookie, token, secure=self._secure, httponly=True, samesite="strict"
         )
 
-    def find(self, headers: Headers) -> Session | None:
-        """Return a request's session, unless it has ended."""
-        session = self._by_digest.get(self._digest(headers))
-        return session if session is not None and self.left_s(session) > 0 else None
-
     def touch(self, session: Session) -> None:
         """Restart the idle timeout."""
-        session.active_s = self._clock()
+        now = self._active_s[session.digest] = self._clock()
+
+        def save(accounts: Accounts) -> None:
+            if found := accounts.session(session.digest):
+                found[2].active_s = max(found[2].active_s, now)
+
+        if now - session.active_s >= SAVE_ACTIVITY_S:
+            self._store.note(save)
 
     def left_s(self, session: Session) -> float:
         """Return the seconds until a session ends, unless there is activity."""
-        return min(session.began_s + LIFETIME_S, session.active_s + IDLE_S) - self._clock()
+        active_s = max(session.active_s, self._active_s.get(session.digest, 0))
+        return min(session.began_s + LIFETIME_S, active_s + IDLE_S) - self._clock()
 
     def end(self, headers: Headers, response: Response | None = None) -> None:
         """End a request's session, if it has one. `response` deletes the cookie."""
-        self._by_digest.pop(self._digest(headers), None)
+        digest = self.digest(headers)
+
+        def remove(accounts: Accounts) -> None:
+            if found := accounts.session(digest):
+                found[1].sessions.remove(found[2])
+
+        if digest:
+            self._store.note(remove)
         if response is not None:
             response.delete_cookie(
                 self._cookie, secure=self._secure, httponly=True, samesite="strict"
             )
 
-    def _digest(self, headers: Headers) -> str:
+    def digest(self, headers: Headers) -> str:
+        """Return the hash of a request's token, or "" if it has none."""
         # Starlette's parser strips Unicode spaces from names, which would defeat the prefix.
         pairs = (each.partition("=") for each in "; ".join(headers.getlist("cookie")).split("; "))
-        return hash_token(next((value for name, _, value in pairs if name == self._cookie), ""))
+        token = next((value for name, _, value in pairs if name == self._cookie), "")
+        return token and hash_token(token)

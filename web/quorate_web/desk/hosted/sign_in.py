@@ -15,7 +15,7 @@ from starlette.requests import ClientDisconnect, Request
 from starlette.responses import JSONResponse, Response
 from starlette.routing import Route
 
-from quorate_client import LocalError
+from quorate_client import LocalError, NotDone, Unknown
 from quorate_common.logs import once_a_minute
 from quorate_office.accounts.address import INVITATION_PATH
 from quorate_office.accounts.model import Accounts, Invitation, Passkey
@@ -23,7 +23,7 @@ from quorate_office.accounts.names import MAX_NAME_CHARS
 from quorate_office.accounts.store import AccountsUnavailableError
 from quorate_web.desk.hosted.access import access_of
 from quorate_web.desk.hosted.passkeys import UNKNOWN, passkey_id
-from quorate_web.desk.refusals import DeskError, describe_error
+from quorate_web.desk.refusals import NO_MAJORITY, DeskError, describe_error
 from quorate_web.desk.request import DeskContext
 from quorate_web.server.forms import form_value
 from quorate_web.server.i18n import Text, lazy
@@ -69,7 +69,8 @@ def _public(view: Callable[[DeskContext], Awaitable[Response]]) -> Endpoint:
             _log.warning(str(error))
             return _refusal(ctx, _UNAVAILABLE, 503)
         except LocalError as error:
-            return _refusal(ctx, describe_error(error), 403)
+            status = 503 if isinstance(error, NotDone | Unknown) else 403
+            return _refusal(ctx, describe_error(error), status)
 
     return endpoint
 
@@ -92,10 +93,11 @@ def json_text(document: str) -> Response:
     return Response(document, media_type="application/json")
 
 
-def _start_session(ctx: DeskContext, passkey: Passkey) -> Response:
-    sessions, response = access_of(ctx).sessions, JSONResponse({})
-    sessions.end(ctx.request.headers)
-    sessions.begin(passkey.id, response)
+async def _start_session(ctx: DeskContext, passkey_id: str, *, is_sign_in: bool) -> Response:
+    access, response = access_of(ctx), JSONResponse({})
+    access.sessions.end(ctx.request.headers)
+    access.sessions.begin(passkey_id, response, is_sign_in=is_sign_in)
+    await access.save()
     return response
 
 
@@ -116,17 +118,13 @@ async def sign_in_options(ctx: DeskContext) -> Response:
 async def sign_in(ctx: DeskContext) -> Response:
     """Start a session for the passkey that has answered."""
     access, credential = access_of(ctx), form_value(ctx.filled, "credential")
-    known = access.store.current().owner_of(passkey_id(credential))
+    known = (await access.accounts()).owner_of(passkey_id(credential))
     _count_attempt(ctx, known[1].id if known else "")
     if known is None:
-        raise DeskError(UNKNOWN)
-
-    def verify(accounts: Accounts) -> Passkey:
-        officer, passkey = access.party.authenticate(_SIGN_IN, credential, accounts)
-        accounts.record_sign_in(officer)
-        return passkey
-
-    return _start_session(ctx, await access.change(verify))
+        raise DeskError(NO_MAJORITY if ctx.is_unreachable else UNKNOWN)
+    return await _start_session(
+        ctx, await access.authenticate(_SIGN_IN, credential), is_sign_in=True
+    )
 
 
 @_public
@@ -135,8 +133,10 @@ async def invitation_page(ctx: DeskContext) -> Response:
     return ctx.render_desk("hosted/invitation.html", max_name=MAX_NAME_CHARS)
 
 
-def _invitation(ctx: DeskContext) -> tuple[Accounts, Invitation]:
-    accounts = access_of(ctx).store.current()
+async def _invitation(ctx: DeskContext) -> tuple[Accounts, Invitation]:
+    if ctx.is_unreachable:  # a passkey that is made now could not be saved
+        raise DeskError(NO_MAJORITY)
+    accounts = await access_of(ctx).accounts()
     invitation = accounts.invitation(form_value(ctx.filled, "token"))
     _count_attempt(ctx, invitation.digest if invitation else "")
     if invitation is None:
@@ -147,13 +147,13 @@ def _invitation(ctx: DeskContext) -> tuple[Accounts, Invitation]:
 @_public
 async def check_invitation(ctx: DeskContext) -> Response:
     """Tell whom an invitation is for. It stays open, since mail scanners run scripts too."""
-    return JSONResponse({"name": _invitation(ctx)[1].name})
+    return JSONResponse({"name": (await _invitation(ctx))[1].name})
 
 
 @_public
 async def invitation_options(ctx: DeskContext) -> Response:
     """Check the name, and issue the challenge for the invited officer's passkey."""
-    accounts, invitation = _invitation(ctx)
+    accounts, invitation = await _invitation(ctx)
     officer = accounts.invitee(invitation, form_value(ctx.filled, "name"))
     purpose, organisation = f"enrol {invitation.digest}", ctx.site.settings.organisation
     return json_text(access_of(ctx).party.creation_options(purpose, officer, organisation))
@@ -164,16 +164,16 @@ async def accept_invitation(ctx: DeskContext) -> Response:
     """Use the invitation up for a new passkey, and start a session."""
     access = access_of(ctx)
     token, name, credential = (form_value(ctx.filled, f) for f in ("token", "name", "credential"))
-    _invitation(ctx)
+    await _invitation(ctx)
 
     def enrol(accounts: Accounts) -> Passkey:
         if (invitation := accounts.invitation(token)) is None:  # somebody else was quicker
             raise DeskError(_INVALID_LINK)
-        passkey = access.party.register(f"enrol {invitation.digest}", credential)
+        passkey = access.party.register(f"enrol {invitation.digest}", credential, accounts)
         accounts.enrol(invitation, accounts.invitee(invitation, name), passkey)
         return passkey
 
-    return _start_session(ctx, await access.change(enrol))
+    return await _start_session(ctx, (await access.change(enrol)).id, is_sign_in=False)
 
 
 _POST = ["POST"]

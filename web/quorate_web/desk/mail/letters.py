@@ -15,7 +15,7 @@ from zoneinfo import ZoneInfo
 from starlette.responses import FileResponse, Response, StreamingResponse
 
 from quorate_client import LocalError, NotFound
-from quorate_office import practice
+from quorate_office import practice, sharing
 from quorate_office.accounts.store import AccountStore
 from quorate_office.i18n import LANGUAGES
 from quorate_office.letters.mailing import PAPERS
@@ -120,6 +120,8 @@ async def _prepare(desk: DeskSite, filled: FormFields) -> Letters:
 async def printable(ctx: DeskContext) -> Response:
     """Show the letters of a `batch` or in a `folder`, for the browser to print."""
     headers = {"Content-Security-Policy": _LETTER_POLICY}
+    if ctx.query("batch") not in {"", *ctx.own.letter_forms}:
+        return _forgotten(ctx)
     if ctx.query("batch"):
         return _streamed((await _batch(ctx)).pages(), "text/html", headers)
     file = ctx.desk.folder / ctx.query("folder") / PAGES_FILE
@@ -132,15 +134,23 @@ async def printable(ctx: DeskContext) -> Response:
 @desk_page
 async def table(ctx: DeskContext) -> Response:
     """Download the letters of a `batch` as a table."""
+    if ctx.query("batch") not in ctx.own.letter_forms:
+        return _forgotten(ctx)
     headers = {"Content-Disposition": f'attachment; filename="{TABLE_FILE}"'}
     return _streamed((await _batch(ctx)).table(), "text/csv", headers)
 
 
+def _forgotten(ctx: DeskContext) -> Response:
+    """Answer for a form that is too old, or that another desk got."""
+    return ctx.show_message(
+        lazy("This desk no longer has these letters"),
+        lazy("Choose “Mail” and “Print letters” to make them again. The codes stay the same."),
+        status=404,
+    )
+
+
 async def _batch(ctx: DeskContext) -> Letters:
-    filled = ctx.own.letter_forms.get(ctx.query("batch"))
-    if filled is None:
-        raise NotFound("the form was kept for a while only")
-    prepared = await _prepare(ctx.desk, filled)
+    prepared = await _prepare(ctx.desk, ctx.own.letter_forms[ctx.query("batch")])
     await _record_download(ctx)
     return prepared
 
@@ -153,7 +163,7 @@ async def _record_download(ctx: DeskContext) -> None:
             accounts.record_download(ctx.officer)
 
     if ctx.officer:
-        await asyncio.to_thread(record)
+        await asyncio.to_thread(sharing.retrying, record)
 
 
 def _streamed(parts: Iterator[str], media_type: str, headers: dict[str, str]) -> Response:

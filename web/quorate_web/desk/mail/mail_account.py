@@ -15,7 +15,7 @@ from quorate_office.organisation import Organisation, load_password
 from quorate_web.desk.fields import FieldError, FormError, read_number
 from quorate_web.desk.mail.mail_state import mailbox_failure, mailer_for
 from quorate_web.desk.refusals import describe_error
-from quorate_web.desk.request import DeskContext, desk_page
+from quorate_web.desk.request import DeskContext, desk_page, offline_page
 from quorate_web.server.forms import FormFields, form_value
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.i18n.errors import error_text
@@ -26,7 +26,7 @@ _BARE_HOST = re.compile(r"[^/]+|\w[\w-]*\.[\w.:-]+/.*")
 _NO_PRESET = Provider("", "", "")
 
 
-@desk_page
+@offline_page
 async def show(ctx: DeskContext) -> Response:
     """Show the account's form. `election` and `kind` name the mail page to return to."""
     account = ctx.desk.organisation.mail

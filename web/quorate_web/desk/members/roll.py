@@ -4,6 +4,7 @@ import asyncio
 from datetime import datetime
 from functools import partial
 
+from starlette.concurrency import run_in_threadpool
 from starlette.responses import Response
 
 from quorate_office import practice
@@ -18,7 +19,7 @@ from quorate_web.desk.paging import (
     TablePage,
     fetch_page,
 )
-from quorate_web.desk.request import DeskContext, desk_page
+from quorate_web.desk.request import DeskContext, desk_page, offline_page
 
 
 async def frozen_until(ctx: DeskContext) -> datetime | None:
@@ -32,7 +33,7 @@ async def frozen_until(ctx: DeskContext) -> datetime | None:
     return max(ends, default=None)
 
 
-@desk_page
+@offline_page
 async def roll(ctx: DeskContext) -> Response:
     """Show the members who match the query, or ask for a list if there are none yet."""
     wanted, group = ctx.query("q").strip(), ctx.query("group")
@@ -43,6 +44,16 @@ async def roll(ctx: DeskContext) -> Response:
         )
         return directory.counts(), fetch_page(ctx, lambda at, most: search(offset=at, limit=most))
 
+    if ctx.is_unreachable:
+
+        def read_copy() -> tuple[Counts, TablePage[Member]]:
+            with ctx.desk.connect() as client:
+                return read(Directory.offline(client, ctx.desk.codes()))
+
+        counts, page = await run_in_threadpool(read_copy)
+        return ctx.render_desk(
+            "members/list.html", counts=counts, freezes=[], frozen_until=None, page=page
+        )
     counts, page = await ctx.desk.members(read)
     if not (wanted or group) and counts.by_group.keys() <= {practice.GROUP}:
         return ctx.render_desk("members/upload.html", is_first=True, samples=page.rows)

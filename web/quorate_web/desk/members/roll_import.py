@@ -14,7 +14,7 @@ from starlette.responses import JSONResponse, Response
 
 from quorate_client import LocalError, PutRollBatchOutcome
 from quorate_common.memory import return_freed_memory
-from quorate_office import practice
+from quorate_office import practice, sharing
 from quorate_office.jobs.roll_import import ImportJob
 from quorate_office.roll import importing
 from quorate_office.roll.columns import HeaderError
@@ -63,6 +63,13 @@ _TOO_LARGE = lazy(
     "new file, or ask your operator to import it."
 )
 _NO_FILE = FieldError("file", lazy("Choose the file with your members first."))
+_LOST = FieldError(
+    "file",
+    lazy("This desk no longer has your list, and nothing was imported. Choose the file again."),
+)
+_AGAIN = lazy(
+    "Choose the same file again. The import continues where it stopped, with the same codes."
+)
 _NO_NAMES = FieldError("column-name", lazy("Choose the column with the names."))
 
 
@@ -145,7 +152,7 @@ async def upload(ctx: DeskContext) -> Response:
     if ctx.desk.hosted and await asyncio.to_thread(exceeds_hosted_limits, sent.content):
         return _ask_for_file(ctx, FieldError("file", _TOO_LARGE))
     ctx.own.of(_Importing).file = _Upload(sent.name, sent.content)
-    return redirect("/roll/columns")
+    return redirect("/roll/columns", uploaded="yes")
 
 
 @desk_page
@@ -153,7 +160,7 @@ async def columns(ctx: DeskContext) -> Response:
     """Show the list's columns. The query can choose another sheet or encoding."""
     file = ctx.own.of(_Importing).file
     if file is None:
-        return redirect("/roll/import")
+        return _ask_for_file(ctx, _LOST) if ctx.request.url.query else redirect("/roll/import")
     for name in ("encoding", "sheet"):
         if ctx.query(name) not in {"", form_value(file.filled, name)}:
             filled = {"encoding": file.filled.get("encoding", []), name: [ctx.query(name)]}
@@ -203,7 +210,7 @@ async def preview_import(ctx: DeskContext) -> Response:
     if sent is not None and sent.content:
         own.file = _Upload(sent.name, sent.content)
     if (file := own.file) is None:
-        return _ask_for_file(ctx, _NO_FILE)
+        return _ask_for_file(ctx, _LOST if ctx.filled.keys() & {"chosen", "answers"} else _NO_FILE)
     filled = file.filled = {**file.filled, **ctx.filled} if "answers" in ctx.filled else ctx.filled
     if "chosen" in filled and not form_value(filled, "column-name"):
         return await _ask_for_columns(ctx, file, _NO_NAMES)
@@ -296,6 +303,8 @@ async def start_import(ctx: DeskContext) -> Response:
         own.file, own.started, own.job = None, key, _start(ctx.desk, preview, ctx.filled)
         for other in ctx.desk.state.officers.values():  # they no longer show the changes
             other.of(_Importing).previews.clear()
+    if own.job is None and own.file is None:  # the preview was another desk's, or before a restart
+        return redirect("/roll/progress", plan=key)
     if own.job is None or key != own.started:
         return ctx.show_message(
             lazy("Another list was uploaded in the meantime"),
@@ -303,7 +312,7 @@ async def start_import(ctx: DeskContext) -> Response:
             status=409,
         )
     await asyncio.to_thread(own.job.ended.wait, 1)  # a club's list needs no progress bar
-    return redirect("/roll/progress")
+    return redirect("/roll/progress", plan=key)
 
 
 def _start(desk: DeskSite, preview: importing.Preview, filled: FormFields) -> ImportJob:
@@ -332,7 +341,10 @@ def _start(desk: DeskSite, preview: importing.Preview, filled: FormFields) -> Im
 
 @desk_page
 async def progress(ctx: DeskContext) -> Response:
-    """Show the import's progress, or its outcome."""
+    """Show the import's progress, or its outcome. `plan` is the key of the one that was started."""
+    if ctx.query("plan") not in {"", ctx.own.of(_Importing).started} and not _running(ctx):
+        is_elsewhere = sharing.is_leased_elsewhere(ctx.desk.folder, "codes")
+        return ctx.render_desk("members/lost_import.html", is_elsewhere=is_elsewhere)
     if (job := _watched(ctx)) is None:
         return redirect("/roll")
     messages = _messages(job) if job.ended.is_set() else ()
@@ -374,16 +386,13 @@ def _watched(ctx: DeskContext) -> ImportJob | None:
 
 def _messages(job: ImportJob) -> tuple[Text, ...]:
     """Return how an import has ended: a title, and what went wrong."""
-    again = lazy(
-        "Choose the same file again. The import continues where it stopped, with the same codes."
-    )
     if job.outcome is None:
         reason = [describe_error(job.error)] if job.error else []
-        return lazy("The import was interrupted and may be incomplete"), *reason, again
+        return lazy("The import was interrupted and may be incomplete"), *reason, _AGAIN
     changes, new_codes, problems = job.outcome.changes, job.outcome.new_codes, list[Text]()
     if new_codes.outcome != PutRollBatchOutcome.DONE:
         kept = lazy("Not all codes were replaced, so old links still work. Try each member's page.")
         problems = [kept, *roll_error(new_codes)[1:]]
     if changes.outcome != PutRollBatchOutcome.DONE:
-        return *roll_error(changes), *problems, again
+        return *roll_error(changes), *problems, _AGAIN
     return lazy("Your members are imported"), *problems

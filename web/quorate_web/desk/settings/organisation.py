@@ -13,7 +13,7 @@ from quorate_office.mail_account import SettingError
 from quorate_office.organisation import MAX_NAME_CHARS, Organisation, change_settings
 from quorate_web.desk.fields import FieldError
 from quorate_web.desk.refusals import describe_error
-from quorate_web.desk.request import DeskContext, desk_page
+from quorate_web.desk.request import DeskContext, desk_page, offline_page
 from quorate_web.server.forms import FormFields, form_value
 from quorate_web.server.i18n import lazy
 from quorate_web.server.request import redirect
@@ -50,7 +50,7 @@ def zone_options(chosen: str) -> list[tuple[str, str]]:
     return sorted(((zone, label(zone)) for zone in zones), key=lambda option: option[1])
 
 
-@desk_page
+@offline_page
 async def settings(ctx: DeskContext) -> Response:
     """Show the settings as a form."""
     stored = Organisation.load(ctx.desk.folder)
@@ -95,7 +95,7 @@ async def assume_zone(ctx: DeskContext) -> Response:
     return Response(status_code=204)
 
 
-@desk_page
+@offline_page
 async def public_settings(ctx: DeskContext) -> Response:
     """Give a hosted desk's web servers what the voting site shows. It needs no sign-in."""
     if not ctx.desk.hosted:

@@ -14,6 +14,58 @@ TEXTS = {
     "store-unusable": lazy(
         "The file %(file)s cannot be used (%(reason)s). Check its permissions and the free space."
     ),
+    # A shared store
+    "store-unavailable": lazy(
+        "Too few of the servers answer. Try again in a moment. If it lasts, tell the person who "
+        "runs them."
+    ),
+    "store-outcome-unknown": lazy(
+        "The servers did not confirm the change. When they answer again, check whether it was "
+        "made, and repeat it if not."
+    ),
+    "store-conflict": lazy("Another desk changed the same thing just now. Try again."),
+    "lease-lost": lazy(
+        "This desk was out of reach for a while, and another has taken this work over. Check what "
+        "was done, and try again."
+    ),
+    "store-diverged": lazy(
+        "This desk and the servers have different data. Choose the copy to keep, under “Sharing” "
+        "in the settings."
+    ),
+    "store-foreign": lazy(
+        "The servers keep another office's data, so this desk cannot change anything. Ask one of "
+        "its officers for the handover file."
+    ),
+    "store-refused": lazy(
+        "The desk needs a valid registrar's certificate. Ask your operator for one."
+    ),
+    "store-quota": lazy(
+        "The servers have no room for this change. Import a long list in parts, or delete old "
+        "elections with their mail."
+    ),
+    "store-untrusted": lazy(
+        "The servers' copy of this office is incomplete, or was tampered with. Tell the person who "
+        "runs them, and use a desk that has the data."
+    ),
+    "store-record-size": lazy("This file is too large to be shared. Use a smaller one."),
+    "share-exists": lazy(
+        "The servers keep another office's data already. To work with it, ask one of its officers "
+        "for the handover file."
+    ),
+    "share-none": lazy("The servers keep no shared office yet. Turn sharing on at its desk."),
+    "recovery-key-missing": lazy(
+        "This key of the backups does not open the office. Ask an officer for the handover file."
+    ),
+    "not-shared": lazy("This office is not shared. Turn sharing on in the settings first."),
+    "join-not-empty": lazy("This folder has an office already. Choose an empty one."),
+    "handover-invalid": lazy("This is not a handover file, or it is damaged. Ask for a new one."),
+    "office-key-damaged": lazy(
+        "The file %(file)s is damaged. Replace it with the handover file from another desk."
+    ),
+    "renewal-sealed": lazy(
+        "The list of members is frozen for the secret ballot %(name)s. Replace the codes when it "
+        "has ended. If you suspect misuse, annul it."
+    ),
     # Checking and repairing the store
     "check-damaged": lazy(
         "The file %(file)s is damaged. A repair keeps that file, and saves all that can be read."

@@ -1,0 +1,37 @@
+"""Reads other desks' changes before a request, so that its page shows them."""
+
+import time
+from contextlib import suppress
+from pathlib import Path
+from threading import Lock
+
+from starlette.concurrency import run_in_threadpool
+from starlette.types import ASGIApp, Receive, Scope, Send
+
+from quorate_client import LocalError
+from quorate_office import sharing
+
+_STATIC = ("/booth/", "/looks/")
+
+
+class RefreshMiddleware:
+    """Brings a shared store up to date. Requests that wait together share one read."""
+
+    def __init__(self, app: ASGIApp, folder: Path) -> None:
+        self._app = app
+        self._folder = folder
+        self._lock = Lock()
+        self._began_ns = 0
+
+    async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
+        """Pass the request on, after a read that began later than it arrived."""
+        is_page = scope["type"] == "http" and not scope["path"].startswith(_STATIC)
+        if is_page and sharing.is_shared(self._folder):
+            await run_in_threadpool(self._refresh, time.monotonic_ns())
+        await self._app(scope, receive, send)
+
+    def _refresh(self, arrived_ns: int) -> None:
+        with self._lock, suppress(LocalError):  # the page reports a store that cannot be used
+            if self._began_ns <= arrived_ns:
+                self._began_ns = time.monotonic_ns()
+                sharing.refresh(self._folder)
