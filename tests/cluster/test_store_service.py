@@ -1,18 +1,24 @@
 """The officers' store on real nodes: roles, leases, failover, purges and restores."""
 
 import os
+from contextlib import suppress
 from dataclasses import replace
+from functools import partial
 from hashlib import sha256
 
 import grpc
+import httpx2
 import pytest
 
 from quorate_client import Client, InvalidRequest, Profile
 from quorate_client.purging import wait_for_purge
+from quorate_office.organisation import FILE_NAME, Organisation
+from quorate_operations.recovery.recover import restore
 from quorate_proto.store_limits import MAX_PART_BYTES, MAX_RECORD_BYTES
 from quorate_proto.v1 import store_pb2 as pb
 from quorate_proto.v1.store_pb2_grpc import StoreServiceStub
-from support.cluster import LocalCluster, eventually
+from support import programs
+from support.cluster import LocalCluster, eventually, free_ports
 
 pytestmark = pytest.mark.cluster
 
@@ -80,6 +86,43 @@ def test_only_registrars_use_the_store_and_anybody_reads_the_public_record(clust
         client.commit_records(prepare(client, {b"short": b"value"}))
 
 
+def test_a_web_server_shows_the_public_record_and_leaves_the_desks_folder_alone(
+    cluster, client, tmp_path
+):
+    def publish(settings, logo=b""):
+        record = pb.Branding(settings=settings, logo=logo).SerializeToString()
+        assert client.commit_records(prepare(client, {}, public_record=record)) == DONE
+
+    def wait_until_shown(name):
+        def is_shown():
+            with suppress(httpx2.TransportError):
+                return name in httpx2.get(f"{site}/about").text
+
+        eventually(is_shown, f"the site shows {name}")
+
+    (desk := tmp_path / "desk").mkdir()
+    Organisation("Old Club").save(desk)
+    before = (desk / FILE_NAME).read_bytes()
+    publish(b"not TOML")
+    site, config, log = f"http://127.0.0.1:{free_ports(1)}", tmp_path / "web.toml", tmp_path / "log"
+    config.write_text(f'cluster = "{cluster.folder}"\nlisten = "{site.removeprefix("http://")}"')
+    server = programs.start(
+        "quorate-web", "--config", str(config), "--desk-folder", str(desk), log=log
+    )
+    try:
+        wait_until_shown("Old Club")
+        eventually(lambda: "in the cluster are not used" in log.read_text(), "a warning")
+        publish(Organisation("New Club", "logo.svg", colour="#006030").public_settings, b"<svg/>")
+        wait_until_shown("New Club")
+        logo = httpx2.get(f"{site}/looks/logo")
+        assert (logo.content, logo.headers["content-type"]) == (b"<svg/>", "image/svg+xml")
+        assert "#006030" in httpx2.get(f"{site}/looks/colours.css").text
+    finally:
+        server.kill()
+        server.wait()
+    assert (desk / FILE_NAME).read_bytes() == before
+
+
 def test_a_lease_expires_in_an_idle_cluster_and_then_fences_its_former_holder(client):
     assert client.put_lease("jobs", ADA, 60_000)
     assert not client.put_lease("jobs", BEA, 60_000)
@@ -117,3 +160,24 @@ def test_a_commit_that_is_repeated_after_a_failover_is_applied_once(cluster, cli
     cluster.start(leader)
     cluster.wait_ready()
     cluster.same_digest()
+
+
+def test_a_restored_cluster_has_the_store_under_a_new_id_without_leases_or_parts(client, tmp_path):
+    first = prepare(client, {BEA: b"kept"}, public_record=b"public", recovery_key=b"key")
+    assert client.commit_records(first) == DONE
+    assert client.put_lease("mail", ADA, 60_000)
+    unfinished = prepare(client, {ADA: bytes(MAX_PART_BYTES)})
+    client.backup(backup := tmp_path / "now.backup")
+    with (
+        LocalCluster(tmp_path / "new", nodes=1, make=partial(restore, backup)) as restored,
+        Client(restored.folder) as other,
+    ):
+        old, new = client.read_records(), other.read_records()
+        assert old.cluster_id != new.cluster_id == Profile.load(restored.folder).cluster_id
+        old.ClearField("leases")
+        old.cluster_id = new.cluster_id
+        assert (new, new.recovery_key) == (old, b"key")
+        assert read_all(other) == read_all(client)
+        assert other.get_public_record() == b"public"
+        assert other.put_lease("mail", BEA, 60_000)
+        assert other.commit_records(unfinished) == pb.COMMIT_OUTCOME_PARTS_MISSING

@@ -70,6 +70,8 @@ def test_the_public_copy_has_no_mail_account_and_reaches_another_machine(tmp_pat
         (served / FILE_NAME).write_text('logo = "../outside.svg"')
         with pytest.raises(LocalError, match="logo"):
             branding.copy_from_desk(url, copy)
+        with pytest.raises(LocalError, match="a desk's own folder"):
+            branding.copy_from_desk(url, desk)
         server.shutdown()
     settings = branding.with_organisation(Settings(cluster=Path("cluster.toml")), copy)
     assert (settings.organisation, settings.colour) == ("Club", "#006030")

@@ -46,6 +46,8 @@ class Site:
     attachments: AttachmentCache = field(default_factory=AttachmentCache, kw_only=True)
     elections: ElectionCache = field(default_factory=ElectionCache, kw_only=True)
     meetings: LiveMeetings = field(default_factory=LiveMeetings, kw_only=True)
+    logo: bytes = field(default=b"", kw_only=True)
+    """The content of `settings.logo`, if that is in the cluster and not in a file."""
 
     def read_session(self, cookies: Mapping[str, str]) -> Session | None:
         """Return the session in the cookies, if any."""

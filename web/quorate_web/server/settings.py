@@ -116,7 +116,10 @@ class Settings(BaseModel):
     colour: Annotated[str, Field(pattern=COLOUR_PATTERN)] = USUAL_COLOUR
     """The colour of buttons and the top edge, as `#rrggbb`. It must be dark enough for white."""
     desk_folder: Path | None = None
-    """A desk's folder. Its name, logo, colour, contact, language and time zone override these."""
+    """A desk's folder. Its name, logo, colour, contact, language and time zone override these.
+
+    Once a desk is shared, they come from the cluster instead.
+    """
     desk_url: Annotated[str, Field(pattern=_DESK_URL)] = ""
     """A hosted desk on another machine. Those settings are copied from it into `desk_folder`."""
     workers: Annotated[int, Field(ge=1, le=64)] = 1

@@ -1,30 +1,40 @@
-"""The organisation's name, logo, colour, contact and time zone, from the file that the desk keeps.
+"""The organisation's name, logo, colour, contact and time zone, as officers set them at the desk.
 
-What the file sets overrides `web.toml`, and takes effect while the server runs. A file that cannot
-be used never stops the voting: the pages keep their last good settings. A server on another
-machine than its hosted desk copies the public settings from there.
+They override `web.toml`, and take effect while the server runs. Settings that cannot be used never
+stop the voting: the pages keep their last good ones.
+
+A shared desk publishes them in the cluster's public record, which the server keeps only in memory.
+Until there is one, they come from `desk_folder`. A server on another machine than its hosted desk
+copies them there from `desk_url`.
 """
 
 import asyncio
 import logging
 import tempfile
+from collections.abc import AsyncIterator
 from dataclasses import replace
+from hashlib import sha256
 from http.client import HTTPException
 from pathlib import Path
 from urllib.request import urlopen
 
+from google.protobuf.message import DecodeError
 from starlette.applications import Starlette
 
-from quorate_client import LocalError
+from quorate_client import LocalError, QuorateError
 from quorate_common.logs import once_a_minute
 from quorate_office.organisation import FILE_NAME, MAX_LOGO_BYTES, Organisation
+from quorate_office.store.database import STORE_FILE
 from quorate_office.tls import system_context
+from quorate_proto.v1.store_pb2 import Branding
+from quorate_web.server.cluster import ClusterClient
 from quorate_web.server.rendering import Renderer
 from quorate_web.server.settings import Settings
 
 log = logging.getLogger(__name__)
 
 POLL_S = 1.0
+RECORD_POLL_S = 2.0
 COPY_EVERY_S = 10.0
 COPY_TIMEOUT_S = 3.0
 
@@ -33,15 +43,65 @@ def with_organisation(settings: Settings, folder: Path) -> Settings:
     """Return `settings` with what the organisation in `folder` has set. Raises LocalError."""
     organisation = Organisation.load(folder)
     logo = folder / organisation.logo
+    return _overridden(settings, organisation, logo if logo.is_file() else None)
+
+
+def _overridden(settings: Settings, organisation: Organisation, logo: Path | None) -> Settings:
     given = {
         "organisation": organisation.name,
         "contact": organisation.contact,
         "colour": organisation.colour,
         "time_zone": organisation.time_zone,
-        "logo": logo if logo.is_file() else None,
+        "logo": logo,
         "language": organisation.name and organisation.language,
     }
     return settings.model_copy(update={name: value for name, value in given.items() if value})
+
+
+async def follow_branding(app: Starlette) -> None:
+    """Keep the site of `app` in step with the officers' settings, from now until cancelled."""
+    configured: Settings = app.state.site.settings
+    async with asyncio.TaskGroup() as group:
+        fallbacks = (
+            group.create_task(follow_organisation(app)),
+            group.create_task(copy_organisation(configured)),
+        )
+        async for record in _public_records(app.state.site.client):
+            try:
+                _show(app, *_with_record(configured, record))
+            except (DecodeError, LocalError, OSError) as error:
+                log.warning("the organisation's settings in the cluster are not used: %s", error)
+            else:
+                for task in fallbacks:
+                    task.cancel()
+
+
+async def _public_records(client: ClusterClient) -> AsyncIterator[bytes]:
+    """Yield the cluster's public record whenever it has changed."""
+    known_hash = b""
+    while True:
+        try:
+            record = await client.get_public_record(known_hash)
+        except QuorateError:  # an older cluster, or one that is down, which `watch_cluster` logs
+            record = None
+        if record is not None:
+            known_hash = sha256(record).digest()
+            yield record
+        await asyncio.sleep(RECORD_POLL_S)
+
+
+def _with_record(settings: Settings, record: bytes) -> tuple[Settings, bytes]:
+    """Return `settings` with what a public record sets, and the content of its logo."""
+    branding = Branding.FromString(record)
+    organisation = _parse_organisation(branding.settings)
+    if organisation.logo and branding.logo:
+        return _overridden(settings, organisation, Path(organisation.logo)), branding.logo
+    return _overridden(settings, organisation, None), b""
+
+
+def _show(app: Starlette, settings: Settings, logo: bytes = b"") -> None:
+    renderer = Renderer(settings)
+    app.state.site = replace(app.state.site, settings=settings, renderer=renderer, logo=logo)
 
 
 async def follow_organisation(app: Starlette) -> None:
@@ -56,8 +116,7 @@ async def follow_organisation(app: Starlette) -> None:
             except LocalError as error:
                 log.warning("the organisation's settings are not used: %s", error)
             else:
-                renderer = Renderer(settings)
-                app.state.site = replace(app.state.site, settings=settings, renderer=renderer)
+                _show(app, settings)
         await asyncio.sleep(POLL_S)
 
 
@@ -74,6 +133,8 @@ async def copy_organisation(settings: Settings) -> None:
 
 def copy_from_desk(url: str, folder: Path) -> None:
     """Fetch a desk's public settings and logo. What is invalid leaves `folder` as it was."""
+    if (folder / STORE_FILE).exists():
+        raise LocalError(f"{folder} is a desk's own folder: remove desk_url, or name another one")
     context = system_context() if url.startswith("https:") else None
 
     def fetch(name: str) -> bytes:
@@ -82,12 +143,16 @@ def copy_from_desk(url: str, folder: Path) -> None:
             content: bytes = response.read(MAX_LOGO_BYTES)
         return content
 
-    with tempfile.TemporaryDirectory(prefix="quorate-") as fetched:
-        Path(fetched, FILE_NAME).write_bytes(fetch(FILE_NAME))
-        organisation = Organisation.load(Path(fetched))
+    organisation = _parse_organisation(fetch(FILE_NAME))
     logo = fetch("logo") if organisation.logo else b""
     folder.mkdir(parents=True, exist_ok=True)
     organisation.save_public(folder, logo)
+
+
+def _parse_organisation(content: bytes) -> Organisation:
+    with tempfile.TemporaryDirectory(prefix="quorate-") as folder:
+        Path(folder, FILE_NAME).write_bytes(content)
+        return Organisation.load(Path(folder))
 
 
 def _version_of(file: Path) -> tuple[int, int] | None:

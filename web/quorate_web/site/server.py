@@ -25,7 +25,7 @@ from quorate_web.server.settings import Settings
 from quorate_web.server.tls_reload import Certificate, load_certificate
 from quorate_web.server.workers import run_workers
 from quorate_web.site.app import make_app
-from quorate_web.site.branding import copy_organisation, follow_organisation
+from quorate_web.site.branding import follow_branding
 
 log = logging.getLogger(__name__)
 
@@ -143,8 +143,7 @@ async def serve(settings: Settings, shared: socket.socket | None = None) -> None
             log.info("pages at %s://%s", "https" if tls else "http", settings.listen)
             async with watch_cluster(client, settings), asyncio.TaskGroup() as group:
                 watchers = [] if tls is None else [group.create_task(tls.watch())]
-                watchers.append(group.create_task(follow_organisation(app)))
-                watchers.append(group.create_task(copy_organisation(settings)))
+                watchers.append(group.create_task(follow_branding(app)))
                 watchers.append(group.create_task(app.state.records.remove_deleted()))
                 await make_server(app, settings, tls).serve(sockets=[listener])
                 for watcher in watchers:

@@ -1,5 +1,7 @@
 """The site's fixed content: colour, logo and about page; and the health checks."""
 
+from hashlib import sha256
+
 from starlette.requests import Request
 from starlette.responses import FileResponse, PlainTextResponse, Response
 from starlette.staticfiles import NotModifiedResponse
@@ -43,8 +45,12 @@ async def colours(request: Request) -> Response:
 
 async def logo(request: Request) -> Response:
     """Return the organisation's logo."""
-    file = request.app.state.site.settings.logo
-    if file is None or not file.is_file():
+    site = request.app.state.site
+    file = site.settings.logo
+    if file is None or not (site.logo or file.is_file()):
         return PlainTextResponse("There is none.\n", 404)
     kind = LOGO_TYPES[file.suffix.lower()]
+    if site.logo:
+        headers = {"ETag": f'"{sha256(site.logo).hexdigest()}"'}
+        return revalidated(request, Response(site.logo, headers=headers, media_type=kind))
     return revalidated(request, FileResponse(file, media_type=kind, stat_result=file.stat()))
