@@ -227,11 +227,16 @@ class Client:
             yield message
 
     def _run(self, method: Callable[P, Awaitable[T]], *args: P.args, **kwargs: P.kwargs) -> T:
-        async def called() -> T:
-            return await method(*args, **kwargs)
+        # Not the task's result: to restore the SIGINT handler, Python computes the task's `repr`.
+        # That takes 0.4 s for a message of 2 MB.
+        results = list[T]()
+
+        async def called() -> None:
+            results.append(await method(*args, **kwargs))
 
         with self._exclusive():
-            return silence_late_grpc_errors(self._runner).run(called(), context=copy_context())
+            silence_late_grpc_errors(self._runner).run(called(), context=copy_context())
+        return results.pop()
 
     @contextmanager
     def _exclusive(self) -> Generator[None]:

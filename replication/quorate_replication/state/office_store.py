@@ -11,7 +11,9 @@ Rule 4. A lease or an upload lasts from its proposer's clock reading, because th
 Rule 5. An expired lease keeps its holder until somebody else takes it, or needs its room.
 """
 
+from collections import deque
 from collections.abc import Iterable, Iterator, Mapping
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from hashlib import sha256
 from itertools import islice
@@ -28,7 +30,8 @@ from quorate_replication.state.collections import SortedMap, SortedView
 from quorate_replication.state.limits import SnapshotError
 from quorate_replication.state.outcome import Outcome
 
-MAX_STORE_BYTES = 512 << 20
+MAX_STORE_BYTES = 256 << 20
+"""Half the memory of a node under Docker Compose."""
 OVERHEAD_BYTES = 256
 """The memory that a record or a part takes besides its content. It counts towards the quotas."""
 MAX_TOMBSTONES = 100_000
@@ -40,6 +43,7 @@ REMEMBERED_COMMITS = 1000
 PAGE_BYTES = 2 << 20
 SNAPSHOT_CHUNK_BYTES = 32 << 10
 """Part of the snapshot format, because replicas compare digests."""
+_HAS_LENGTH, _MAX_VARINT_BITS = 2, 64  # of protobuf's wire format
 
 
 class Lease(NamedTuple):
@@ -84,13 +88,21 @@ class ChangePage(NamedTuple):
     next_after: int
 
 
+@dataclass(slots=True)
+class _Changes:
+    """A parsed `StoreChanges`. `records` are by id, each as in `ChangePage`."""
+
+    records: dict[bytes, bytes]
+    clear: bool = False
+    public_record: bytes | None = None
+
+
 @dataclass(frozen=True, slots=True)
 class FrozenOfficeStore:
     """An immutable view of the store."""
 
     summary: Summary
     changes: SortedView[bytes]
-    record_count: int
     request_ids: tuple[bytes, ...]
     leases: Mapping[str, Lease]
     uploads: Mapping[bytes, Upload]
@@ -171,7 +183,6 @@ class OfficeStore:
         return FrozenOfficeStore(
             self.summary,
             self._changes.freeze(),
-            len(self._keys) - len(self._tombstones),
             tuple(self._request_ids),
             dict(self.leases),
             dict(self._uploads),
@@ -239,49 +250,40 @@ class OfficeStore:
             return Outcome.LEASE_NOT_HELD
         if command.revision != self.summary.revision:
             return Outcome.REVISION_DIFFERS
-        upload = self._uploads.get(command.request_id)
-        parts = upload.parts if upload else {}
-        if not all(number in parts for number in range(command.parts)):
+        pieces = self._take_parts(command.request_id, command.parts)
+        if pieces is None:
             return Outcome.PARTS_MISSING
-        self._uploads.pop(command.request_id, None)  # also if they turn out to be of no use
-        content = b"".join([*(parts[number] for number in range(command.parts)), command.changes])
-        try:
-            changes = pb.StoreChanges.FromString(content)
-        except DecodeError:
-            return Outcome.MALFORMED
-        return self._commit_changes(command, changes)
+        pieces.append(command.changes)
+        changes = _parse_changes(pieces)
+        return changes if isinstance(changes, Outcome) else self._commit_changes(command, changes)
 
-    def _commit_changes(
-        self, command: pb.CommitRecordsRequest, changes: pb.StoreChanges
-    ) -> Outcome:
-        if len(changes.records) > api.MAX_COMMIT_RECORDS:
-            return Outcome.STORE_FULL
-        values = {record.id: record.value for record in changes.records}
-        if (
-            len(values) < len(changes.records)
-            or not set(map(len, values)) <= {RECORD_ID_BYTES}
-            or max(map(len, values.values()), default=0) > api.MAX_RECORD_BYTES
-            or len(changes.public_record) > api.MAX_PUBLIC_RECORD_BYTES
-        ):
-            return Outcome.MALFORMED
-        replaced = [] if changes.clear else list(filter(None, map(self._keys.get, values)))
-        freed = _size(len(self._changes[key]) - RECORD_ID_BYTES for key in replaced)
-        size = (0 if changes.clear else self.size - freed) + _size(map(len, values.values()))
+    def _take_parts(self, request_id: bytes, count: int) -> deque[bytes] | None:
+        """Remove an upload and return its parts, unless one is missing."""
+        parts = self._uploads.get(request_id, Upload({}, 0)).parts
+        if not all(number in parts for number in range(count)):
+            return None
+        self._uploads.pop(request_id, None)
+        return deque(parts[number] for number in range(count))
+
+    def _commit_changes(self, command: pb.CommitRecordsRequest, changes: _Changes) -> Outcome:
+        records = changes.records
+        replaced = [] if changes.clear else list(filter(None, map(self._keys.get, records)))
+        kept = 0 if changes.clear else self.size - _size(map(self._changes.__getitem__, replaced))
+        size = kept + _size(records.values())
         if size > max(MAX_STORE_BYTES, self.size):
             return Outcome.STORE_FULL
-
         own = self.summary.revision + 1
-        summary = replace(self.summary, revision=own + len(values), head=command.head)
+        summary = replace(self.summary, revision=own + len(records), head=command.head)
         if changes.clear:
             self._changes, self._keys, self._tombstones = SortedMap[bytes](), {}, {}
             summary = replace(summary, horizon=own)
-        if changes.HasField("public_record"):
+        if changes.public_record is not None:
             summary = summary.with_public_record(changes.public_record)
         if command.HasField("recovery_key"):
             summary = replace(summary, recovery_key=command.recovery_key)
         self.summary, self.size = summary, size
         self._remove(replaced)
-        self._append(range(own + 1, summary.revision + 1), list(map(b"".join, values.items())))
+        self._append(range(own + 1, summary.revision + 1), records)
         self._drop_tombstones()
         self._request_ids[command.request_id] = None
         if len(self._request_ids) > REMEMBERED_COMMITS:
@@ -290,11 +292,11 @@ class OfficeStore:
             self._uploads = {}  # they may hold earlier values
         return Outcome.ACCEPTED
 
-    def _append(self, revisions: Iterable[int], changes: list[bytes]) -> None:
+    def _append(self, revisions: Iterable[int], changes: Mapping[bytes, bytes]) -> None:
         keys = list(map(_key, revisions))
-        self._changes.extend(keys, changes)
-        for key, change in zip(keys, changes, strict=True):
-            self._keys[change[:RECORD_ID_BYTES]] = key
+        self._changes.extend(keys, list(changes.values()))
+        self._keys.update(zip(changes, keys, strict=True))
+        for key, change in zip(keys, changes.values(), strict=True):
             if len(change) == RECORD_ID_BYTES:
                 self._tombstones[key] = None
 
@@ -307,7 +309,7 @@ class OfficeStore:
         if (excess := len(self._tombstones) - MAX_TOMBSTONES) > 0:
             oldest = list(islice(self._tombstones, excess))
             for key in oldest:
-                del self._keys[self._changes[key]]
+                del self._keys[self._changes[key]]  # a tombstone is only its id
             self._remove(oldest)
             self.summary = replace(self.summary, horizon=int(oldest[-1], 16))
 
@@ -339,10 +341,11 @@ class OfficeStore:
             raise SnapshotError("snapshot: the store's records are not in sorted order")
         if len(revisions) != len(changes) or min(map(len, changes), default=0) < RECORD_ID_BYTES:
             raise SnapshotError("snapshot: a record of the store is incomplete")
-        self._append(revisions, changes)
-        if len(self._keys) != len(self._changes):
+        by_id = {change[:RECORD_ID_BYTES]: change for change in changes}
+        if len(by_id) < len(changes) or any(map(self._keys.__contains__, by_id)):
             raise SnapshotError("snapshot: the store has a record twice")
-        self.size += _size(len(change) - RECORD_ID_BYTES for change in changes)
+        self._append(revisions, by_id)
+        self.size += _size(changes)
 
 
 def _key(revision: int) -> str:
@@ -350,9 +353,56 @@ def _key(revision: int) -> str:
     return revision.to_bytes(8).hex()
 
 
-def _size(lengths: Iterable[int]) -> int:
-    """Return what values of these lengths count towards the quota. A tombstone is free."""
-    return sum(length + OVERHEAD_BYTES for length in lengths if length)
+def _size(changes: Iterable[bytes]) -> int:
+    """Return what changes count towards the quota. A tombstone is free."""
+    return sum(length + OVERHEAD_BYTES for length in map(len, changes) if length > RECORD_ID_BYTES)
+
+
+def _parse_changes(pieces: deque[bytes]) -> _Changes | Outcome:
+    """Parse a `StoreChanges` that is cut anywhere, or return why it is rejected.
+
+    Each piece is freed once it is parsed. Joining them first would take four times the memory.
+    """
+    changes, count, rest = _Changes({}), 0, b""
+    while pieces:
+        content = rest + pieces.popleft()
+        end = _end_of_whole_fields(content)
+        try:
+            some, rest = pb.StoreChanges.FromString(content[:end]), content[end:]
+        except DecodeError:
+            return Outcome.MALFORMED
+        if (count := count + len(some.records)) > api.MAX_COMMIT_RECORDS:
+            return Outcome.STORE_FULL
+        for record in some.records:
+            record_id, value = record.id, record.value
+            if len(record_id) != RECORD_ID_BYTES or len(value) > api.MAX_RECORD_BYTES:
+                return Outcome.MALFORMED
+            changes.records[record_id] = record_id + value
+        changes.clear |= some.clear
+        if some.HasField("public_record"):
+            changes.public_record = some.public_record
+        if len(rest) > 2 * api.MAX_RECORD_BYTES:
+            break
+    is_too_long = len(changes.public_record or b"") > api.MAX_PUBLIC_RECORD_BYTES
+    return Outcome.MALFORMED if rest or is_too_long or len(changes.records) < count else changes
+
+
+def _end_of_whole_fields(content: bytes) -> int:
+    """Return where the last complete field of a `StoreChanges` ends.
+
+    Each field is a tag of one byte and a varint, which is the value or the length of what follows.
+    """
+    end = 0
+    with suppress(IndexError):
+        while True:
+            at, number, shift = end + 1, 0, 0
+            while content[at] & 0x80 and shift < _MAX_VARINT_BITS:
+                at, number, shift = at + 1, number | (content[at] & 0x7F) << shift, shift + 7
+            at += 1 + (number | content[at] << shift if content[end] & 7 == _HAS_LENGTH else 0)
+            if at > len(content):
+                break
+            end = at
+    return end
 
 
 def _chunks(changes: Iterable[tuple[str, bytes]]) -> Iterator[list[tuple[str, bytes]]]:
