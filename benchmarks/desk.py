@@ -1,9 +1,12 @@
 """How long clicks at the desk take with short and long rolls, and how much memory the desk needs.
 
-    PYTHONPATH=tests .venv/bin/python -P benchmarks/desk.py [--members 500 5000 50000]
+    PYTHONPATH=tests .venv/bin/python -P benchmarks/desk.py [--members 500 5000 50000] [--shared]
 
 Each size has its own node and desk. They take turns in every round, so a busy machine slows all of
 them alike. The first round is not counted in the medians, and is shown by itself.
+
+With `--shared` the offices are replicated. At the end a new desk joins each, and is timed from
+`quorate desk join` to its first page of members.
 """
 
 import argparse
@@ -21,6 +24,7 @@ from pathlib import Path
 
 import httpx2
 
+from quorate_office import sharing
 from support.cluster import LocalCluster
 from support.mail_server import MailServer
 from support.pages.scriptless_officer import DeskPage
@@ -36,23 +40,38 @@ TIMEOUT_S = 600
 class Office(ExitStack):
     """A node and a desk, with a roll, an open election and a meeting in progress."""
 
-    def start(self, members: int) -> "Office":
+    def start(self, members: int, *, shared: bool) -> "Office":
         """Set it up with the command line, and open the desk."""
         self._folder = Path(self.enter_context(tempfile.TemporaryDirectory()))
         self.enter_context(LocalCluster(self._folder / "cluster", nodes=1))
         self._server, self._serial = self.enter_context(MailServer()), count()
         self._proxies = count(1)
         self._set_up(members)
-        command = [sys.executable, "-m", "quorate_web.desk", "--cluster=cluster", "--no-browser"]
+        if shared:
+            sharing.share(self._folder, self._folder / "cluster")
+        self._open(self._folder)
+        return self
+
+    def join(self) -> None:
+        """Open a new desk in an empty folder, and list the members there. It takes the clicks."""
+        folder = Path(self.enter_context(tempfile.TemporaryDirectory()))
+        (file := self._folder / "handover").write_bytes(sharing.handover(self._folder))
+        command = [*QUORATE, "desk", "join", file, f"--cluster={self._folder / 'cluster'}"]
+        subprocess.run(command, cwd=folder, check=True, stdout=subprocess.DEVNULL)
+        self._open(folder)
+        self.get("/roll", "Agnes Family")
+
+    def _open(self, folder: Path) -> None:
+        cluster = f"--cluster={self._folder / 'cluster'}"
+        command = [sys.executable, "-m", "quorate_web.desk", cluster, "--no-browser", "--json"]
         self._desk = self.enter_context(
-            subprocess.Popen([*command, "--json"], cwd=self._folder, stdout=subprocess.PIPE)
+            subprocess.Popen(command, cwd=folder, stdout=subprocess.PIPE)
         )
         self.callback(self._desk.terminate)
         address, _, secret = json.loads(self._desk.stdout.readline())["link"].partition("/#")
         options = {"headers": {"Origin": address}, "follow_redirects": True, "timeout": TIMEOUT_S}
         self._browser = self.enter_context(httpx2.Client(base_url=address, **options))
         self._browser.post("/open", data={"secret": secret}, follow_redirects=False)
-        return self
 
     def _set_up(self, members: int) -> None:
         names = [*(f"{GIVEN[at % len(GIVEN)]} Family{at}" for at in range(1, members)), RARE]
@@ -173,11 +192,15 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--members", type=int, nargs="+", default=[500, 5_000, 50_000])
     parser.add_argument("--rounds", type=int, default=9)
+    parser.add_argument("--shared", action="store_true")
     options = parser.parse_args()
     if options.rounds < 1 or min(options.members) < 2 * MAILS_SENT:
         parser.error(f"it needs at least 1 round and {2 * MAILS_SENT} members")
     with ExitStack() as stack:
-        offices = [stack.enter_context(Office()).start(size) for size in options.members]
+        offices = [
+            stack.enter_context(Office()).start(size, shared=options.shared)
+            for size in options.members
+        ]
         sizes = [f"{size:,}" for size in options.members]
         _print_row("Median in ms, by members", *sizes, "last/first", f"cold {sizes[-1]}")
         _measure(BEFORE_MAIL, offices, options.rounds)
@@ -185,6 +208,10 @@ def main() -> None:
             office.queue_invitations()
         _measure(AFTER_MAIL, offices, options.rounds)
         _print_row("The desk's peak memory in MB", *(f"{it.peak_mb():.0f}" for it in offices))
+        if options.shared:
+            ready_s = (_time_ms(Office.join, it) / 1000 for it in offices)
+            _print_row("A new desk is ready, in s", *(f"{each:.1f}" for each in ready_s))
+            _print_row("Its peak memory in MB", *(f"{it.peak_mb():.0f}" for it in offices))
 
 
 def _measure(clicks: Mapping[str, Click], offices: Sequence[Office], rounds: int) -> None:

@@ -8,6 +8,7 @@ status five times a second: the longest wait is what the import costs everybody 
 
 `--beside` names another checkout with its own `.venv`. It does the same at the same time, so that a
 busy machine slows both alike, and the ratios of this checkout to that one are shown.
+`--shared` replicates the officer's folder first, in this checkout only.
 """
 
 import argparse
@@ -21,7 +22,7 @@ import threading
 import time
 from collections.abc import Callable, Generator, Iterator
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager
+from contextlib import contextmanager, nullcontext
 from pathlib import Path
 
 import httpx2
@@ -46,6 +47,7 @@ def main() -> None:
     parser.add_argument("--nodes", type=int, default=3)
     parser.add_argument("--through", nargs="+", choices=INTERFACES, default=list(INTERFACES))
     parser.add_argument("--beside", type=Path, metavar="DIR")
+    parser.add_argument("--shared", action="store_true")
     parser.add_argument("--json", action="store_true")
     options = parser.parse_args()
     if not options.json:
@@ -53,7 +55,7 @@ def main() -> None:
     for through in options.through:
         with ThreadPoolExecutor() as pool:
             other = pool.submit(_measure_beside, options, through)
-            ours, theirs = dict(_measure(through, options.voters, options.nodes)), other.result()
+            ours, theirs = dict(_measure(through, options)), other.result()
         if options.json:
             print(json.dumps(ours))
             continue
@@ -74,14 +76,16 @@ def _measure_beside(options: argparse.Namespace, through: str) -> dict[str, list
     return json.loads(subprocess.check_output(command, env=environment))
 
 
-def _measure(through: str, voters: int, nodes: int) -> Iterator[tuple[str, list[float]]]:
+def _measure(through: str, options: argparse.Namespace) -> Iterator[tuple[str, list[float]]]:
     rows = (
-        f"{GIVEN[at % 7]} Family{at},m{at}@example.org,{at + 1},members" for at in range(voters)
+        f"{GIVEN[at % 7]} Family{at},m{at}@example.org,{at + 1},members"
+        for at in range(options.voters)
     )
     members = "\n".join(["name,email,member number,group", *rows])
     with (
         tempfile.TemporaryDirectory() as scratch,
-        LocalCluster(Path(scratch) / "cluster", nodes=nodes) as cluster,
+        LocalCluster(Path(scratch) / "cluster", nodes=options.nodes) as cluster,
+        _sharing(Path(scratch)) if options.shared else nullcontext(),
         INTERFACES[through](Path(scratch)) as (run, look),
         ThreadPoolExecutor() as pool,
     ):
@@ -96,6 +100,13 @@ def _measure(through: str, voters: int, nodes: int) -> Iterator[tuple[str, list[
             finally:
                 over.set()
             yield f"{through}, {name}", [time.monotonic() - began, *usage, wait.result()]
+
+
+@contextmanager
+def _sharing(folder: Path) -> Generator[None]:
+    command = [*QUORATE, "desk", "share", "--output=handover"]
+    subprocess.run(command, cwd=folder, check=True, stdout=subprocess.DEVNULL)
+    yield
 
 
 def _longest_wait(cluster: LocalCluster, over: threading.Event) -> float:

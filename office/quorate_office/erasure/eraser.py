@@ -26,13 +26,11 @@ from quorate_client import (
     Unknown,
 )
 from quorate_client.api.erasure import describe_obstacles
-from quorate_client.errors import local_error
 from quorate_client.purging import TIMEOUT_S, wait_for_purge
 from quorate_counting.display import quoted
 from quorate_office.erasure.other_files import Finding, read_heads, search_files
 from quorate_office.erasure.own_files import OwnFiles, Traces, read_people
-from quorate_office.mail.mailer import QUEUE_FOLDER
-from quorate_office.mail.queue import sender_lock
+from quorate_office.mail.ledger import only_sender
 from quorate_office.roll.credentials import lock_code_list, open_codes
 from quorate_office.roll.members import remove_member
 from quorate_proto.signing.confusables import MAX_NAME_BYTES, name_key, tidy
@@ -279,9 +277,8 @@ def _require_no_obstacles(nodes: PlanErasureResponse) -> None:
 def _no_sending(folders: Collection[Path]) -> Generator[None]:
     """Keep senders out: one that has begun would write the person into the queue again."""
     with ExitStack() as locks:
-        if not all(locks.enter_context(sender_lock(each / QUEUE_FOLDER)) for each in folders):
-            problem = "mail is being sent from this folder already; wait until that has ended"
-            raise local_error(problem, code="mail-busy")
+        for folder in folders:
+            locks.enter_context(only_sender(folder))
         yield
 
 

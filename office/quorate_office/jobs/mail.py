@@ -1,27 +1,33 @@
 """Sends mail in jobs while a long-lived program, such as the desk, does other things.
 
-Rule 1. A run for everybody is noted in the store until it ends or is paused. The next program
-        continues the noted runs, so closing it is no pause.
+Rule 1. A run is noted in the store until it ends or is paused. The next program continues the noted
+        runs, so closing it is no pause.
 Rule 2. Runs take turns at the queue's lock, and wait while the cluster does not answer.
-Rule 3. Scheduled reminders begin, and bounces are read, only after `schedule`.
+Rule 3. Scheduled reminders begin, and bounces are read, only after `schedule`, and at one desk.
+Rule 4. A run stays at the desk where it began. Any other desk that has the account's login takes it
+        over once it was left, or once nobody has held the lease "mail" for ABANDONED_S. Only that
+        lease decides who sends, so two desks that take one run do no harm.
 """
 
 import logging
 import time
 from collections.abc import Callable, Collection, Generator
 from contextlib import contextmanager
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from functools import partial
-from itertools import count
 from pathlib import Path
 from threading import Event, RLock
+from typing import NamedTuple, TypeVar
 
 from quorate_client import Client, ElectionState, LocalError, NotDone, QuorateError
-from quorate_common.messages import message_of
-from quorate_office.jobs.runner import Runner
+from quorate_common.messages import Message, message_of
+from quorate_office import sharing
+from quorate_office.jobs.runner import Runner, is_in_service
 from quorate_office.letters.mailing import election_or_meeting
+from quorate_office.mail.ledger import LEASE, TRANSIENT, BusyError
 from quorate_office.mail.mailer import Mailer, Request, describe_reason
-from quorate_office.mail.queue import Kind, MailQueue
+from quorate_office.mail.queue import Kind, MailQueue, new_token
+from quorate_office.mail.runs import Note, Runs
 from quorate_office.mail.sending import Ending, Progress
 from quorate_office.roll.cards import unended_meetings
 
@@ -30,24 +36,35 @@ BOUNCE_POLL_S = 600
 BOUNCE_WINDOW_S = 7 * 86_400
 """Bounces are looked for this long after a batch began."""
 RETRY_S = 2
-_serials = count()
+WATCH_S = 1
+ABANDONED_S = 5
+"""Longer than a sender needs to look at the roll again, which it does without the lease."""
+_WITH_OTHERS = {sharing.State.CURRENT, sharing.State.UNREACHABLE}
 
+T = TypeVar("T")
 log = logging.getLogger(__name__)
 
 
 @dataclass(slots=True)
 class Run:
-    """One request that is being sent, or has ended. `problem` says why it ended early."""
+    """One request that is being sent, or has ended. `id` is that of its note."""
 
     request: Request
+    id: str
     progress: Progress | None = None
-    problem: str = ""
     stop: Event = field(default_factory=Event)
     ended: Event = field(default_factory=Event)
 
 
+class _After(NamedTuple):
+    """Whether a run is over or is left to the next desk, and why it has ended early."""
+
+    is_over: bool
+    problem: str = ""
+
+
 class BackgroundSender:
-    """The runs of one officer's folder. Any thread may use it.
+    """The runs of one officer's folder. Any thread may use it, but no event loop.
 
     Args:
         folder: the officer's folder.
@@ -65,23 +82,22 @@ class BackgroundSender:
     ) -> None:
         self._folder, self._jobs = folder, jobs
         self._connect, self._mailer = connect, mailer
-        self._runs = list[Run]()
+        self._runs = dict[str, Run]()  # replaced as a whole, so that readers need no lock
+        self._unstored_problems = dict[tuple[str, Kind], str]()
         self._lock = RLock()
+        self._has_left_runs = True
+        self._busy_at = time.monotonic()
 
     def start(self, request: Request) -> Run:
         """Begin a run, or return the one that does the same. Raises LocalError."""
+        name, kind, resend = request.election, request.kind, request.resend
         with self._lock:
-            runs = self.runs(request.election, request.kind)
-            for run in runs:
-                if not run.ended.is_set() and run.request.resend == request.resend:
+            for run in self._runs.values():
+                if resend and run.request == request and not run.stop.is_set():
                     return run
-            if not request.resend:
-                self._note(request, is_running=True)
-            run = Run(request)
-            run.stop = self._jobs.start(f"mail:{next(_serials)}", partial(self._work, run)).stop
-            ended = [id(each) for each in runs if each.ended.is_set()]
-            self._runs = [*(each for each in self._runs if id(each) not in ended), run]
-        return run
+            noted = self._change(lambda it: it.add(name, kind, again=request.again, resend=resend))
+            self._unstored_problems.pop((name, kind), None)
+            return self._runs.get(noted) or self._begin(Run(request, noted))
 
     def send_new_codes(self, logins: Collection[str]) -> bool:
         """Start to resend the current invitations that are out. Returns whether there are any.
@@ -103,85 +119,181 @@ class BackgroundSender:
         return bool(requests)
 
     def runs(self, election: str, kind: Kind | None = None) -> list[Run]:
-        """Return an election's runs that are active, or have ended since the last one began."""
-        found = [run for run in self._runs if run.request.election == election]
-        return [run for run in found if kind in {None, run.request.kind}]
+        """Return an election's active runs, here and at other desks. Raises LocalError."""
+        found = self._runs
+        if sharing.status(self._folder).state in _WITH_OTHERS:
+            with self._notes() as notes:
+                found = {each.id: _elsewhere(each) for each in notes.all()} | found
+        of_election = (run for run in found.values() if run.request.election == election)
+        return [run for run in of_election if kind in {None, run.request.kind}]
 
-    def pause(self, election: str, kind: Kind) -> None:
-        """Stop after the current mail, and stay stopped. `start` continues. Raises LocalError."""
+    def problem(self, election: str, kind: Kind) -> str:
+        """Return why a mail's last run has ended early or cannot begin. Raises LocalError."""
+        with self._notes() as notes:
+            return self._unstored_problems.get((election, kind)) or notes.problem(election, kind)
+
+    def pause(self, election: str, kind: Kind) -> list[Run]:
+        """Stop at every desk, and stay stopped. `start` continues. Raises LocalError.
+
+        Returns this desk's runs, which end after the current mail.
+        """
         with self._lock:
-            for run in self.runs(election, kind):
+            mail = election, kind
+            own = [
+                it for it in self._runs.values() if (it.request.election, it.request.kind) == mail
+            ]
+            for run in own:
                 run.stop.set()
-            self._note(Request(election, kind), is_running=False)
+            self._change(lambda notes: notes.pause(election, kind))
+        return own
 
     def schedule(self) -> None:
-        """Start the jobs that continue noted runs, begin reminders and read bounces."""
-        self._jobs.start("interrupted mail", lambda _: self._continue())
-        self._jobs.every("reminders", POLL_S, self._remind)
-        self._jobs.every("bounces", BOUNCE_POLL_S, self._read_bounces)
+        """Start the jobs that continue noted runs, begin reminders and read bounces.
 
-    @contextmanager
-    def running(self) -> Generator[None]:
-        """Call `schedule`. The runner stops the jobs."""
-        self.schedule()
-        yield
+        The last two need `Runner.compete`.
+        """
+        self._jobs.every("noted mail", WATCH_S, self._watch)
+        self._jobs.every("reminders", POLL_S, self._remind, exclusive=True)
+        self._jobs.every("bounces", BOUNCE_POLL_S, self._read_bounces, exclusive=True)
 
-    def _continue(self) -> None:
-        with self._lock:  # a pause comes wholly before or after
-            with MailQueue.open(self._folder, create=False) as queue:
-                noted = queue.runs()
-            for election, kind in noted:
-                self.start(Request(election, kind))
+    def _watch(self) -> None:
+        """Stop the runs that another desk has paused, and continue those that nobody works on."""
+        is_shared, now = sharing.is_shared(self._folder), time.monotonic()
+        if not is_shared and not self._has_left_runs:
+            return
+        may_take = is_in_service(self._folder)
+        if not may_take or sharing.is_leased_elsewhere(self._folder, LEASE):
+            may_take, self._busy_at = False, now
+        with self._lock, self._notes() as notes:  # a pause comes wholly before or after
+            self._has_left_runs = False
+            noted = {each.id: each for each in notes.all()}
+            for gone in self._runs.keys() - noted:
+                self._runs[gone].stop.set()
+            others = [each for each in noted.values() if each.id not in self._runs]
+            if all(each.resume_at > time.time() for each in others):
+                self._busy_at = now
+            for note in others:
+                is_free = note.is_left or now >= self._busy_at + ABANDONED_S
+                if not is_shared or (may_take and is_free and not self._mailer([]).lacks_login()):
+                    self._take(notes, note)
+
+    def _take(self, notes: Runs, note: Note) -> None:
+        voters = notes.voters(note.id)
+        if note.is_resend and not voters:  # they were erased
+            notes.end(note.id)
+        else:
+            self._begin(Run(Request(note.election, note.kind, note.again, voters), note.id))
 
     def _remind(self) -> None:
+        """Note the due reminders. `_watch` sends them, outside the lease of this job."""
         with self._connect() as client:
-            for request in self._mailer([]).due_reminders(client):
-                self.start(request)
+            due = self._mailer([]).due_reminders(client)
+        for request in due:
+            self._change(partial(self._note_reminder, request.election))
+            self._has_left_runs = True
+
+    def _note_reminder(self, election: str, notes: Runs) -> None:
+        with notes.store.transaction():  # another desk may have begun it meanwhile
+            scheduled = MailQueue(notes.store).reminders()
+            if any(name == election and due <= time.time() for name, due in scheduled):
+                run = notes.add(election, Kind.REMINDER, again=True, is_left=True)
+                if problem := self._missing_login(self._mailer([]), []):
+                    notes.leave(run, problem)
 
     def _read_bounces(self) -> None:
         mailer = self._mailer([])
         if any(each.created > time.time() - BOUNCE_WINDOW_S for each in mailer.batches()):
-            mailer.read_bounces()
+            sharing.retrying(mailer.read_bounces)
+
+    def _begin(self, run: Run) -> Run:
+        self._runs = self._runs | {run.id: run}
+        run.stop = self._jobs.start(f"mail:{new_token()}", partial(self._work, run)).stop
+        return run
 
     def _work(self, run: Run, stop: Event) -> None:
         try:
-            while not self._attempt(run, stop) and not stop.wait(RETRY_S):
+            while (after := self._attempt(run, stop)) is None and not stop.wait(RETRY_S):
                 pass
+        except sharing.LeaseLostError:
+            log.warning("mail: another desk has taken over")
+            self._forget(run)
+            return
         except QuorateError as error:
-            run.problem = message_of(error)
+            after = _After(is_over=True, problem=message_of(error))
+        except Exception:
+            log.exception("mail failed")
+            after = _After(is_over=True)
+        try:
+            self._close_note(run, after or _After(is_over=False), stop)
         finally:
-            with self._lock:
-                try:
-                    if not run.request.resend and not stop.is_set():
-                        self._note(run.request, is_running=False)
-                finally:
-                    run.ended.set()
+            self._forget(run)
 
-    def _attempt(self, run: Run, stop: Event) -> bool:
-        """Send until the run ends. Returns false if it must be tried again (rule 2)."""
-        has_begun = run.progress is not None
-        request = replace(run.request, again=False) if has_begun else run.request
+    def _attempt(self, run: Run, stop: Event) -> _After | None:
+        """Send until the run ends. Returns None if it must be tried again (rule 2)."""
 
         def report(progress: Progress) -> None:
             run.progress = progress
 
+        if sharing.is_leased_elsewhere(self._folder, LEASE):
+            return None
         try:
             with self._connect() as client:
-                mailer = self._mailer(list(election_or_meeting(client, request.election).groups))
-                ending = mailer.send(client, request, stop=stop, wait=True, progress=report)
-        except NotDone:
-            return False
-        except LocalError as error:
-            if getattr(message_of(error), "code", "") == "mail-busy":
-                return False
-            raise
-        if ending.ending in {Ending.BLOCKED, Ending.DEFERRED}:
-            run.problem = describe_reason(ending.progress.reason)
-        return True
+                groups = list(election_or_meeting(client, run.request.election).groups)
+                mailer = self._mailer(groups)
+                if problem := self._missing_login(mailer, groups):
+                    return _After(is_over=False, problem=problem)
+                ending, progress, _ = mailer.send(
+                    client, run.request, stop=stop, wait=True, progress=report, run=run.id
+                )
+        except (NotDone, BusyError, *TRANSIENT):
+            return None
+        has_failed = ending in {Ending.BLOCKED, Ending.DEFERRED}
+        problem = describe_reason(progress.reason) if has_failed else ""
+        return _After(is_over=ending != Ending.STOPPED, problem=problem)
 
-    def _note(self, request: Request, *, is_running: bool) -> None:
+    def _missing_login(self, mailer: Mailer, groups: list[str]) -> str:
+        """Return why this desk leaves mail to the others, or an empty string."""
+        if not sharing.is_shared(self._folder) or not mailer.lacks_login(groups):
+            return ""
+        user = mailer.organisation.mail.user
+        problem = f"the mail waits for a desk that has the password or the token command of {user}"
+        return Message(problem, code="mail-waits-for-login", user=user)
+
+    def _close_note(self, run: Run, after: _After, stop: Event) -> None:
+        if not after.is_over and not sharing.is_shared(self._folder):
+            return
+        close = Runs.end if after.is_over else Runs.leave
+        while True:
+            try:
+                self._change(lambda notes: close(notes, run.id, after.problem))
+            except TRANSIENT:
+                if not stop.wait(RETRY_S):
+                    continue
+            except LocalError as error:
+                mail = run.request.election, run.request.kind
+                self._unstored_problems[mail] = after.problem or message_of(error)
+            return
+
+    def _forget(self, run: Run) -> None:
+        with self._lock:
+            self._runs = {key: each for key, each in self._runs.items() if each is not run}
+            self._busy_at = time.monotonic()
+        run.ended.set()
+
+    @contextmanager
+    def _notes(self) -> Generator[Runs]:
+        with MailQueue.open(self._folder, create=False) as queue:
+            yield Runs(queue.store)
+
+    def _change(self, change: Callable[[Runs], T]) -> T:
         with MailQueue.open(self._folder) as queue:
-            queue.note_run(request.election, request.kind, is_running=is_running)
+            return sharing.retrying(lambda: change(Runs(queue.store)))
+
+
+def _elsewhere(note: Note) -> Run:
+    """Return what is known of another desk's run."""
+    resume_at = note.resume_at if note.resume_at > time.time() else 0.0
+    return Run(Request(note.election, note.kind), note.id, Progress(resume_at=resume_at))
 
 
 def _under_way(client: Client) -> list[tuple[str, list[str]]]:

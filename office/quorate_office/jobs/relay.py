@@ -30,4 +30,4 @@ def schedule(
             except QuorateError as error:
                 warnings.warning(f"the trustees' files were not exchanged: {error}")
 
-    return runner.every("trustees", POLL_S, poll)
+    return runner.every("trustees", POLL_S, poll, exclusive=True)

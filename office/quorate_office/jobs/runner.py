@@ -3,19 +3,29 @@
 Rule 1. At most one job of a name runs at a time.
 Rule 2. A job finds its work in the store and the cluster. So after a restart it goes on.
 Rule 3. A job that fails is logged. A periodic one runs again at its next turn.
+Rule 4. Of the desks that share a folder, the one with the lease "jobs" runs the `exclusive` jobs.
+        The lease fences their commits. A desk that is not in service runs none.
 """
 
 import logging
 import time
 from collections.abc import Callable
-from contextvars import copy_context
-from threading import Event, Lock, Thread
+from contextvars import Context, copy_context
+from pathlib import Path
+from threading import Condition, Event, Lock, Thread
 from typing import NamedTuple
 
 from quorate_client import QuorateError
 from quorate_common.logs import once_a_minute
+from quorate_office import sharing
 
 CLOSE_TIMEOUT_S = 5
+LEASE, LEASE_S = "jobs", 15
+POLL_S = 1.0
+OFFER_EVERY_S, OFFER_S = 15, 3 * POLL_S
+"""A desk that cannot do all the work lets go of the lease that often, and for that long."""
+_IN_SERVICE = {sharing.State.LOCAL, sharing.State.CURRENT}
+_MAY_HOLD = {*_IN_SERVICE, sharing.State.UNREACHABLE}
 
 log = logging.getLogger(__name__)
 
@@ -36,6 +46,9 @@ class Runner:
     def __init__(self) -> None:
         self._jobs = dict[str, Job]()
         self._lock, self._is_closed = Lock(), False
+        self._turn = Condition()
+        self._leased: Context | None = None  # in which transactions are fenced
+        self._exclusive_at_work = 0
 
     def start(self, name: str, work: Work) -> Job:
         """Begin a job, or return the running one of that name. It acts for the caller's officer.
@@ -52,14 +65,22 @@ class Runner:
         Thread(target=copy_context().run, args=arguments, name=_kind(name), daemon=True).start()
         return job
 
-    def every(self, name: str, period_s: float, work: Callable[[], object]) -> Job:
-        """Do some work now, and again `period_s` after each end."""
+    def every(
+        self, name: str, period_s: float, work: Callable[[], object], *, exclusive: bool = False
+    ) -> Job:
+        """Do some work now, and again `period_s` after each end.
+
+        `exclusive` work waits until `compete` has the lease.
+        """
         warnings = once_a_minute(__name__)
 
         def repeat(stop: Event) -> None:
             while not stop.is_set():
                 try:
-                    work()
+                    if exclusive:
+                        self._when_leased(work, stop)
+                    else:
+                        work()
                 except QuorateError as error:
                     warnings.warning(f"{_kind(name)}: {error}")
                 except Exception:
@@ -67,6 +88,69 @@ class Runner:
                 stop.wait(period_s)
 
         return self.start(name, repeat)
+
+    def compete(self, folder: Path, is_able: Callable[[], bool] = lambda: True) -> None:
+        """Try to get the lease of a folder's exclusive jobs, until the runner is closed.
+
+        While `is_able` is false, the other desks get a chance to take it now and then.
+        """
+        warnings = once_a_minute(__name__)
+
+        def keep(stop: Event) -> None:
+            while not stop.is_set():
+                pause_s = POLL_S
+                try:
+                    if is_in_service(folder) and not sharing.is_leased_elsewhere(folder, LEASE):
+                        pause_s = self._hold(folder, is_able, stop)
+                except QuorateError as error:
+                    warnings.warning(f"{LEASE}: {error}")
+                except Exception:
+                    log.exception("%s failed", LEASE)
+                stop.wait(pause_s)
+
+        self.start(LEASE, keep)
+
+    def _hold(self, folder: Path, is_able: Callable[[], bool], stop: Event) -> float:
+        """Take the lease, and keep it while this desk should. Returns the pause after that."""
+        was_shared, offer_at = sharing.is_shared(folder), time.monotonic() + OFFER_EVERY_S
+        with sharing.lease(folder, LEASE, duration_s=LEASE_S) as lease:
+            if lease is None:
+                return POLL_S
+            try:
+                while not lease.is_lost and sharing.is_shared(folder) == was_shared:
+                    self._set_leased(copy_context() if is_in_service(folder) else None)
+                    if stop.wait(POLL_S) or sharing.status(folder).state not in _MAY_HOLD:
+                        break
+                    if was_shared and time.monotonic() >= offer_at:
+                        if not is_able():
+                            return OFFER_S
+                        offer_at = time.monotonic() + OFFER_EVERY_S
+            finally:
+                self._set_leased(None)
+                with self._turn:  # a mail that is on its way must still be noted
+                    self._turn.wait_for(lambda: not self._exclusive_at_work, CLOSE_TIMEOUT_S - 1)
+        return 0
+
+    def _set_leased(self, context: Context | None) -> None:
+        with self._turn:
+            was_leased, self._leased = self._leased is not None, context
+            if not was_leased:
+                self._turn.notify_all()
+
+    def _when_leased(self, work: Callable[[], object], stop: Event) -> None:
+        with self._turn:
+            while self._leased is None and not stop.is_set():
+                self._turn.wait()
+            if self._leased is None or stop.is_set():
+                return
+            context = self._leased.copy()
+            self._exclusive_at_work += 1
+        try:
+            context.run(work)
+        finally:
+            with self._turn:
+                self._exclusive_at_work -= 1
+                self._turn.notify_all()
 
     def find(self, name: str) -> Job | None:
         """Return the running job of a name."""
@@ -78,6 +162,8 @@ class Runner:
             self._is_closed, jobs = True, list(self._jobs.values())
         for job in jobs:
             job.stop.set()
+        with self._turn:
+            self._turn.notify_all()
         deadline = time.monotonic() + CLOSE_TIMEOUT_S
         for job in jobs:
             job.ended.wait(max(0.0, deadline - time.monotonic()))
@@ -93,6 +179,11 @@ class Runner:
             with self._lock:
                 del self._jobs[name]
             job.ended.set()
+
+
+def is_in_service(folder: Path) -> bool:
+    """Return whether a desk may act by itself: its folder is not shared, or is up to date."""
+    return sharing.status(folder).state in _IN_SERVICE
 
 
 def _kind(name: str) -> str:

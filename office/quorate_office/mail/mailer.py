@@ -3,10 +3,10 @@
 import time
 from collections import Counter
 from collections.abc import Callable, Collection, Generator, Iterable, Sequence
-from contextlib import closing, contextmanager
+from contextlib import closing, contextmanager, suppress
 from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
-from functools import cache
+from functools import cache, partial
 from pathlib import Path
 from threading import Event
 from typing import NamedTuple
@@ -16,6 +16,7 @@ from quorate_client.errors import LocalError, local_error
 from quorate_common.address import is_local_url
 from quorate_common.messages import Message, message_of
 from quorate_common.sample_members import is_practice
+from quorate_office import sharing
 from quorate_office.letters.mailing import LetterElection, election_or_meeting
 from quorate_office.letters.recipients import AddressBook
 from quorate_office.letters.wording import Wording
@@ -28,6 +29,16 @@ from quorate_office.mail.audience import (
 )
 from quorate_office.mail.bounces import check_imap, read_bounces, unreadable
 from quorate_office.mail.compose import Composer, Words
+from quorate_office.mail.ledger import (
+    LEASE,
+    TRANSIENT,
+    BusyError,
+    ClaimingLedger,
+    Ledger,
+    PausedError,
+    only_sender,
+)
+from quorate_office.mail.ledger import QUEUE_FOLDER as QUEUE_FOLDER  # noqa: PLC0414 - its released path
 from quorate_office.mail.login import Login
 from quorate_office.mail.message import Mail, Sender, encode, logo_part
 from quorate_office.mail.outbox import Outbox
@@ -48,6 +59,7 @@ from quorate_office.mail.queue import (
     sender_lock,
 )
 from quorate_office.mail.replies import Outcome
+from quorate_office.mail.runs import Runs
 from quorate_office.mail.sending import Ending, Progress, SendLoop, Transport
 from quorate_office.mail.smtp import SmtpTransport
 from quorate_office.mail_account import MailAccount, SettingError, parse_email
@@ -58,13 +70,12 @@ from quorate_office.roll.renewal import check_renewal, renew_codes
 from quorate_office.store.database import STORE_FILE
 from quorate_proto.v1.election_pb2 import Election
 
-QUEUE_FOLDER = "mail"
 MAX_REMINDERS = 10
 REPLAN_S = 300
 """How often a long run looks again at the election, the roll and who has voted."""
 LONG_PAUSES_S = (300, 900, 3600, 4 * 3600)
 """With `wait`: the pauses after the server has deferred mail for a minute."""
-_LOCK_POLL_S = 10
+_LOCK_POLL_S = 2
 _PRACTICE_ACCOUNT = MailAccount(sender="practice@example.invalid")
 _SAMPLE_CODE = "X" * 26
 
@@ -147,10 +158,6 @@ class _Voters(NamedTuple):
     book: AddressBook
 
 
-class _BusyError(LocalError):
-    """Another sender holds the lock."""
-
-
 class Mailer:
     """The mail of an officer's folder. Any thread may use it. Every method raises LocalError.
 
@@ -197,7 +204,7 @@ class Mailer:
             plan = self._plan(queue, request, audience, unseen=unseen)
         return _checked(client, plan)
 
-    def send(
+    def send(  # noqa: PLR0913 - how to send
         self,
         client: Client,
         request: Request,
@@ -205,6 +212,7 @@ class Mailer:
         stop: Event | None = None,
         wait: bool = False,
         progress: Callable[[Progress], None] = lambda _: None,
+        run: str = "",
     ) -> Report:
         """Send a mail to all who have not had it. After any interruption, call it again.
 
@@ -214,6 +222,7 @@ class Mailer:
             stop: set it from another thread to end the run after the current mail.
             wait: also wait for hours, if the daily limit or the server demands it.
             progress: called after every attempt, in this thread.
+            run: the id of its note in `Runs`. It goes on where that stands, and stops without it.
         """
         voters = self._voters(client, request)
         transport, pauses = self._transport(voters.audience.election), iter(LONG_PAUSES_S)
@@ -225,18 +234,21 @@ class Mailer:
         with closing(transport):
             while True:
                 try:
-                    ending, batch = self._send_for_a_while(loop, request, voters, batch)
-                    resume_at = 0.0
-                except _BusyError:
+                    ending, batch = self._send_for_a_while(loop, request, voters, batch, run)
+                except (BusyError, *TRANSIENT):  # in our pause, or while we looked again
                     if batch is None:
                         raise
-                    ending, resume_at = None, time.time() + _LOCK_POLL_S  # it began in our pause
+                    ending = None if loop.wait(_LOCK_POLL_S) else Ending.STOPPED
+                resume_at = 0.0
                 if wait and ending == Ending.DAILY_LIMIT:
                     resume_at = loop.progress.resume_at
                 elif wait and ending == Ending.DEFERRED and (pause_s := next(pauses, 0)):
                     resume_at = time.time() + pause_s
                 elif ending is not None:
                     return Report(ending, loop.progress, batch)
+                if run and resume_at:
+                    with suppress(*TRANSIENT), MailQueue.open(self._folder) as queue:
+                        sharing.retrying(partial(Runs(queue.store).rest, run, resume_at))
                 if not loop.pause(resume_at):
                     return Report(Ending.STOPPED, loop.progress, batch)
                 voters = self._refreshed(client, request, voters)
@@ -248,6 +260,13 @@ class Mailer:
     def has_account(self, groups: Sequence[str]) -> bool:
         """Return whether there is a way to send mail to these groups. A practice needs none."""
         return is_practice(groups) or self.organisation.mail.is_set_up
+
+    def lacks_login(self, groups: Sequence[str] = ()) -> bool:
+        """Return whether the account needs a password or a token command that is not here."""
+        account = self.organisation.mail
+        if is_practice(groups) or not account.user or account.token_command:
+            return False
+        return not self._login().password
 
     def has_local_links(self, groups: Sequence[str]) -> bool:
         """Return whether real members would get links that only this machine can open."""
@@ -314,8 +333,11 @@ class Mailer:
         """
         name = election.name if isinstance(election, Election) else election
         with MailQueue.open(self._folder, create=False) as queue:
-            self._recover_if_idle(queue, name)
+            is_abandoned = self._is_abandoned(queue, name)
             found = queue.batches(name)
+        for batch in found:
+            if is_abandoned and State.SENDING in batch.counts:
+                batch.counts[State.UNKNOWN] += batch.counts.pop(State.SENDING)
         if isinstance(election, Election):
             return [batch for batch in found if batch.identity in {"", identity_of(election)}]
         return found
@@ -323,14 +345,14 @@ class Mailer:
     def deliveries(self, batch: int) -> list[Delivery]:
         """Return the state of each voter's mail in a batch."""
         with MailQueue.open(self._folder, create=False) as queue:
-            return queue.deliveries(batch)
+            return self._as_shown(queue, queue.deliveries(batch))
 
     def listing(self, batch: int, search: Search, summary: Plan | None = None) -> Listing:
         """Return a page of a batch: as it is stored, or as its `summary` would change it."""
         with MailQueue.open(self._folder, create=False) as queue:
-            if summary is None:
-                return queue.listing(batch, search)
-            return queue.listing(batch, search, summary.audience.only or (), summary.deliveries)
+            changes = (summary.audience.only or (), summary.deliveries) if summary else ((), ())
+            rows, total = queue.listing(batch, search, *changes)
+            return Listing(self._as_shown(queue, rows), total)
 
     def find_voter(self, client: Client, typed: str) -> str:
         """Return the login id of the one listed voter with this login id, name or address."""
@@ -511,7 +533,7 @@ class Mailer:
             return _Voters(replace(audience, letters=letters), book)
 
     def _renew_codes(self, client: Client, request: Request) -> None:
-        with self._locked():
+        with only_sender(self._folder):
             plan = self.summary(client, request)
             if plan.renews_codes:
                 election = plan.audience.election
@@ -554,26 +576,18 @@ class Mailer:
         )
 
     def _send_for_a_while(
-        self, loop: SendLoop, request: Request, voters: _Voters, batch: int | None
+        self, loop: SendLoop, request: Request, voters: _Voters, batch: int | None, run: str
     ) -> tuple[Ending | None, int]:
         """Store the plan and send, for REPLAN_S at most. Returns the ending and the batch."""
         audience, book = voters
-        election, kind = audience.election, request.kind
-        with self._locked(), MailQueue.open(self._folder) as queue:
-            now = time.time()
-            queue.recover(now)
-            plan = self._plan(queue, request, audience, batch)
-            if request.words is not None:
-                queue.set_words(election.name, kind, request.words.subject, request.words.text)
-            stored = queue.save(
-                plan.batch,
-                plan.deliveries,
-                election=election.name,
-                kind=kind,
-                identity=audience.identity,
-                now=now,
-                only=audience.only,
-            )
+        election, is_shared = audience.election, sharing.is_shared(self._folder)
+        with only_sender(self._folder), MailQueue.open(self._folder) as queue:
+            try:
+                plan, stored = sharing.retrying(
+                    partial(self._save_plan, queue, request, audience, batch, run)
+                )
+            except PausedError:
+                return Ending.STOPPED, batch or 0
             if plan.batch is None:  # so that the first summary is quick too
                 Planner(queue, request, audience).differing(book, stored)
             letters = {letter.name: letter for letter in audience.letters}
@@ -585,27 +599,64 @@ class Mailer:
                 mail = plan.composer.compose(letter, parse_email(delivery.address))
                 return mail.to, encode(mail, sender, delivery.token, plan.composer.language)
 
-            pacer = Pacer(account, queue.handovers(now, account.daily_limit or 1))
+            ledger = Ledger(queue, is_shared=is_shared)
+            if is_shared and not plan.is_practice:
+                ledger = ClaimingLedger(queue, run, loop.wait)
+            pacer = Pacer(account, queue.handovers(time.time(), account.daily_limit or 1))
             until, sent = time.time() + REPLAN_S, queue.counts(stored)[State.SENT]
             ending = loop.run(
-                queue, plan.pending, write=write, pacer=pacer, until=until, already_sent=sent
+                ledger, plan.pending, write=write, pacer=pacer, until=until, already_sent=sent
             )
             return ending, stored
 
-    @contextmanager
-    def _locked(self) -> Generator[None]:
-        with sender_lock(self._queue_folder) as is_free:
-            if not is_free:
-                problem = "mail is being sent from this folder already; wait until that has ended"
-                raise _BusyError(Message(problem, code="mail-busy"))
-            yield
+    def _save_plan(
+        self, queue: MailQueue, request: Request, audience: Audience, batch: int | None, run: str
+    ) -> tuple[Plan, int]:
+        """Plan and store the batch. Call it as the only sender. Raises PausedError too."""
+        name, kind, now, runs = audience.election.name, request.kind, time.time(), Runs(queue.store)
+        queue.recover(now)
+        if (note := runs.find(run)) is None and run:
+            raise PausedError
+        if note is not None and note.has_begun and batch is None:
+            batches = Planner(queue, request, audience).batches
+            batch = max((each.id for each in batches if each.kind == kind), default=None)
+        plan = self._plan(queue, request, audience, batch)
+        if request.words is not None:
+            queue.set_words(name, kind, request.words.subject, request.words.text)
 
-    def _recover_if_idle(self, queue: MailQueue, election: str | None) -> None:
-        """Show a mail as UNKNOWN, not as SENDING, once its sender has died."""
-        if any(batch.counts[State.SENDING] for batch in queue.batches(election)):
-            with sender_lock(self._queue_folder, timeout_s=0) as is_free:
-                if is_free:
-                    queue.recover(time.time())
+        def begin() -> None:
+            runs.begin(run)
+            runs.set_problem(name, kind, "")
+
+        stored = queue.save(
+            plan.batch,
+            plan.deliveries,
+            election=name,
+            kind=kind,
+            identity=audience.identity,
+            now=now,
+            only=audience.only,
+            also=begin,
+        )
+        return plan, stored
+
+    def _is_abandoned(self, queue: MailQueue, election: str | None = None) -> bool:
+        """Return whether some mail is SENDING, although its sender has died.
+
+        It then shows as UNKNOWN. Only the next sender stores that, so readers need no majority.
+        """
+        is_sending = any(batch.counts[State.SENDING] for batch in queue.batches(election))
+        if not is_sending or sharing.is_leased_elsewhere(self._folder, LEASE):
+            return False
+        with sender_lock(self._queue_folder, timeout_s=0) as is_free:
+            return is_free
+
+    def _as_shown(self, queue: MailQueue, rows: Sequence[Delivery]) -> list[Delivery]:
+        if all(each.state != State.SENDING for each in rows) or not self._is_abandoned(queue):
+            return [*rows]
+        return [
+            of._replace(state=State.UNKNOWN) if of.state == State.SENDING else of for of in rows
+        ]
 
     def _account(self, election: LetterElection | None) -> MailAccount:
         is_kept = election is not None and is_practice(election.groups)

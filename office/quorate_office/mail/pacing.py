@@ -2,6 +2,7 @@
 
 from collections import deque
 from collections.abc import Iterable
+from math import inf
 
 from quorate_office.mail.queue import DAY_S
 from quorate_office.mail_account import MailAccount, parse_server
@@ -28,10 +29,18 @@ class Pacer:
         """Return the earliest time for the next attempt, by the rate."""
         return self._last + self._interval_s
 
-    def limit_allows_at(self) -> float:
-        """Return the earliest time for the next mail, by the daily limit."""
-        is_reached = 0 < self._limit <= len(self._recent)
-        return self._recent[-self._limit] + DAY_S if is_reached else 0.0
+    def limit_allows_at(self, later: int = 0) -> float:
+        """Return the earliest time for the next mail, or a `later` one, by the daily limit."""
+        if 0 < self._limit <= later:
+            return inf
+        is_reached = 0 < self._limit <= len(self._recent) + later
+        return self._recent[later - self._limit] + DAY_S if is_reached else 0.0
+
+    def allows_within(self, span_s: float, wanted: int, now: float) -> int:
+        """Return how many of `wanted` mails may go in a span that begins with one of them."""
+        if self._interval_s:
+            wanted = min(wanted, 1 + int(span_s / self._interval_s))
+        return next((n for n in range(1, wanted) if self.limit_allows_at(n) > now), wanted)
 
     def record(self, at: float, *, handed_over: bool) -> None:
         """Count an attempt."""

@@ -7,7 +7,7 @@ Rule 1. SENDING is synced to disk before a mail's body leaves. If the process di
 Rule 2. A delivery is keyed by the voter's login id, so a corrected name repeats nothing. A new
         address or a new code does make a new mail.
 Rule 3. The queue holds no codes, only a short hash that shows when one has changed.
-Rule 4. One sender at a time holds the lock. Anyone may read meanwhile.
+Rule 4. One sender at a time holds the lock; see `ledger`. Anyone may read meanwhile.
 Rule 5. The store copies an earlier release's queue when it is created. That file stays, and is
         opened again only to erase from it.
 """
@@ -17,7 +17,7 @@ import os
 import secrets
 import sqlite3
 from collections import Counter
-from collections.abc import Collection, Generator, Iterable, Sequence
+from collections.abc import Callable, Collection, Generator, Iterable, Sequence
 from contextlib import closing, contextmanager
 from enum import StrEnum
 from pathlib import Path
@@ -278,11 +278,13 @@ class MailQueue:
         identity: str,
         now: float,
         only: Collection[str] | None = None,
+        also: Callable[[], None] = lambda: None,
     ) -> int:
         """Replace a batch's deliveries, or those to `only`, and return its id. None begins a batch.
 
         A new batch ends the earlier ones of its kind. It also drops the batches of an earlier
         election of the same name, and a new reminder takes those that are due off the schedule.
+        `also` is called in the same transaction.
         """
         former = {each.voter: each for each in self.deliveries(batch or 0, only)}
         changed = [each for each in deliveries if former.pop(each.voter, None) != each]
@@ -312,6 +314,7 @@ class MailQueue:
             database.executemany(
                 _UPSERT, ((batch, *each, *row) for each, row in zip(changed, rows, strict=True))
             )
+            also()
         return batch or 0
 
     def begin_sending(self, token: str, now: float) -> None:
@@ -337,6 +340,27 @@ class MailQueue:
                     "DELETE FROM mail_handovers "
                     "WHERE rowid = (SELECT max(rowid) FROM mail_handovers)"
                 )
+
+    def claim(self, tokens: Iterable[str], handovers: Iterable[float]) -> None:
+        """Like `begin_sending`, for several mails that are about to be tried."""
+        with self.store.transaction() as database:
+            update = "UPDATE mail_deliveries SET state = ?, category = ? WHERE token = ?"
+            sending = State.SENDING, CATEGORY_OF[State.SENDING]
+            database.executemany(update, ((*sending, token) for token in tokens))
+            database.executemany("INSERT INTO mail_handovers VALUES (?)", zip(handovers))
+
+    def record(self, deliveries: Iterable[Delivery], *, refunded: Iterable[float]) -> None:
+        """Record where claimed mails stand, and take some handovers off the daily limit again."""
+        with self.store.transaction() as database:
+            database.executemany(
+                "UPDATE mail_deliveries SET state = ?, category = ?, reply = ?, attempts = ?, "
+                "changed = ? WHERE token = ?",
+                (
+                    (of.state, CATEGORY_OF[of.state], of.reply, of.attempts, of.changed, of.token)
+                    for of in deliveries
+                ),
+            )
+            database.executemany("DELETE FROM mail_handovers WHERE at = ?", zip(refunded))
 
     def recover(self, now: float) -> None:
         """Clean up after a sender that died. Call it with the lock."""
@@ -414,25 +438,12 @@ class MailQueue:
             for due in times:
                 database.execute("REPLACE INTO mail_reminders VALUES (?, ?)", (election, due))
 
-    def runs(self) -> list[tuple[str, Kind]]:
-        """Return the election and kind of each run that a desk is to continue, oldest first."""
-        rows = self.store.query("SELECT election, kind FROM mail_runs ORDER BY rowid")
-        return [(election, Kind(kind)) for election, kind in rows if kind in set(Kind)]
-
-    def note_run(self, election: str, kind: Kind, *, is_running: bool) -> None:
-        """Record whether a desk is to continue a run."""
-        with self.store.transaction() as database:
-            database.execute(
-                "REPLACE INTO mail_runs VALUES (?, ?)"
-                if is_running
-                else "DELETE FROM mail_runs WHERE election = ? AND kind = ?",
-                (election, kind),
-            )
-
     def forget(self, election: str) -> None:
         """Erase all that the queue has about an election, including the addresses."""
         with self.store.transaction() as database:
-            for table in ("batches", "words", "reminders", "runs", "marks"):
+            runs = "SELECT id FROM mail_runs WHERE election = ?"
+            database.execute(f"DELETE FROM mail_resends WHERE run IN ({runs})", (election,))
+            for table in ("batches", "words", "reminders", "runs", "problems", "marks"):
                 database.execute(f"DELETE FROM mail_{table} WHERE election = ?", (election,))
         self.store.scrub()
         with open_queue((self.store.folder / RELEASED_QUEUE).parent) as released:

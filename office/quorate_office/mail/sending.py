@@ -15,12 +15,15 @@ Rule 6. Without a login, a server still takes mail for its own domain. So denied
 import time
 from collections import Counter, deque
 from collections.abc import Callable, Iterable
+from contextlib import suppress
 from enum import StrEnum
 from threading import Event
 from typing import Any, NamedTuple, Protocol
 
+from quorate_client.errors import LocalError
+from quorate_office.mail.ledger import CLAIM_S, Ledger, PausedError
 from quorate_office.mail.pacing import Pacer
-from quorate_office.mail.queue import Delivery, MailQueue, State
+from quorate_office.mail.queue import Delivery, State
 from quorate_office.mail.replies import Attempt, Outcome, denies_relaying, finds_no_recipient, names
 
 RETRY_PAUSES_S = (1, 2, 4, 8, 15, 30)
@@ -110,7 +113,7 @@ class SendLoop:
 
     def run(  # noqa: PLR0913 - the parts of a plan
         self,
-        queue: MailQueue,
+        ledger: Ledger,
         deliveries: Iterable[Delivery],
         *,
         write: Write,
@@ -128,15 +131,27 @@ class SendLoop:
         pending = deque(each for each in ordered if self._may_repeat(each))
         self._sent_in_batch, self._held, self._not_found = already_sent, {}, {}
         self._unrelayed.clear()
-        ending = self._send_all(queue, pending, write, pacer, until)
-        if ending not in {Ending.DONE, Ending.DEFERRED}:
-            return ending
+        try:
+            ending = self._send_all(ledger, pending, write, pacer, until)
+            if ending in {Ending.DONE, Ending.DEFERRED}:
+                ending = self._conclude(ledger)
+            ledger.settle()
+        except PausedError:
+            return Ending.STOPPED
+        except BaseException:
+            with suppress(LocalError, PausedError):
+                ledger.settle(may_wait=False)
+            raise
+        return ending
+
+    def _conclude(self, ledger: Ledger) -> Ending:
+        """Judge the doubtful addresses, once every mail has been tried."""
         if len(self._not_found) <= self._sent_in_batch:
-            self._refuse(queue, self._not_found)
+            self._refuse(ledger, self._not_found)
         if len(self._unrelayed) <= min(_MAX_WRONG_ADDRESSES, self._sent_in_batch):
-            self._refuse(queue, self._unrelayed)
+            self._refuse(ledger, self._unrelayed)
         if self._are_addresses_at_fault():
-            self._refuse(queue, self._held)
+            self._refuse(ledger, self._held)
         if unexplained := self._held or self._unrelayed:
             self._update(reason=next(iter(unexplained.values())).reply)
             return Ending.BLOCKED
@@ -144,7 +159,7 @@ class SendLoop:
 
     def _send_all(  # noqa: C901 - rules 1 to 3, in one place
         self,
-        queue: MailQueue,
+        ledger: Ledger,
         pending: deque[Delivery],
         write: Write,
         pacer: Pacer,
@@ -157,12 +172,17 @@ class SendLoop:
                 if (allowed := pacer.limit_allows_at()) > time.time():
                     self._update(resume_at=allowed)
                     return Ending.DAILY_LIMIT
+                if pacer.rate_allows_at() > time.time() + CLAIM_S:
+                    ledger.settle()
                 if self._stop.wait(max(pacer.rate_allows_at() - time.time(), 0)):
                     return Ending.STOPPED
                 is_due = time.time() >= until and not self._held and outcome != Outcome.REJECTED
-                if is_due or (mail := write(delivery := pending.popleft())) is None:
+                if is_due or ledger.is_stale:
                     return None
-                outcome = self._attempt(queue, delivery, *mail, pacer)
+                ledger.prepare(pending, pacer)
+                if (mail := write(delivery := pending.popleft())) is None:
+                    return None
+                outcome = self._attempt(ledger, delivery, *mail, pacer)
                 doubtful = len(self._held) + len(self._unrelayed)
                 if outcome == Outcome.BLOCKED or doubtful >= MAX_REFUSALS_IN_A_ROW:
                     return Ending.BLOCKED
@@ -175,9 +195,14 @@ class SendLoop:
                 if outcome != Outcome.DEFERRED or deferrals >= MAX_DEFERRALS_IN_A_ROW:
                     break
             self._fruitless_passes = 0 if settled else self._fruitless_passes + 1
-            if pending and not settled and (ending := self._back_off()):
+            if pending and not settled and (ending := self._back_off(ledger)):
                 return ending
         return Ending.DONE
+
+    def wait(self, seconds: float) -> bool:
+        """Wait for the cluster or another sender. Returns false if the run is stopped meanwhile."""
+        self._transport.close()
+        return not self._stop.wait(seconds)
 
     def pause(self, until: float) -> bool:
         """Wait without a connection. Returns false if the run is stopped meanwhile."""
@@ -187,7 +212,8 @@ class SendLoop:
         self._update(resume_at=0.0)
         return not is_stopped
 
-    def _back_off(self) -> Ending | None:
+    def _back_off(self, ledger: Ledger) -> Ending | None:
+        ledger.settle()
         if self._fruitless_passes > len(RETRY_PAUSES_S):
             self._fruitless_passes = 0
             return Ending.DEFERRED
@@ -195,14 +221,14 @@ class SendLoop:
         return None if self.pause(time.time() + pause_s) else Ending.STOPPED
 
     def _attempt(
-        self, queue: MailQueue, delivery: Delivery, recipient: str, content: bytes, pacer: Pacer
+        self, ledger: Ledger, delivery: Delivery, recipient: str, content: bytes, pacer: Pacer
     ) -> Outcome:
         began, has_left = time.time(), False
 
         def before_body() -> None:
             nonlocal began, has_left
             began, has_left = time.time(), True
-            queue.begin_sending(delivery.token, began)
+            ledger.begin(delivery, began)
 
         outcome, reply = attempt = self._transport.send(recipient, content, before_body)
         if outcome == Outcome.REFUSED and not self._sent_in_batch:
@@ -211,7 +237,7 @@ class SendLoop:
         pacer.record(began, handed_over=handed_over)
         own_reply = "" if _STATES[outcome] == State.WAITING else reply  # no fault of the voter
         refund = has_left and not handed_over
-        queue.finish(delivery.token, _STATES[outcome], own_reply, time.time(), refund=refund)
+        ledger.finish(delivery, _STATES[outcome], own_reply, refund=refund)
         self._unknown[delivery.token] += outcome == Outcome.UNKNOWN
         self._not_found.pop(delivery, None)
         if outcome == Outcome.REJECTED:
@@ -223,7 +249,7 @@ class SendLoop:
         if outcome == Outcome.SENT:
             self._update(sent=sent + 1, left=left - 1)
             self._sent_in_batch += 1
-            self._refuse(queue, self._held)
+            self._refuse(ledger, self._held)
         elif outcome == Outcome.REFUSED:
             self._update(refused=refused + 1, left=left - 1)
         else:
@@ -238,11 +264,11 @@ class SendLoop:
         are_clear = all(each.outcome == Outcome.REFUSED for each in held.values())
         return are_clear and len(held) <= _MAX_WRONG_ADDRESSES
 
-    def _refuse(self, queue: MailQueue, attempts: dict[Delivery, Attempt]) -> None:
+    def _refuse(self, ledger: Ledger, attempts: dict[Delivery, Attempt]) -> None:
         """Mark the addresses as refused, and empty `attempts`."""
         while attempts:
             delivery, attempt = attempts.popitem()
-            queue.mark_refused(delivery.token, attempt.reply)
+            ledger.refuse(delivery, attempt.reply)
             self._update(refused=self.progress.refused + 1, left=self.progress.left - 1)
 
     def _may_repeat(self, delivery: Delivery) -> bool:

@@ -28,12 +28,14 @@ from quorate_client.errors import local_error
 from quorate_client.files.io import read_file
 from quorate_office.letters.mailing import parse_root_url
 from quorate_office.mail import Mailer
+from quorate_office.mail.ledger import TRANSIENT
 from quorate_office.mail_account import parse_email
 from quorate_office.relay.links import Contact, Contacts
 from quorate_office.relay.turn_mail import compose_turn
 from quorate_office.relay.turns import OpeningState, Task, Turn, read_losses, setup_turns
 from quorate_office.sealed import actions, setups
 from quorate_office.sealed.setup_folder import SetupFolder, Step, delete_document, setup_status
+from quorate_office.sharing import LeaseLostError
 from quorate_proto.v1.relay_pb2 import GetRelayResponse, RelayedFile
 from quorate_record.formats.definition import format_fingerprint
 from quorate_record.trustees.files import MAX_BYTES, Accepted, Checked, Draft, PublicKeys
@@ -333,6 +335,8 @@ class TrusteeRelay:
                     mailer.send_one(
                         compose_turn(mailer.organisation, draft.title, turn, contact.email, link)
                     )
+                except (*TRANSIENT, LeaseLostError):  # no fault of the mail
+                    raise
                 except LocalError as error:
                     contact.problem, contact.retry_at = str(error), time.time() + RETRY_S
                 else:

@@ -3,9 +3,10 @@
 from collections.abc import Generator
 from contextlib import closing, contextmanager
 
+from quorate_office import sharing
 from quorate_office.jobs import code_list, keys
 from quorate_web.desk.elections import relay_state, turnout
-from quorate_web.desk.mail.mail_state import sender_of
+from quorate_web.desk.mail.mail_state import mailer_for, sender_of
 from quorate_web.desk.meetings import secret_count
 from quorate_web.desk.state import DeskSite
 
@@ -13,7 +14,9 @@ from quorate_web.desk.state import DeskSite
 @contextmanager
 def running(desk: DeskSite) -> Generator[None]:
     """Run the periodic jobs while the context lasts, and then stop every job."""
-    with closing(desk.state.jobs), sender_of(desk).running():
+    with sharing.following(desk.folder, desk.settings.cluster), closing(desk.state.jobs):
+        desk.state.jobs.compete(desk.folder, lambda: not mailer_for(desk).lacks_login())
+        sender_of(desk).schedule()
         code_list.schedule(desk.state.jobs, desk.letters, desk.connect)
         relay_state.schedule(desk)
         keys.schedule(desk.state.jobs, desk.folder, desk.connect)

@@ -43,7 +43,10 @@ def _create(database: sqlite3.Connection, folder: Path) -> None:
 
 
 def _add_tables(database: sqlite3.Connection, _: Path) -> None:
+    runs = database.execute("SELECT election, kind FROM mail_runs ORDER BY rowid").fetchall()
+    database.execute("DROP TABLE mail_runs")  # it has got more columns
     create_tables(database)
+    database.executemany(mail.NOTE_RUN, runs)
 
 
 MIGRATIONS: tuple[Callable[[sqlite3.Connection, Path], None], ...] = (_create, _add_tables)

@@ -14,6 +14,7 @@ from quorate_proto.signing.confusables import name_key
 
 RELEASED_QUEUE, RELEASED_RUNS = "mail/queue.sqlite", "mail/running.json"
 DELIVERY_COLUMNS = "voter, name, address, code_hash, token, state, reply, attempts, changed"
+NOTE_RUN = "REPLACE INTO mail_runs (election, kind) VALUES (?, ?)"
 _COUNT = """
     INSERT INTO mail_counts VALUES (new.batch, new.state, 1, new.changed)
     ON CONFLICT DO UPDATE SET mails = mails + 1, changed = max(changed, excluded.changed);
@@ -103,7 +104,34 @@ REMINDERS = Table(
 RUNS = Table(
     "mail_runs",
     Holds.DERIVED,  # so that a restored desk does not send by itself what has gone out since
-    "CREATE TABLE mail_runs (election TEXT, kind TEXT, PRIMARY KEY (election, kind));",
+    """
+    CREATE TABLE mail_runs (  -- see `mail.runs`
+        election TEXT, kind TEXT,
+        resend TEXT DEFAULT '',  -- a resend's id; empty in the run for everybody
+        id TEXT NOT NULL DEFAULT (lower(hex(randomblob(16)))),
+        again INTEGER NOT NULL DEFAULT 0, has_begun INTEGER NOT NULL DEFAULT 0,
+        is_left INTEGER NOT NULL DEFAULT 0, resume_at REAL NOT NULL DEFAULT 0,
+        PRIMARY KEY (election, kind, resend)
+    );
+    """,
+    key=("election", "kind", "resend"),
+)
+RESENDS = Table(
+    "mail_resends",
+    Holds.DERIVED | Holds.PERSONAL,
+    "CREATE TABLE mail_resends (run TEXT, voter TEXT, PRIMARY KEY (run, voter));",
+    person="voter",
+    key=("run", "voter"),
+)
+PROBLEMS = Table(
+    "mail_problems",
+    Holds.DERIVED | Holds.PERSONAL,  # a server's reply may quote an address
+    """
+    CREATE TABLE mail_problems (
+        election TEXT, kind TEXT, text TEXT NOT NULL, code TEXT NOT NULL, params TEXT NOT NULL,
+        PRIMARY KEY (election, kind)
+    );
+    """,
     key=("election", "kind"),
 )
 MAILBOX_FAILURES = Table(
@@ -152,7 +180,7 @@ CHANGES = Table(
 
 TABLES = (
     *(BATCHES, COUNTS, DELIVERIES, HANDOVERS, WORDS, REMINDERS),
-    *(RUNS, MAILBOX_FAILURES, MARKS, MARKED, CHANGES),
+    *(RUNS, RESENDS, PROBLEMS, MAILBOX_FAILURES, MARKS, MARKED, CHANGES),
 )
 """They follow `members`, whose erasure writes to `mail_changes`."""
 
@@ -186,7 +214,7 @@ def import_released(database: sqlite3.Connection, folder: Path) -> None:
     with suppress(LocalError, TypeError, ValueError):  # the mail then shows as paused
         noted = json.loads(read_file(folder / RELEASED_RUNS))
         runs = [(str(name), str(kind)) for name, kind in noted]
-        database.executemany("REPLACE INTO mail_runs VALUES (?, ?)", runs)
+        database.executemany(NOTE_RUN, runs)
 
 
 def prune_released(database: sqlite3.Connection, folder: Path) -> None:

@@ -9,6 +9,7 @@ import pytest
 from quorate_client import LocalError
 from quorate_office.mail import Kind, Mailer, State
 from quorate_office.mail.queue import MailQueue
+from quorate_office.mail.runs import Runs
 from quorate_office.store.database import STORE_FILE, Store
 
 RELEASED = """
@@ -59,7 +60,7 @@ def test_half_sent_mail_is_copied_and_no_file_changes(folder):
         assert queue.counts(7) == {State.SENT: 1, State.SENDING: 1}
         assert queue.words("board", Kind.INVITATION) == ("Vote", "Please")
         assert (queue.reminders(), queue.handovers(4)) == ([("board", 9.0)], [3.0])
-        assert queue.runs() == [("board", Kind.INVITATION)]
+        assert [(it.election, it.kind) for it in Runs(store).all()] == [("board", Kind.INVITATION)]
     assert files(folder) == before
 
 

@@ -12,6 +12,7 @@ from quorate_client import LocalError
 from quorate_common.messages import message_of
 from quorate_office.folder_backup import backup_files
 from quorate_office.mail.queue import Delivery, Kind, MailQueue, State
+from quorate_office.mail.runs import Runs
 from quorate_office.organisation import load_password, save_password
 from quorate_office.store import database
 from quorate_office.store.database import STORE_FILE, Store, StoreDamagedError
@@ -29,7 +30,7 @@ def path(tmp_path):
     ]
     with MailQueue.open(tmp_path) as queue:
         queue.save(None, mails, election="board", kind=Kind.INVITATION, identity="", now=1)
-        queue.note_run("board", Kind.INVITATION, is_running=True)
+        Runs(queue.store).add("board", Kind.INVITATION)
     return tmp_path / STORE_FILE
 
 
@@ -41,7 +42,7 @@ def overwrite(path, at, content):
 
 def sent(folder):
     with MailQueue.open(folder) as queue:
-        assert not queue.runs()
+        assert not Runs(queue.store).all()
         return sum(batch.counts[State.SENT] for batch in queue.batches())
 
 

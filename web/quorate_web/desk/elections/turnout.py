@@ -68,4 +68,4 @@ def schedule(desk: DeskSite) -> None:
         with desk.connect() as client:
             sampling.sample(client, desk.folder)
 
-    desk.state.jobs.every("turnout", sampling.SAMPLE_EVERY_S, sample)
+    desk.state.jobs.every("turnout", sampling.SAMPLE_EVERY_S, sample, exclusive=True)

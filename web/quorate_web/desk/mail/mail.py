@@ -113,8 +113,9 @@ async def _show(
 ) -> Response:
     """Show the form for a mail that has not gone out, and else each member's state."""
     election, kind, mailer, _ = topic
-    runs = sender_of(ctx.desk).runs(election.name, kind)
-    active = [run for run in runs if not run.ended.is_set()]
+    sender = sender_of(ctx.desk)
+    active = await asyncio.to_thread(sender.runs, election.name, kind)
+    problem = await asyncio.to_thread(sender.problem, election.name, kind)
     state = await mail_state(ctx, election)
     batch, again = state.latest(kind), kind == Kind.REMINDER and bool(_parameter(ctx, "again"))
     plan, obstacle = (None, None) if active else await _plan(ctx, topic, again=again)
@@ -129,7 +130,7 @@ async def _show(
         "filled": ctx.filled,
         "mail": state,
         "obstacle": obstacle,
-        "problems": [error_text(run.problem) for run in runs if run.problem],
+        "problems": [error_text(problem)] if problem else [],
         "topic": topic,
     }
     status = 422 if errors else 200
@@ -203,7 +204,7 @@ async def write(ctx: DeskContext) -> Response:
 
 
 async def _start(ctx: DeskContext, request: Request) -> Run:
-    run = sender_of(ctx.desk).start(request)
+    run = await asyncio.to_thread(sender_of(ctx.desk).start, request)
     await asyncio.to_thread(run.ended.wait, _SETTLE_S)
     return run
 
@@ -222,8 +223,7 @@ async def _test(ctx: DeskContext, topic: Topic) -> Response:
 async def pause(ctx: DeskContext) -> Response:
     """Stop sending after the current mail."""
     topic, sender = await _topic(ctx), sender_of(ctx.desk)
-    sender.pause(topic.election.name, topic.kind)
-    for run in sender.runs(topic.election.name, topic.kind):
+    for run in await asyncio.to_thread(sender.pause, topic.election.name, topic.kind):
         await asyncio.to_thread(run.ended.wait, _SETTLE_S)
     return topic.page()
 

@@ -93,10 +93,10 @@ class MailState(NamedTuple):
 async def mail_state(ctx: DeskContext, election: Election | str) -> MailState:
     """Return an election's mail for `desk/mail/state.html`. An unusable queue counts as empty."""
     name = election if isinstance(election, str) else election.name
-    running = any(not run.ended.is_set() for run in sender_of(ctx.desk).runs(name))
+    sender = sender_of(ctx.desk)
 
     def read() -> MailState:
-        mailer = Mailer(ctx.desk.folder, ctx.desk.organisation)
+        mailer, running = Mailer(ctx.desk.folder, ctx.desk.organisation), bool(sender.runs(name))
         return MailState(name, mailer.batches(election), mailer.reminders(name), running)
 
     try:

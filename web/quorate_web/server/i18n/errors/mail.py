@@ -16,6 +16,10 @@ TEXTS = {
     "mail-text-too-long": lazy("The text has more than %(most)s characters. Shorten it."),
     "mail-no-account": lazy("Set up your mail account first."),
     "mail-no-password": lazy("Enter the password of %(user)s in the mail settings."),
+    "mail-waits-for-login": lazy(
+        "This e-mail waits for a desk that can sign in as %(user)s. Enter the password in the "
+        "mail settings, or ask your operator to set the token command at every desk."
+    ),
     "mail-password-missing": lazy("Enter the password."),
     "mail-not-imap": lazy("Enter the incoming mail server."),
     "mail-operator-account": lazy(

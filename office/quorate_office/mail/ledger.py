@@ -1,0 +1,168 @@
+"""Keeps other senders out, and records a sender's attempts in the queue.
+
+A folder of its own records each mail. In a shared one each transaction waits for the cluster, so
+mail is claimed several at a time:
+
+Rule 1. A mail is claimed, as SENDING and with its place in the daily limit, before it is tried.
+Rule 2. One transaction records the last claim's outcomes and makes the next. So at most MAX_CLAIMED
+        mails are SENDING, and a desk that takes over repeats no more.
+Rule 3. The lease "mail" fences that transaction, and a claim is used for CLAIM_S only. So a desk
+        that was frozen finishes at most the mail that it had begun.
+Rule 4. A claimed mail that was not tried gets its state back, and leaves the daily limit.
+Rule 5. Without a majority the outcomes are kept, and the transaction is repeated until it works.
+        It sets only absolute values, since an earlier try may have worked.
+"""
+
+import time
+from collections.abc import Callable, Generator, Iterable
+from contextlib import contextmanager, suppress
+from itertools import islice
+from pathlib import Path
+
+from quorate_client.errors import LocalError
+from quorate_common.messages import Message
+from quorate_office import sharing
+from quorate_office.mail.pacing import Pacer
+from quorate_office.mail.queue import Delivery, MailQueue, State, sender_lock
+from quorate_office.mail.runs import Runs
+
+QUEUE_FOLDER = "mail"
+LEASE = "mail"
+MAX_CLAIMED = 20
+CLAIM_S = 2.0
+RETRY_S = 1.0
+TRANSIENT = (
+    sharing.StoreUnavailableError,
+    sharing.StoreOutcomeUnknownError,
+    sharing.StoreConflictError,
+)
+"""After these, a shared store's transaction is worth repeating."""
+_TICK_S = 1e-5  # handovers are told apart by their times
+
+
+class BusyError(LocalError):
+    """Another sender holds the lock."""
+
+
+class PausedError(Exception):
+    """The run was paused at some desk, or stopped while it waited for the cluster."""
+
+
+@contextmanager
+def only_sender(folder: Path) -> Generator[None]:
+    """Keep out the senders of an officer's folder, and of all that share it. Raises BusyError."""
+    with sender_lock(folder / QUEUE_FOLDER) as is_free:
+        if not is_free:
+            problem = "mail is being sent from this folder already; wait until that has ended"
+            raise BusyError(Message(problem, code="mail-busy"))
+        with sharing.lease(folder, LEASE) as lease:
+            if lease is None:
+                problem = "another desk is sending mail; wait until that has ended"
+                raise BusyError(Message(problem, code="mail-busy"))
+            yield
+
+
+class Ledger:
+    """Records each attempt at once. Use it within `only_sender`."""
+
+    def __init__(self, queue: MailQueue, *, is_shared: bool) -> None:
+        self._queue, self._is_shared = queue, is_shared
+
+    @property
+    def is_stale(self) -> bool:
+        """Whether the folder has been shared since the lock was taken, which then lacks a lease."""
+        return not self._is_shared and sharing.is_shared(self._queue.store.folder)
+
+    def prepare(self, upcoming: Iterable[Delivery], pacer: Pacer) -> None:
+        """Get ready to try the first of these. Raises PausedError."""
+
+    def begin(self, delivery: Delivery, now: float) -> None:
+        """Record that a mail's body is about to leave."""
+        self._queue.begin_sending(delivery.token, now)
+
+    def finish(self, delivery: Delivery, state: State, reply: str, *, refund: bool) -> None:
+        """Record an attempt's outcome. `refund` undoes what `begin` added to the daily limit."""
+        self._queue.finish(delivery.token, state, reply, time.time(), refund=refund)
+
+    def refuse(self, delivery: Delivery, reply: str) -> None:
+        """Record that the address is to blame for the last attempt's failure."""
+        self._queue.mark_refused(delivery.token, reply)
+
+    def settle(self, *, may_wait: bool = True) -> None:
+        """Leave nothing unrecorded or claimed, before a pause or the end. Raises PausedError."""
+
+
+class ClaimingLedger(Ledger):
+    """The ledger of a shared folder.
+
+    Args:
+        queue: has the deliveries.
+        run: the id of the run's note, if it has one. Nothing more is claimed once that is gone.
+        wait: waits for some seconds, and returns false if the run is stopped meanwhile.
+    """
+
+    def __init__(self, queue: MailQueue, run: str, wait: Callable[[float], bool]) -> None:
+        super().__init__(queue, is_shared=True)
+        self._run, self._wait = run, wait
+        self._tried = dict[str, Delivery]()  # by token, as their last attempt has left them
+        self._unrecorded = dict[str, Delivery]()
+        self._claimed = dict[str, Delivery]()  # as they were before
+        self._claimed_at = self._last_used = 0.0
+        self._unused = list[float]()  # handovers that are, or may be, in the store
+
+    def prepare(self, upcoming: Iterable[Delivery], pacer: Pacer) -> None:
+        """Claim the first of these and some more, unless it has a fresh claim."""
+        wanted = [*islice(upcoming, MAX_CLAIMED)]
+        if wanted[0].token not in self._claimed or abs(time.time() - self._claimed_at) > CLAIM_S:
+            self._write(wanted[: pacer.allows_within(CLAIM_S, len(wanted), time.time())])
+
+    def begin(self, delivery: Delivery, now: float) -> None:  # noqa: ARG002 - a ledger's interface
+        """Use up one of the claim's handovers."""
+        self._last_used = self._unused.pop()
+        self._set(self._claimed[delivery.token]._replace(state=State.UNKNOWN))  # if it is aborted
+
+    def finish(self, delivery: Delivery, state: State, reply: str, *, refund: bool) -> None:
+        """Keep an attempt's outcome for the next transaction."""
+        former = self._claimed.pop(delivery.token)
+        attempts, now = former.attempts + 1, time.time()
+        self._set(former._replace(state=state, reply=reply, attempts=attempts, changed=now))
+        if refund:
+            self._unused.append(self._last_used)
+
+    def refuse(self, delivery: Delivery, reply: str) -> None:
+        """Keep for the next transaction that the address is to blame."""
+        self._set(self._tried[delivery.token]._replace(state=State.REFUSED, reply=reply))
+
+    def settle(self, *, may_wait: bool = True) -> None:
+        """Record the outcomes, and give back the claim."""
+        if self._unrecorded or self._claimed or self._unused:
+            self._write([], may_wait=may_wait)
+
+    def _set(self, delivery: Delivery) -> None:
+        self._tried[delivery.token] = self._unrecorded[delivery.token] = delivery
+
+    def _write(self, wanted: list[Delivery], *, may_wait: bool = True) -> None:
+        claim = {each.token: self._tried.get(each.token, each) for each in wanted}
+        self._unrecorded = self._claimed | claim | self._unrecorded
+        self._claimed = {}
+        while True:
+            latest = time.time() + CLAIM_S  # so the daily limit holds whenever each mail leaves
+            handovers = [latest + _TICK_S * at for at in range(len(claim))]
+            unused, self._unused = self._unused, self._unused + handovers
+            with suppress(*TRANSIENT):
+                is_noted = sharing.retrying(lambda: self._commit(claim, unused, handovers))  # noqa: B023
+                break
+            if not may_wait or not self._wait(RETRY_S):
+                raise PausedError
+        self._unrecorded, self._unused = {}, []
+        if claim and not is_noted:
+            raise PausedError
+        self._claimed, self._unused, self._claimed_at = claim, handovers, time.time()
+
+    def _commit(self, claim: Iterable[str], unused: list[float], handovers: list[float]) -> bool:
+        """Return whether the run is still wanted. If not, nothing is claimed."""
+        with self._queue.store.transaction():
+            self._queue.record(self._unrecorded.values(), refunded=[*unused, *handovers])
+            if is_noted := not self._run or Runs(self._queue.store).find(self._run) is not None:
+                self._queue.claim(claim, handovers)
+        return is_noted

@@ -1,0 +1,138 @@
+"""The runs that desks have noted in the store, so that any desk can show, pause and continue them.
+
+A run is noted before it begins, and until it ends or is paused. Backups leave the notes out.
+"""
+
+import json
+from collections.abc import Collection
+from typing import NamedTuple
+
+from quorate_common.messages import Message
+from quorate_office.mail.queue import Kind, new_token
+from quorate_office.store.database import Store
+
+
+class Note(NamedTuple):
+    """A noted run.
+
+    Attributes:
+        id: tells it from an earlier run of the same mail.
+        is_resend: it is for the voters that `Runs.voters` names, and not for everybody.
+        again: as in `Request`.
+        has_begun: its batch is saved, so `again` and a resend have had their effect.
+        is_left: no desk is working on it.
+        resume_at: the Unix time at which a long pause ends, or 0.
+    """
+
+    id: str
+    election: str
+    kind: Kind
+    is_resend: bool
+    again: bool
+    has_begun: bool
+    is_left: bool
+    resume_at: float
+
+
+class Runs:
+    """The notes in a store. Everything raises LocalError, and is safe to repeat."""
+
+    def __init__(self, store: Store) -> None:
+        self.store = store
+
+    def all(self) -> list[Note]:
+        """Return the notes, oldest first."""
+        rows = self.store.query(
+            "SELECT id, election, kind, resend != '', again, has_begun, is_left, resume_at "
+            "FROM mail_runs ORDER BY rowid"
+        )
+        return [
+            Note._make((id_, election, Kind(kind), *map(bool, flags), resume_at))
+            for id_, election, kind, *flags, resume_at in rows
+            if kind in set(Kind)
+        ]
+
+    def find(self, run: str) -> Note | None:
+        """Return a run's note, unless it has ended or was paused."""
+        return next((each for each in self.all() if each.id == run), None)
+
+    def voters(self, run: str) -> tuple[str, ...]:
+        """Return the login ids of a resend."""
+        query = "SELECT voter FROM mail_resends WHERE run = ? ORDER BY voter"
+        return tuple(voter for (voter,) in self.store.query(query, (run,)))
+
+    def add(
+        self,
+        election: str,
+        kind: Kind,
+        *,
+        again: bool = False,
+        resend: Collection[str] = (),
+        is_left: bool = False,
+    ) -> str:
+        """Note a run, and return its id. A mail has at most one run for everybody."""
+        run = new_token()
+        key = election, kind, run if resend else ""
+        with self.store.transaction() as database:
+            database.execute(
+                "INSERT INTO mail_runs (election, kind, resend, id, again, is_left) "
+                "VALUES (?, ?, ?, ?, ?, ?) ON CONFLICT DO NOTHING",
+                (*key, run, again, is_left),
+            )
+            rows = ((run, voter) for voter in set(resend))
+            database.executemany("INSERT INTO mail_resends VALUES (?, ?)", rows)
+            self.set_problem(election, kind, "")
+            query = "SELECT id FROM mail_runs WHERE (election, kind, resend) = (?, ?, ?)"
+            [(run,)] = database.execute(query, key)
+        return str(run)
+
+    def begin(self, run: str) -> None:
+        """Record that a run is sending. Call it in the transaction that saves its batch."""
+        with self.store.transaction() as database:
+            update = "UPDATE mail_runs SET has_begun = 1, is_left = 0, resume_at = 0 WHERE id = ?"
+            database.execute(update, (run,))
+
+    def rest(self, run: str, until: float) -> None:
+        """Record that a run waits for the daily limit or the server."""
+        with self.store.transaction() as database:
+            database.execute("UPDATE mail_runs SET resume_at = ? WHERE id = ?", (until, run))
+
+    def leave(self, run: str, problem: str = "") -> None:
+        """Ask another desk to continue a run at once."""
+        with self.store.transaction() as database:
+            database.execute("UPDATE mail_runs SET is_left = 1 WHERE id = ?", (run,))
+            if problem and (note := self.find(run)):
+                self.set_problem(note.election, note.kind, problem)
+
+    def end(self, run: str, problem: str = "") -> None:
+        """Delete a run's note, and keep why it has ended early."""
+        with self.store.transaction() as database:
+            if problem and (note := self.find(run)):
+                self.set_problem(note.election, note.kind, problem)
+            database.execute("DELETE FROM mail_resends WHERE run = ?", (run,))
+            database.execute("DELETE FROM mail_runs WHERE id = ?", (run,))
+
+    def pause(self, election: str, kind: Kind) -> None:
+        """End every run of a mail."""
+        with self.store.transaction():
+            for note in self.all():
+                if (note.election, note.kind) == (election, kind):
+                    self.end(note.id)
+            self.set_problem(election, kind, "")
+
+    def problem(self, election: str, kind: Kind) -> str:
+        """Return why a mail's last run has ended early or cannot begin, or an empty string."""
+        query = "SELECT text, code, params FROM mail_problems WHERE (election, kind) = (?, ?)"
+        for text, code, params in self.store.query(query, (election, kind)):
+            return Message(text, code, **json.loads(params))
+        return ""
+
+    def set_problem(self, election: str, kind: Kind, problem: str) -> None:
+        """Replace a mail's problem. An empty one deletes it."""
+        key = election, kind
+        with self.store.transaction() as database:
+            database.execute("DELETE FROM mail_problems WHERE (election, kind) = (?, ?)", key)
+            if problem:
+                message = problem if isinstance(problem, Message) else Message(problem)
+                row = *key, str(message), message.code, json.dumps(message.params, default=str)
+                database.execute("INSERT INTO mail_problems VALUES (?, ?, ?, ?, ?)", row)
