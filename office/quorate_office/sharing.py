@@ -163,8 +163,11 @@ def share(folder: Path, cluster: Path, *, replace: bool = False) -> Status:
 def share_if_new(folder: Path, cluster: Path) -> None:
     """Share a folder that has no data yet: now, or while `following` once the cluster answers.
 
-    It stays as it is if the cluster has an office already.
+    It stays as it is if the cluster has an office already. A key that was copied in gets the
+    cluster's path, for commands in that folder.
     """
+    if (key := load_key(folder)) and not key.cluster:
+        write_file(folder / KEY_FILE, key.written(cluster.absolute()))
     mark_if_new(folder)
     _share_if_due(folder, cluster)
 

@@ -16,7 +16,6 @@ from quorate_client import Client, LocalError, Profile
 from quorate_client.files.io import write_file
 from quorate_common.browser import open_privately
 from quorate_common.memory import reuse_freed_memory
-from quorate_office import sharing
 from quorate_web.desk import jobs
 from quorate_web.desk.app import make_desk
 from quorate_web.desk.auth import DeskSecret
@@ -72,7 +71,6 @@ def main(arguments: list[str] | None = None) -> int:
     )
     with (
         _browser(link, wanted=not args.no_browser),
-        sharing.following(args.folder, args.cluster),
         jobs.running(desk),
         suppress(KeyboardInterrupt),
     ):

@@ -110,15 +110,14 @@ async def _serve(
         access: Access = app.state.access
         with open_listener(settings) as listener:
             _prepare(folder, settings.cluster)
-            with sharing.following(folder, settings.cluster):
+            with jobs.running(desk):
                 await _announce(access, site, settings.listen, as_json=as_json)
-                with jobs.running(desk):
-                    async with asyncio.TaskGroup() as group:
-                        reloading = reload_profile(client, settings.cluster, load_officer_profile)
-                        tasks = [*map(group.create_task, (reloading, access.keep_saving()))]
-                        await make_server(app, settings).serve(sockets=[listener])
-                        for task in tasks:
-                            task.cancel()
+                async with asyncio.TaskGroup() as group:
+                    reloading = reload_profile(client, settings.cluster, load_officer_profile)
+                    tasks = [*map(group.create_task, (reloading, access.keep_saving()))]
+                    await make_server(app, settings).serve(sockets=[listener])
+                    for task in tasks:
+                        task.cancel()
 
 
 def _prepare(folder: Path, cluster: Path) -> None:
