@@ -17,6 +17,7 @@ from quorate_node.services.common import (
     unary_rpc,
 )
 from quorate_proto.internal import command_pb2 as commands
+from quorate_proto.signing.codes import check_of_lookup
 from quorate_proto.signing.erasure import MAX_SPELLINGS
 from quorate_proto.signing.roll import MAX_LISTED_NUMBERS
 from quorate_proto.v1 import roll_pb2 as pb
@@ -199,4 +200,5 @@ def voter_message(voter: Voter) -> pb.Voter:
         own_keys=voter.own_keys,
         display_name=voter.display_name,
         has_code_lookup=bool(voter.code_lookup),
+        code_check=check_of_lookup(voter.code_lookup),
     )

@@ -19,7 +19,6 @@ from quorate_office.roll.roll_copy import (
     code_state,
     in_pages,
     mark_stale,
-    mark_valid,
     voters_by_number,
 )
 from quorate_office.roll.stored_codes import ENTRY, NOT_SENT, Intent
@@ -113,7 +112,7 @@ def send_details(
     if not head.takes_details:
         return None
     for page in in_pages(voters):
-        missing, valid = list[VoterDetails](), list[tuple[Voter, Letter]]()
+        missing = list[VoterDetails]()
         for voter in page:
             letter = None if letters is None else letters.get(voter.name)
             letter = letter if letter and letter.number == voter.number else None
@@ -125,13 +124,11 @@ def send_details(
                 is_first = voter.key_pairs == 1 and letter in added
                 if is_first or accepts(voter, letter, head.cluster):
                     details.code_lookup = derive_lookup(letter.code)
-                    valid.append((voter, letter))
             if voter.number and (details.display_name or details.code_lookup):
                 missing.append(details)
         client.put_voter_details(missing)
         if letters is not None and missing:
             mark_stale(letters.rows, (each.number for each in missing))
-            mark_valid(letters.rows, valid)
         count += len(missing)
     return count
 

@@ -21,7 +21,7 @@ from quorate_client import Client
 from quorate_office.roll.codes_file import Letter
 from quorate_office.roll.csv_import import member_number_key
 from quorate_office.roll.stored_codes import ENTRY, StoredCodes
-from quorate_proto.signing.codes import derive_seeds
+from quorate_proto.signing.codes import check_of_lookup, derive_lookup, derive_seeds
 from quorate_proto.signing.confusables import name_key, visual_form
 from quorate_proto.signing.roll import MAX_LISTED_NUMBERS
 from quorate_proto.signing.roll_checksum import checksum_term
@@ -69,7 +69,9 @@ def code_state(voter: Voter | None, letter: Letter | None, cluster: bytes) -> Co
         return CodeState.UNLISTED
     if not letter.code:
         return CodeState.NOT_NEEDED
-    return CodeState.VALID if accepts(voter, letter, cluster) else CodeState.REPLACED
+    # The nodes get a lookup key only for a valid code, and comparing that is much quicker.
+    is_known = voter.code_check == check_of_lookup(derive_lookup(letter.code))
+    return CodeState.VALID if is_known or accepts(voter, letter, cluster) else CodeState.REPLACED
 
 
 def in_pages(items: Iterable[T], size: int = PAGE_SIZE) -> Iterator[list[T]]:
@@ -107,20 +109,6 @@ def mark_stale(codes: StoredCodes, numbers: Iterable[int]) -> None:
             SELECT list, login FROM members WHERE number = ? AND +list = ?""",
             ((number, codes.name) for number in numbers),
         )
-
-
-def mark_valid(codes: StoredCodes, valid: Iterable[tuple[Voter, Letter]]) -> None:
-    """Note codes that the roll accepts, so that indexing them need not derive their keys again."""
-    with codes.store.transaction(sync=False) as database:
-        database.executemany(
-            "UPDATE stale_members SET proof = ? WHERE list = ? AND login = ?",
-            ((_proof(voter, letter), codes.name, letter.name) for voter, letter in valid),
-        )
-
-
-def _proof(voter: Voter, letter: Letter) -> bytes:
-    pair = f"{voter.number} {letter.number} {letter.code}".encode() + voter.public_key
-    return blake2b(pair, digest_size=16).digest()
 
 
 class RollCopy:
@@ -230,25 +218,19 @@ class RollCopy:
             sql = "SELECT {} FROM json_each(?) CROSS JOIN {} ON login = value WHERE list = ?"
             listed = database.execute(sql.format(ENTRY, "codes"), chosen)
             letters = {each.name: each for each in map(Letter._make, listed)}
-            proofs = {
-                each for (each,) in database.execute(sql.format("proof", "stale_members"), chosen)
-            }
             database.executemany("DELETE FROM members WHERE login = ? AND list = ?", keys)
             database.executemany("DELETE FROM stale_members WHERE login = ? AND list = ?", keys)
-            rows = (self._row(voter, letters.get(login), proofs) for login, voter in voters.items())
+            rows = (self._row(voter, letters.get(login)) for login, voter in voters.items())
             database.executemany(f"INSERT INTO members VALUES (?{', ?' * 16})", filter(None, rows))  # noqa: S608
 
-    def _row(
-        self, voter: Voter | None, letter: Letter | None, proofs: set[bytes]
-    ) -> tuple[object, ...]:
+    def _row(self, voter: Voter | None, letter: Letter | None) -> tuple[object, ...]:
         if (who := voter or letter) is None:
             return ()
         email, number = (letter.email, letter.member_number) if letter else ("", "")
         name = (letter and letter.shown_as) or (voter and voter.display_name) or who.name
-        is_valid = voter and letter and not voter.own_keys and _proof(voter, letter) in proofs
         return (
             *(self._list, who.name, who.number, who.group, who.weight or 1, name, email, number),
-            CodeState.VALID if is_valid else code_state(voter, letter, self._head.cluster),
+            code_state(voter, letter, self._head.cluster),
             *((voter.SerializeToString(), _checksum_term(voter)) if voter else (None, 0)),
             "\x01".join(map(name_key, name.split())),
             search_text(name, who.name, email, number),

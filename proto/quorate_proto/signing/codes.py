@@ -103,6 +103,11 @@ def derive_lookup(code: str) -> bytes:
     return digest(_LOOKUP + code[:-1].encode())[:LOOKUP_BYTES]
 
 
+def check_of_lookup(lookup: bytes) -> bytes:
+    """Return what tells lookup keys apart, but cannot be used as one. It is empty for none."""
+    return lookup and digest(tag("code-check") + lookup)[: LOOKUP_BYTES // 2]
+
+
 def derive_card_code(holder_code: str, card: int) -> str:
     """Return the code of a voting card, from its number and its holder's code.
 

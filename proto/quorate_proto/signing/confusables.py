@@ -28,7 +28,7 @@ JOINERS = frozenset("\u200c\u200d")
 SELECTORS = frozenset(map(chr, range(0xFE00, 0xFE10)))
 """Variation selectors, which choose between the glyphs of one character."""
 
-_ZERO_WIDTH = FILLERS | JOINERS | SELECTORS
+_ZERO_WIDTH = re.compile(f"[{''.join(sorted(FILLERS | JOINERS | SELECTORS))}]")
 
 
 def legibility_error(text: str) -> str | None:
@@ -57,8 +57,7 @@ def legibility_error(text: str) -> str | None:
 def visual_form(text: str) -> str:
     """Return a form that is equal for all texts that look the same."""
     if not text.isascii():
-        seen = (c for c in text if c not in _ZERO_WIDTH)
-        text = unicodedata.normalize("NFC", "".join(seen))
+        text = unicodedata.normalize("NFC", _ZERO_WIDTH.sub("", text))
     return text if (form := " ".join(text.split())) == text else form  # long lists share it
 
 
@@ -105,6 +104,8 @@ GROUPS = (
 )
 """Characters that stand for each other, the most common first."""
 _GROUP_OF = {character: group for group in GROUPS for character in group}
+_MOST_COMMON = {ord(character): group[0] for character, group in _GROUP_OF.items()}
+_ACCENTS = re.compile("[\u0300-\u036f]")
 _INVISIBLE = re.compile("[\u00ad\u061c\u200b\u200e\u200f\u202a-\u202e\u2060-\u2069\ufeff]")
 """Copied text brings them along. Joiners are not among them: names on the roll may have those."""
 
@@ -118,7 +119,7 @@ def name_key(name: str) -> str:
     """Return one string for a person's name in any case and word order, with or without accents."""
     if not name.isascii():
         decomposed = unicodedata.normalize("NFKD", skeleton(name))
-        name = "".join(c for c in decomposed if not "\u0300" <= c <= "\u036f")
+        name = _ACCENTS.sub("", decomposed)
     return " ".join(sorted(name.lower().replace(",", " ").split()))
 
 
@@ -140,7 +141,7 @@ def lookalikes(name: str) -> list[str]:
 
 
 def _plain(text: str) -> str:
-    return "".join(_GROUP_OF.get(character, character)[0] for character in text)
+    return text.translate(_MOST_COMMON)
 
 
 def _respelled(name: str, bare: str) -> list[str]:

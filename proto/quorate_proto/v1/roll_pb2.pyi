@@ -152,6 +152,7 @@ class Voter(_message.Message):
     OWN_KEYS_FIELD_NUMBER: _builtins.int
     DISPLAY_NAME_FIELD_NUMBER: _builtins.int
     HAS_CODE_LOOKUP_FIELD_NUMBER: _builtins.int
+    CODE_CHECK_FIELD_NUMBER: _builtins.int
     name: _builtins.str
     """the login id, which never changes"""
     group: _builtins.str
@@ -171,6 +172,8 @@ class Voter(_message.Message):
     """empty: the same as `name`"""
     has_code_lookup: _builtins.bool
     """the voter's code is enough to log in"""
+    code_check: _builtins.bytes
+    """a short hash of that lookup key, by which a registrar recognises the code"""
     def __init__(
         self,
         *,
@@ -184,10 +187,11 @@ class Voter(_message.Message):
         own_keys: _builtins.bool = ...,
         display_name: _builtins.str = ...,
         has_code_lookup: _builtins.bool = ...,
+        code_check: _builtins.bytes = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["ballot_key", b"ballot_key", "display_name", b"display_name", "group", b"group", "has_code_lookup", b"has_code_lookup", "key_pairs", b"key_pairs", "name", b"name", "number", b"number", "own_keys", b"own_keys", "public_key", b"public_key", "weight", b"weight"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["ballot_key", b"ballot_key", "code_check", b"code_check", "display_name", b"display_name", "group", b"group", "has_code_lookup", b"has_code_lookup", "key_pairs", b"key_pairs", "name", b"name", "number", b"number", "own_keys", b"own_keys", "public_key", b"public_key", "weight", b"weight"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

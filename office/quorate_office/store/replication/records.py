@@ -20,6 +20,7 @@ from quorate_proto.store_limits import MAX_RECORD_BYTES, RECORD_ID_BYTES
 from quorate_proto.v1.store_pb2 import StoreChanges, StoreRecord
 
 _PAGE_ROWS = 500
+_CACHE_KIB = 24_000
 
 
 class MismatchError(Exception):
@@ -76,6 +77,7 @@ class Incoming:
             sql = f"SELECT name FROM {each.table.name}"  # noqa: S608
             for (name,) in self._database.execute(sql).fetchall() if each.table.files else ():
                 self._receive_document(each, name, None)
+        self._database.execute(f"PRAGMA cache_size = -{_CACHE_KIB}")
         rows.delete_all(self._database)
         self._database.execute("DELETE FROM office_records")
         self._digest = 0

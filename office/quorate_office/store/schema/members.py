@@ -96,7 +96,6 @@ STALE_MEMBERS = Table(
     """
     CREATE TABLE stale_members (  -- their rows in `members` are out of date, or missing
         list TEXT NOT NULL, login TEXT NOT NULL,
-        proof BLOB,  -- a hash of a code and the login key that it is known to derive
         PRIMARY KEY (list, login)
     ) WITHOUT ROWID;
     """,
