@@ -86,7 +86,6 @@ RECIPIENT_FILE = "backup.pub"
 POLL_S = 0.5
 FILES_EVERY_S = 2.0
 _TO_SHARE = ".share-when-possible"
-_BEYOND = 2**63  # no revision is higher, so no record comes
 
 log = logging.getLogger(__name__)
 
@@ -352,9 +351,7 @@ def _reaching(folder: Path, cluster: Path) -> Generator[None]:
 def _first_page(folder: Path, cluster: Path) -> ReadRecordsResponse:
     """Return the cluster's head, without any record."""
     with _reaching(folder, cluster):
-        return connection_of(folder).call(
-            lambda client: client.read_records(_BEYOND), READ_TIMEOUT_S
-        )
+        return connection_of(folder).read_head(READ_TIMEOUT_S)
 
 
 def _install(folder: Path, cluster: Path, key: OfficeKey) -> None:

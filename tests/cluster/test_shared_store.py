@@ -245,6 +245,10 @@ def test_a_lease_keeps_other_desks_out_and_fences_one_that_was_frozen(a, b, monk
         meanwhile(lambda: lock_code_list(b / "letters.csv", 0).__enter__())
     assert code_of(caught) == "code-list-busy"
 
+    killed = leases.holding(connection.connection_of(a), "codes", 0, 60)
+    with killed, sharing.lease(a, "codes") as taken, sharing.lease(a, "codes") as second:
+        assert (bool(taken), second) == (True, None)
+
     def take_over():
         with sharing.lease(b, "mail", timeout_s=20) as held:
             set_subject(b, "taken over")

@@ -2,14 +2,16 @@
 
 import os
 from collections.abc import Callable, Generator
-from contextlib import contextmanager, suppress
+from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 from typing import TypeVar
 
+from quorate_client.files.io import write_error
+from quorate_common.files.locking import lock_file
 from quorate_office.store.database import Store
 from quorate_office.store.replication.connection import connection_of
 from quorate_office.store.replication.errors import StoreConflictError
-from quorate_office.store.replication.leases import Lease, holder_of, holding
+from quorate_office.store.replication.leases import Lease, holding, mark_of
 from quorate_office.store.replication.office_key import KEY_FILE, load_key
 
 T = TypeVar("T")
@@ -30,7 +32,15 @@ def lease(
     if load_key(folder) is None:
         yield Lease()
         return
-    with holding(connection_of(folder), name, timeout_s, duration_s) as held:
+    with ExitStack() as stack:
+        try:
+            stack.enter_context(lock_file(folder / f".{name}.lease.lock", timeout_s))
+        except TimeoutError:
+            held = None
+        except OSError as error:
+            raise write_error(folder, error) from error
+        else:
+            held = stack.enter_context(holding(connection_of(folder), name, timeout_s, duration_s))
         if held is not None:
             with Store(folder, create=False) as store:
                 store.catch_up()
@@ -41,7 +51,7 @@ def is_leased_elsewhere(folder: Path, name: str) -> bool:
     """Return whether another desk had a lease when this process last read the cluster."""
     connection = connection_of(folder)
     holder = connection.leases.get(name)
-    return holder is not None and holder != holder_of(connection.folder)
+    return holder is not None and not holder.startswith(mark_of(connection.folder))
 
 
 def is_shared(folder: Path) -> bool:

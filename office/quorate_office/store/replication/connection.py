@@ -14,15 +14,25 @@ from pathlib import Path
 from threading import Lock, Thread
 from typing import TypeVar
 
-from quorate_client import AsyncClient, LocalError, NotDone, Profile, QuorateError, Unknown
+from quorate_client import (
+    AsyncClient,
+    LocalError,
+    NotDone,
+    Profile,
+    QuorateError,
+    Unknown,
+    Unsupported,
+)
 from quorate_client.event_loop import silence_late_grpc_errors
 from quorate_client.files.io import read_file
 from quorate_office.cluster_choice import Loader, chosen_cluster
 from quorate_office.store.replication import errors
 from quorate_office.store.replication.office_key import Head, load_key
+from quorate_proto.v1.store_pb2 import ReadRecordsResponse
 
 T = TypeVar("T")
 TIMEOUT_S = 10.0
+_BEYOND = 2**63  # no revision is higher
 _RELOAD_S = 2.0
 _IDLE_S = 3 * TIMEOUT_S  # then no call is under way any more
 
@@ -91,6 +101,9 @@ class Connection:
             result = asyncio.run_coroutine_threadsafe(run(self._current()), _loop()).result()
         except Unknown:
             raise
+        except Unsupported as error:
+            self._fail(State.UNREACHABLE)
+            raise errors.unsupported() from error
         except (NotDone, TimeoutError) as error:
             self._fail(State.UNREACHABLE)
             raise errors.unavailable(str(error) or "no answer in time") from error
@@ -99,6 +112,10 @@ class Connection:
             raise errors.refused(error) from error
         self._failed_at = 0.0
         return result
+
+    def read_head(self, timeout_s: float | None = None) -> ReadRecordsResponse:
+        """Return the cluster's head and leases, without any record."""
+        return self.call(lambda client: client.read_records(_BEYOND), timeout_s)
 
     def reset(self) -> None:
         """Forget what was seen, since the folder has another key now."""

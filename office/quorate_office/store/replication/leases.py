@@ -1,11 +1,13 @@
 """Locks among desks, which expire on the cluster's clock.
 
-Rule 1. A lease belongs to a folder. Processes of one folder keep each other out with file locks, so
-        the next one gets the lease of a killed one at once.
+Rule 1. Processes of one folder keep each other out with a file lock. So a lease that the same
+        folder still has is a killed process's, and is taken from it at once.
 Rule 2. A lease fences the commits that are made under it. So a holder that was only frozen or cut
         off changes nothing after another has taken over.
+Rule 3. A holder's id is used once, so a release that arrives late ends no later lease.
 """
 
+import os
 import socket
 import time
 from collections.abc import Generator
@@ -22,7 +24,7 @@ from quorate_office.store.replication.connection import Connection
 from quorate_office.store.replication.office_key import KEY_FILE
 from quorate_proto.v1.store_pb2 import StoreLease
 
-_HOLDER_BYTES = 16
+_MARK_BYTES = _SERIAL_BYTES = 8
 _POLL_S = 0.2
 _RENEWALS = 4  # in each duration
 
@@ -37,14 +39,30 @@ class Lease:
 class _Held(Lease):
     def __init__(self, connection: Connection, name: str, duration_s: float) -> None:
         super().__init__()
-        self.connection, self.name, self.holder = connection, name, holder_of(connection.folder)
+        self.connection, self.name = connection, name
+        self.holder = mark_of(connection.folder) + os.urandom(_SERIAL_BYTES)
         self.released, self._duration_s = Event(), duration_s
 
-    def put(self, *, renew: bool = False) -> bool:
-        duration_ms = 0 if self.released.is_set() else int(self._duration_s * 1000)
+    def take(self) -> bool:
+        if self._put(self.holder, self._duration_s):
+            return True
+        for each in self.connection.read_head().leases:
+            if each.name == self.name and each.holder.startswith(self.holder[:_MARK_BYTES]):
+                self._put(each.holder, 0)
+                return self._put(self.holder, self._duration_s)
+        return False
+
+    def release(self) -> None:
+        self.released.set()
+        if not self.is_lost and not self.connection.is_failing:  # or it expires
+            with suppress(QuorateError):
+                self._put(self.holder, 0)
+
+    def _put(self, holder: bytes, duration_s: float, *, renew: bool = False) -> bool:
+        duration_ms = int(duration_s * 1000)
         try:
             return self.connection.call(
-                lambda client: client.put_lease(self.name, self.holder, duration_ms, renew=renew)
+                lambda client: client.put_lease(self.name, holder, duration_ms, renew=renew)
             )
         except Unknown as error:  # it expires by itself
             raise errors.unavailable(error) from error
@@ -52,20 +70,21 @@ class _Held(Lease):
     def keep(self) -> None:
         while not self.is_lost and not self.released.wait(self._duration_s / _RENEWALS):
             with suppress(QuorateError):
-                self.is_lost |= not self.put(renew=True) and not self.released.is_set()
+                is_held = self._put(self.holder, self._duration_s, renew=True)
+                self.is_lost = not is_held and not self.released.is_set()
 
 
 _held = ContextVar[tuple[_Held, ...]]("leases", default=())
 
 
-def holder_of(folder: Path) -> bytes:
-    """Return what identifies a shared folder. A copy of it is another holder."""
+def mark_of(folder: Path) -> bytes:
+    """Return how a folder's holders begin. A copy of the folder has another mark."""
     try:
         found = (folder / KEY_FILE).stat()
     except OSError as error:
         raise read_error(folder / KEY_FILE, error) from error
     marks = socket.gethostname(), str(folder), found.st_ino, found.st_ctime_ns
-    return sha256(ascii(marks).encode()).digest()[:_HOLDER_BYTES]
+    return sha256(ascii(marks).encode()).digest()[:_MARK_BYTES]
 
 
 @contextmanager
@@ -74,7 +93,7 @@ def holding(
 ) -> Generator[Lease | None]:
     """Take a lease, renew it, and release it. Yields None if another desk has it."""
     held, deadline = _Held(connection, name, duration_s), time.monotonic() + timeout_s
-    while not held.put():
+    while not held.take():
         if time.monotonic() >= deadline:
             yield None
             return
@@ -85,10 +104,7 @@ def holding(
         yield held
     finally:
         _held.reset(token)
-        held.released.set()
-        if not held.is_lost and not connection.is_failing:  # or it expires
-            with suppress(QuorateError):
-                held.put()
+        held.release()
 
 
 def fences(connection: Connection) -> list[StoreLease]:

@@ -212,7 +212,6 @@ class Replica:
         outgoing = Outgoing(self._database, self.key)
         clearing = pb.StoreChanges(clear=bool(page.revision), public_record=b"")
         request = self._upload(clearing.SerializeToString(), outgoing.serialize())
-        request.purge = bool(page.revision)
         amendment = Amendment(
             lambda head: _in_service(head, passed), None if theirs.recipient else b""
         )

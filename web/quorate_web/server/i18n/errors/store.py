@@ -19,6 +19,9 @@ TEXTS = {
         "Too few of the servers answer. Try again in a moment. If it lasts, tell the person who "
         "runs them."
     ),
+    "store-unsupported": lazy(
+        "The servers run an older version. Ask the person who runs them to finish the upgrade."
+    ),
     "store-outcome-unknown": lazy(
         "The servers did not confirm the change. When they answer again, check whether it was "
         "made, and repeat it if not."
