@@ -79,7 +79,7 @@ def backup(
 
     For the operator. The backup holds the roll, all elections, who has voted and every tally,
     including those of open elections. Protect it as you protect the nodes' disks. It holds no
-    private keys.
+    private keys. A shared desk's data is in it, which backup.key opens.
 
     It includes everything acknowledged before it started. The file is written completely or not at
     all, and replaces an older backup. For scheduled, encrypted backups, see `quorate backups`.
@@ -178,7 +178,7 @@ def restore(  # noqa: PLR0913  one argument per option
         *backup_lines(done.backup, f"restored: {done.backup.path}"),
         *summary_lines(done.contents),
         *sealed_lines(done),
-        *_desk_lines(done, desk_folder),
+        *desk_lines(done, desk_folder),
         *data_loss_lines(done.backup, newer),
         *cluster.summary_lines(directory, plan, done.cluster),
     ]
@@ -202,15 +202,30 @@ def sealed_lines(done: Restored) -> list[str]:
     return [*lines, resume] if done.held else lines
 
 
-def _desk_lines(done: Restored, folder: Path | None) -> list[str]:
-    if folder is None:
-        later = "the backup also has the desk's files: `quorate backups restore-desk` writes them"
-        return [later] if done.has_desk else []
+def desk_lines(done: Restored, folder: Path | None) -> list[str]:
+    """Say what became of the desk's files, and what to do next."""
+    is_shared = bool(done.contents.office_revision)
     if not done.has_desk:
-        return ["the backup has none of the desk's files"]
-    return [f"{pluralize(done.desk_files, 'file')} of the desk restored to {folder}"]
+        lacking = ["the backup has none of the desk's files"] if folder else []
+        return [OFFICE_LOCKED] if is_shared else lacking
+    if folder is not None:
+        line = f"{pluralize(done.desk_files, 'file')} of the desk restored to {folder}"
+        line += "; a desk that starts there takes the rest from the cluster" * is_shared
+    elif is_shared:
+        line = (
+            "the cluster has the desk's data: install.yml brings hosted desks back, and so does"
+            " `quorate desk join` with backup.key, in an empty folder"
+        )
+    else:
+        line = "the backup also has the desk's files: `quorate backups restore-desk` writes them"
+    resume = "the desk sends no mail until an officer puts it into service (`quorate desk resume`)"
+    return [line, resume] if is_shared else [line]
 
 
+OFFICE_LOCKED = (
+    "the backup has a shared desk's data, but no key that was given opens it: that needs the"
+    " backup.key of that time, or a file from `quorate desk share` for `quorate desk join`"
+)
 COUNTED = ("ballots", "elections", "voters")
 _MAX_LISTED = 20  # open elections that are named
 
@@ -252,6 +267,7 @@ def contents_json(data: StateSummary) -> dict[str, object]:
     return {
         "voters": data.voters,
         "ballots": data.ballots,
+        "has_office": bool(data.office_revision),
         "elections": [
             {
                 "name": election.name,
@@ -280,6 +296,8 @@ def summary_lines(data: StateSummary) -> list[str]:
     ]
     if len(still_open) > _MAX_LISTED:
         lines.append(f"  and {len(still_open) - _MAX_LISTED} more: --json has them all")
+    if data.office_revision:
+        lines.append("a shared desk's data, encrypted")
     return lines
 
 
@@ -303,6 +321,7 @@ def data_loss_lines(backup: Backup, newer: StateDifference | None) -> list[str]:
     return [
         message,
         *([again] if newer is None or newer.rights else []),
+        *(["the desk's data has changed since"] if newer and newer.office else []),
         "the nodes' settings are new: set yours again, such as course_login = false",
         "voters need the new cluster.toml and ca.pem, and keep their keys",
         "web servers need both files too, and take them without a restart",

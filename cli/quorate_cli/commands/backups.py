@@ -10,7 +10,7 @@ from typing import Annotated
 
 import typer
 
-from quorate_cli.commands.backup import contents_json, pluralize, summary_lines
+from quorate_cli.commands.backup import OFFICE_LOCKED, contents_json, pluralize, summary_lines
 from quorate_cli.options.backups import ClusterKeyOption, receipt_keys_for
 from quorate_cli.options.common import (
     JsonOption,
@@ -26,8 +26,15 @@ from quorate_cli.output.console import TolerantConsole
 from quorate_cli.output.times import format_iso, format_time
 from quorate_client import LocalError, Profile, QuorateError, event_loop
 from quorate_client.validation import format_duration, parse_duration
+from quorate_office.sharing import KEY_FILE
 from quorate_operations.backups.check import check_backups
-from quorate_operations.backups.desk import DESK, REGISTRAR, files_to_restore, write_desk
+from quorate_operations.backups.desk import (
+    DESK,
+    REGISTRAR,
+    files_to_restore,
+    has_desk_folder,
+    write_desk,
+)
 from quorate_operations.backups.folder import StoredBackup, find_backups
 from quorate_operations.backups.keys import ensure_backup_key, load_identity
 from quorate_operations.backups.schedule import (
@@ -324,18 +331,25 @@ def restore_desk(
 ) -> None:
     """Restore the desk's files and the registrar's key, for a cluster that still runs.
 
-    DIR/registrar is then a cluster folder for the desk. If the cluster is lost too, use `quorate
-    restore --desk-folder`.
+    A shared desk comes back from any node's backup. If the backup was made with --desk-folder,
+    DIR/registrar is a cluster folder for the desk. If the cluster is lost too, use `quorate restore
+    --desk-folder`.
 
     Example: quorate backups restore-desk backups desk --key cluster/backup.key
     """
     identity = load_identity(key)
-    archive = with_desk(open_backup(source, identity), source, identity)
+    opened = open_backup(source, identity)
+    state = None if has_desk_folder(opened.files) else summarize_backup(opened.backup)
+    archive = with_desk(opened, source, identity, state.recovery_key if state else b"")
+    if archive is None and state and state.office_revision:
+        raise LocalError(f"{source}: {OFFICE_LOCKED}")
     if archive is None:
         raise LocalError(f"{source}: the backup has no desk; it was made without --desk-folder")
     files = files_to_restore(archive.files, folder, with_registrar=True)
     write_desk(files, folder)
     lines = [f"restored {pluralize(len(files), 'file')} to {folder}, from {archive.backup.path}"]
+    if folder / KEY_FILE in files:
+        lines.append("it is shared: a desk that starts there takes the rest from the cluster")
     if any(path.parent == folder / REGISTRAR for path in files):
         lines.append(f"{folder / REGISTRAR} has the registrar's key: give it to --cluster")
     lines.append("keys that open elections are in no backup: restore them from their own copies")

@@ -10,7 +10,7 @@ from typing import Annotated
 
 import typer
 
-from quorate_cli.commands.backup import backup_lines, pluralize, sealed_lines, summary_lines
+from quorate_cli.commands.backup import backup_lines, desk_lines, sealed_lines, summary_lines
 from quorate_cli.options.common import JsonOption, as_usage_error
 from quorate_cli.output import console
 from quorate_client.files.io import write_file
@@ -126,7 +126,7 @@ def compose_init(  # noqa: PLR0913  one argument per option
             restored = mounts.restore(plan, restore, key_file)
             done += backup_lines(restored.backup, f"restored: {restored.backup.path}")
             done += [*summary_lines(restored.contents), *sealed_lines(restored)]
-            done.append(f"{pluralize(restored.desk_files, 'file')} of the desk restored")
+            done += desk_lines(restored, officers)
             done.append("later changes are not in it: repeat those to the roll")
         done += mounts.fill(plan, replace or [], addresses, key_file)
     console.print_result({"done": done}, *done, as_json=as_json)

@@ -11,8 +11,10 @@ from quorate_client import LocalError, Profile
 from quorate_client.files.io import read_file, write_file
 from quorate_client.keys import FORMER_REGISTRAR_KEY
 from quorate_client.profile import FORMER_CAS
+from quorate_common import age
 from quorate_common.files.staging import PRIVATE_FOLDER
 from quorate_office.folder_backup import backup_files, is_backed_up, store_in_the_way
+from quorate_office.sharing import KEY_FILE, recover_handover
 from quorate_operations.cluster_folder import PROFILE, WEB_SETTINGS, file_errors, to_toml
 
 DESK, REGISTRAR = "desk/", "registrar/"
@@ -65,6 +67,19 @@ def registrar_files(profile: Profile) -> Iterator[tuple[str, bytes]]:
 def has_desk(archived: Mapping[str, bytes]) -> bool:
     """Return whether an archive has any of the desk's files."""
     return any(name.startswith((DESK, REGISTRAR)) for name in archived)
+
+
+def has_desk_folder(archived: Mapping[str, bytes]) -> bool:
+    """Return whether an archive has files from a desk's folder."""
+    return any(name.startswith(DESK) for name in archived)
+
+
+def office_files(recovery_key: bytes, identity: age.Identity | None) -> dict[str, bytes]:
+    """Return a desk's folder that fills itself from the cluster, if `identity` opens the key."""
+    with suppress(LocalError):
+        if recovery_key and identity is not None:
+            return {DESK + KEY_FILE: recover_handover(recovery_key, [identity])}
+    return {}
 
 
 def files_to_restore(

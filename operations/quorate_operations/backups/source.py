@@ -1,12 +1,13 @@
 """Opening the backup that an operator names: a plain file, a scheduled one, or their folder."""
 
+from dataclasses import replace
 from pathlib import Path
 
 from quorate_client import LocalError
 from quorate_client.files.backup import read_backup
 from quorate_common import age
 from quorate_operations.backups.archive import Archive, is_encrypted, read_archive
-from quorate_operations.backups.desk import has_desk
+from quorate_operations.backups.desk import DESK, has_desk, has_desk_folder, office_files
 from quorate_operations.backups.folder import find_backups
 from quorate_operations.cluster_folder import BACKUP_KEY
 
@@ -45,12 +46,27 @@ def open_backup(source: Path, identity: age.Identity | None) -> Archive:
     return archive
 
 
-def with_desk(archive: Archive, source: Path, identity: age.Identity | None) -> Archive | None:
-    """Return `archive`, which was opened from `source`, if it has the desk's files.
+def with_desk(
+    archive: Archive, source: Path, identity: age.Identity | None, recovery_key: bytes
+) -> Archive | None:
+    """Return `archive`, which was opened from `source`, with the desk's files, if there are any.
 
-    Otherwise return another subfolder's newest backup that has them, since only one of several
-    machines runs the desk. Raises LocalError.
+    If it has no desk's folder, the office in its state serves, whose key is `recovery_key`. Other
+    files come from another subfolder's newest backup, since not every machine runs a desk. Raises
+    LocalError.
     """
+    found = _nearest_with_desk(archive, source, identity)
+    office = {} if has_desk_folder(archive.files) else office_files(recovery_key, identity)
+    if not office:
+        return found
+    files = (found or archive).files
+    others = {name: content for name, content in files.items() if not name.startswith(DESK)}
+    return replace(archive, files=others | office)
+
+
+def _nearest_with_desk(
+    archive: Archive, source: Path, identity: age.Identity | None
+) -> Archive | None:
     if has_desk(archive.files):
         return archive
     if identity is None or not source.is_dir():

@@ -205,6 +205,10 @@ class StateSummary:
     unfinished_sealed: Mapping[str, bytes] = field(default_factory=dict[str, bytes])
     """The hashes of the sealed elections that are neither final nor annulled, by name."""
     unattested: tuple[Unattested, ...] = ()
+    office_revision: int = 0
+    """The revision of the officers' store, or 0 if no desk has shared one."""
+    recovery_key: bytes = b""
+    """The office's key, encrypted to `backup.pub`."""
 
     @property
     def ballots(self) -> int:
@@ -226,6 +230,8 @@ def parse_summary(table: Mapping[str, Any]) -> StateSummary:
         voters=table["voters"],
         names=table["names"],
         rights=table["rights"],
+        office_revision=table["office"]["revision"],
+        recovery_key=bytes.fromhex(table["office"]["recovery_key"]),
         signing_id=bytes.fromhex(table["signing_id"]),
         unfinished_sealed={
             name: bytes.fromhex(e) for name, e in table["unfinished_sealed"].items()
@@ -292,6 +298,8 @@ class StateDifference(NamedTuple):
     elections: int
     voters: int
     rights: bool
+    office: bool
+    """Whether the officers' store has changed."""
 
 
 def compare(older: StateSummary, newer: StateSummary) -> StateDifference:
@@ -300,7 +308,8 @@ def compare(older: StateSummary, newer: StateSummary) -> StateDifference:
     ballots = sum(max(0, each.ballots - had.get(each.name, 0)) for each in newer.elections)
     elections = sum(each.name not in had for each in newer.elections)
     voters = max(0, newer.voters - older.voters, newer.names - older.names)
-    return StateDifference(ballots, elections, voters, newer.rights != older.rights)
+    office = newer.office_revision != older.office_revision
+    return StateDifference(ballots, elections, voters, newer.rights != older.rights, office)
 
 
 BACKUP_SUFFIX = ".before-"

@@ -267,7 +267,7 @@ def restore(  # noqa: PLR0913 - one argument per option
     archive = open_backup(file, identity)
     backup, header = archive.backup, archive.backup.header
     contents = summarize_backup(backup)
-    desk, files = with_desk(archive, file, identity), dict[Path, bytes]()
+    desk, files = with_desk(archive, file, identity, contents.recovery_key), dict[Path, bytes]()
     keys = FormerKeys.of_backups([archive, desk or archive], identity)
     if registrar is not None:
         keys = FormerKeys.of_registrar(registrar) + keys
