@@ -188,7 +188,8 @@ services:
         condition: service_healthy
     entrypoint: ["quorate", "desk", "invite", "--folder", "/home/quorate"]
     command: ["--first"]
-    network_mode: none
+    working_dir: /home/quorate
+    networks: [cluster]  # the accounts are kept there
     volumes: ["officers:/home/quorate"]
     logging: {driver: none}  # the link is a secret
 

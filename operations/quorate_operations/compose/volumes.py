@@ -189,7 +189,8 @@ class Volumes:
         profile["officers"] = {"registrar": own}
         (self.registrar / "officers").mkdir(PRIVATE_FOLDER, exist_ok=True)
         former = FORMER_CAS, f"officers/{FORMER_REGISTRAR_KEY}"
-        files = _copies(source, self.registrar, ["ca.pem", *former, *own.values()])
+        names = ["ca.pem", BACKUP_RECIPIENT, *former, *own.values()]
+        files = _copies(source, self.registrar, names)
         changed = _update([*files, NewContent(self.registrar / PROFILE, to_toml(profile))])
         return [] if is_new else [f"the desk has the new {name}" for name in changed]
 

@@ -329,7 +329,8 @@ def test_the_desk_has_the_registrars_key_alone_and_gets_a_new_ca(
     (desk := tmp_path / "registrar").mkdir()
     slots = replace(volumes, registrar=desk)
     slots.fill(PLAN, [])
-    assert files(desk) == {"ca.pem", "cluster.toml", *(f for f in OFFICER_FILES if "regis" in f)}
+    own = {file for file in OFFICER_FILES if "registrar" in file}
+    assert files(desk) == {"backup.pub", "ca.pem", "cluster.toml", *own}
     assert set(Profile.load(desk).officers) == {"registrar"}
     assert stat.S_IMODE((desk / "officers/registrar.key").stat().st_mode) == 0o600
     also = [slots.officers / "cluster"]
