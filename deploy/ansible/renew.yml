@@ -21,6 +21,7 @@
 
     - ansible.builtin.import_role: {name: quorate, tasks_from: deliver}
     - ansible.builtin.import_role: {name: quorate, tasks_from: start}
+    - ansible.builtin.import_role: {name: quorate, tasks_from: start-office}
 
     - name: Show the result
       run_once: true

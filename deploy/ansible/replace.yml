@@ -39,17 +39,6 @@
       changed_when: false
       when: inventory_hostname != replaced and backup_files != []
 
-    - name: Restore the desk's files from the backups that were fetched earlier
-      delegate_to: localhost
-      become: false
-      ansible.builtin.shell: |
-        set -e
-        {{ [quorate_command, 'backups', 'restore-desk', backups, scratch ~ '/desk', '--key', cluster ~ '/backup.key'] | map('quote') | join(' ') }}
-        rm -rf {{ scratch | quote }}/desk/registrar
-      register: restored_desk
-      failed_when: restored_desk.rc != 0 and 'has no desk' not in restored_desk.stderr
-      when: hosts_desk and not machine.desk_files and backups is directory
-
     # If the member answers and this machine has its folder, an earlier run has replaced it.
     - name: Replace the member
       delegate_to: localhost
@@ -73,8 +62,6 @@
       when: replacement is changed
 
     - ansible.builtin.import_role: {name: quorate, tasks_from: configure}
-      vars:
-        quorate_desk_files: "{{ scratch ~ '/desk' if restored_desk.rc | default(1) == 0 else '' }}"
 
     - name: Delete the private folder
       run_once: true

@@ -79,3 +79,20 @@
       when: machine.version != package.version
 
     - ansible.builtin.import_role: {name: quorate, tasks_from: start}
+    - ansible.builtin.import_role: {name: quorate, tasks_from: start-office}
+
+# Last, because the cluster keeps the desks' files only once every node has the new version.
+- name: Add the desks that the host list asks for
+  hosts: quorate
+  become: true
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: End here if it asks for none
+      ansible.builtin.meta: end_play
+      when: >-
+        ansible_check_mode or not quorate_desk_domain
+        or machines | selectattr('node', 'in', quorate_desk_nodes) | rejectattr('desk') | list == []
+
+    - ansible.builtin.import_role: {name: quorate, tasks_from: check}
+    - ansible.builtin.import_role: {name: quorate, tasks_from: configure}

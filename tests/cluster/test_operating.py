@@ -4,16 +4,32 @@ Ansible reaches them over SSH, and Pebble stands in for Let's Encrypt. The tests
 cluster. Members vote through the first of them.
 """
 
+import csv
 import re
 import shutil
+import time
+from collections import Counter
 from collections.abc import Generator
+from contextlib import ExitStack
+from threading import Event
 
 import pytest
 
 from support import public_ca
 from support.cluster import eventually
 from support.machines import network
-from support.servers import DESK, PATIENCE_S, SITE, Servers, Voters, commands, why_not
+from support.mail_server import MailServer
+from support.servers import (
+    DESK,
+    DESK_NODES,
+    PATIENCE_S,
+    SITE,
+    HostedOfficer,
+    Servers,
+    Voters,
+    commands,
+    why_not,
+)
 
 WHY_NOT = why_not()
 pytestmark = [
@@ -26,6 +42,13 @@ pytestmark = [
 PLAYBOOK = "ansible-playbook -i hosts.yml deploy/ansible/"
 CURL = f"curl -fsS --cacert {public_ca.ROOTS}"
 BACKUPS = "var/lib/quorate-backup/backups"
+FILES = "var/lib/quorate-desk/files"
+AT_DESK = "cd /var/lib/quorate-desk; runuser -u quorate-office -- quorate --cluster cluster"
+MEMBERS = {f"Member {number:03}": f"member{number}@club.example" for number in range(120)}
+AWAIT_DESK = (
+    f"curl -fsS --retry {PATIENCE_S} --retry-delay 1 --retry-connrefused 127.0.0.1:7850/ready"
+)
+CHAIR, SMTP_PORT = "/meeting?name=agm", 2525
 
 
 @pytest.fixture(scope="module")
@@ -47,7 +70,35 @@ def held(servers: Servers) -> str:
 
 
 @pytest.fixture(scope="module")
-def voters(servers: Servers) -> Voters:
+def codes(servers: Servers) -> list[str]:
+    """The codes of the members, who are imported at the first desk."""
+    rows = "".join(f"{name},{address}\n" for name, address in MEMBERS.items())
+    (servers["n1"].files / "run/members.csv").write_text(f"name,email\n{rows}")
+    servers["n1"].run(f"{AT_DESK} roll import /run/members.csv --codes files/letters.csv")
+    with (servers["n1"].files / FILES / "letters.csv").open(encoding="utf-8-sig") as file:
+        return [row["code"] for row in csv.DictReader(file)]
+
+
+@pytest.fixture(scope="module")
+def officer(servers: Servers, codes: list[str]) -> Generator[HostedOfficer]:
+    """She has a passkey and a mail account, and has prepared a meeting."""
+    del codes
+    link = servers["n2"].output(f"{AT_DESK} desk invite --first --folder files")
+    olga = HostedOfficer(servers)
+    with olga.browser:
+        olga.enrol(link.rpartition("#")[2])
+        account = {"provider": "other", "server": f"smtp://127.0.0.1:{SMTP_PORT}", "rate": "0"}
+        saved = olga.browser.post("/settings/mail", data=account | {"sender": "vote@club.example"})
+        assert saved.status_code == 200, saved.text
+        olga.open("/meetings")
+        olga.follow("New meeting")
+        olga.press("Create the meeting", {"title": "AGM"})
+        yield olga
+
+
+@pytest.fixture(scope="module")
+def voters(servers: Servers, codes: list[str]) -> Voters:
+    del codes  # an import would take the numbers behind theirs
     return Voters(servers)
 
 
@@ -56,6 +107,18 @@ def changes(output: str) -> int:
     counts = re.findall(r" changed=(\d+)", output)
     assert counts, output
     return sum(map(int, counts))
+
+
+def go_on(officer: HostedOfficer, since: float) -> None:
+    """Wait until she has the chair's page again, and a form is taken."""
+    eventually(lambda: officer.browser.get(CHAIR).status_code == 200, "a desk answers", PATIENCE_S)
+    officer.sign_in()
+    assert "AGM" in officer.open(CHAIR)
+    report("the officer goes on", since)
+
+
+def report(what: str, since: float) -> None:
+    print(f"{what} after {time.monotonic() - since:.1f} s")  # noqa: T201 - for `pytest -rP`
 
 
 def test_five_commands_give_a_public_site_and_keep_the_keys_at_home(servers: Servers) -> None:
@@ -82,6 +145,26 @@ def test_five_commands_give_a_public_site_and_keep_the_keys_at_home(servers: Ser
         listening = machine.output("ss --listening --tcp --numeric --no-header")
         public = re.findall(r" (?:\*|0\.0\.0\.0|\[::\]):(\d+) ", listening)
         assert set(public) == {"22", "80", "443", "7401", "7501", "7601"}
+
+
+def test_two_desks_have_one_key_and_every_server_leads_to_the_first(
+    servers: Servers, officer: HostedOfficer
+) -> None:
+    assert "It runs on n1 and n2" in servers.installation
+    assert "holds the registrar's powers" in servers.installation
+    files = [servers[node].files / FILES / "office.key" for node in DESK_NODES]
+    [key] = {re.findall("[0-9a-f]{64}", file.read_text())[0] for file in files}
+    assert key not in servers.installation
+    for node, machine in ((node, servers[node]) for node in servers.hosts):
+        found = machine.output(
+            f"grep -rlsF {key} /var/lib/quorate* /var/log /etc/caddy /root/.ansible /run /tmp"
+            " | xargs -r stat -c '%n %U %a'"
+        )
+        assert found == (f"/{FILES}/office.key quorate-office 600" if node in DESK_NODES else "")
+        officer.way.node = node
+        officer.browser.cookies.clear()
+        officer.sign_in()
+        assert officer.desk == "n1"
 
 
 def test_the_guides_election_is_counted(servers: Servers, held: str) -> None:
@@ -129,18 +212,52 @@ def test_voters_are_passed_on_when_a_web_server_stops(servers: Servers, voters: 
     servers["n2"].run("systemctl start quorate-web")
 
 
-def test_a_dead_server_is_replaced_with_its_receipt_key_and_its_desk(
-    servers: Servers, voters: Voters
+@pytest.fixture(scope="module")
+def receipt_key(servers: Servers) -> str:
+    """That of n1, before it is lost."""
+    return servers.status()["n1"]["receipt_key"]
+
+
+@pytest.mark.usefixtures("receipt_key")
+def test_a_mailing_goes_on_when_the_desks_server_dies(
+    servers: Servers, officer: HostedOfficer
 ) -> None:
-    receipt_key = servers.status()["n1"]["receipt_key"]
-    servers["n1"].run("""
-runuser -u quorate-office -- sh -c 'echo from-the-store >/var/lib/quorate-desk/files/practice.txt'
-before=$(ls /var/lib/quorate-backup/backups)
-systemctl restart quorate-backup
-until [ "$(ls /var/lib/quorate-backup/backups)" != "$before" ]; do sleep 0.5; done
-""")
-    servers.follow("Backups")
-    servers.network.destroy(servers.hosts["n1"])
+    """Either desk may have the jobs, so the second is stopped until the first one sends."""
+    midway, dead = Event(), Event()
+    with ExitStack() as stack:
+        with servers["n1"].networking():
+            first = stack.enter_context(MailServer(SMTP_PORT))
+        with servers["n2"].networking():
+            second = stack.enter_context(MailServer(SMTP_PORT))
+        stack.callback(dead.set)
+        first.script["MAIL", ""] += [None] * 50 + [lambda: midway.set() or (dead.wait() and None)]
+        servers["n2"].run("systemctl stop quorate-desk")
+        officer.way.node = "n3"
+        officer.browser.post("/mail/write", data={"election": "agm", "do": "send", "sure": "yes"})
+        assert midway.wait(PATIENCE_S)
+        servers["n2"].run(f"systemctl start quorate-desk; {AWAIT_DESK}")
+        assert (officer.desk, second.mails) == ("n1", [])
+
+        servers.network.destroy(servers.hosts["n1"])
+        since = time.monotonic()
+        dead.set()
+        go_on(officer, since)
+        eventually(lambda: second.mails, "the second desk sends", PATIENCE_S)
+        report("mail goes on", since)
+        eventually(
+            lambda: "The invitations are sent" in officer.open("/mail?election=agm"),
+            "all is sent",
+            PATIENCE_S,
+        )
+    sent = Counter(first.recipients + second.recipients)
+    assert sent.keys() == set(MEMBERS.values())
+    assert sent.total() - len(sent) <= 20
+    assert officer.desk == "n2"
+
+
+def test_a_dead_server_is_replaced_with_its_receipt_key_and_its_desk(
+    servers: Servers, voters: Voters, receipt_key: str, codes: list[str]
+) -> None:
     voters.await_ballots()
 
     # Meanwhile n3 needs a certificate. Its challenge reaches n2, and must get past the dead n1.
@@ -153,18 +270,12 @@ curl -fsSk --retry {PATIENCE_S} --retry-delay 1 --retry-all-errors --connect-to 
 """)
     voters.await_ballots()
 
-    servers.hosts["n1"] = "vote4.example.org"
-    servers.network.add("vote4.example.org")
-    servers.update_dns()
-    public_ca.direct(servers.network, SITE, servers.hosts["n3"])
-    servers.type("sed -i s/vote1/vote4/ hosts.yml")
-    servers.type(commands("Replace a lost machine").replace("node=n3", "node=n1"))
+    servers.replace("n1")
     with voters.undisturbed():
         status = servers.status()["n1"]
         voters.await_ballots(1)
     assert (status["ready"], status["receipt_key"]) == (True, receipt_key)
-    store = "/var/lib/quorate-desk/files/office.sqlite"
-    assert servers["n1"].output(f"grep -l from-the-store {store}") == store
+    assert codes[-1] in (servers["n1"].files / FILES / "letters.csv").read_text()
     servers.type(f"{CURL} https://{DESK}/ready")
     eventually(
         lambda: any(servers["n1"].files.glob(f"{BACKUPS}/*.age")), "it makes backups", PATIENCE_S
@@ -177,10 +288,68 @@ def test_every_acknowledged_ballot_is_counted_once(voters: Voters) -> None:
     assert voters.finish() == len(voters.lines("acknowledged")) > 0
 
 
-def test_the_doctor_finds_no_problem_behind_the_guides_firewall(servers: Servers) -> None:
-    first = servers.network.addresses[servers.hosts["n1"]]
+def test_a_secret_vote_is_counted_when_the_desks_server_dies(
+    servers: Servers, officer: HostedOfficer, codes: list[str]
+) -> None:
+    """She has stayed at n2, although n1 is back. Her browser is connected to n2 as well."""
+    officer.way.node = "n2"
+    officer.open("/meeting/secret?name=agm")
+    officer.press("Set up secret votes")
+    [(_, form, _)] = [each for each in officer.page.buttons if each[0] == "Save the backup"]
+    backup = officer.confirm(form.action, fields := form.filled({})).content
+    officer.open(CHAIR)
+    officer.press("Begin the meeting")
+    for name in list(MEMBERS)[:5]:
+        officer.open("/meeting/door?name=agm")
+        officer.press(f"Check in: {name}")
+    officer.open(CHAIR)
+    officer.follow("Add a motion")
+    officer.press("Save and open", {"q0.text": "Buy the boat?", "secret": "yes"})
+    assert officer.desk == "n2"
+    [motion] = set(re.findall(r"agm-\w+", servers.type("quorate meeting show agm")))
+    shown = servers.type(f"quorate election show {motion}")
+    fingerprint = re.findall(r"(?:[A-Z2-7]{4}-){7}[A-Z2-7]{4}", shown)[0]
+
+    def vote(*own: str) -> None:
+        for code in own:
+            servers.type(
+                f"quorate vote {motion} Yes --fingerprint {fingerprint} --code-from - <<<{code}"
+            )
+
+    vote(*codes[:3])
+    servers.network.destroy(servers.hosts["n2"])
+    go_on(officer, since := time.monotonic())
+    vote(*codes[3:5])
+    officer.open(CHAIR)
+    officer.press("Close the vote")
+    restored = officer.browser.post(
+        "/meeting/secret/restore",
+        data={"name": "agm", "passphrase": fields["words"]},
+        files={"backup": ("agm.secret", backup)},
+    )
+    assert "can now hold secret votes" in restored.text
+    eventually(lambda: "Adopted" in officer.open(CHAIR), "n1 counts", PATIENCE_S)
+    report("the vote is counted", since)
+    assert re.search(r"\bYes 5\b", officer.text), officer.text
+    servers.replace("n2")
+    assert codes[-1] in (servers["n2"].files / FILES / "letters.csv").read_text()
+
+
+def test_no_nodes_folder_has_a_code_or_an_address(servers: Servers, codes: list[str]) -> None:
+    secrets = [*codes, *(code.replace("-", "") for code in codes), "club.example"]
     for node in servers.hosts:
-        servers[node].run(commands("Set up a firewall").replace("10.0.0.1", first))
+        files = [it for it in (servers[node].files / "var/lib/quorate").rglob("*") if it.is_file()]
+        content = b"".join(file.read_bytes() for file in files)
+        assert b"Member 007" in content
+        assert [each for each in secrets if each.encode() in content] == []
+
+
+def test_the_doctor_finds_no_problem_behind_the_guides_firewall(servers: Servers) -> None:
+    rule = commands("Set up a firewall").replace(
+        "10.0.0.1, 10.0.0.2, 10.0.0.3", ", ".join(servers.addresses)
+    )
+    for node in servers.hosts:
+        servers[node].run(rule)
     told = [
         servers.follow("Run the doctor"),
         servers["n1"].run(commands("Run the doctor on a node")),
@@ -256,6 +425,33 @@ def test_a_cluster_that_lost_two_of_three_disks_goes_on(servers: Servers, held: 
             file.parent.stat().st_uid,
             0o600,
         )
+
+
+def test_one_backup_and_its_key_bring_back_the_cluster_and_both_desks(
+    servers: Servers, officer: HostedOfficer, codes: list[str]
+) -> None:
+    """The backup is that of n3, which has no desk."""
+    servers["n3"].run(
+        "cd /var/lib/quorate-backup; runuser -u quorate-office --"
+        " quorate --cluster cluster backups run backups --once"
+    )
+    newest = max(servers["n3"].files.glob(f"{BACKUPS}/*.age"))
+    shutil.copy(newest, servers.checkout / "newest.zip.age")
+    servers.type("mv cluster/backup.key .; rm -rf cluster backups")
+    for node in servers.hosts:
+        servers[node].run(f"""
+systemctl stop quorate-node@{node} quorate-web quorate-desk quorate-backup
+rm -rf /var/lib/quorate{{,-web,-desk,-backup}}/* /etc/default/quorate-*
+""")
+    script = commands("Restore three servers")
+    for number, host in enumerate(servers.hosts.values(), 1):
+        script = script.replace(f"=vote{number}.example.org", f"={host}")
+    assert "quorate desk resume" in servers.type(script)
+    officer.sign_in()
+    assert "The invitations are sent" in officer.open("/mail?election=agm")
+    for node in DESK_NODES:
+        assert codes[-1] in (servers[node].files / FILES / "letters.csv").read_text()
+        assert '"restored"' in servers[node].output(f"{AT_DESK} desk status --folder files --json")
 
 
 def test_systemd_starts_a_node_again_but_not_one_that_needs_an_operator(servers: Servers) -> None:

@@ -28,6 +28,7 @@ from quorate_client import (
 from quorate_common import age
 from quorate_counting import Question
 from quorate_counting.definition import Definition
+from quorate_office import sharing
 from quorate_office.backup_status import BackupStatus
 from quorate_operations.backups.archive import read_archive
 from quorate_operations.backups.folder import INCOMING, list_backups
@@ -286,3 +287,40 @@ def test_a_restore_annuls_sealed_elections_and_the_schedule_goes_on(cluster, quo
     assert (ours.exists(), unrelated.exists(), old.path.exists()) == (False, True, True)
     archive = read_archive(list_backups(backups)[-1].path, load_identity(key))
     assert [each.cluster_id for each in archive.receipt_keys] == [archive.cluster_ids[0]]
+
+
+def test_a_backup_without_the_desks_folder_brings_back_a_shared_desk(tmp_path, capfd):
+    desk, backups, key = tmp_path / "desk", tmp_path / "backups", tmp_path / "old/backup.key"
+    desk.mkdir()
+    (tmp_path / "members.csv").write_text("name,email\nAda,ada@example.org\n")
+
+    def run(*words, status=0):
+        capfd.readouterr()
+        assert main(["--cluster", str(tmp_path / "old"), *map(str, words)]) == status
+        return "".join(capfd.readouterr())
+
+    with LocalCluster(tmp_path / "old", nodes=1) as old:
+        assert run("deploy", "office-key", old.folder) == ""
+        sharing.share(desk, old.folder)
+        key.rename(tmp_path / "former.key")
+        (old.folder / "backup.pub").unlink()
+        run("backups", "keygen")
+        assert "does not open it" in run("deploy", "office-key", old.folder, status=6)
+        sharing.catch_up(desk)
+        assert run("deploy", "office-key", old.folder).encode() == sharing.handover(desk)
+
+        run("roll", "import", tmp_path / "members.csv", "--codes", desk / "letters.csv")
+        run("backups", "run", backups, "--once")
+        run("backup", tmp_path / "plain.backup")
+        run("backups", "restore-desk", backups, tmp_path / "desk2", "--key", key)
+        assert [file.name for file in (tmp_path / "desk2").iterdir()] == [sharing.KEY_FILE]
+        assert '"current"' in run("desk", "status", "--folder", tmp_path / "desk2", "--json")
+        wrong = (tmp_path / "plain.backup", tmp_path / "no", "--key", tmp_path / "former.key")
+        assert "no key that was given" in run("backups", "restore-desk", *wrong, status=6)
+
+    make = partial(restore, backups, key=key, desk_folder=tmp_path / "desk3")
+    with LocalCluster(tmp_path / "new", nodes=1, make=make) as new:
+        told = run("desk", "status", "--folder", tmp_path / "desk3", "--cluster", new.folder)
+        assert "quorate desk resume" in told
+    for restored in ("desk2", "desk3"):
+        assert "ada@example.org" in (tmp_path / restored / "letters.csv").read_text()

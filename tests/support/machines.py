@@ -5,6 +5,7 @@ is seen by nobody outside, and gone in the end. A switch connects the machines, 
 does. Its user has the desk, from which the internet can be reached as well.
 """
 
+import ctypes
 import os
 import secrets
 import shutil
@@ -22,6 +23,7 @@ CGROUPS = Path("/sys/fs/cgroup")
 TOOLS = ("ip", "mount", "nsenter", "setpriv", "ssh", "sshd", "systemctl", "unshare")
 PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 NETWORK = "10.0.0.{}/24"
+CLONE_NEWNET = 0x40000000
 FOR_PACKAGES = ("PIP_", "UV_")  # variables that say where packages come from
 
 # $0 is an empty folder, in a mount namespace of its own.
@@ -119,6 +121,21 @@ class Place:
         """Run a script, and return what it printed, without the trace of its commands."""
         return self.run(f"{{ set +x; }} 2>/dev/null\n{script}").strip()
 
+    @contextmanager
+    def networking(self) -> Generator[None]:
+        """Put the sockets that this thread opens, and the threads that it starts, in this place."""
+        with Path("/proc/thread-self/ns/net").open("rb") as own:
+            with Path(f"/proc/{self.pid}/ns/net").open("rb") as there:
+                _enter_network(there.fileno())
+            try:
+                yield
+            finally:
+                _enter_network(own.fileno())
+
+
+def _enter_network(descriptor: int) -> None:
+    assert ctypes.CDLL(None).setns(descriptor, CLONE_NEWNET) == 0
+
 
 class Network:
     """A desk at a switch, and the machines that are connected to it.
@@ -152,7 +169,9 @@ class Network:
         return machine
 
     def destroy(self, name: str) -> None:
-        """Cut a machine's power, and lose its disk. Its address no longer answers."""
+        """Cut a machine's power, and lose its disk. Its connections and address go silent."""
+        port = f"port{self.addresses[name].rpartition('.')[2]}"
+        _do("ip", "-n", self._switch, "link", "set", port, "nomaster")
         del self.machines[name]
         self._power.pop(name).close()
 

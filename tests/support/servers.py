@@ -3,18 +3,24 @@
 import json
 import re
 import shutil
+import ssl
 import sys
 from collections.abc import Generator
 from contextlib import contextmanager
 from pathlib import Path
 
+import httpx2
+
 from support import machines, public_ca
 from support.cluster import eventually
 from support.machines import Network, Place
+from support.pages.scriptless_officer import Officer
+from support.passkeys import OFFICERS, SoftPasskey
 
 ROOT = Path(__file__).parents[2]
 GUIDES = ROOT / "docs" / "operations"
 SITE, DESK = "vote.example.org", "desk.example.org"
+DESK_NODES = ("n1", "n2")
 TOOLS = ("ansible-playbook", "ar", "caddy", "curl", "dpkg-deb", "make", *public_ca.TOOLS)
 PATIENCE_S = 300
 _NOT_COPIED = shutil.ignore_patterns(".*", "__pycache__", "cluster", "backups", "dist")
@@ -95,12 +101,26 @@ class Servers:
         return ""
 
     def update_dns(self) -> None:
-        """Point the site at all servers, and the desk and the CA's challenges at n1."""
-        addresses = [self.network.addresses[host] for host in self.hosts.values()]
-        self.network.point(SITE, *addresses)
-        self.network.point(DESK, addresses[0])
+        """Point the site and the desk at all servers, and the CA's challenges at n1."""
         for domain in (SITE, DESK):
+            self.network.point(domain, *self.addresses)
             public_ca.direct(self.network, domain, self.hosts["n1"])
+
+    @property
+    def addresses(self) -> list[str]:
+        """The servers' addresses, n1's first."""
+        return [self.network.addresses[host] for host in self.hosts.values()]
+
+    def replace(self, node: str) -> str:
+        """Put a new machine in the place of a destroyed one. The CA sends its challenges to n3."""
+        old, new = self.hosts[node], f"vote{len(self.network.addresses) + 1}.example.org"
+        self.hosts[node] = new
+        self.network.add(new)
+        self.update_dns()
+        for domain in (SITE, DESK):
+            public_ca.direct(self.network, domain, self.hosts["n3"])
+        self.type(f"sed -i s/{old}/{new}/ hosts.yml")
+        return self.type(commands("Replace a lost machine").replace("node=n3", f"node={node}"))
 
     def raise_version(self) -> str:
         """Make the package in dist/ a newer one, and return its version."""
@@ -116,7 +136,7 @@ class Servers:
         found = {}
         for node in self.hosts:
             units = [f"quorate-node@{node}", "quorate-web", "quorate-backup", "caddy"]
-            units += ["quorate-desk"] if node == "n1" else []
+            units += ["quorate-desk"] if node in DESK_NODES else []
             ids = self[node].output(f"systemctl show -P InvocationID {' '.join(units)}")
             found |= {(node, unit): id_ for unit, id_ in zip(units, ids.split(), strict=True)}
         return found
@@ -126,6 +146,72 @@ def _not_copied(folder: str, names: list[str]) -> set[str]:
     if Path(folder) == ROOT:
         return _NOT_COPIED(folder, names)
     return {"__pycache__"} & set(names)
+
+
+class _AnyAddress(httpx2.HTTPTransport):
+    """Like a browser, it keeps to the address that last answered, and otherwise tries the next."""
+
+    def __init__(self, servers: Servers) -> None:
+        roots = servers.network.desk.files / public_ca.ROOTS[1:]
+        tls = ssl.create_default_context(cafile=roots)
+        super().__init__(tls, limits=httpx2.Limits(max_keepalive_connections=0))
+        self._servers = servers
+        self.node = "n1"
+
+    def handle_request(self, request: httpx2.Request) -> httpx2.Response:
+        named, servers = request.url, self._servers
+        request.extensions["sni_hostname"] = named.host
+        for node in dict.fromkeys([self.node, *reversed(servers.hosts)]):
+            self.node = node
+            request.url = named.copy_with(host=servers.network.addresses[servers.hosts[self.node]])
+            try:
+                with servers.network.desk.networking():
+                    return super().handle_request(request)
+            except (httpx2.ConnectError, httpx2.ConnectTimeout):
+                continue
+            finally:
+                request.url = named
+        raise AssertionError("no address answers")
+
+
+class HostedOfficer(Officer):
+    """The first officer, in a browser on the operator's desk. `way.node` is her way in."""
+
+    def __init__(self, servers: Servers) -> None:
+        origin, self.way = f"https://{DESK}", _AnyAddress(servers)
+        super().__init__(
+            httpx2.Client(
+                base_url=origin,
+                headers={"Origin": origin},
+                follow_redirects=True,
+                timeout=httpx2.Timeout(60, connect=2),
+                transport=self.way,
+            )
+        )
+        self.passkey = SoftPasskey(origin)
+
+    def enrol(self, token: str) -> None:
+        """Accept an invitation."""
+        fields = {"token": token, "name": "Olga"}
+        options = self.browser.post("/invitation/options", data=fields).raise_for_status().json()
+        fields["credential"] = self.passkey.create(options)
+        self.browser.post("/invitation", data=fields).raise_for_status()
+
+    def sign_in(self) -> None:
+        """Sign in with the passkey."""
+        options = self.browser.post("/sign-in/options").raise_for_status().json()
+        form = {"credential": self.passkey.get(options)}
+        self.browser.post("/sign-in", data=form).raise_for_status()
+
+    def confirm(self, path: str, fields: dict) -> httpx2.Response:
+        """Send a form that the passkey must confirm."""
+        options = self.browser.post(f"{OFFICERS}/options", data={"path": path}).json()
+        return self.browser.post(path, data=fields | {"credential": self.passkey.get(options)})
+
+    @property
+    def desk(self) -> str | None:
+        """The node whose desk took her last form."""
+        return self.browser.cookies.get("__Host-desk-at")
 
 
 class Voters:

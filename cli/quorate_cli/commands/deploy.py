@@ -1,5 +1,6 @@
 """`quorate deploy`: the steps that the Ansible playbooks call."""
 
+import sys
 from pathlib import Path
 from typing import Annotated
 
@@ -19,6 +20,7 @@ from quorate_cli.output import console
 from quorate_operations.cluster_folder import file_errors
 from quorate_operations.deploy import bundle, health
 from quorate_operations.deploy.inventory import check_domains, check_machines
+from quorate_operations.deploy.office_key import recover_office_key
 from quorate_operations.provision import Ports, plan_machines
 
 app = typer.Typer(help="Run single steps of the Ansible playbooks.")
@@ -79,8 +81,8 @@ def pack(
     names: Annotated[list[str], typer.Argument(metavar="NAME...", help="The machines' nodes.")],
     *,
     desk: Annotated[
-        str | None,
-        typer.Option("--desk", metavar="NAME", help="The node whose machine hosts the desk."),
+        list[str] | None,
+        typer.Option("--desk", metavar="NAME", help="A node whose machine has a desk. Repeatable."),
     ] = None,
     as_json: JsonOption = False,
 ) -> None:
@@ -96,7 +98,7 @@ def pack(
         target.mkdir(0o700, exist_ok=True)
     files = {name: target / f"{name}.tar" for name in names}
     for name, file in files.items():
-        bundle.pack(directory, name, file, desk=name == desk)
+        bundle.pack(directory, name, file, desk=name in (desk or ()))
     written = list(map(str, files.values()))
     console.print_result({"files": written}, *written, as_json=as_json)
 
@@ -168,3 +170,19 @@ def order(
     """
     names = health.restart_order(directory, timeout)
     console.print_result({"order": names}, *names, as_json=as_json)
+
+
+@app.command("office-key")
+def office_key(
+    directory: FolderArgument, *, timeout: TimeoutOption = WAIT_S, as_json: JsonOption = False
+) -> None:
+    """Pipe the key of the desks' shared data to a new desk.
+
+    It comes from the cluster, and backup.key opens it. The output is a secret, which `quorate desk
+    join` reads. It is empty if no desk has shared its data.
+
+    Example: quorate deploy office-key cluster | ssh ...
+    """
+    if sys.stdout.isatty() or as_json:
+        raise typer.BadParameter("this prints a secret key: pipe it to a private file")
+    console.print_bytes(recover_office_key(directory, timeout) or b"")

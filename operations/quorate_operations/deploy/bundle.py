@@ -3,7 +3,7 @@
 A path in a bundle is relative to /var/lib, and begins with the folder of one service.
 
 Rule 1: a bundle never holds the CA's key, the backups' private key, or a key of another machine.
-The backups and the hosted desk get certificates of their own, which can be revoked one by one.
+Each machine's backups get a certificate of their own, which can be revoked. The desks share one.
 Rule 2: a node's settings and data come from its archive, and only if the node has no folder yet.
 Afterwards only its credentials are replaced, which it reloads by itself.
 Rule 3: unpacking replaces files atomically, and only those that differ.
@@ -22,7 +22,7 @@ from dataclasses import replace
 from itertools import groupby
 from pathlib import Path, PurePosixPath
 
-from quorate_client import LocalError, OfficerRole
+from quorate_client import LocalError, OfficerRole, Profile
 from quorate_client.files.io import read_file, read_toml
 from quorate_client.keys import FORMER_REGISTRAR_KEY
 from quorate_client.profile import FORMER_CAS
@@ -70,6 +70,7 @@ def pack(directory: Path, name: str, target: Path, *, desk: bool = False) -> Non
     ]
     if desk:
         files += _officer_files(directory, f"{DESK}/cluster", "registrar", DESK_OFFICER)
+        files += _copies(directory, f"{DESK}/cluster", BACKUP_RECIPIENT)
     with file_errors(target):
         if (archive := directory / archive_path(name)).exists():
             files.insert(0, NewFile(f"{NODE}/{archive.name}", archive.read_bytes(), secret=True))
@@ -92,6 +93,12 @@ def unpack(bundle: Path, root: Path) -> list[Path]:
     return changed
 
 
+def desk_profile(directory: Path) -> Profile:
+    """Return the cluster's profile with the desks' certificate, if they have one yet."""
+    own = Profile.load(_officer_folder(directory, "registrar", DESK_OFFICER) or directory)
+    return replace(Profile.load(directory), officers=own.officers)
+
+
 def _service(file: NewFile) -> str:
     return file.path.partition("/")[0]
 
@@ -103,11 +110,15 @@ def _copies(source: Path, target: str, *names: str) -> Iterator[NewFile]:
             yield NewFile(f"{target}/{name}", content, secret=name.endswith((".key", SECRET)))
 
 
+def _officer_folder(directory: Path, role: OfficerRole, name: str) -> Path | None:
+    known = CertificateStore.of(directory).credentials
+    return next((it.files[0].parent for it in known if (it.name, it.role) == (name, role)), None)
+
+
 def _officer_files(directory: Path, target: str, role: OfficerRole, name: str) -> Iterator[NewFile]:
     """Yield a profile with the certificate of the officer `name`, which is issued if it is new."""
-    known = CertificateStore.of(directory).credentials
-    folders = (each.files[0].parent for each in known if (each.name, each.role) == (name, role))
-    folder = next(folders, None) or issue_officer(directory, role, name, dt.datetime.now(dt.UTC))
+    now = dt.datetime.now(dt.UTC)
+    folder = _officer_folder(directory, role, name) or issue_officer(directory, role, name, now)
     own = {"certificate": f"{role}.pem", "key": f"{role}.key"}
     yield from _copies(folder, target, *own.values())
     yield from _copies(directory, target, CA_CERTIFICATE, FORMER_CAS)

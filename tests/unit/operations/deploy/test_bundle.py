@@ -60,6 +60,14 @@ def test_only_the_desks_machine_gets_a_registrars_key(cluster, root):
     assert private_keys(root / DESK) == private_keys(cluster / "officers/hosted-desk")
 
 
+def test_a_new_backup_key_reaches_the_desk(cluster, root):
+    deliver(cluster, root, desk=True)
+    for name in ("backup.key", "backup.pub"):
+        (cluster / name).unlink()
+    assert f"{DESK}/cluster/backup.pub" in deliver(cluster, root, desk=True)
+    assert (root / DESK / "cluster/backup.pub").read_text() == (cluster / "backup.pub").read_text()
+
+
 def test_a_node_that_exists_keeps_its_data_and_settings_and_gets_what_was_renewed(cluster, root):
     deliver(cluster, root)
     (root / "quorate/n1/data/newborn.json").unlink()  # as at its first start

@@ -8,7 +8,8 @@ quorate_web: {}
 quorate_logo: ""
 
 quorate_desk_domain: ""
-quorate_desk_node: "{{ groups.quorate | first }}"
+quorate_desk_nodes: []
+quorate_desk_node: ""
 quorate_desk_files: ""
 
 quorate_backup_every: 1h

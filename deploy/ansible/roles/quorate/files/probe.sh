@@ -1,6 +1,8 @@
-# Describe this machine as JSON, and change nothing. The argument is the name of its node.
-# It is much cheaper than Ansible's facts.
+# Describe this machine as JSON, and change nothing. The arguments are the name of its node, and the
+# other machines' hosts. It is much cheaper than Ansible's facts.
 node=$1
+shift
+desk=/var/lib/quorate-desk/files
 caddyfile=/etc/caddy/Caddyfile
 
 flag() { if "$@"; then echo true; else echo false; fi; }
@@ -33,8 +35,14 @@ checksums() {
         tr '\n' ' '
 }
 
+addresses() {
+    for host in "$@"; do getent ahosts "$host"; done | cut -d' ' -f1 | sort -u | tr '\n' ' '
+}
+
 cat <<END
 {
+  "node": "$node",
+  "other_addresses": "$(addresses "$@")",
   "systemd": $(flag [ -d /run/systemd/system ]),
   "architecture": "$(dpkg --print-architecture 2>/dev/null)",
   "python": "$(/usr/bin/python3 -c 'import sys; print(*sys.version_info[:2], sep=".")')",
@@ -47,6 +55,7 @@ cat <<END
   "own_caddyfile": $(flag has_own_caddyfile),
   "other_web_server": $(flag has_other_web_server),
   "desk": $(flag [ -e /etc/default/quorate-desk ]),
-  "desk_files": $(flag [ -e /var/lib/quorate-desk/files ])
+  "desk_files": $(flag [ -n "$(ls -A $desk 2>/dev/null)" ]),
+  "office_key": $(flag [ -e $desk/office.key ])
 }
 END

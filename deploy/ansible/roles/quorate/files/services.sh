@@ -1,6 +1,7 @@
 # Start, stop and check this machine's services. Each line of output names one change.
 #
-#   start NODE                  Start what is configured. Restart what has newer settings, except the node.
+#   start NODE                  Start the node, the web server and Caddy. Restart the latter two for newer settings.
+#   start_office                The same for the desk and the backups, where they are configured.
 #   stop NODE                   Let Caddy send voters elsewhere, and stop all of Quorate.
 #   outdated NODE               Print "yes" if the node is down, or older than its package or settings.
 #   publish SECONDS DOMAIN...   Load Caddy's sites, and wait until they answer over HTTPS.
@@ -21,6 +22,8 @@ fail() {
 
 is_active() { systemctl --quiet is-active "$1"; }
 is_ours() { grep -qs "Quorate's playbook" "$1"; }
+
+await() { curl --silent --noproxy '*' --output /dev/null --retry 60 --retry-delay 1 --retry-connrefused "$1"; }
 
 # is_older UNIT PATH...: whether one of these files changed after the unit started.
 is_older() {
@@ -63,8 +66,7 @@ start_web() {
     fi
     run quorate-web
     if is_ours $web/web.toml; then
-        curl --silent --noproxy '*' --output /dev/null --retry 60 --retry-delay 1 --retry-connrefused \
-            http://127.0.0.1:7800/alive || fail "the web server does not answer" quorate-web
+        await http://127.0.0.1:7800/alive || fail "the web server does not answer" quorate-web
     fi
     rm -f $drained
 }
@@ -82,17 +84,21 @@ reload_caddy() {
 start() {
     run "quorate-node@$1"
     if [ -e $web/web.toml ]; then start_web; fi
+    if is_ours /etc/caddy/Caddyfile; then
+        if is_active caddy; then reload_caddy /etc/caddy/Caddyfile; fi
+        run caddy
+    fi
+}
+
+start_office() {
     if [ -e /etc/default/quorate-desk ]; then
         keep_current quorate-desk /etc/default/quorate-desk
+        await http://127.0.0.1:7850/ready || fail "the desk does not answer" quorate-desk
     elif systemctl --quiet is-enabled quorate-desk; then
         systemctl --quiet disable --now quorate-desk
         echo "disabled quorate-desk"
     fi
     if [ -e /etc/default/quorate-backup ]; then keep_current quorate-backup /etc/default/quorate-backup; fi
-    if is_ours /etc/caddy/Caddyfile; then
-        if is_active caddy; then reload_caddy /etc/caddy/Caddyfile; fi
-        run caddy
-    fi
 }
 
 stop() {
@@ -127,9 +133,9 @@ publish() {
     grep -qs $roots /etc/caddy/Caddyfile || roots=/etc/ssl/certs/ca-certificates.crt
     for domain in "$@"; do
         ask "$domain" --insecure --retry "$seconds" --retry-max-time "$seconds" --retry-delay 1 --retry-all-errors || fail \
-            "https://$domain does not answer. Check that the name points at the machines, and at no dead one, and that ports 80 and 443 are open" caddy
+            "https://$domain does not answer. Check that the name points at the machines and at no dead one, that ports 80 and 443 are open, and that quorate_site_root names a private root" caddy
         ask "$domain" --cacert $roots ||
-            echo "warning: this machine cannot verify the certificate of $domain, so it cannot pass voters to another one. Set quorate_site_root." >&2
+            echo "warning: this machine cannot verify the certificate of $domain, so it cannot pass requests to another one. Set quorate_site_root." >&2
     done
     touch $caddy_loaded
 }

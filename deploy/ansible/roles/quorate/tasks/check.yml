@@ -12,8 +12,16 @@
       ok: "{{ quorate_domain is defined and quorate_domain is string }}"
       problem: "Set quorate_domain to the name of the voting site, such as vote.example.org."
     - about: quorate_desk_node
-      ok: "{{ quorate_desk_node in groups.quorate }}"
-      problem: "quorate_desk_node must be one of {{ groups.quorate | join(', ') }}."
+      ok: "{{ quorate_desk_node in groups.quorate + [''] }}"
+      problem: "quorate_desk_node must be one of {{ groups.quorate | join(', ') }}. For several, set quorate_desk_nodes."
+    - about: quorate_desk_nodes
+      ok: >-
+        {{ quorate_desk_nodes is sequence
+           and quorate_desk_nodes | select('in', groups.quorate) | unique | list == quorate_desk_nodes }}
+      problem: "quorate_desk_nodes must be a list of different nodes, such as [{{ groups.quorate[:2] | join(', ') }}]."
+    - about: quorate_desk_node and quorate_desk_nodes
+      ok: "{{ not (quorate_desk_node and quorate_desk_nodes) }}"
+      problem: "quorate_desk_nodes replaces quorate_desk_node: remove that one."
     - about: quorate_web
       ok: "{{ quorate_web is mapping }}"
       problem: "quorate_web must map settings of web.toml to their values."
@@ -32,7 +40,7 @@
 
 - name: Look at the machine
   ansible.builtin.script:
-    cmd: probe.sh {{ inventory_hostname | quote }}
+    cmd: probe.sh {{ inventory_hostname | quote }} {{ others | map(attribute='host') | map('trim', '[]') | map('quote') | join(' ') }}
     executable: /bin/sh
   register: probe
   changed_when: false
@@ -54,6 +62,16 @@
     not (machine.systemd and machine.architecture)
     or not (upgrading | default(false))
     and (machine.by_hand or machine.own_web_settings or machine.own_caddyfile or machine.other_web_server)
+
+- name: Choose the desks' servers
+  run_once: true
+  ansible.builtin.set_fact:
+    desk_nodes: "{{ (named_desks or unnamed_desks) if quorate_desk_domain else [] }}"
+
+- name: Require a version that can run several desks
+  ansible.builtin.fail:
+    msg: "Several desks need Quorate 0.4, and this machine has {{ machine.version }}. Run upgrade.yml first."
+  when: several_desks and not (upgrading | default(false)) and machine.version is match('0[.][0-3][.]')
 
 - name: Check the package
   when: upgrading | default(false) or not machine.version

@@ -18,48 +18,6 @@
     validate: quorate-web --config %s --check
   when: lookup('template', 'web.toml.j2') | hash('sha1') not in machine.checksums
 
-- name: Schedule the backups
-  ansible.builtin.template:
-    src: quorate-backup.j2
-    dest: /etc/default/quorate-backup
-    mode: "0644"
-  when: lookup('template', 'quorate-backup.j2') | hash('sha1') not in machine.checksums
-
-- name: Configure the desk
-  when: hosts_desk
-  block:
-    - name: Bring the desk's earlier files
-      ansible.builtin.copy:
-        src: "{{ local_files.desk }}/"
-        dest: /var/lib/quorate-desk/files.new/
-        owner: quorate-office
-        group: quorate-office
-        mode: "0600"
-        directory_mode: "0700"
-        decrypt: false
-      diff: false
-      when: not machine.desk_files and quorate_desk_files != ""
-
-    - name: Create the desk's folder
-      ansible.builtin.command:
-        argv: [runuser, -u, quorate-office, --, sh, -c, "mkdir -p -m 0700 files.new && mv files.new files"]
-        chdir: /var/lib/quorate-desk
-      when: not machine.desk_files
-
-    - name: Set the desk's addresses
-      ansible.builtin.template:
-        src: quorate-desk.j2
-        dest: /etc/default/quorate-desk
-        mode: "0644"
-      when: lookup('template', 'quorate-desk.j2') | hash('sha1') not in machine.checksums
-
-- name: Switch off a desk that the host list no longer has
-  ansible.builtin.file:
-    path: "{{ item }}"
-    state: absent
-  loop: [/var/lib/quorate-desk/cluster, /etc/default/quorate-desk]
-  when: machine.desk and not hosts_desk
-
 - name: Copy your certificates for Caddy
   ansible.builtin.copy:
     src: "{{ item.value }}"
@@ -79,6 +37,30 @@
   when: lookup('template', 'Caddyfile.j2') | hash('sha1') not in machine.checksums
 
 - ansible.builtin.import_tasks: start.yml
+- ansible.builtin.import_tasks: desk-files.yml
+
+- name: Set the desk's addresses
+  ansible.builtin.template:
+    src: quorate-desk.j2
+    dest: /etc/default/quorate-desk
+    mode: "0644"
+  when: hosts_desk and lookup('template', 'quorate-desk.j2') | hash('sha1') not in machine.checksums
+
+- name: Switch off a desk that the host list no longer has
+  ansible.builtin.file:
+    path: "{{ item }}"
+    state: absent
+  loop: [/var/lib/quorate-desk/cluster, /etc/default/quorate-desk]
+  when: machine.desk and not hosts_desk
+
+- name: Schedule the backups
+  ansible.builtin.template:
+    src: quorate-backup.j2
+    dest: /etc/default/quorate-backup
+    mode: "0644"
+  when: lookup('template', 'quorate-backup.j2') | hash('sha1') not in machine.checksums
+
+- ansible.builtin.import_tasks: start-office.yml
 
 # Only now can every machine pass on a challenge. A CA allows few failed ones.
 - name: Configure Caddy's sites
@@ -90,7 +72,7 @@
 
 - name: Get the certificates and wait for HTTPS
   ansible.builtin.script:
-    cmd: services.sh publish {{ quorate_wait_seconds | int }} {{ quorate_domain }} {{ quorate_desk_domain if hosts_desk else '' }}
+    cmd: services.sh publish {{ quorate_wait_seconds | int }} {{ quorate_domain }} {{ quorate_desk_domain if serves_desk else '' }}
     executable: /bin/sh
   register: published
   changed_when: published.stdout != ""
@@ -101,14 +83,20 @@
   when: published.stderr != ""
 
 - name: Invite the first officer
-  ansible.builtin.command: runuser -u quorate-office -- quorate desk invite --folder /var/lib/quorate-desk/files --first
+  ansible.builtin.command:
+    cmd: runuser -u quorate-office -- quorate desk invite --folder files --first
+    chdir: /var/lib/quorate-desk
   register: invitation
   changed_when: false
-  when: hosts_desk
+  when: inventory_hostname == desks_here | first | default('')
 
 - name: Show the addresses
   run_once: true
   ansible.builtin.debug:
     msg: >-
-      {{ ['The voting site is at https://' ~ quorate_domain]
-         + (['The desk is at ' ~ hostvars[desk_node].invitation.stdout] if desk_node in ansible_play_hosts else []) }}
+      {{ ['The voting site is at https://' ~ quorate_domain] + ([] if desks_here == [] else [
+           'The desk is at ' ~ hostvars[desks_here[0]].invitation.stdout,
+           'It runs on ' ~ desk_nodes | join(' and ') ~ ' (quorate_desk_nodes).'
+           ~ " The administrator of each desk's server holds the registrar's powers.",
+           'Point ' ~ quorate_desk_domain ~ ' at all servers, so that officers go on when one fails.' if several_desks
+           else 'Officers cannot work while that server is down. For a second desk, name two nodes.']) }}

@@ -1,11 +1,23 @@
 # Bring each machine its keys, certificates and profiles from the cluster's folder.
 
+- name: Record the desks' servers
+  run_once: true
+  delegate_to: localhost
+  become: false
+  ansible.builtin.copy:
+    content: "{{ desk_nodes | join(' ') }}\n"
+    dest: "{{ desk_record }}"
+    mode: "0644"
+  when: desk_nodes != [] and (desk_record is not file or lookup('file', desk_record).split() != desk_nodes)
+
 - name: Pack each machine's files
   run_once: true
   delegate_to: localhost
   become: false
   ansible.builtin.command:
-    argv: "{{ [quorate_command, 'deploy', 'pack', cluster, cluster ~ '/bundles', '--desk=' ~ desk_node] + ansible_play_hosts }}"
+    argv: >-
+      {{ [quorate_command, 'deploy', 'pack', cluster, cluster ~ '/bundles']
+         + desk_nodes | map('regex_replace', '^', '--desk=') | list + ansible_play_hosts }}
   changed_when: false
 
 - name: Send the files

@@ -30,9 +30,22 @@ members: >-
   {%- endfor -%}
   {{ found }}
 others: "{{ members | rejectattr('name', 'eq', inventory_hostname) | list }}"
-desk_node: "{{ quorate_desk_node if quorate_desk_domain else '' }}"
-hosts_desk: "{{ desk_node == inventory_hostname }}"
 
+# check.yml sets `desk_nodes`. Unless the host list names them, an installation keeps the desks that
+# it has, and a new one gets two. Before version 0.4 there was one, and no record.
+named_desks: "{{ quorate_desk_nodes or [quorate_desk_node] | select | list }}"
+desk_record: "{{ cluster }}/desks"
+unnamed_desks: >-
+  {{ (lookup('file', desk_record).split() | select('in', groups.quorate) | list if desk_record is file else [])
+     or (groups.quorate[:1] if (cluster ~ '/officers/hosted-desk') is exists else [])
+     or machines | selectattr('desk') | map(attribute='node') | list
+     or groups.quorate[:2] }}
+hosts_desk: "{{ inventory_hostname in desk_nodes }}"
+desks_here: "{{ desk_nodes | select('in', ansible_play_hosts) | list }}"  # a run may be limited
+several_desks: "{{ desk_nodes | length > 1 }}"
+serves_desk: "{{ hosts_desk or several_desks }}"
+
+machines: "{{ ansible_play_hosts | map('extract', hostvars, ['probe', 'stdout']) | map('from_json') | list }}"
 machine: "{{ probe.stdout | from_json }}"
 package: "{{ package_fields.stdout | from_yaml }}"
 backup_files: "{{ listing.files | map(attribute='path') | sort }}"  # the oldest first
