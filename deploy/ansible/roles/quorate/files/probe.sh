@@ -28,6 +28,8 @@ has_other_web_server() {
 
 is_by_hand() { [ -e /opt/quorate/bin/pip ]; }
 
+can_share() { ls /opt/quorate/lib/*/site-packages/quorate_office/sharing.py >/dev/null 2>&1; }
+
 lacks_tools() { ! { command -v caddy && command -v curl; } >/dev/null; }
 
 checksums() {
@@ -50,6 +52,7 @@ cat <<END
   "lacks_tools": $(flag lacks_tools),
   "cluster_id": "$(sed -n 's/^cluster_id *= *.\([0-9a-f]*\).*/\1/p' "/var/lib/quorate/$node/node.toml" 2>/dev/null)",
   "checksums": "$(checksums)",
+  "can_share": $(flag can_share),
   "by_hand": $(flag is_by_hand),
   "own_web_settings": $(flag is_foreign /var/lib/quorate-web/web.toml),
   "own_caddyfile": $(flag has_own_caddyfile),

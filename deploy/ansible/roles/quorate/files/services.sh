@@ -92,6 +92,12 @@ start() {
 
 start_office() {
     if [ -e /etc/default/quorate-desk ]; then
+        # An upgrade delivers no files. Without this one, backup.key could not recover a shared desk.
+        own=/var/lib/quorate-desk/cluster/backup.pub other=/var/lib/quorate-backup/cluster/backup.pub
+        if [ ! -e $own ] && [ -e $other ]; then
+            runuser -u quorate-office -- cp $other $own
+            echo "copied $own"
+        fi
         keep_current quorate-desk /etc/default/quorate-desk
         await http://127.0.0.1:7850/ready || fail "the desk does not answer" quorate-desk
     elif systemctl --quiet is-enabled quorate-desk; then

@@ -70,8 +70,8 @@
 
 - name: Require a version that can run several desks
   ansible.builtin.fail:
-    msg: "Several desks need Quorate 0.4, and this machine has {{ machine.version }}. Run upgrade.yml first."
-  when: several_desks and not (upgrading | default(false)) and machine.version is match('0[.][0-3][.]')
+    msg: "Several desks need a newer Quorate than this machine's {{ machine.version }}. Run upgrade.yml first."
+  when: several_desks and not (upgrading | default(false)) and machine.version != '' and not machine.can_share
 
 - name: Check the package
   when: upgrading | default(false) or not machine.version
