@@ -311,10 +311,8 @@ def test_a_secret_vote_is_counted_when_the_desks_server_dies(
     fingerprint = re.findall(r"(?:[A-Z2-7]{4}-){7}[A-Z2-7]{4}", shown)[0]
 
     def vote(*own: str) -> None:
-        for code in own:
-            servers.type(
-                f"quorate vote {motion} Yes --fingerprint {fingerprint} --code-from - <<<{code}"
-            )
+        command = f"quorate vote {motion} Yes --fingerprint {fingerprint} --code-from -"
+        servers.type("".join(f"{command} <<<{code}\nrm {motion}.ballot\n" for code in own))
 
     vote(*codes[:3])
     servers.network.destroy(servers.hosts["n2"])
@@ -330,7 +328,7 @@ def test_a_secret_vote_is_counted_when_the_desks_server_dies(
     assert "can now hold secret votes" in restored.text
     eventually(lambda: "Adopted" in officer.open(CHAIR), "n1 counts", PATIENCE_S)
     report("the vote is counted", since)
-    assert re.search(r"\bYes 5\b", officer.text), officer.text
+    assert "5 yes, 0 no" in officer.text
     servers.replace("n2")
     assert codes[-1] in (servers["n2"].files / FILES / "letters.csv").read_text()
 
