@@ -16,9 +16,11 @@ from quorate_node.__main__ import main
 from quorate_node.sealed.comparison import BoardComparer
 from quorate_node.sealed.record import documents
 from quorate_proto.internal import command_pb2 as pb
+from quorate_proto.v1.store_pb2 import CommitRecordsRequest
 from quorate_replication import Elections, Outcome, Replica
 from quorate_replication.state.collections import SortedMap
 from quorate_replication.state.commands import voters as ballots
+from quorate_replication.state.office_store import OfficeStore
 from quorate_replication.state.roll import voters
 from quorate_replication.state.roll.voters import Voter
 from quorate_replication.storage import disk
@@ -45,7 +47,7 @@ def acknowledge_before_commit() -> None:
 
 
 def no_dedup() -> None:
-    """Count a ballot again when it comes again, or another one of the same voter."""
+    """Count a ballot again when it comes again, or another one of the same voter; and a commit."""
     cast = Elections.apply
 
     def apply(self: Elections, batch: pb.Batch) -> list[Outcome]:
@@ -54,7 +56,17 @@ def no_dedup() -> None:
                 _forget(self, command.cast_ballot)
         return cast(self, batch)
 
+    commit = OfficeStore.commit
+
+    def commit_again(self: OfficeStore, command: CommitRecordsRequest) -> Outcome:
+        if self.has_committed(command.request_id):
+            command.request_id, command.revision = command.request_id[::-1], self.summary.revision
+            if command.parts:  # which are gone
+                command.parts, command.changes = 0, b""
+        return commit(self, command)
+
     Elections.apply = apply  # type: ignore[method-assign]
+    OfficeStore.commit = commit_again  # type: ignore[method-assign]
 
 
 def _forget(state: Elections, ballot: pb.CastBallot) -> None:
@@ -115,6 +127,11 @@ def everybody_entitled() -> None:
     ballots._weight_of = of_anybody  # noqa: SLF001
 
 
+def no_fencing() -> None:
+    """Take anybody for the holder of a lease."""
+    OfficeStore._holds = lambda *_: True  # noqa: SLF001
+
+
 BROKEN: dict[str, Callable[[], None]] = {
     "acknowledge-before-commit": acknowledge_before_commit,
     "no-dedup": no_dedup,
@@ -122,6 +139,7 @@ BROKEN: dict[str, Callable[[], None]] = {
     "no-sync": no_sync,
     "forgetful-board": forgetful_board,
     "everybody-entitled": everybody_entitled,
+    "no-fencing": no_fencing,
 }
 
 

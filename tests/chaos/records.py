@@ -10,6 +10,8 @@ from dataclasses import asdict, dataclass, field
 from pathlib import Path
 from typing import Literal
 
+from support.store_desks import StoreCall, StoreFinal
+
 Kind = Literal["register", "create", "extend", "withdraw", "cast", "check", "results", "election"]
 """What was asked: `check` is "was this ballot counted?", `election` shows its state and end."""
 
@@ -95,6 +97,7 @@ class Copy:
     backup: Backup
     finals: tuple[NodeFinal, ...]
     ops: tuple[Op, ...]
+    store: StoreFinal | None = None
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -133,6 +136,8 @@ class Run:
     sealed: tuple[SealedElection, ...] = ()
     proxy_votes: int = 0  # the meeting's votes that were judged, and had a ballot by proxy
     erased: int = 0  # voters whose election was deleted, and whose name was erased
+    store_calls: tuple[StoreCall, ...] = ()
+    stores: Mapping[str, StoreFinal] = field(default_factory=dict[str, StoreFinal])  # by node
     statements: Mapping[str, bytes] = field(default_factory=dict[str, bytes])
     """What each node wrote down about sealed elections before it signed it: its file."""
 

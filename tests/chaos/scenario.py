@@ -24,6 +24,7 @@ from chaos.records import Copy, NodeFinal, Run, SealedElection
 from chaos.schedule import Planned, schedule
 from chaos.stage import SNAPSHOT_ENTRIES, Stage
 from quorate_client import QuorateError
+from support.store_desks import StoreFinal
 
 FINAL_READS_S = 180.0  # for every question that is left when the faults are over
 NODES = 3
@@ -101,6 +102,7 @@ class _Scene:
         self._stopped = ""
         self._copies: list[Copy] = []
         self._sealed: tuple[SealedElection, ...] = ()
+        self._stores: dict[str, StoreFinal] = {}
         self._statements: dict[str, bytes] = {}
         self._nemesis = Nemesis(stage, plan, load.now)
 
@@ -153,6 +155,7 @@ class _Scene:
         await stage.each(stage.start)
         await stage.wait_ready()
         await load.read_again()
+        self._stores = await load.stores()
         self._sealed = await load.sealed()
         await stage.each(stage.kill)
         self._statements = {name: _statements(stage.data(name)) for name in stage.names}
@@ -182,6 +185,8 @@ class _Scene:
             sealed=self._sealed,
             proxy_votes=self._load.meeting.judged,
             erased=len(self._load.leavers.erased),
+            store_calls=tuple(self._load.store_calls),
+            stores=self._stores,
             statements=self._statements,
         )
 

@@ -55,6 +55,7 @@ def test_every_promise_is_kept_under_chaos(tmp_path: Path, seconds: float, kinds
     assert not kinds or report["sealed"]["final"] > 0, "no sealed election came to its end"
     assert not kinds or report["proxy_votes"] > 0, "nobody voted by proxy"
     assert not kinds or report["erased"] > 0, "nobody was erased"
+    assert not kinds or report["store_commits"] > 0, "no desk committed"
     assert report["faults"]["done"], "nothing was broken"
     assert (tmp_path / "report.html").read_text().startswith("<!DOCTYPE html>")
     assert (tmp_path / "history.jsonl").stat().st_size > 0
@@ -77,7 +78,7 @@ def test_every_promise_is_kept_while_the_cluster_itself_is_changed(tmp_path: Pat
     ("broken", "kinds", "rules"),
     [
         ("acknowledge-before-commit", "kill-all,kill-leader", {"lost-ballot"}),
-        ("no-dedup", "none", {"doubled-ballot", "two-ballots-of-one-voter"}),
+        ("no-dedup", "none", {"doubled-ballot", "two-ballots-of-one-voter", "doubled-commit"}),
         ("forgetful-board", "none", {"receipt-not-on-board"}),
     ],
 )

@@ -1,10 +1,11 @@
 """Secret ballots on a roll with weights, also while the cluster is upgraded from 0.3."""
 
 from contextlib import ExitStack
+from dataclasses import replace
 
 import pytest
 
-from quorate_client import Client
+from quorate_client import Client, Profile, Unsupported
 from quorate_common.data_format import LATEST_FORMAT
 from release.user import User
 from support.cluster import LocalCluster, eventually
@@ -68,6 +69,10 @@ def club(tmp_path_factory, former):
         user.run("roll", "import", "list.csv", "--codes", "codes.csv")
         refused = user.run("election", "announce", "heads.toml", "--yes", status=NOT_DONE)
         assert "data format 6" in refused.stderr
+        profile = Profile.load(cluster.folder)
+        for node in profile.nodes[:2]:  # the store waits too, at a released node and at a new one
+            with Client(replace(profile, nodes=(node,))) as client, pytest.raises(Unsupported):
+                client.put_lease("jobs", bytes(16), 1000)
         for name in ("every", "secret"):
             user.run("election", "announce", f"{name}.toml", "--yes")
             cast(user, name, ["ann", "dov"])

@@ -185,6 +185,8 @@ def _id_of(command: pb.Command) -> bytes:  # noqa: C901, PLR0911, PLR0912 - one 
             return command.hold_election.election
         case "put_step":
             return command.put_step.step
+        case "commit_records" | "put_commit_part" | "put_lease" as kind:
+            return getattr(command, kind)
         case kind:
             return getattr(getattr(command, kind), "request_id", b"")
 

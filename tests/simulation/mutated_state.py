@@ -5,6 +5,7 @@ from unittest.mock import patch
 
 from quorate_replication.state.audit_log import Withdrawals
 from quorate_replication.state.commands import voters
+from quorate_replication.state.office_store import OfficeStore
 from simulation.mutation import always, mutation
 
 
@@ -17,4 +18,16 @@ def withdrawn_comes_back() -> Generator[None]:
 @mutation("a meeting's vote takes only the ballots of its entitled set")
 def entitled_set_ignored() -> Generator[None]:
     with patch.object(voters, "_weight_of", always(1)):
+        yield
+
+
+@mutation("a repeated commit to the store gets its first answer")
+def commits_forgotten() -> Generator[None]:
+    with patch.object(OfficeStore, "has_committed", always(value=False)):
+        yield
+
+
+@mutation("only a lease's holder renews it, and commits under its fence")
+def holder_ignored() -> Generator[None]:
+    with patch.object(OfficeStore, "_holds", always(value=True)):
         yield

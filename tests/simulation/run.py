@@ -176,7 +176,7 @@ _LINES = (
     ("acknowledged", "unknown", "reads", "entries", "messages"),
     ("killed", "power cut", "stopped", "failed", "partitions", "disk faults"),
     ("disks lost", "disks replaced", "old copies", "elections"),
-    ("snapshots written", "snapshots installed", "erased"),
+    ("snapshots written", "snapshots installed", "erased", "store commits"),
 )
 
 

@@ -17,11 +17,12 @@ from quorate_common.data_format import LATEST_FORMAT
 from quorate_replication import replica
 from quorate_replication.errors import FailStop
 from quorate_replication.raft import compaction, log_replication, proposals
-from quorate_replication.state import snapshot
+from quorate_replication.state import office_store, snapshot
 from quorate_replication.state.roll.voters import Roll
 from quorate_replication.storage import snapshots
 from simulation.checker import check
 from simulation.cluster import Cluster
+from simulation.desks import store_final
 from simulation.history import Fate, History
 from simulation.life import own_monotonic
 from simulation.loop import StuckError, VirtualLoop
@@ -29,9 +30,11 @@ from simulation.mutation import always
 from simulation.nemesis import CALM_S, CHAOS_S, Nemesis
 from simulation.rng import seeded_rng, split
 from simulation.workload import Workload
+from support import store_desks
 
 LOOK_S = 0.1
 MEETING_EVERY = 3  # seeds
+DESKS_EVERY = 4
 
 
 @dataclass(frozen=True, slots=True)
@@ -70,7 +73,15 @@ def _run(seed: int, size: int, began: float, *, keep_trace: bool) -> Verdict:
     cluster = Cluster(size, rng, keep_all=keep_trace)
     history = History()
     with_meeting = seed % MEETING_EVERY == 0
-    workload = Workload(cluster.loop, cluster.nodes, history, split(rng), with_meeting=with_meeting)
+    with_desks = (seed + 1) % DESKS_EVERY == 0
+    workload = Workload(
+        cluster.loop,
+        cluster.nodes,
+        history,
+        split(rng),
+        with_meeting=with_meeting,
+        with_desks=with_desks,
+    )
     nemesis = Nemesis(cluster, split(rng))
     violations = list[str]()
     try:
@@ -79,6 +90,9 @@ def _run(seed: int, size: int, began: float, *, keep_trace: bool) -> Verdict:
         violations.append(str(flaw))
     violations += cluster.incidents
     violations += check(history, cluster.applied, cluster.finals())
+    stores = {each.node: store_final(each.state) for each in cluster.finals() if each.state}
+    violations += (what for _, what in store_desks.violations(workload.desks.calls, stores))
+    commits = max((len(store.records) for store in stores.values()), default=0)
     violations += _update_stalled(cluster)
     violations += _purge_stalled(cluster)
     violations += _burnt_terms(cluster.applied.leaders)
@@ -92,7 +106,7 @@ def _run(seed: int, size: int, began: float, *, keep_trace: bool) -> Verdict:
         trace_digest=cluster.trace.digest,
         virtual_s=cluster.loop.now,
         real_s=time.perf_counter() - began,
-        counts=_counts(cluster, history),
+        counts=_counts(cluster, history) | {"store commits": commits},
         trace=cluster.trace.lines() if keep_trace or violations else [],
     )
 
@@ -181,6 +195,7 @@ def _simulated() -> Generator[None]:
             ),
             # Clients take a new voter's key version to be 1. After an erasure it would be higher.
             patch.object(Roll, "erased_version", property(always(0), always(None)), create=True),
+            patch.multiple(office_store, SNAPSHOT_CHUNK_BYTES=100),
             patch.multiple(proposals, MAX_UNCOMMITTED=40),
         ):
             yield

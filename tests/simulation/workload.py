@@ -12,6 +12,7 @@ from quorate_replication.errors import NotCommitted, OutcomeUnknown
 from simulation import commands, facts
 from simulation.client_requests import Requests
 from simulation.clients import Clients
+from simulation.desks import SimulatedStore
 from simulation.history import History
 from simulation.leavers import Leavers
 from simulation.loop import VirtualLoop
@@ -19,6 +20,7 @@ from simulation.meetings import SimMeeting
 from simulation.officer import SimOfficer
 from simulation.rpc import Lost, Server, ask
 from simulation.signed_roll import SignedRoll
+from support.store_desks import Desks
 
 
 class Workload:
@@ -30,9 +32,10 @@ class Workload:
         history: what is asked and told.
         rng: every decision.
         with_meeting: whether a meeting is held too.
+        with_desks: whether desks use the officers' store.
     """
 
-    def __init__(
+    def __init__(  # noqa: PLR0913 - options by keyword
         self,
         loop: VirtualLoop,
         servers: Sequence[Server],
@@ -40,12 +43,15 @@ class Workload:
         rng: random.Random,
         *,
         with_meeting: bool = False,
+        with_desks: bool = False,
     ) -> None:
         self._loop, self._servers = loop, servers
         self._history, self._rng = history, rng
         self._requests = Requests(loop, servers, history, rng)
         self._clients = Clients(loop, self._requests, history, rng)
         self._meeting = SimMeeting(self._requests, history, rng) if with_meeting else None
+        self.desks = Desks(SimulatedStore(self._requests), rng)
+        self._with_desks = with_desks
 
     async def run(self, until: float) -> None:
         """Work until then, and until all is answered or given up."""
@@ -62,6 +68,7 @@ class Workload:
         officer = SimOfficer(self._requests, self._history, self._rng, kinds.notify)
         clients += [officer.work(), officer.work()]
         clients.append(Leavers(self._requests, self._history, self._rng).work())
+        clients += [self.desks.work()] if self._with_desks else []
         tasks = [self._loop.create_task(client) for client in clients]
         for task in tasks:
             await task

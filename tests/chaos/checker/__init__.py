@@ -20,6 +20,7 @@ What it holds a cluster to, and the rules by which a violation goes:
    two things that exclude one another (`chaos.sealed.checker` has the rules' names).
 9. All but 6 and 8 is true of a cluster, too, that was restored from a backup: of what was promised
    before (`copies`).
+10. The officers' store loses and doubles no commit, and its lease has one holder (`store`).
 
 A NOT_DONE is taken at its word: what was only ever told so is not counted. So is a rejection.
 Elections must be created, and everything asked again, within the record.
@@ -35,6 +36,7 @@ from chaos.checker.history import History
 from chaos.checker.orders import check_orders
 from chaos.checker.restores import as_run
 from chaos.checker.service import check_service
+from chaos.checker.store import check_store
 from chaos.records import Run, Verdict, Violation
 from chaos.sealed.checker import check_sealed
 
@@ -53,6 +55,7 @@ def check(run: Run) -> Verdict:
         histories=verdict.histories + sum(copy.histories for _, copy in copies),
         undecided=verdict.undecided + sum(copy.undecided for _, copy in copies),
         violations=(
+            *check_store(run),
             *verdict.violations,
             *check_service(history),
             *check_sealed(run),

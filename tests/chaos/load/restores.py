@@ -7,6 +7,7 @@ import asyncio
 from collections.abc import Iterator, Sequence
 
 from chaos.load.clients import LoadClient
+from chaos.load.desks import store_final
 from chaos.load.final_reads import AT_ONCE, finals_of
 from chaos.load.reading import Reader
 from chaos.load.recorder import Recorder
@@ -31,7 +32,8 @@ async def ask_copy(
                 await reader.check(op.election, op.voter, bytes.fromhex(op.request_id))
 
         await asyncio.gather(*map(ask, _in_doubt(recorder.ops, backup)))
-    return Copy(name=name, backup=backup, finals=finals, ops=tuple(apart.ops))
+        store = await store_final(client)
+    return Copy(name=name, backup=backup, finals=finals, ops=tuple(apart.ops), store=store)
 
 
 def _in_doubt(ops: Sequence[Op], backup: Backup) -> Iterator[Op]:

@@ -14,6 +14,7 @@ from typing import Self
 
 from chaos.load.annulment import Slips
 from chaos.load.clients import LoadClient, one_node_client
+from chaos.load.desks import RealStore, store_final
 from chaos.load.elections import Elections
 from chaos.load.final_reads import finals_of
 from chaos.load.importing import Importer
@@ -30,6 +31,7 @@ from chaos.sealed.finals import finals_of as sealed_finals_of
 from chaos.sealed.workload import SealedHolding
 from quorate_client import AsyncClient, Profile
 from quorate_client.profile import Node
+from support.store_desks import Desks, StoreCall, StoreFinal
 
 CALL_S = 20.0  # longer than any fault lasts
 IMPATIENT_S = 0.8  # every third voter gives up so soon, and is left with a question
@@ -82,6 +84,7 @@ class Workload:
         self._holding = Holding(self._recorder, self._people, rng)
         self.meeting = Meeting(self._recorder, rng)
         self.leavers = Leavers(self._recorder, rng)
+        self.store_calls: Sequence[StoreCall] = ()
         self._slips = Slips(self._recorder, self._people, self._voting, rng)
         self._folder = Path(self._stack.enter_context(TemporaryDirectory(prefix="quorate-chaos-")))
         connect = partial(LoadClient, profile, timeout_s=CALL_S)
@@ -137,8 +140,11 @@ class Workload:
         """Work until `stop`; every call that was begun is ended."""
         size, stopping = self._size, self._stopping
         officer, resolver = [await self._client(CALL_S) for _ in range(2)]
+        desks = Desks(RealStore(officer, self._recorder, stopping), self._rng)
+        self.store_calls = desks.calls
         async with asyncio.TaskGroup() as tasks:
             begin = tasks.create_task
+            begin(desks.work())
             begin(self._people.keep_registering(officer, size.more_voters_per_s, stopping))
             begin(self._elections.keep_creating(officer, stopping))
             begin(self._voting.keep_asking_again(resolver, stopping))
@@ -192,6 +198,11 @@ class Workload:
     async def finals(self) -> tuple[NodeFinal, ...]:
         """Ask every node for everything that it knows."""
         return await finals_of(self._profile, CLOSE_S)
+
+    async def stores(self) -> dict[str, StoreFinal]:
+        """Ask every node for the officers' store."""
+        names = [node.name for node in self._profile().nodes]
+        return {name: await store_final(await self._one_node(name)) for name in names}
 
     async def sealed(self) -> tuple[SealedElection, ...]:
         """Ask every node for the record of every sealed election."""
