@@ -434,6 +434,10 @@ def test_the_numbers_of_all_outcomes_are_those_that_old_snapshots_hold() -> None
         "RESULT_TOO_LARGE": 104,
         "NOT_EXPIRED": 105,
         "VOTER_IN_ELECTION": 110,
+        "LEASE_NOT_HELD": 120,
+        "REVISION_DIFFERS": 121,
+        "PARTS_MISSING": 122,
+        "STORE_FULL": 123,
     }
     assert {outcome for outcome in Outcome if outcome.is_acceptance} == {1, 2, 3}
 
