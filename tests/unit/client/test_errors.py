@@ -94,6 +94,7 @@ def test_the_public_names_are_these() -> None:
         "Unauthenticated",
         "Unknown",
         "UnregisterVoterOutcome",
+        "Unsupported",
         "Untrusted",
         "UsageError",
         "Vote",
