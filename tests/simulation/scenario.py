@@ -34,7 +34,7 @@ from support import store_desks
 
 LOOK_S = 0.1
 MEETING_EVERY = 3  # seeds
-DESKS_EVERY = 4
+DESKS_EVERY = 7
 
 
 @dataclass(frozen=True, slots=True)
@@ -73,7 +73,7 @@ def _run(seed: int, size: int, began: float, *, keep_trace: bool) -> Verdict:
     cluster = Cluster(size, rng, keep_all=keep_trace)
     history = History()
     with_meeting = seed % MEETING_EVERY == 0
-    with_desks = (seed + 1) % DESKS_EVERY == 0
+    with_desks = seed % DESKS_EVERY == 0
     workload = Workload(
         cluster.loop,
         cluster.nodes,

@@ -25,6 +25,13 @@ def test_a_history_is_judged(calls, finals, rules) -> None:
 
 
 @pytest.mark.long
+def test_the_store_keeps_its_rules_whatever_fails() -> None:
+    verdict = judge((7, 3))
+    assert verdict.violations == []
+    assert verdict.counts["store commits"] > 0
+
+
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("mutation", "symptom"),
     [("commits-forgotten", "told of a conflict"), ("holder-ignored", "two holders")],

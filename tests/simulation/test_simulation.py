@@ -69,7 +69,6 @@ def test_a_run_does_what_it_is_there_for() -> None:
     assert counts["snapshots written"] > 5
     assert counts["elections"] > 2
     assert counts["erased"] > 0
-    assert counts["store commits"] > 0
 
 
 @pytest.mark.long

@@ -198,7 +198,7 @@ class OfficeStore:
         is_own = self._holds(command.lease)
         if not command.duration_ms:
             if is_own:
-                del self.leases[name]
+                self.leases.pop(name, None)
             return Outcome.LEASE_NOT_HELD
         if not is_own:
             running = self.running_leases(now_us)
