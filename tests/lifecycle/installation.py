@@ -110,6 +110,17 @@ class Installation(ExitStack):
         )
         self.browser.post("/open", data={"secret": secret}, follow_redirects=False)
 
+    def wipe(self, kept):
+        """Stop the desk, and delete its files but `kept`. The node and the keys stay."""
+        self._desk.close()
+        for path in self.folder.iterdir():
+            if path in kept:
+                continue
+            if path.is_file():
+                path.unlink()
+            elif path.name not in {"cluster", "keys"}:
+                shutil.rmtree(path)
+
     def _reserve_port(self):
         """Return a port that the node can listen on, and that no other story is given meanwhile."""
         reserved = self.enter_context(socket.socket())

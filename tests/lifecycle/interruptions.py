@@ -31,6 +31,7 @@ from quorate_client.transport.call import Call
 from quorate_office.store.database import Store
 
 TURN_S = 60
+_STORE_CALLS = {"ReadRecords", "CommitRecords", "PutCommitPart", "PutLease"}
 _WRITING = os.O_WRONLY | os.O_RDWR
 _TEMPORARY = re.compile(r"\.\w+\.tmp$")
 _running = ContextVar("running", default=(None, False))
@@ -161,11 +162,12 @@ def _pass(point):
 def _calling(run):
     async def at_points(self, route, method, request, *, mutates, **options):
         name = type(request).__name__.removesuffix("Request")
-        if wait := _reach(f"before the call {name}", changes=mutates):
+        may_wait = name not in _STORE_CALLS  # they hold the store's lock
+        if (wait := _reach(f"before the call {name}", changes=mutates)) and may_wait:
             assert not _in_transaction.get(), "a transaction waits for the cluster"
             await asyncio.to_thread(wait)
         answer = await run(self, route, method, request, mutates=mutates, **options)
-        if mutates and (wait := _reach(f"after the call {name}")):
+        if mutates and (wait := _reach(f"after the call {name}")) and may_wait:
             await asyncio.to_thread(wait)
         return answer
 
@@ -186,6 +188,17 @@ def _transacting(transaction):
             _in_transaction.reset(token)
 
     return at_points
+
+
+def _in_a_transaction(function):
+    def marked(*arguments):
+        token = _in_transaction.set(True)
+        try:
+            return function(*arguments)
+        finally:
+            _in_transaction.reset(token)
+
+    return marked
 
 
 def _changing(function, verb, is_change=lambda *_, **__: True):
@@ -230,6 +243,7 @@ def points():
     replacements = [
         (Call, "run", _calling(Call.run)),
         (Store, "transaction", _transacting(Store.transaction)),
+        (Store, "catch_up", _in_a_transaction(Store.catch_up)),
         (Store, "scrub", _changing(Store.scrub, "scrubbing the store")),
         (smtplib.SMTP, "mail", _changing(smtplib.SMTP.mail, "a mail")),
         (fcntl, "flock", _locking(fcntl.flock)),

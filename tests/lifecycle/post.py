@@ -19,9 +19,9 @@ class Post:
         self.voters = {}
         self._closed, self._delivered, self._copies = {""}, set(), 0
 
-    def allow_one_copy(self):
-        """A sender that was killed cannot know whether its last mail has left."""
-        self._copies += 1
+    def allow_copies(self, mails):
+        """A sender that was killed cannot know whether its last mails have left."""
+        self._copies += mails
 
     def close_mailbox(self, address):
         self._closed.add(address)

@@ -104,6 +104,7 @@ class Story:
         self.taken.append(step)
         if self.offered == 1:
             world.start(lambda line: self.lines.append(f"    {line}"))
+            world.is_shared = choose.chance("shared store", 1 / 3)
         is_at_desk = choose.chance("at the desk")
         world.officer = Desk(world) if is_at_desk else CommandLine(world)
         mishap = step.mishap or _mishap(choose)
@@ -114,8 +115,12 @@ class Story:
         place = "desk" if is_at_desk else "command line"
         self.lines.append(f"{step} ({place}{f', {mishap}' * bool(world.mishap)})")
         try:
+            if world.is_shared and self.offered == 1:
+                world.share()
             STEPS[step.name](world, choose)
         except NothingToDoError:
             del self.taken[-1], self.lines[-1]
         else:
+            if world.is_shared and choose.chance("the machine is lost", 0.15):
+                world.hand_over()
             world.invariants.check()

@@ -18,6 +18,7 @@ from lifecycle.post import Post
 from quorate_client import ElectionState
 from support.mail_server import MailServer
 
+LEASE_S, CLAIMED_MAILS = 16, 20
 _SEALED_STAGES = {
     "CLOSED": "SIGNING",
     "OPENING": "CLOSED",
@@ -37,6 +38,7 @@ class World(ExitStack):
         shown: the commands' messages and the desk's pages that officers have seen.
         backup: the latest backup's file, with the model and the entries of that time.
         lost_keys: the secret ballots whose keys were at a desk that is gone.
+        is_shared: whether the office's store is replicated.
     """
 
     def start(self, say):
@@ -65,6 +67,23 @@ class World(ExitStack):
                 f"--smtp={self.post.server.url}",
             ),
         )
+
+    def share(self):
+        self.say("the office is shared")
+        self.installation.run("desk", "share", f"--output={self.drawer / 'handover'}")
+
+    def hand_over(self, *, keeps_papers=False):
+        """Lose the officer's machine, and go on with a new one that has only the keys.
+
+        The papers are the files of elections that the officer may be about to hand in.
+        """
+        folder = self.installation.folder
+        papers = {*folder.glob("*.toml"), *folder.glob("*.json")} - {folder / "organisation.toml"}
+        self.say("the officer's machine is lost, and a new one joins")
+        self.installation.wipe(papers if keeps_papers else ())
+        self.clock.shift(LEASE_S)
+        self.installation.run("desk", "join", self.drawer / "handover")
+        self.installation.start_desk()
 
     def new_installation(self):
         return self.enter_context(Installation(self.drawer / f"office-{next(self.serial)}"))
@@ -174,8 +193,10 @@ class World(ExitStack):
         if not kill.victim:
             return answer
         self.say(f"the {kill.victim.place} is killed {kill.point}")
-        self.post.allow_one_copy()
-        if kill.victim.place == "desk":
+        self.post.allow_copies(CLAIMED_MAILS if self.is_shared else 1)
+        if self.is_shared and choose.chance("with its machine"):
+            self.hand_over(keeps_papers=True)
+        elif kill.victim.place == "desk":
             self.installation.start_desk()
         resume_logging()
         if choose.chance("looks first"):

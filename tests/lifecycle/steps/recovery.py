@@ -28,6 +28,9 @@ def restore(world, choose):
         "restore", f"--key={lost.cluster / 'backup.key'}", f"--desk-folder={new.folder}", file
     )
     shutil.rmtree(lost.folder)
+    if world.is_shared:
+        assert new.ask("desk", "status")["state"] == "restored", "the restored office is in service"
+        new.run("desk", "resume")
     world.club, world.entries = deepcopy(then)
     world.club.restore(world.now)
     world.lost_keys |= {each.name for each in world.club.elections}
