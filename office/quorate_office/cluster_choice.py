@@ -6,6 +6,8 @@ from contextvars import ContextVar
 
 from quorate_client import Profile
 
+KEY_FILE = "office.key"
+"""A folder that has it is shared."""
 Loader = Callable[[], Profile | None]
 _loader = ContextVar[Loader | None]("cluster", default=None)
 

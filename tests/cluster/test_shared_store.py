@@ -1,7 +1,9 @@
 """Folders that share one store through a real node."""
 
+import json
 import shutil
 import sqlite3
+import subprocess
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 from itertools import count
@@ -27,6 +29,7 @@ from quorate_office.store.replication import connection, leases, rows
 from quorate_office.store.schema import TABLES
 from quorate_office.store.schema.table import Holds
 from quorate_proto.v1.store_pb2 import Branding
+from support import programs
 from support.cluster import LocalCluster, eventually
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
@@ -160,6 +163,15 @@ def test_a_new_desk_has_everything_and_the_nodes_can_read_none_of_it(cluster, cl
     )
     sharing.catch_up(old)
     assert Organisation.load(old).mail.token_command == ""
+
+
+def test_a_command_sees_the_settings_that_another_desk_has_saved(a, b, tmp_path):
+    change_settings(a, lambda it: replace(it, name="Renamed"))
+    command = [programs.installed("quorate"), "organisation", "show", "--json"]
+    for folder, options in ((b, []), (tmp_path, ["--folder", b])):
+        shown = subprocess.run([*command, *options], cwd=folder, capture_output=True, check=True)
+        assert json.loads(shown.stdout)["name"] == Organisation.load(a).name
+        change_settings(a, lambda it: replace(it, name="Renamed again"))
 
 
 def test_two_desks_change_members_at_once(client, cluster, a, b):
@@ -305,7 +317,8 @@ def test_erasure_reaches_every_desk_and_the_nodes(cluster, client, a, b):
         released.execute("INSERT INTO deliveries VALUES (?)", (member.login_id,))
     released.close()
 
-    Eraser(client, [a], [a / "letters.csv"]).erase(member.login_id)
+    erasure = Eraser(client, [a], [a / "letters.csv"]).erase(member.login_id)
+    assert "other_desks" in {each.kind for each in erasure.remains}
     sharing.catch_up(b)
 
     assert not files_with("umpelstilzchen", a, b, cluster.folder)

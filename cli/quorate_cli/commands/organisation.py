@@ -7,7 +7,7 @@ from typing import Annotated
 import typer
 
 from quorate_cli.options import mail_account as options
-from quorate_cli.options.common import JsonOption, file_option
+from quorate_cli.options.common import JsonOption, catch_up, file_option
 from quorate_cli.options.mail_account import as_option_error, with_given
 from quorate_cli.options.prompts import ask_secret, in_terminal, read_line
 from quorate_cli.output import console
@@ -31,7 +31,8 @@ def show(folder: FolderOption = None, as_json: JsonOption = False) -> None:
 
     Example: quorate organisation show
     """
-    _print(folder or Path(), as_json=as_json)
+    catch_up(folder := folder or Path())
+    _print(folder, as_json=as_json)
 
 
 @app.command("set")
@@ -99,7 +100,7 @@ def set_(  # noqa: PLR0913 - one for each setting
             mail=account,
         )
 
-    folder = folder or Path()
+    catch_up(folder := folder or Path())
     change(Organisation.load(folder))  # before a password is asked for
     password = _new_password(password_from, ask=ask_password)
     picture = (logo.name, read_file(logo, limit=MAX_LOGO_BYTES)) if logo else None

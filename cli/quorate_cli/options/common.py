@@ -5,7 +5,7 @@ import inspect
 import os
 import re
 from collections.abc import Callable, Generator, Mapping
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass, fields
 from datetime import datetime, timedelta
 from pathlib import Path
@@ -24,7 +24,7 @@ from quorate_client.validation import (
     parse_duration,
     parse_time,
 )
-from quorate_office.cluster_choice import using_cluster
+from quorate_office.cluster_choice import KEY_FILE, using_cluster
 from quorate_record.formats.definition import parse_fingerprint
 
 CLUSTER_VARIABLE = "QUORATE_CLUSTER"
@@ -33,6 +33,7 @@ DEFAULT_TIMEOUT_S = 30.0
 MIN_TIMEOUT_S = 0.1  # a call
 MAX_NAME_BYTES = 256  # what the cluster takes; a test compares both with the cluster's own
 MAX_TEXTS = 200  # groups, or choices, of an election
+_OFFICE_COMMANDS = {"election", "letters", "mail", "meeting", "practice"}
 _NAME_PREVIEW = 20  # characters of a name that is too long
 
 P = ParamSpec("P")
@@ -206,10 +207,23 @@ def with_settings(command: Callable[Concatenate[Settings, P], None]) -> Callable
         common = {name: kwargs.pop(name) for name in _COMMON}
         settings = with_defaults(Settings(**common), outer_settings(ctx))  # type: ignore[arg-type] # typer saw to it
         ctx.find_root().obj = settings
-        with using_cluster(settings.profile):
-            command(settings, *args, **kwargs)
+        ctx.with_resource(using_cluster(settings.profile))
+        if ctx.parent and ctx.find_root().invoked_subcommand in _OFFICE_COMMANDS:
+            paths = [each for each in kwargs.values() if isinstance(each, Path)]
+            catch_up(Path(), *paths, *(each.parent for each in paths))
+        command(settings, *args, **kwargs)
 
     return add_options(wrapper, _COMMON, Settings())
+
+
+def catch_up(*folders: Path) -> None:
+    """Bring up to date the shared folders that a command may use, since it reads their files."""
+    for folder in set(folders):
+        if os.path.exists(folder / KEY_FILE):  # noqa: PTH110 - this one never raises
+            from quorate_office import sharing  # noqa: PLC0415 - it is slow to load
+
+            with suppress(LocalError):  # the command reports what it cannot do without
+                sharing.catch_up(folder)
 
 
 def with_defaults(own: Options, outer: Options) -> Options:

@@ -24,6 +24,8 @@ _REMAINS = {
     Kind.UNSEARCHED: "{where} was not searched; check it yourself",
     Kind.BACKUP_FILE: "{where} is a backup from before; make a new one, and delete this one",
     Kind.CODE_LIST: "the codes file, which was not found; repeat this with --codes FILE.csv",
+    Kind.OTHER_DESKS: "another desk's copy, until that desk next runs; and letters or exports that "
+    "were saved there",
     Kind.MEMBER_LIST: "your own member list: remove them, or the next import adds them again",
     Kind.BACKUPS: "earlier backups, until they are pruned (scheduled ones by default after 35 "
     "days) or deleted; after restoring one, erase again",

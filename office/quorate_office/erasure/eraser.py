@@ -33,6 +33,7 @@ from quorate_office.erasure.own_files import OwnFiles, Traces, read_people
 from quorate_office.mail.ledger import only_sender
 from quorate_office.roll.credentials import lock_code_list, open_codes
 from quorate_office.roll.members import remove_member
+from quorate_office.store.locks import is_shared
 from quorate_proto.signing.confusables import MAX_NAME_BYTES, name_key, tidy
 from quorate_proto.signing.erasure import MAX_LISTED, MAX_SPELLINGS
 from quorate_proto.signing.name_search import without_serial
@@ -62,6 +63,8 @@ class RemnantKind(StrEnum):
     BACKUP_FILE = "backup_file"
     CODE_LIST = "code_list"
     """The person had a code, and none of the folders has a code list."""
+    OTHER_DESKS = "other_desks"
+    """The store is shared. Another desk cleans its copy when it runs, but no file saved there."""
     MEMBER_LIST = "member_list"
     BACKUPS = "backups"
     MAILS = "mails"
@@ -317,6 +320,7 @@ def _counted(survey: _Survey) -> Iterator[Remnant]:
     nodes, own, traces = survey
     amounts = {
         RemnantKind.CODE_LIST: int(bool(nodes.number) and not own.has_code_list),
+        RemnantKind.OTHER_DESKS: int(any(map(is_shared, own.senders))),
         RemnantKind.MEMBER_LIST: int(bool(traces.numbers)),
         RemnantKind.BACKUPS: 1,
         RemnantKind.MAILS: len(traces.mails),
