@@ -107,7 +107,7 @@ class OfficeKey:
 
     def derive(self, purpose: str) -> bytes:
         """Return a key for one purpose."""
-        info = f"quorate office {purpose}".encode()
+        info = f"quorate-office {purpose}".encode()
         return HKDF(SHA256(), _KEY_BYTES, salt=None, info=info).derive(self._secret)
 
     def record_id(self, key: bytes) -> bytes:
