@@ -9,6 +9,7 @@ from unittest.mock import Mock
 import pytest
 
 from quorate_client import Client, LocalError, SealedStage, VoterKey
+from quorate_client.sync import download_record
 from quorate_office import sharing
 from quorate_office.elections import manage
 from quorate_office.folder_backup import backup_files
@@ -30,6 +31,7 @@ from quorate_office.store.replication.connection import Connection
 from quorate_office.store.replication.errors import unavailable
 from quorate_proto.signing.codes import derive_card_code
 from quorate_record.crypto.trustee_keys import derive_keys
+from quorate_record.formats import archive
 from quorate_record.meetings import MeetingTerms, VoteDraft, card_name
 from quorate_record.trustees import decrypt, keystore, session
 from quorate_record.trustees.files import AllAccepted, PublicKeys
@@ -117,12 +119,21 @@ def closed_election(client, a, b):
         announcing.announce(client, there, WORDS, makes_key=True)
     setups.restore_key(there, sheet, WORDS)
     definition = announcing.announce(client, there, WORDS).definition
-    name = definition.title
+    vote_and_close(client, b, definition.title)
+    return definition
+
+
+def vote_and_close(client, folder, name):
     eventually(lambda: client.get_sealed_election(name).stage is SealedStage.OPEN, "it is open")
     for voter in NAMES[:3]:
-        cast(client, b, name, voter)
-    client.close_election(name)
-    return definition, sheet
+        cast(client, folder, name, voter)
+    assert client.close_election(name)
+
+
+def opened_by(trustee, record):
+    audited = decrypt.AuditedRecord.read(archive.read(record), trustee.definition())
+    decrypt.begin(context := decrypt.DecryptionContext(trustee, audited, 0), 1, first=True)
+    return decrypt.open_ballots(context, decrypt.LayerKey(1, trustee.keys.opening))
 
 
 def test_a_meeting_goes_on_at_a_second_desk(client, desks, swept):
@@ -169,7 +180,7 @@ def test_a_meeting_goes_on_at_a_second_desk(client, desks, swept):
 
 def test_a_key_opens_only_the_recorded_ballots(client, desks, swept, monkeypatch):
     a, b = desks
-    definition, _ = closed_election(client, a, b)
+    definition = closed_election(client, a, b)
     decrypting = Mock(side_effect=KeyboardInterrupt)
 
     def opens(folder, *, never_opened=True):
@@ -227,7 +238,7 @@ def test_only_the_keys_that_were_given_up_are_deleted(client, desks, swept):
 
 def test_desks_take_turns_in_a_setup_with_trustees(client, desks, monkeypatch):
     a, b = desks
-    setup = drafted(a, trustees=["Tess"], min_class=3)
+    setup = drafted(a, trustees=["Tess"], min_class=3, min_cast=3, wait_board="0s", wait_last="0s")
     monkeypatch.setattr(setup_folder, "LOCK_TIMEOUT_S", 0)
     there = seen_at(b, setup)
     with setup.locked(), ThreadPoolExecutor(1) as other, pytest.raises(LocalError, match="busy"):
@@ -247,7 +258,13 @@ def test_desks_take_turns_in_a_setup_with_trustees(client, desks, monkeypatch):
     checked = session.check(tess, AllAccepted(definition.e, (accepted.accept,)))
     save_trustee_file(a, "tess", checked.written)
     assert announcing.announce(client, there).act
-    assert manage.annul(client, a, definition.title, "A test").act
+    vote_and_close(client, a, name := definition.title)
+
+    eventually(lambda: client.get_sealed_election(name).response.waits_for, "a board")
+    client.put_opening(definition.e, opened_by(tess, download_record(client, definition.e)))
+    eventually(lambda: client.get_sealed_election(name).stage is SealedStage.COUNTED, "a count")
+    assert manage.publish(client, name)
+    assert manage.confirm(client, a, name).act
 
 
 def test_tellers_keep_their_links_at_a_second_desk(client, desks):

@@ -14,6 +14,7 @@ from threading import Event
 
 from quorate_client import Client, LocalError, Meeting, MeetingState, NotFound, VoteState
 from quorate_client.acting import acting_for, acting_officer
+from quorate_common.messages import message_of
 from quorate_office.jobs.runner import Runner
 from quorate_office.meetings import secret
 from quorate_office.sharing import StoreOutcomeUnknownError, StoreUnavailableError
@@ -26,7 +27,7 @@ _UNCOUNTED = {VoteState.OPEN, VoteState.CLOSED}
 
 @dataclass(slots=True)
 class SecretCount:
-    """The count of one vote. `waits_for` and `name` are as in `secret.Progress`."""
+    """The count of one vote. `waits_for` and `name` are as in `secret.Progress`, or "key"."""
 
     waits_for: str = ""
     name: str = ""
@@ -90,7 +91,8 @@ class SecretCounts:
             count.waits_for = "nodes"
             raise
         except LocalError as error:
-            count.waits_for, count.problem = "officer", error
+            lacks_key = getattr(message_of(error), "code", "") == "meeting-key-missing"
+            count.waits_for, count.problem = ("key", None) if lacks_key else ("officer", error)
         finally:
             if count.waits_for == "officer":
                 count.look_from = time.monotonic() + STUCK_RETRY_S
