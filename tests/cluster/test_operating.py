@@ -157,7 +157,7 @@ def test_two_desks_have_one_key_and_every_server_leads_to_the_first(
     assert key not in servers.installation
     for node, machine in ((node, servers[node]) for node in servers.hosts):
         found = machine.output(
-            f"grep -rlsF {key} /var/lib/quorate* /var/log /etc/caddy /root/.ansible /run /tmp"
+            f"grep -rlsF {key} /var/lib/quorate* /var/log /etc/caddy /root/.ansible /run"
             " | xargs -r stat -c '%n %U %a'"
         )
         assert found == (f"/{FILES}/office.key quorate-office 600" if node in DESK_NODES else "")

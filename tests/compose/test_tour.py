@@ -123,6 +123,10 @@ def test_without_a_domain_the_pages_and_the_desk_are_for_this_machine(project: P
         with urlopen(f"http://{address}/ready", timeout=10) as answer:
             assert answer.status == 200
     eventually(lambda: ".zip.age" in " ".join(project.files("backups", "/backups")), "a backup")
+    desk = json.loads(
+        project.compose("run", "--rm", "-T", "cli", "desk", "status", "--json").stdout
+    )
+    assert (desk["state"], desk["recoverable"]) == ("current", True)
 
 
 def test_each_server_has_only_what_it_needs(project: Project) -> None:
