@@ -182,11 +182,17 @@ def test_a_pause_at_one_desk_stops_the_other_and_a_closing_desk_hands_over(
             assert counts == {State.SENT: sent, State.WAITING: MEMBERS - sent}
             assert handovers(second) == before + sent
 
-            change_account(first, rate=1)
+            change_account(first, user="nobody")
+            at_one.post("/mail/write", data=about | SEND)
+            await_page(at_two, about, "waits for a desk that can sign in as")
+            at_two.post("/mail/pause", data=about)
+
+            change_account(first, user="", rate=1)
             at_one.post("/mail/write", data=about | SEND)
             eventually(lambda: notes(second)[0].has_begun, "it waits for the rate")
             change_account(first, rate=0)
         await_page(at_two, about, "The reminder is sent")
+        assert "waits for a desk" not in at_two.get("/mail", params=about).text
     assert repeats(server) == 0
 
 

@@ -28,4 +28,4 @@ def schedule(desk: DeskSite) -> None:
             forget_deleted(client, desk.folder)
 
     desk.state.jobs.every("secret votes", LOOK_EVERY_S, counts_of(desk).look)
-    desk.state.jobs.every("minutes", FORGET_EVERY_S, forget)
+    desk.state.jobs.every("minutes", FORGET_EVERY_S, forget, exclusive=True)
