@@ -69,11 +69,10 @@ def client(cluster):
 
 
 @pytest.fixture
-def server(first, second):
+def server(first):
     with MailServer() as running:
         account = MailAccount(running.url, sender="vote@example.org")
         Organisation("Club", site="https://vote.example.org", mail=account).save(first)
-        sharing.catch_up(second)
         yield running
 
 
@@ -206,13 +205,11 @@ def test_the_daily_limit_and_a_resend_hold_across_desks(client, first, second, s
     server.script["DATA", ADDRESSES[3]].append("451 4.3.0 later")
     server.script["RCPT", ADDRESSES[4]].append("550 5.1.1 no such user")
     for folder in (first, second):
-        sharing.catch_up(folder)
         assert Mailer(folder).send(client, Request(election)).ending == Ending.DAILY_LIMIT
     counts = Counter(each.state for each in Mailer(second).deliveries(batch_of(second, election)))
     assert counts == {State.SENT: 25, State.DEFERRED: 1, State.REFUSED: 1, State.WAITING: 43}
 
     change_account(first, daily_limit=0)
-    sharing.catch_up(second)
     resend = Request(election, resend=("Member 00", "Member 01"))
     with MailQueue.open(first) as queue:
         run = Runs(queue.store).add(election, Kind.INVITATION, resend=resend.resend)

@@ -179,6 +179,8 @@ class Mailer:
         password: str | None = None,
         run_command: Callable[[str], str] | None = None,
     ) -> None:
+        if organisation is None:
+            sharing.refresh(folder)  # another desk may have changed the account
         self.organisation = organisation or Organisation.load(folder)
         self._folder, self._queue_folder = folder, folder / QUEUE_FOLDER
         self.codes = codes or folder / CODES_FILE
