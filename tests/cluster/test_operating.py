@@ -410,7 +410,9 @@ def test_a_cluster_that_lost_two_of_three_disks_goes_on(servers: Servers, held: 
         servers[node].run(f"systemctl stop quorate-node@{node}")
     servers["n1"].run("rm -r /var/lib/quorate/n1/data")
     servers["n3"].run("rm -r /var/lib/quorate/n3")
-    assert "recovered as cluster" in servers.follow("Recover from the loss of most disks")
+    assert "recovered as cluster" in servers.type(
+        servers.with_hosts(commands("Recover from the loss of most disks"))
+    )
     *prepare, install = commands("Give the servers their new folders").splitlines()
     rotate, deliver = commands("Rotate the secret on separate machines").splitlines()
     assert deliver == install
@@ -441,10 +443,8 @@ def test_one_backup_and_its_key_bring_back_the_cluster_and_both_desks(
 systemctl stop quorate-node@{node} quorate-web quorate-desk quorate-backup
 rm -rf /var/lib/quorate{{,-web,-desk,-backup}}/* /etc/default/quorate-*
 """)
-    script = commands("Restore three servers")
-    for number, host in enumerate(servers.hosts.values(), 1):
-        script = script.replace(f"=vote{number}.example.org", f"={host}")
-    assert "quorate desk resume" in servers.type(script)
+    told = servers.type(servers.with_hosts(commands("Restore three servers")))
+    assert "quorate desk resume" in told
     officer.sign_in()
     assert "The invitations are sent" in officer.open("/mail?election=agm")
     for node in DESK_NODES:

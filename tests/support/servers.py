@@ -111,6 +111,10 @@ class Servers:
         """The servers' addresses, n1's first."""
         return [self.network.addresses[host] for host in self.hosts.values()]
 
+    def with_hosts(self, script: str) -> str:
+        """Put the present machines in the place of those that the guides name."""
+        return re.sub(r"vote([123])\.example\.org", lambda it: self.hosts[f"n{it[1]}"], script)
+
     def replace(self, node: str) -> str:
         """Put a new machine in the place of a destroyed one. The CA sends its challenges to n3."""
         old, new = self.hosts[node], f"vote{len(self.network.addresses) + 1}.example.org"

@@ -218,10 +218,10 @@ def desk_lines(done: Restored, folder: Path | None) -> list[str]:
         )
     else:
         line = "the backup also has the desk's files: `quorate backups restore-desk` writes them"
-    resume = "the desk sends no mail until an officer puts it into service (`quorate desk resume`)"
-    return [line, resume] if is_shared else [line]
+    return [line, _RESUME] if is_shared else [line]
 
 
+_RESUME = "the desk sends no mail until an officer puts it into service (`quorate desk resume`)"
 OFFICE_LOCKED = (
     "the backup has a shared desk's data, but no key that was given opens it: that needs the"
     " backup.key of that time, or a file from `quorate desk share` for `quorate desk join`"
@@ -424,6 +424,7 @@ def recover(  # noqa: PLR0913  one argument per option
         f"  {command_line('quorate', 'up', *folder)}",
         "otherwise copy each folder in nodes/ to its machine, replacing the one there",
         *_for_officers(done),
+        *([_RESUME] if found.best.contents and found.best.contents.office_revision else []),
         as_json=as_json,
     )
 
