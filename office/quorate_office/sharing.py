@@ -63,6 +63,7 @@ __all__ = [
     "StoreUnavailableError",
     "catch_up",
     "choose_copy",
+    "count_erasures",
     "derive_secret",
     "following",
     "handover",
@@ -114,6 +115,11 @@ def status(folder: Path) -> Status:
     theirs = connection.head or Head()
     own = connection.diverged if connection.state == State.DIVERGED else None
     return Status(connection.state, bool(theirs.recipient), _time(own), _time(theirs))
+
+
+def count_erasures(folder: Path) -> int:
+    """Return a number that rises when another desk may have erased somebody."""
+    return connection_of(folder).scrubs
 
 
 def refresh(folder: Path) -> None:

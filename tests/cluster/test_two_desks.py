@@ -15,6 +15,7 @@ from quorate_client import Client, Profile
 from quorate_office import sharing
 from quorate_office.organisation import Organisation
 from quorate_office.roll.credentials import CodeList
+from quorate_office.store.database import Store
 from quorate_operations.backups.keys import ensure_backup_key
 from quorate_operations.pki.issue import issue_officer
 from quorate_operations.pki.revoke import revoke
@@ -144,6 +145,15 @@ def test_what_one_desk_had_in_memory_ends_in_a_next_step_at_the_other(desks):
     begun = second.post("/roll/begin", data={"plan": hidden(preview, "plan")})
     assert "Choose the same file again" in begun.text
     assert "to make them again" in second.get("/letters/print?batch=gone").text
+
+
+def test_an_erasure_drops_the_other_desks_preview(desks):
+    first, second = desks
+    preview = first.post("/roll/look", files={"file": ("members.csv", "name\nGone\n")})
+    assert first.get(preview.url).status_code == 200
+    with Store(second.app.state.site.folder) as store:
+        store.scrub()
+    assert first.get(preview.url).status_code == 404
 
 
 def test_a_link_from_the_command_line_works_at_the_other_desk(desks, cluster, capsys):

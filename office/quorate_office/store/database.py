@@ -195,6 +195,7 @@ class Store:
         """Follow another desk's `scrub`. After a failure, the next read tries again."""
         due = "SELECT json_extract(CAST(head AS TEXT), '$.scrubs') FROM office_head"
         before = self.query(due)
+        connection_of(self.folder).scrubs += 1
         with suppress(LocalError):
             self._vacuum()
             prune_released(self._database, self.folder)

@@ -205,6 +205,10 @@ def offline_page(function: DeskPage) -> Endpoint:
         with suppress(LocalError):  # the home page and the settings report a damaged file
             request.app.state.site = request.app.state.site.with_current_organisation()
         ctx = DeskContext(request, *await read_form(request, max_files=MAX_UPLOADS))
+        state, erasures = ctx.desk.state, sharing.count_erasures(ctx.desk.folder)
+        if erasures != state.erasures_elsewhere:
+            state.erasures_elsewhere = erasures
+            state.forget_people()
         try:
             with acting_for(ctx.officer):
                 return await function(ctx)

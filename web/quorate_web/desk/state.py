@@ -65,6 +65,11 @@ class DeskState(_TaskStates):
         default_factory=lambda: defaultdict(OfficerState)
     )
     jobs: Runner = field(default_factory=Runner)
+    erasures_elsewhere: int = 0
+
+    def forget_people(self) -> None:
+        """Drop what may have an erased name. A previewed import would even add it again."""
+        self.officers.clear()
 
 
 def keep_recent(recent: dict[str, T], key: str, value: T) -> None:

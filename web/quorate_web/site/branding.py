@@ -24,7 +24,6 @@ from starlette.applications import Starlette
 from quorate_client import LocalError, QuorateError
 from quorate_common.logs import once_a_minute
 from quorate_office.organisation import FILE_NAME, MAX_LOGO_BYTES, Organisation
-from quorate_office.store.database import STORE_FILE
 from quorate_office.tls import system_context
 from quorate_proto.v1.store_pb2 import Branding
 from quorate_web.server.cluster import ClusterClient
@@ -133,7 +132,7 @@ async def copy_organisation(settings: Settings) -> None:
 
 def copy_from_desk(url: str, folder: Path) -> None:
     """Fetch a desk's public settings and logo. What is invalid leaves `folder` as it was."""
-    if (folder / STORE_FILE).exists():
+    if (folder / "office.sqlite").exists():
         raise LocalError(f"{folder} is a desk's own folder: remove desk_url, or name another one")
     context = system_context() if url.startswith("https:") else None
 

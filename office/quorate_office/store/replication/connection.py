@@ -64,6 +64,7 @@ class Connection:
         head: the cluster's, as of the last read.
         diverged: the copy's head, when it was last found to have diverged.
         leases: each lease's holder by its name, as of the last read.
+        scrubs: how often this process has followed another desk's `Store.scrub`.
         followed: while a desk keeps the copy current, the cluster's folder that it was given.
     """
 
@@ -74,6 +75,7 @@ class Connection:
         self.head: Head | None = None
         self.diverged: Head | None = None
         self.leases = dict[str, bytes]()
+        self.scrubs = 0
         self.followed: Path | None = None
         self.profile: Profile | None = None
         self._lock = Lock()

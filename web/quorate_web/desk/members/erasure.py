@@ -11,7 +11,7 @@ from quorate_web.desk.fields import FieldError
 from quorate_web.desk.paging import paginate
 from quorate_web.desk.refusals import describe_error, roll_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
-from quorate_web.desk.state import DeskSite, DeskState
+from quorate_web.desk.state import DeskSite
 from quorate_web.server.forms import form_value
 from quorate_web.server.i18n import lazy
 
@@ -80,13 +80,8 @@ async def erase(ctx: DeskContext) -> Response:
             status=503,
             again=ctx.filled,
         )
-    _forget(desk.state)
+    desk.state.forget_people()
     return _render(ctx, erasure, done=True)
-
-
-def _forget(state: DeskState) -> None:
-    """Drop what may have the name. A previewed import would even add it again."""
-    state.officers.clear()
 
 
 def _render(ctx: DeskContext, erasure: Erasure, *, done: bool) -> Response:
