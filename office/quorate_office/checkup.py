@@ -14,6 +14,7 @@ from pathlib import Path
 from quorate_client import Client, LocalError, PutRollBatchOutcome, QuorateError
 from quorate_client.errors import local_error
 from quorate_common.messages import Message, message_of
+from quorate_office import sharing
 from quorate_office.mail.mailer import QUEUE_FOLDER
 from quorate_office.mail.queue import sender_lock
 from quorate_office.roll import intents
@@ -24,6 +25,7 @@ from quorate_office.roll.members import RollRefused
 from quorate_office.roll.roll_copy import voters_by_number
 from quorate_office.store import salvage
 from quorate_office.store.database import STORE_FILE, Store
+from quorate_office.store.replication import errors
 
 
 @dataclass(slots=True)
@@ -125,6 +127,7 @@ def _examine(folder: Path, connect: Callable[[], Client]) -> tuple[Checkup, list
             found.repairable.append(Message(text, code="check-damaged", file=path))
             return found, []
         found.losses += _losses(folder)
+        _check_sharing(found, folder)
         with Store(folder, copy=True) as copy:
             names = [name for (name,) in copy.query("SELECT list FROM code_lists")]
             names = sorted({*names, CODES_FILE}, key=lambda name: (name != CODES_FILE, name))
@@ -133,6 +136,17 @@ def _examine(folder: Path, connect: Callable[[], Client]) -> tuple[Checkup, list
     except LocalError as error:
         found.problems.append(message_of(error))
         return found, []
+
+
+def _check_sharing(found: Checkup, folder: Path) -> None:
+    """Report a shared folder that refuses changes. Opening its store has asked the cluster."""
+    problems = {
+        sharing.State.DIVERGED: errors.diverged(folder),
+        sharing.State.FOREIGN: errors.foreign(folder),
+        sharing.State.REFUSED: errors.refused("the one in use does not work"),
+    }
+    if problem := problems.get(sharing.status(folder).state):
+        found.problems.append(message_of(problem))
 
 
 def _compare(found: Checkup, lists: list[CodeList], connect: Callable[[], Client]) -> list[Path]:

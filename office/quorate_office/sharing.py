@@ -17,7 +17,7 @@ from pathlib import Path
 from threading import Event, Thread
 from typing import NamedTuple
 
-from quorate_client import LocalError, QuorateError
+from quorate_client import LocalError, Profile, QuorateError
 from quorate_client.errors import local_error
 from quorate_client.files.io import read_file, write_file, writing
 from quorate_common import age
@@ -25,7 +25,8 @@ from quorate_common.files.staging import PRIVATE_FOLDER
 from quorate_common.logs import once_a_minute
 from quorate_office.cluster_choice import using_cluster
 from quorate_office.organisation import Organisation
-from quorate_office.roll.credentials import CODES_FILE, CodeList
+from quorate_office.roll.credentials import CODES_FILE, CodeList, Letter
+from quorate_office.roll.stored_codes import StoredCodes
 from quorate_office.store.database import READ_TIMEOUT_S, STORE_FILE, Store
 from quorate_office.store.locks import is_leased_elsewhere, is_shared, lease, retrying
 from quorate_office.store.released import take_up_files
@@ -49,6 +50,7 @@ from quorate_office.store.replication.office_key import (
 from quorate_office.store.replication.replica import Amendment, no_office
 from quorate_office.store.schema import TABLES
 from quorate_office.store.schema.documents import SETTINGS_FILE
+from quorate_office.store.schema.members import CODES
 from quorate_proto.v1.store_pb2 import ReadRecordsResponse
 
 __all__ = [
@@ -80,6 +82,7 @@ __all__ = [
     "share",
     "share_if_new",
     "status",
+    "unshared_lists",
     "using_cluster",
 ]
 
@@ -122,6 +125,13 @@ def count_erasures(folder: Path) -> int:
     return connection_of(folder).scrubs
 
 
+def unshared_lists(folder: Path) -> list[str]:
+    """Return the names of a folder's code lists that other desks do not get."""
+    with Store(folder, create=False) as store:
+        sql = "SELECT list FROM code_lists WHERE list != ? ORDER BY 1"
+        return [name for (name,) in store.query(sql, (CODES_FILE,)) if (folder / name).exists()]
+
+
 def refresh(folder: Path) -> None:
     """Read the other desks' changes, unless the cluster is known not to answer. It never raises."""
     if is_shared(folder) and not connection_of(folder).is_failing:
@@ -138,6 +148,7 @@ def catch_up(folder: Path) -> Status:
         with Store(folder) as store:
             if _read(store):
                 _follow_files(store)
+                _note_cluster(folder)
                 CodeList(folder / CODES_FILE, live=True, store=store).flush()
     return status(folder)
 
@@ -149,6 +160,9 @@ def share(folder: Path, cluster: Path, *, replace: bool = False) -> Status:
     other desks keep their copies, and have to join again.
     """
     with _reaching(folder, cluster), Store(folder) as store:
+        is_behind = replace and is_shared(folder) and not _read(store)
+        if is_behind and status(folder).state not in {State.DIVERGED, State.FOREIGN}:
+            store.catch_up()  # the other desks' last changes must not be lost
         if replace or not is_shared(folder):
             if _first_page(folder, cluster).revision and not replace:
                 raise _exists()
@@ -235,7 +249,10 @@ def join(folder: Path, cluster: Path, handover: bytes) -> Status:
 
 
 def choose_copy(folder: Path, *, own: bool) -> Status:
-    """Replace the cluster's store by a diverged copy, or the reverse, and put it into service."""
+    """Replace the cluster's store by a diverged copy, or the reverse, and put it into service.
+
+    The roll stays as it is. So a code that only the cluster's store had is kept, if it is valid.
+    """
     with Store(folder) as store:
         _key(folder)
         try:
@@ -243,7 +260,10 @@ def choose_copy(folder: Path, *, own: bool) -> Status:
         except LocalError:
             if status(folder).state != State.DIVERGED:
                 raise
+            codes = StoredCodes(store, folder / CODES_FILE)
+            discarded = _codes_in_cluster(store) if own else []
             retrying(lambda: store.choose(own=own))
+            codes.offer(discarded)
     return put_into_service(folder)
 
 
@@ -329,6 +349,20 @@ def _keep_recoverable(store: Store) -> None:
             )
     except (age.AgeError, OSError) as error:
         raise LocalError(f"{path}: {error}; replace it with the cluster's own") from None
+
+
+def _codes_in_cluster(store: Store) -> list[Letter]:
+    replica = store.replica()
+    return [Letter(*row[1:]) for row in replica.read_rows(CODES)] if replica else []
+
+
+def _note_cluster(folder: Path) -> None:
+    """After a restore, let commands without `--cluster` find the new cluster."""
+    key, profile = _key(folder), connection_of(folder).profile
+    if profile and profile.ca_file and key.cluster:
+        with suppress(LocalError):  # the noted path may be of another container
+            if Profile.load(folder / key.cluster).cluster_id != profile.cluster_id:
+                write_file(folder / KEY_FILE, key.written(profile.ca_file.parent.absolute()))
 
 
 def _share_if_due(folder: Path, cluster: Path) -> None:

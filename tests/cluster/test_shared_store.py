@@ -22,7 +22,7 @@ from quorate_office.mail_account import MailAccount
 from quorate_office.organisation import Organisation, change_settings, load_password
 from quorate_office.roll.credentials import CodeList, Letter, lock_code_list, open_codes
 from quorate_office.roll.directory import Directory
-from quorate_office.roll.members import add_member, edit_member
+from quorate_office.roll.members import add_member, edit_member, reissue_code
 from quorate_office.store import database
 from quorate_office.store.database import Store
 from quorate_office.store.replication import connection, leases, rows
@@ -33,6 +33,7 @@ from support import programs
 from support.cluster import LocalCluster, eventually
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
+EDITED = "edited@club.example"
 COMMAND, WORDS = "oauth2l fetch", "correct-horse"
 _serials = count()
 
@@ -317,6 +318,12 @@ def test_erasure_reaches_every_desk_and_the_nodes(cluster, client, a, b):
         released.execute("INSERT INTO deliveries VALUES (?)", (member.login_id,))
     released.close()
 
+    with Store(a, copy=True) as copy:
+        (a / "copy").mkdir()
+        (a / "copy/office.sqlite").write_bytes(copy.content())
+    for name in ("letters.csv", "office.key"):
+        shutil.copy(a / name, a / "copy")
+
     erasure = Eraser(client, [a], [a / "letters.csv"]).erase(member.login_id)
     assert "other_desks" in {each.kind for each in erasure.remains}
     sharing.catch_up(b)
@@ -388,8 +395,13 @@ def test_share_and_join_refuse_what_would_lose_data(cluster, client, a, tmp_path
     assert not sharing.is_shared(other)
     assert not (tmp_path / "new").exists()
 
-    set_subject(a, "kept")
+    set_subject(joined(cluster, a), "kept")
+    sharing.share(a, cluster.folder, replace=True)
+    add_member(client, open_codes(a / "codes.csv"), "Unshared")
+    assert sharing.unshared_lists(a) == ["codes.csv"]
     sharing.share(other, cluster.folder, replace=True)
+    [problem] = check_folder(a, lambda: Client(cluster.folder)).problems
+    assert problem.code == "store-foreign"
     assert sharing.catch_up(a).state == sharing.State.FOREIGN
     assert subject(a) == "kept"
 
@@ -407,7 +419,8 @@ def test_the_newest_backup_key_recovers_the_office_key(client, a, b):
     assert code_of(caught) == "recovery-key-missing"
 
 
-def test_without_a_majority_reading_goes_on_and_changes_are_refused(cluster, a, monkeypatch):
+def test_without_a_majority_only_reading_goes_on(cluster, client, a, monkeypatch):
+    add(client, a, "Offline")
     change_settings(a, lambda it: replace(it, name="Before"))
     set_subject(a, "known")
     monkeypatch.setattr(connection, "TIMEOUT_S", 0.5)
@@ -416,6 +429,9 @@ def test_without_a_majority_reading_goes_on_and_changes_are_refused(cluster, a, 
     cluster.kill("n1")
     try:
         assert subject(a) == "known"
+        listed = a / "letters.csv"
+        listed.write_bytes(listed.read_bytes().replace(b"offline@", b"edited@"))
+        assert [each.email for each in CodeList(listed)] == ["offline@club.example"]
         assert sharing.status(a).state == sharing.State.UNREACHABLE
         with pytest.raises(sharing.StoreUnavailableError):
             change_settings(a, lambda it: replace(it, name="Refused"), logo=("a.svg", b"<svg/>"))
@@ -425,22 +441,26 @@ def test_without_a_majority_reading_goes_on_and_changes_are_refused(cluster, a, 
         cluster.start("n1")
         cluster.wait_ready()
     eventually(lambda: sharing.catch_up(a).state == sharing.State.CURRENT or None, "it is back")
+    assert [each.email for each in CodeList(joined(cluster, a) / listed.name)] == [EDITED]
 
 
 @pytest.mark.parametrize("own", [True, False])
-def test_after_a_rollback_the_officer_chooses_once(cluster, a, b, tmp_path, own):
+def test_after_a_rollback_the_officer_chooses_once(cluster, client, a, b, own):
     set_subject(a, "in the backup")
+    login = add(client, a, f"Recoded{own}").login_id
+    valid = open_codes(a / "letters.csv")[login].code
     cluster.stop("n1")
-    shutil.copytree(cluster.data("n1"), tmp_path / "saved")
+    shutil.copytree(cluster.data("n1"), a.parent / "saved")
     cluster.start("n1")
     cluster.wait_ready()
     set_subject(a, "since")
+    reissue_code(client, open_codes(a / "letters.csv"), login)
     with Store(a) as store, store.transaction() as changing:
         changing.execute("INSERT INTO openings VALUES (x'01', x'02')")
     assert subject(b) == "since"
     cluster.stop("n1")
     shutil.rmtree(cluster.data("n1"))
-    shutil.copytree(tmp_path / "saved", cluster.data("n1"))
+    shutil.copytree(a.parent / "saved", cluster.data("n1"))
     cluster.start("n1")
     cluster.wait_ready()
     fresh = joined(cluster, a)
@@ -455,6 +475,7 @@ def test_after_a_rollback_the_officer_chooses_once(cluster, a, b, tmp_path, own)
     assert sharing.choose_copy(a, own=own).state == sharing.State.CURRENT
     assert sharing.catch_up(b).state == sharing.State.CURRENT
     assert content(a) == content(b) == content(fresh)
+    assert Directory(client, open_codes(b / "letters.csv")).letters[login].code == valid
     assert "openings" in dict(content(fresh)), "a key's recorded input outlives either choice"
     expected = ("since", "") if own else ("in the backup", "2")
     assert (subject(b), subject(b, "second")) == expected

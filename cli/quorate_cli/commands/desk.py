@@ -360,7 +360,8 @@ def resume(
     """Put an office into service that was restored from a backup, so that it sends mail again.
 
     Do it only if the former servers are gone for good. Mail that was sent since the backup may be
-    repeated, and officers who were removed since are back. An office in service stays as it is.
+    repeated, and officers who were removed since are back. Whichever copy you keep, the roll is as
+    in the backup: repeat later changes of members. An office in service stays as it is.
 
     Example: quorate desk resume
     """
@@ -393,6 +394,8 @@ def _cluster_folder(settings: Settings) -> Path:
 
 
 def _report(settings: Settings, folder: Path, found: "Status", *lines: str, **more: str) -> None:
+    from quorate_office import sharing
+
     times = {"this folder's": found.own_changed, "the cluster's": found.cluster_changed}
     document = {
         "folder": str(folder),
@@ -411,6 +414,8 @@ def _report(settings: Settings, folder: Path, found: "Status", *lines: str, **mo
     )
     if settings.json and _POWERS in lines:
         console.print_note(_POWERS)
+    for name in sharing.unshared_lists(folder) if found.state.value != "local" else ():
+        console.warn(f"{name} is not shared: only letters.csv is, so rename it to that")
     if found.state.value == "current" and not found.is_recoverable:
         console.warn(
             "there is no backup.pub here or in the cluster's folder, so backup.key cannot recover"

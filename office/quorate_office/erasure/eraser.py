@@ -280,8 +280,10 @@ def _require_no_obstacles(nodes: PlanErasureResponse) -> None:
 def _no_sending(folders: Collection[Path]) -> Generator[None]:
     """Keep senders out: one that has begun would write the person into the queue again."""
     with ExitStack() as locks:
-        for folder in folders:
-            locks.enter_context(only_sender(folder))
+        has_lease = False  # there is one for all copies of a shared folder
+        for folder in sorted(folders):
+            locks.enter_context(only_sender(folder, is_leased=has_lease))
+            has_lease |= is_shared(folder)
         yield
 
 

@@ -15,7 +15,7 @@ Rule 5. Without a majority the outcomes are kept, and the transaction is repeate
 
 import time
 from collections.abc import Callable, Generator, Iterable
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager, nullcontext, suppress
 from itertools import islice
 from pathlib import Path
 
@@ -49,13 +49,16 @@ class PausedError(Exception):
 
 
 @contextmanager
-def only_sender(folder: Path) -> Generator[None]:
-    """Keep out the senders of an officer's folder, and of all that share it. Raises BusyError."""
+def only_sender(folder: Path, *, is_leased: bool = False) -> Generator[None]:
+    """Keep out the senders of an officer's folder, and of all that share it. Raises BusyError.
+
+    With `is_leased`, the caller has the lease already, through another folder.
+    """
     with sender_lock(folder / QUEUE_FOLDER) as is_free:
         if not is_free:
             problem = "mail is being sent from this folder already; wait until that has ended"
             raise BusyError(Message(problem, code="mail-busy"))
-        with sharing.lease(folder, LEASE) as lease:
+        with nullcontext(sharing.Lease()) if is_leased else sharing.lease(folder, LEASE) as lease:
             if lease is None:
                 problem = "another desk is sending mail; wait until that has ended"
                 raise BusyError(Message(problem, code="mail-busy"))

@@ -26,6 +26,7 @@ from quorate_office.roll.codes_file import Letter as Letter  # noqa: PLC0414
 from quorate_office.roll.stored_codes import StoredCodes
 from quorate_office.store.database import Store
 from quorate_office.store.locks import lease
+from quorate_office.store.replication.errors import StoreUnavailableError
 from quorate_office.store.schema.members import OWN_LIST
 from quorate_proto.signing.codes import RANDOM_BYTES, make_code
 from quorate_proto.signing.roll import SALT_BYTES
@@ -127,7 +128,8 @@ class CodeList:
 
     def _open(self, store: Store) -> None:
         self.rows = StoredCodes(store, self.path)
-        self.rows.take_up()
+        with suppress(StoreUnavailableError):  # reading goes on, and `locked` tries again
+            self.rows.take_up()
         self._loaded: int | None = None
         self._load()
         if store.is_shared and not self._background and self.path.name == OWN_LIST:

@@ -109,6 +109,14 @@ class StoredCodes:
                 ((self.name, kind, seq, *letter) for letter in letters),
             )
 
+    def offer(self, letters: Iterable[Letter]) -> None:
+        """Let the codes of a discarded list return if the roll accepts them, as by rule 2."""
+        with self.store.transaction():
+            sql = "SELECT number FROM erased_numbers WHERE list = ?"
+            banned = {number for (number,) in self.store.query(sql, (self.name,))}
+            other = [it for it in letters if it.number not in banned and self.get(it.name) != it]
+            self.intend(Intent.CODE, other, may_arrive=False)
+
     def erase(self, login: str, *, keeps_number: bool) -> None:
         """Replace a person's entry by its number, and delete their intents."""
         with self.store.transaction() as database:

@@ -45,7 +45,7 @@ class Head(NamedTuple):
         cluster: the id of the cluster that took the commit.
         revision: as the cluster counts it.
         digest: see rule 2.
-        changed: the Unix time of the commit.
+        changed: the Unix time at which a record last changed.
         schema: the newest version of the store that a writer has had.
         in_service: the id of the cluster in which jobs may run.
         scrubs: counts the times that every copy was to be cleaned of deleted rows.

@@ -30,7 +30,7 @@ from quorate_office.store.replication.records import (
     digest_of_rows,
 )
 from quorate_office.store.schema import MIGRATIONS, TABLES, replica
-from quorate_office.store.schema.table import Holds
+from quorate_office.store.schema.table import Holds, Table
 from quorate_proto.store_limits import MAX_PART_BYTES
 from quorate_proto.v1 import store_pb2 as pb
 
@@ -121,6 +121,19 @@ class Replica:
             self._database.executemany("INSERT OR IGNORE INTO openings VALUES (?, ?)", opened)
             self.commit(Amendment(lambda head: _in_service(head, passed)))
         self._note_state()
+
+    def read_rows(self, table: Table) -> list[rows.Row]:
+        """Return a table's rows as the cluster has them, unverified. The copy stays as it is."""
+        found, after = dict[bytes, rows.Row](), 0
+        while True:
+            page = self._read(after)
+            for record in page.records:
+                found.pop(record.id, None)
+                if opened := self.key.open(record.id, record.value):
+                    each, row = rows.decode(opened[0])
+                    found.update({record.id: row} if each.table == table else {})
+            if not (after := page.next):
+                return [*found.values()]
 
     def _follow(self, page: pb.ReadRecordsResponse) -> None:
         """Apply rules 3 and 4 to the first page of the changes since the copy's head."""
@@ -256,7 +269,7 @@ class Replica:
                     cluster=self.connection.cluster_id or own.cluster,
                     revision=own.revision + 1 + len(outgoing.footprint),
                     digest=(own.digest + outgoing.added) % DIGEST_MODULUS,
-                    changed=int(time.time()),
+                    changed=int(time.time()) if len(outgoing.footprint) else own.changed,
                     schema=len(MIGRATIONS),
                 )
             )
