@@ -74,7 +74,9 @@ def codes(servers: Servers) -> list[str]:
     """The codes of the members, who are imported at the first desk."""
     rows = "".join(f"{name},{address}\n" for name, address in MEMBERS.items())
     (servers["n1"].files / "run/members.csv").write_text(f"name,email\n{rows}")
-    servers["n1"].run(f"{AT_DESK} roll import /run/members.csv --codes files/letters.csv")
+    servers["n1"].run(
+        f"{AT_DESK} roll import /run/members.csv --group members --codes files/letters.csv"
+    )
     with (servers["n1"].files / FILES / "letters.csv").open(encoding="utf-8-sig") as file:
         return [row["code"] for row in csv.DictReader(file)]
 
