@@ -326,9 +326,21 @@ def _read(store: Store) -> bool:
 def _follow_files(store: Store) -> None:
     """Apply rules 2 and 3."""
     take_up_files(store, [each for each in TABLES if each.is_carried])
+    _erase_from_other_lists(store)
     _keep_recoverable(store)
     with suppress(LocalError):  # the desk's pages report damaged settings
         Organisation.load(store.folder).publish(store.folder)
+
+
+def _erase_from_other_lists(store: Store) -> None:
+    """Follow another desk's erasures in the code lists that only this one has."""
+    sql = """SELECT codes.list, login, is_listed FROM erased_numbers CROSS JOIN codes USING (number)
+        WHERE erased_numbers.list = ?1 AND codes.list != ?1"""
+    for name, login, is_listed in (found := store.query(sql, (CODES_FILE,))):
+        store.query("DELETE FROM corrections WHERE list = ? AND login = ?", (name, login))
+        CodeList(store.folder / name, live=True, store=store).erase(login, keeps_number=is_listed)
+    if found:
+        store.scrub()
 
 
 def _keep_recoverable(store: Store) -> None:
@@ -430,7 +442,7 @@ def _key(folder: Path) -> OfficeKey:
 def _exists() -> LocalError:
     problem = (
         "this cluster has a shared office already; ask one of its officers for a file, and run "
-        "`quorate desk join FILE` in an empty folder"
+        "`quorate desk join FILE` in an empty folder; if a wrong folder was shared, give --replace"
     )
     return local_error(problem, code="share-exists")
 

@@ -7,6 +7,7 @@ import subprocess
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 from itertools import count
+from pathlib import Path
 
 import pytest
 
@@ -310,6 +311,7 @@ def test_erasure_reaches_every_desk_and_the_nodes(cluster, client, a, b):
         save_batch(queue, [member.login_id])
     assert Directory(client, open_codes(b / "letters.csv")).search("rumpel").total == 1
     before = {each.value for each in client.read_records().records}
+    open_codes(Path(shutil.copy(b / "letters.csv", b / "codes.csv")))
     (b / "mail").mkdir(exist_ok=True)
     with sqlite3.connect(b / "mail/queue.sqlite") as released:
         released.executescript(
