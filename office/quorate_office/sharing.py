@@ -135,7 +135,7 @@ def unshared_lists(folder: Path) -> list[str]:
 def refresh(folder: Path) -> None:
     """Read the other desks' changes, unless the cluster is known not to answer. It never raises."""
     if is_shared(folder) and not connection_of(folder).is_failing:
-        with suppress(LocalError), Store(folder, create=False) as store:
+        with suppress(LocalError), Store(folder, create=False, catch_up=False) as store:
             store.catch_up(READ_TIMEOUT_S)
 
 
@@ -145,7 +145,7 @@ def catch_up(folder: Path) -> Status:
     A cluster that does not answer, or does not fit, is a `State` and no error.
     """
     if is_shared(folder):
-        with Store(folder) as store:
+        with Store(folder, catch_up=False) as store:
             if _read(store):
                 _follow_files(store)
                 _note_cluster(folder)

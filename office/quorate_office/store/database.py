@@ -75,9 +75,12 @@ class Store:
 
     Without `create`, a folder that has no store or cannot be written gets a stand-in in memory. It
     shows what the folder has, and `is_on_disk` is false. With `copy`, it always is a stand-in.
+    Without `catch_up`, opening a shared store does not read the cluster.
     """
 
-    def __init__(self, folder: Path, *, create: bool = True, copy: bool = False) -> None:
+    def __init__(
+        self, folder: Path, *, create: bool = True, copy: bool = False, catch_up: bool = True
+    ) -> None:
         self.folder, self.path = folder, folder / STORE_FILE
         self._lock = RLock()
         self._identity: tuple[int, ...] | None = None  # of the file, while it is open
@@ -88,7 +91,7 @@ class Store:
         self.is_on_disk = not copy and (create or is_to_fill or _is_writable(self.path))
         self._undo, self._has_log = ExitStack(), False
         self._open()
-        if self.is_shared:
+        if catch_up and self.is_shared:
             connection = connection_of(folder)
             if not (connection.followed or connection.is_failing or _thread.writing):
                 with suppress(LocalError):  # the next change reports it

@@ -42,7 +42,7 @@ def lease(
         else:
             held = stack.enter_context(holding(connection_of(folder), name, timeout_s, duration_s))
         if held is not None:
-            with Store(folder, create=False) as store:
+            with Store(folder, create=False, catch_up=False) as store:
                 store.catch_up()
         yield held
 
