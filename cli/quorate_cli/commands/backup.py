@@ -321,7 +321,6 @@ def data_loss_lines(backup: Backup, newer: StateDifference | None) -> list[str]:
     return [
         message,
         *([again] if newer is None or newer.rights else []),
-        *(["the desk's data has changed since"] if newer and newer.office else []),
         "the nodes' settings are new: set yours again, such as course_login = false",
         "voters need the new cluster.toml and ca.pem, and keep their keys",
         "web servers need both files too, and take them without a restart",

@@ -298,8 +298,6 @@ class StateDifference(NamedTuple):
     elections: int
     voters: int
     rights: bool
-    office: bool
-    """Whether the officers' store has changed."""
 
 
 def compare(older: StateSummary, newer: StateSummary) -> StateDifference:
@@ -308,8 +306,7 @@ def compare(older: StateSummary, newer: StateSummary) -> StateDifference:
     ballots = sum(max(0, each.ballots - had.get(each.name, 0)) for each in newer.elections)
     elections = sum(each.name not in had for each in newer.elections)
     voters = max(0, newer.voters - older.voters, newer.names - older.names)
-    office = newer.office_revision != older.office_revision
-    return StateDifference(ballots, elections, voters, newer.rights != older.rights, office)
+    return StateDifference(ballots, elections, voters, newer.rights != older.rights)
 
 
 BACKUP_SUFFIX = ".before-"
