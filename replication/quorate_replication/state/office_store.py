@@ -7,7 +7,7 @@ Rule 2. A repeated commit is recognised by its request id. Once the id is forgot
 Rule 3. A deletion leaves a tombstone. Dropping one, or clearing the store, moves the horizon to
         that revision.
 Rule 4. A lease or an upload lasts from its proposer's clock reading, because the cluster clock
-        stands still while a majority proposes nothing. It ends by the cluster clock.
+        is frozen while a majority proposes nothing. It ends by the cluster clock.
 Rule 5. An expired lease keeps its holder until somebody else takes it, or needs its room.
 """
 
