@@ -171,7 +171,7 @@ class ReadRecordsResponse(_message.Message):
     head: _builtins.bytes
     """of the last commit"""
     horizon: _builtins.int
-    """deletions up to this revision are forgotten: whoever is behind it must read all records"""
+    """deletions up to this revision are forgotten: a reader behind it must read all records"""
     recovery_key: _builtins.bytes
     """only with `after` 0"""
     cluster_id: _builtins.str
