@@ -86,6 +86,7 @@ from quorate_client.models import (
     WrittenElection,
 )
 from quorate_client.profile import Node, Officer, OfficerRole, Profile
+from quorate_client.read_tokens import reading_with
 from quorate_client.sealed.files import Envelope
 from quorate_client.sealed.quorum import SealedCast
 from quorate_client.sealed.verify_election import SealedElection
@@ -196,4 +197,5 @@ __all__ = [
     "load_private_key",
     "load_public_key",
     "new_request_id",
+    "reading_with",
 ]

@@ -2,8 +2,8 @@
 
 from quorate_client.api.attachments import AttachmentApi
 from quorate_client.api.cluster import ClusterApi
-from quorate_client.api.decisions import DecisionsApi
 from quorate_client.api.deletion import DeletionApi
+from quorate_client.api.electorates import ElectorateApi
 from quorate_client.api.erasure import ErasureApi
 from quorate_client.api.meetings import MeetingsApi
 from quorate_client.api.store import StoreApi
@@ -18,7 +18,7 @@ __all__ = ["AsyncClient", "new_request_id"]
 class AsyncClient(
     WithheldApi,
     SealedAdminApi,
-    DecisionsApi,
+    ElectorateApi,
     DeletionApi,
     ErasureApi,
     MeetingsApi,

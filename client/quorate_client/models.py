@@ -201,6 +201,9 @@ class ActionOutcome(Outcome):
     AWAITS_CASTING_VOTE = 62
     MEETING_NOT_ENDED = 63
     RESULT_TOO_LARGE = 64
+    TOO_MANY_NOTICES = 70
+    HAS_NOT_CAST = 71
+    ALREADY_DISPUTED = 72
 
 
 class SetCreatorsOutcome(Outcome):
@@ -253,6 +256,8 @@ class PutRollBatchOutcome(Outcome):
     ROLL_FULL = 16
     ROLL_FROZEN = 17
     HAS_CAST = 18
+    TOO_MANY_LATECOMERS = 19
+    ELECTION_OVER = 20
     HAS_OWN_KEYS = KEYS_ARE_HERS
     """The voter has made their own keys. The name is printed as KEYS_ARE_HERS."""
 

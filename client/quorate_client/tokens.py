@@ -35,13 +35,15 @@ class VoterKey:
     """A voter's login id, which is their name on the roll, and their private keys.
 
     `key` logs in. `ballot_key` signs sealed ballots; only voters on the signed roll have one.
-    `display_name` is set if the voter was found by their code.
+    `display_name` is set if the voter was found by their code. `electorate` is set if that code is
+    for one election or meeting.
     """
 
     name: str
     key: Ed25519PrivateKey
     ballot_key: Ed25519PrivateKey | None = None
     display_name: str = field(default="", compare=False, kw_only=True)
+    electorate: bytes = field(default=b"", kw_only=True)
 
     def __post_init__(self) -> None:
         """Raise TypeError for a name or key of the wrong type."""
@@ -146,7 +148,10 @@ async def _log_in(
     except ValueError as error:
         reason = f"this server sent an invalid login challenge ({error}); nothing was signed"
         raise call.failed(NotDone(reason)) from None
-    return await redeem_challenge(call, route, voter.name, challenge, voter.key.sign(message))
+    signature = voter.key.sign(message)
+    return await redeem_challenge(
+        call, route, voter.name, challenge, signature, electorate=voter.electorate
+    )
 
 
 async def request_challenge(call: Call, route: Route, voter: str) -> bytes:
@@ -159,16 +164,24 @@ async def look_up_code(call: Call, route: Route, voter: str, lookup: bytes) -> G
     return await call.run(
         route,
         lambda channel: AuthServiceStub(channel).GetChallenge,
-        GetChallengeRequest(voter_name=voter, code_lookup=lookup),
+        GetChallengeRequest(voter_name=voter, code_lookup=lookup, knows_electorates=True),
         mutates=False,
     )
 
 
-async def redeem_challenge(
-    call: Call, route: Route, voter: str, challenge: bytes, signature: bytes
+async def redeem_challenge(  # noqa: PLR0913 - a login, and how it is sent
+    call: Call,
+    route: Route,
+    voter: str,
+    challenge: bytes,
+    signature: bytes,
+    *,
+    electorate: bytes = b"",
 ) -> tuple[bytes, float]:
     """Exchange a signed challenge for a token and its expiry as a Unix time."""
-    proof = AuthenticateRequest(voter_name=voter, signature=signature, challenge=challenge)
+    proof = AuthenticateRequest(
+        voter_name=voter, signature=signature, challenge=challenge, electorate=electorate
+    )
     answer = await call.run(
         route, lambda channel: AuthServiceStub(channel).Authenticate, proof, mutates=False
     )

@@ -32,7 +32,7 @@ class DataFormat(enum.IntEnum):
     SEALED_V4 = 6
     """Sealed definitions of version 4, and the withheld totals of a deleted election.
 
-    Also the officers' replicated store.
+    Also the officers' replicated store, signed electorates, and elections for members only.
     """
 
 
@@ -44,8 +44,9 @@ NEEDS_FORMAT_5 = (
     "upgrade and try again"
 )
 NEEDS_FORMAT_6 = (
-    "this use of the members' weights needs data format 6, which the cluster enables once every "
-    "node runs version 0.4 or newer; finish the upgrade and try again"
+    "codes for one election, elections for members only, notices and this use of weights need data "
+    "format 6, which the cluster enables once every node runs version 0.4 or newer; finish the "
+    "upgrade and try again"
 )
 STORE_NEEDS_FORMAT_6 = (
     "sharing a desk needs data format 6, which the cluster enables once every node runs version "

@@ -12,14 +12,23 @@ from quorate_counting.questions import MAX_NAME_BYTES, MAX_TEXT_BYTES, Question,
 from quorate_counting.rules import Quorum
 
 VERSION = 1
-LATEST_VERSION = 2
-"""A definition has version 2 only if it uses something that version 1 lacks."""
+RULES_VERSION = 2
+LATEST_VERSION = 3
+"""A definition has the lowest version that can express it. Version 3 has the settings on access."""
+ELECTION_CODES, LASTING_CODES = "election", "lasting"
+PUBLIC, MEMBERS = "public", "members"
+MAX_LATECOMERS = 100_000
 MAX_QUESTIONS = 100
 MAX_GROUPS = 200
 MAX_TITLE_BYTES = 1000
 MAX_TIME_US = 2**53 - 1
 """In the year 2255. Larger integers are not interoperable in JSON."""
-_FLAGS = ("close_by_hand", "export", "publish_by_hand", "revote", "weighted")
+_FLAGS = ("close_by_hand", "export", "officers_see_voters", "publish_by_hand", "revote", "weighted")
+
+
+def default_latecomers(entries: int) -> int:
+    """Return how many members may be added to an electorate of this size: 5%, and at least 10."""
+    return max(10, entries // 20)
 
 
 class DefinitionError(ValueError):
@@ -50,6 +59,12 @@ class Definition:
         weighted: a ballot counts as many times as its voter's weight, unless a question says
             otherwise.
         description: a text in Markdown, shown above the questions.
+        codes: "election" for codes that vote in this election alone, or "lasting" for the members'
+            own. Either gives it an electorate. If it is empty, the roll says who may vote.
+        audience: who may read it, "public" or "members".
+        latecomers: how many members may be added to its electorate; None for `default_latecomers`.
+        officers_see_voters: the ballot says that officers see who has voted, and they do even if
+            it is sealed.
     """
 
     title: str
@@ -64,12 +79,23 @@ class Definition:
     revote: bool = False
     weighted: bool = False
     description: str = ""
+    codes: str = ""
+    audience: str = PUBLIC
+    latecomers: int | None = None
+    officers_see_voters: bool = False
 
     @property
     def version(self) -> int:
         """The oldest version that can express this definition."""
-        oldest = LATEST_VERSION if self.description else VERSION
+        if self.has_electorate(sealed=True):
+            return LATEST_VERSION
+        oldest = RULES_VERSION if self.description else VERSION
         return max([oldest, *(question.version for question in self.questions)])
+
+    def has_electorate(self, *, sealed: bool) -> bool:
+        """Return whether the election has its own list of voters, if it is sealed or not."""
+        is_restricted = self.audience == MEMBERS or self.officers_see_voters
+        return bool(self.codes) or self.latecomers is not None or (sealed and is_restricted)
 
     @property
     def uses_weights(self) -> bool:
@@ -103,6 +129,12 @@ class Definition:
             fields["opens"] = self.opens_us
         if self.turnout != "everyone":
             fields["turnout"] = self.turnout
+        if self.codes:
+            fields["codes"] = self.codes
+        if self.audience != PUBLIC:
+            fields["audience"] = self.audience
+        if self.latecomers is not None:
+            fields["latecomers"] = self.latecomers
         return fields | {name: True for name in _FLAGS if getattr(self, name)}
 
     @classmethod
@@ -124,18 +156,16 @@ class Definition:
             raise DefinitionError("definition", "must be an object")
         fields = cast("dict[str, object]", value)
         known = {"ends", "groups", "opens", "questions", "title", "turnout", "version", *_FLAGS}
-        known |= {"description", "quorum"}
+        known |= {"audience", "codes", "description", "latecomers", "quorum"}
         if unknown := sorted(str(name) for name in fields if name not in known):
             raise DefinitionError(unknown[0], f"is none of {', '.join(sorted(known))}")
-        if fields.get("version", VERSION) not in (VERSION, LATEST_VERSION):
-            raise DefinitionError("version", "must be 1 or 2: this program knows no other")
+        if fields.get("version", VERSION) not in (VERSION, RULES_VERSION, LATEST_VERSION):
+            raise DefinitionError("version", "must be 1, 2 or 3: this program knows no other")
         ends_us = _read_time(fields, "ends", 1)
         opens_us = _read_time(fields, "opens", 0) if "opens" in fields else 0
         if opens_us >= ends_us:
             raise DefinitionError("opens", "must be before the end", code="opens-after-end")
-        turnout = fields.get("turnout", "everyone")
-        if turnout not in ("everyone", "officers"):
-            raise DefinitionError("turnout", 'must be "everyone" or "officers"')
+        turnout = _read_either(fields, "turnout", "everyone", "officers") or "everyone"
         return cls(
             title=_read_text(fields.get("title"), "title", MAX_TITLE_BYTES),
             questions=_read_questions(fields.get("questions"), _read_quorum(fields)),
@@ -143,11 +173,30 @@ class Definition:
             ends_us=ends_us,
             opens_us=opens_us,
             turnout=turnout,
+            codes=_read_either(fields, "codes", ELECTION_CODES, LASTING_CODES),
+            audience=_read_either(fields, "audience", MEMBERS, PUBLIC) or PUBLIC,
+            latecomers=_read_latecomers(fields),
             description=_read_text(fields["description"], "description", MAX_TEXT_BYTES)
             if "description" in fields
             else "",
             **{name: _read_flag(fields, name) for name in _FLAGS},
         )
+
+
+def _read_either(fields: Mapping[str, object], name: str, one: str, other: str) -> str:
+    """Return a field that has one of two values, or "" if it is missing."""
+    if name in fields and fields[name] not in (one, other):
+        raise DefinitionError(name, f'must be "{one}" or "{other}"')
+    return str(fields.get(name, ""))
+
+
+def _read_latecomers(fields: Mapping[str, object]) -> int | None:
+    if "latecomers" not in fields:
+        return None
+    value = fields["latecomers"]
+    if type(value) is not int or not 0 <= value <= MAX_LATECOMERS:
+        raise DefinitionError("latecomers", f"must be a whole number from 0 to {MAX_LATECOMERS}")
+    return value
 
 
 def _read_quorum(fields: Mapping[str, object]) -> dict[str, object]:

@@ -14,9 +14,13 @@ from functools import cached_property
 from typing import NamedTuple, Self, TypeVar, cast
 
 from quorate_counting.definition import (
+    ELECTION_CODES,
+    LASTING_CODES,
     MAX_GROUPS,
     MAX_QUESTIONS,
     MAX_TITLE_BYTES,
+    MEMBERS,
+    PUBLIC,
     Definition,
 )
 from quorate_counting.questions import MAX_NAME_BYTES, MAX_TEXT_BYTES, Question, QuestionError
@@ -107,6 +111,7 @@ class MeetingTerms(_Document):
         charter: a canonical JSON object that pins the keys for secret votes. It is set only once.
         weighted: whether votes count by weight, or None if the meeting has no such rule. The desk
             and the command line copy it into each draft, and only the draft decides the count.
+        codes: as in `Definition`, as are `audience` and `officers_see_voters`. They never change.
     """
 
     meeting_id: bytes
@@ -119,10 +124,21 @@ class MeetingTerms(_Document):
     description: str = ""
     charter: bytes = b""
     weighted: bool | None = None
+    codes: str = ""
+    audience: str = PUBLIC
+    officers_see_voters: bool = False
+
+    @property
+    def has_electorate(self) -> bool:
+        """Whether the meeting has its own list of members, whose id is `meeting_id`."""
+        return bool(self.codes) or self.audience == MEMBERS or self.officers_see_voters
 
     def _as_json(self) -> dict[str, object]:
         optional = {
             "at_door_only": not self.self_check_in,
+            "audience": self.audience == MEMBERS and MEMBERS,
+            "codes": self.codes,
+            "officers_see_voters": self.officers_see_voters,
             "charter": self.charter and from_json(self.charter),
             "description": self.description,
             "max_proxies": self.max_proxies,
@@ -144,6 +160,9 @@ class MeetingTerms(_Document):
         charter = to_json(fields.mapping("charter")) if fields.has("charter") else b""
         if len(charter) > MAX_CHARTER_BYTES:
             raise fields.error("charter", f"has more than {MAX_CHARTER_BYTES} bytes")
+        codes = fields.text("codes") if fields.has("codes") else ""
+        if codes not in ("", ELECTION_CODES, LASTING_CODES):
+            raise fields.error("codes", f'must be "{ELECTION_CODES}" or "{LASTING_CODES}"')
         has_quorum, has_limit = fields.has("quorum"), fields.has("max_proxies")
         return cls(
             meeting_id=fields.data("id", ID_BYTES),
@@ -156,6 +175,9 @@ class MeetingTerms(_Document):
             description=_description(fields),
             charter=charter,
             weighted=fields.flag("weighted") if fields.has("weighted") else None,
+            codes=codes,
+            audience=fields.text("audience") if fields.has("audience") else PUBLIC,
+            officers_see_voters=_flag(fields, "officers_see_voters"),
         )
 
 
@@ -192,6 +214,9 @@ class VoteDraft(_Document):
             publish_by_hand=self.publish_by_hand,
             weighted=self.weighted,
             description=self.description,
+            codes=terms.codes or (LASTING_CODES if terms.has_electorate else ""),
+            audience=terms.audience,
+            officers_see_voters=terms.officers_see_voters,
         )
 
     def _as_json(self) -> dict[str, object]:

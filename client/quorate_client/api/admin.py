@@ -31,6 +31,7 @@ from quorate_common.messages import Message
 from quorate_counting.definition import Definition
 from quorate_proto.signing.actions import ID_BYTES, action_message, row_signer
 from quorate_proto.signing.confusables import spellings
+from quorate_proto.signing.electorate import READ_TOKEN_BYTES
 from quorate_proto.signing.encoding import from_base64, to_base64, to_json
 from quorate_proto.signing.roll import signer_of
 from quorate_proto.v1 import cluster_pb2, election_pb2, office_pb2, record_pb2, roll_pb2
@@ -42,6 +43,7 @@ from quorate_proto.v1.office_pb2_grpc import OfficeServiceStub
 from quorate_proto.v1.record_pb2_grpc import RecordServiceStub
 from quorate_proto.v1.roll_pb2 import Voter
 from quorate_proto.v1.roll_pb2_grpc import RollServiceStub
+from quorate_record.formats.signed_messages import Head
 
 
 class _RegistrarRequest(Protocol):
@@ -66,6 +68,7 @@ class AdminApi(ClientBase):
         *,
         attachment: bytes = b"",
         act_id: bytes | None = None,
+        read_token: bytes = b"",
     ) -> ActionResult:
         """Sign an action on this machine and submit it (registrar).
 
@@ -73,10 +76,15 @@ class AdminApi(ClientBase):
         (`act_object`). Methods such as `close_election` build them for you.
         """
         call = self._new_call(act_id or secrets.token_bytes(ID_BYTES), repeated=act_id is not None)
-        return await self._submit(call, what, act_object, attachment)
+        return await self._submit(call, what, act_object, attachment, read_token)
 
     async def _submit(
-        self, call: Call, what: str, act_object: Mapping[str, object], attachment: bytes = b""
+        self,
+        call: Call,
+        what: str,
+        act_object: Mapping[str, object],
+        attachment: bytes = b"",
+        read_token: bytes = b"",
     ) -> ActionResult:
         request = office_pb2.ActRequest(
             id=call.request_id,
@@ -84,6 +92,7 @@ class AdminApi(ClientBase):
             object=validation.json(act_object, "act_object"),
             attachment=attachment,
             officer=acting_officer(),
+            read_token=read_token,
         )
         if not self._profile.lab:
             cluster = await self._signing_cluster_id(call)
@@ -136,6 +145,8 @@ class AdminApi(ClientBase):
             "name": validation.text(name, "name"),
             "replaces": to_base64(replaces),
         }
+        if definition.has_electorate(sealed=True):  # an older node would call it invalid
+            await self._check_format(DataFormat.SEALED_V4)
         async with self._needing_format_5(needs=definition.version > 1):
             return await self.submit_action("draft", fields, attachment=encoded, act_id=act_id)
 
@@ -147,13 +158,30 @@ class AdminApi(ClientBase):
         return await self.submit_action("draft", fields, act_id=act_id)
 
     async def announce_election(
-        self, name: str, definition: Definition | bytes, *, act_id: bytes | None = None
+        self,
+        name: str,
+        definition: Definition | bytes,
+        *,
+        act_id: bytes | None = None,
+        electorate: tuple[bytes, Head] | None = None,
     ) -> ActionResult:
-        """Announce a draft as an election, if it has this definition or definition hash."""
+        """Announce a draft as an election, if it has this definition or definition hash.
+
+        If the definition has an `electorate`, write that first, and give its id and head.
+        """
         if isinstance(definition, Definition):
             definition = sha256(to_json(definition.as_json())).digest()
-        fields = {"definition": to_base64(definition), "name": name}
-        return await self.submit_action("announce", fields, act_id=act_id)
+        fields: dict[str, object] = {"definition": to_base64(definition), "name": name}
+        if electorate is not None:
+            electorate_id, head = electorate
+            root = to_base64(head.root)
+            fields["electorate"] = {
+                "count": head.count,
+                "id": to_base64(electorate_id),
+                "root": root,
+            }
+        read_token = secrets.token_bytes(READ_TOKEN_BYTES)  # ignored if it is public
+        return await self.submit_action("announce", fields, act_id=act_id, read_token=read_token)
 
     async def extend_as_officer(
         self, name: str, *, end_time: datetime, act_id: bytes | None = None
@@ -351,9 +379,10 @@ class AdminApi(ClientBase):
     async def who_has_voted(
         self, election: str, *, numbers: Iterable[int] = ()
     ) -> frozenset[str] | None:
-        """Return the login ids of the voters who have voted in a plain election (registrar).
+        """Return the login ids of the voters who have voted in an election (registrar).
 
-        Returns None if the election is sealed, deleted or unknown, or if a node is too old to tell.
+        Returns None if it is deleted, unknown, or sealed without `officers_see_voters`, or if a
+        node is too old to tell.
         With `numbers`, at most 1,000, only the voters who have one of these are considered.
         """
         request = roll_pb2.ListVotersRequest(
@@ -366,9 +395,9 @@ class AdminApi(ClientBase):
     ) -> frozenset[str]:
         """Return the login ids that an election refuses despite their group (registrar, operator).
 
-        They were not on the signed roll when a sealed election froze it. The set is empty for
-        other elections, after the end, and if a node is too old to tell. `numbers` is as in
-        `who_has_voted`.
+        They are not in its electorate, or were not on the signed roll when it froze that. The set
+        is empty for other elections, after the end, and if a node is too old to tell. `numbers` is
+        as in `who_has_voted`.
         """
         request = roll_pb2.ListVotersRequest(
             page_size=1000, excluded_from=validation.text(election, "election"), numbers=numbers

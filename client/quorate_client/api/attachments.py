@@ -36,9 +36,9 @@ class AttachmentApi(ClientBase):
         if not re.fullmatch("[0-9a-f]{64}", digest):
             raise ValueError("digest must be a SHA-256 in lower-case hexadecimal")
         answer = await self._new_call(attempt_timeout_s=ATTEMPT_TIMEOUT_S).run(
-            self._routes.most_privileged(),
+            self._listing_route()[0],
             lambda channel: AttachmentServiceStub(channel).GetAttachment,
-            GetAttachmentRequest(sha256=bytes.fromhex(digest)),
+            GetAttachmentRequest(sha256=bytes.fromhex(digest), read_token=self._read_token("")),
             mutates=False,
         )
         if sha256(answer.content).hexdigest() != digest:

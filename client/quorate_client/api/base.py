@@ -2,16 +2,23 @@
 
 import os
 from collections.abc import AsyncIterator, Awaitable, Callable, Generator, Sequence
+from contextlib import suppress
 from typing import Any, Generic, Protocol, Self, TypeVar
 
+from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
+
 from quorate_client import validation
-from quorate_client.errors import closed_error
+from quorate_client.errors import LocalError, NotFound, closed_error
 from quorate_client.models import CastBallotOutcome, Outcome, parse_outcome
 from quorate_client.profile import OFFICER_ROLES, Profile
+from quorate_client.read_tokens import given_read_token
 from quorate_client.tokens import Credential, TokenCache, VoterKey
 from quorate_client.transport.call import Call, Method
 from quorate_client.transport.routes import Route, Routes
 from quorate_client.validation import new_request_id
+from quorate_proto.signing.electorate import read_request_message
+from quorate_proto.v1.auth_pb2 import GetReadTokenRequest
+from quorate_proto.v1.auth_pb2_grpc import AuthServiceStub
 from quorate_proto.v1.roll_pb2 import GetRollHeadRequest
 from quorate_proto.v1.roll_pb2_grpc import RollServiceStub
 
@@ -51,6 +58,12 @@ class VoterRequest(Protocol):
     token: bytes
 
 
+class ReadRequest(Protocol):
+    """A query that can carry a read token."""
+
+    read_token: bytes
+
+
 class OutcomeResponse(Protocol):
     """A response that carries an outcome."""
 
@@ -62,6 +75,7 @@ class OutcomeResponse(Protocol):
 
 R = TypeVar("R")
 B = TypeVar("B")
+G = TypeVar("G", bound=ReadRequest)
 Q = TypeVar("Q", bound=VoterRequest)
 A = TypeVar("A", bound=OutcomeResponse)
 O = TypeVar("O", bound=Outcome)  # noqa: E741 - beside Q and A
@@ -69,6 +83,9 @@ O = TypeVar("O", bound=Outcome)  # noqa: E741 - beside Q and A
 
 class ClientBase:
     """The connections, timeouts and token cache of an `AsyncClient`."""
+
+    reads_as_officer = True
+    """Whether the profile's officer's certificate opens what is for members only."""
 
     def __init__(
         self,
@@ -83,6 +100,8 @@ class ClientBase:
         self._profile = cluster
         self._routes = Routes(cluster)
         self._tokens = TokenCache(self._routes.logins)
+        self._readers: list[Credential | Ed25519PrivateKey] = []
+        self._read_tokens: dict[str | bytes, bytes] = {}  # by name or E; the latest also by ""
         self._closed = False
         self._pace: Callable[[], Awaitable[None]] | None = None  # a web server's batch window
 
@@ -100,6 +119,94 @@ class ClientBase:
     async def _query(self, method: Method[R, B], request: R, *, as_officer: bool = False) -> B:
         route = self._route_for(as_officer=as_officer)
         return await self._new_call().run(route, method, request, mutates=False)
+
+    async def read_as(self, by: Credential | Ed25519PrivateKey) -> None:
+        """Let this client's queries read what is for members only, if `by` may.
+
+        `by` is a member's key or token, or the signing key of a trustee or a named auditor.
+        """
+        self._check_open()
+        if by not in self._readers:
+            self._readers.append(by)
+
+    async def get_read_token(
+        self, name: str = "", *, e: bytes = b"", by: Credential | Ed25519PrivateKey | None = None
+    ) -> bytes:
+        """Return the token for `reading_with`, or b"" if anybody may read. Raises NotFound.
+
+        Give the `name` of an election or a meeting, or the hash `e` of a sealed election. `by` is
+        as in `read_as`, or None for an officer.
+        """
+        call = self._new_call()
+        request = GetReadTokenRequest(name=validation.text(name, "name"), election=e)
+        if isinstance(by, Ed25519PrivateKey):
+            request.key = by.public_key().public_bytes_raw()
+            request.signature = by.sign(read_request_message(name, e))
+        elif by is not None:
+            request.token = by if isinstance(by, bytes) else await self._tokens.get(call, by)
+        answer = await call.run(
+            self._route_for(as_officer=by is None),
+            lambda channel: AuthServiceStub(channel).GetReadToken,
+            request,
+            mutates=False,
+        )
+        return answer.read_token
+
+    def _read_token(self, subject: str | bytes) -> bytes:
+        """Return the token to send for an election's or meeting's name, or for E."""
+        given = given_read_token()
+        if given is not None:
+            return given
+        return self._read_tokens.get(subject) or self._read_tokens.get("", b"")
+
+    async def _learn_read_token(self, subject: str | bytes) -> bool:
+        """Ask for the token of something that was not found. Return whether there is a new one."""
+        if given_read_token() is not None:
+            return False
+        name, e = (subject, b"") if isinstance(subject, str) else ("", subject)
+        for by in [*self._readers, *([None] if self._is_reading_officer() else [])]:
+            with suppress(NotFound, LocalError):  # the latter if the nodes are too old
+                token = await self.get_read_token(name, e=e, by=by)
+                is_new = token != self._read_token(subject)
+                self._read_tokens[subject] = self._read_tokens[""] = token
+                return is_new
+        return False
+
+    def _is_reading_officer(self) -> bool:
+        """Return whether an officer's key is readable. Voters' profiles may only name one."""
+        keys = (officer.key for officer in self._profile.officers.values())
+        has_key = self._profile.lab or any(os.access(key, os.R_OK) for key in keys)
+        return self.reads_as_officer and given_read_token() is None and has_key
+
+    def _listing_route(self) -> tuple[Route, bool]:
+        """Return the route for a list, and whether to ask for what is for members only."""
+        if self._is_reading_officer():
+            return self._routes.most_privileged(), True
+        return self._routes.clients(), False
+
+    async def _read(
+        self,
+        method: Method[G, B],
+        request: G,
+        subject: str | bytes,
+        *,
+        as_officer: bool = False,
+        is_missing: Callable[[B], bool] = lambda _: False,
+    ) -> B:
+        """Like `_query`, for something that may be for members only."""
+
+        async def send() -> B:
+            request.read_token = self._read_token(subject)
+            return await self._query(method, request, as_officer=as_officer)
+
+        try:
+            answer = await send()
+        except NotFound:
+            if not await self._learn_read_token(subject):
+                raise
+            return await send()
+        is_hidden = is_missing(answer) and await self._learn_read_token(subject)
+        return await send() if is_hidden else answer
 
     def _route_for(self, *, as_officer: bool) -> Route:
         return self._routes.officers(*OFFICER_ROLES) if as_officer else self._routes.clients()

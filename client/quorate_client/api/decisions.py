@@ -1,9 +1,11 @@
 """The signed actions that bear on a result: a candidate's withdrawal, and the casting vote."""
 
+from collections.abc import Mapping
+
 from quorate_client import validation
 from quorate_client.api.admin import AdminApi
 from quorate_client.api.elections import ElectionQueries
-from quorate_client.errors import NotDone, NotFound, Unknown
+from quorate_client.errors import InvalidRequest, NotDone, NotFound, Unknown
 from quorate_client.models import ActionOutcome, ActionResult
 from quorate_common.data_format import DataFormat
 from quorate_proto.signing.encoding import to_base64
@@ -20,8 +22,11 @@ class DecisionsApi(ElectionQueries, AdminApi):
         This works until the election closes. Ballots that name nobody else become void. On the
         others, later preferences move up. `candidate` is the name on the ballot.
         """
-        fields = {"withdrawn": validation.text(candidate, "candidate")}
-        return await self._act_on("withdraw-candidate", election, question, fields, act_id)
+        fields = {
+            "question": validation.text(question, "question"),
+            "withdrawn": validation.text(candidate, "candidate"),
+        }
+        return await self._act_on("withdraw-candidate", election, fields, act_id)
 
     async def give_casting_vote(
         self, election: str, question: str, *, yes: bool, act_id: bytes | None = None
@@ -31,13 +36,18 @@ class DecisionsApi(ElectionQueries, AdminApi):
         In a sealed election, do this after publishing the outcome and before confirming it.
         """
         fields = {"vote": "yes" if validation.flag(yes, "yes") else "no"}
-        return await self._act_on("casting-vote", election, question, fields, act_id)
+        fields["question"] = validation.text(question, "question")
+        return await self._act_on("casting-vote", election, fields, act_id)
 
     async def _act_on(
-        self, what: str, election: str, question: str, fields: dict[str, str], act_id: bytes | None
+        self,
+        what: str,
+        election: str,
+        fields: Mapping[str, object],
+        act_id: bytes | None,
+        needs: DataFormat = DataFormat.ELECTORATES,
     ) -> ActionResult:
-        """Submit an action on a question. It names a sealed election by its hash."""
-        fields = fields | {"question": validation.text(question, "question")}
+        """Submit an action on an election. It names a sealed election by its hash."""
         named = {"name": election}
         try:
             if e := (await self._get_election(election, as_officer=True)).election.sealed:
@@ -48,8 +58,11 @@ class DecisionsApi(ElectionQueries, AdminApi):
             if act_id is None:
                 raise
             raise Unknown(f"{error}; an earlier attempt may have been applied", act_id) from error
-        async with self._needing_format_5():
-            result = await self.submit_action(what, named | fields, act_id=act_id)
+        try:
+            result = await self.submit_action(what, {**named, **fields}, act_id=act_id)
+        except InvalidRequest:  # an older node's answer
+            await self._check_format(needs)
+            raise
         if result.outcome is ActionOutcome.ACT_REFUSED:  # an older node's answer, if it is sealed
-            await self._check_format(DataFormat.ELECTORATES)
+            await self._check_format(needs)
         return result

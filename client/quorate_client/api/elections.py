@@ -2,8 +2,8 @@
 
 import json
 import os
-from collections.abc import AsyncIterator, Sequence
-from contextlib import suppress
+from collections.abc import AsyncGenerator, AsyncIterator, Sequence
+from contextlib import aclosing, suppress
 from dataclasses import replace
 from datetime import UTC, datetime
 from hashlib import sha256
@@ -118,11 +118,27 @@ class ElectionQueries(ClientBase):
         """
         self._check_open()
         request = election_pb2.WatchElectionRequest(name=validation.text(name, "name"))
-        return watch(
-            self._route_for(as_officer=as_officer),
-            lambda channel: ElectionServiceStub(channel).WatchElection(request),
-            timeout_s=self._timeout_s,
-        )
+        request.read_token, route = self._read_token(name), self._route_for(as_officer=as_officer)
+
+        async def changes() -> AsyncIterator[WatchElectionResponse]:
+            while True:
+                stream: AsyncGenerator[WatchElectionResponse] = watch(
+                    route,
+                    lambda channel: ElectionServiceStub(channel).WatchElection(request),
+                    timeout_s=self._timeout_s,
+                )
+                try:
+                    async with aclosing(stream):
+                        async for change in stream:
+                            yield change
+                except NotFound:
+                    if not await self._learn_read_token(name):
+                        raise
+                    request.read_token = self._read_token(name)
+                else:
+                    return
+
+        return changes()
 
     def list_answers(
         self, name: str, question_id: str, *, page_size: int = 100
@@ -131,7 +147,7 @@ class ElectionQueries(ClientBase):
         size = validation.page_size(page_size)
 
         async def fetch(token: str) -> tuple[Sequence[AnswerCount], str]:
-            page = await self._query(
+            page = await self._read(
                 lambda channel: ElectionServiceStub(channel).ListAnswers,
                 election_pb2.ListAnswersRequest(
                     name=validation.text(name, "name"),
@@ -139,6 +155,7 @@ class ElectionQueries(ClientBase):
                     page_size=size,
                     page_token=token,
                 ),
+                name,
             )
             return page.answers, page.next_page_token
 
@@ -147,9 +164,10 @@ class ElectionQueries(ClientBase):
     async def _get_election(
         self, name: str, *, as_officer: bool = False
     ) -> election_pb2.GetElectionResponse:
-        return await self._query(
+        return await self._read(
             lambda channel: ElectionServiceStub(channel).GetElection,
             election_pb2.GetElectionRequest(name=validation.text(name, "name")),
+            name,
             as_officer=as_officer,
         )
 

@@ -71,9 +71,10 @@ class MeetingsApi(RollApi, AdminApi):
 
         With `numbers`, it also says who is present, represented and entitled to the current vote.
         """
-        answer = await self._query(
+        answer = await self._read(
             lambda channel: MeetingServiceStub(channel).GetMeeting,
             pb.GetMeetingRequest(name=validation.text(name, "name"), numbers=numbers),
+            name,
         )
         try:
             return _meeting(name, answer)

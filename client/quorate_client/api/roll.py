@@ -15,8 +15,10 @@ from quorate_client.keys import OfficerKey, load_officer_key
 from quorate_client.models import PutRollBatchOutcome, ReplaceMyKeysOutcome, parse_outcome
 from quorate_client.profile import OFFICER_ROLES
 from quorate_client.tokens import Credential, VoterKey, look_up_code
+from quorate_common.data_format import NEEDS_FORMAT_6, DataFormat
 from quorate_proto.signing.codes import derive_lookup, normalize_name, read_code
 from quorate_proto.signing.confusables import code_spellings, spellings
+from quorate_proto.signing.electorate import electorate_message
 from quorate_proto.signing.encoding import digest
 from quorate_proto.signing.roll import EMPTY_HASH, Act, Add, NewKeys, batch_message
 from quorate_proto.v1 import auth_pb2, roll_pb2
@@ -58,17 +60,18 @@ class RollChanged(NamedTuple):
 class _Batch(NamedTuple):
     changes: list[RollChange]
     acts: list[bytes]
+    details: list[VoterDetails]
 
 
 class RollApi(ClientBase):
     """The signed roll."""
 
-    async def get_roll_head(self) -> GetRollHeadResponse:
-        """Return the head of the signed roll's log. Voters receive only its `cluster`."""
+    async def get_roll_head(self, *, electorate: bytes = b"") -> GetRollHeadResponse:
+        """Return the head of the signed roll, or of an `electorate`. Voters get only `cluster`."""
         return await self._new_call().run(
             self._routes.most_privileged(OFFICER_ROLES),
             lambda channel: RollServiceStub(channel).GetRollHead,
-            roll_pb2.GetRollHeadRequest(),
+            roll_pb2.GetRollHeadRequest(electorate=electorate),
             mutates=False,
         )
 
@@ -84,12 +87,35 @@ class RollApi(ClientBase):
             changes: consumed lazily, in another thread.
             progress: called after each batch with the number of changes applied.
         """
+        return await self._change(b"", ((each, None) for each in changes), progress)
+
+    async def change_electorate(
+        self,
+        electorate: bytes,
+        changes: Iterable[tuple[RollChange, VoterDetails | None]],
+        *,
+        progress: Callable[[int], None] | None = None,
+    ) -> RollChanged:
+        """Like `change_roll`, for the electorate with this id. Its first change creates it.
+
+        An entry's details, such as its code's lookup key, are stored together with its change.
+        """
+        return await self._change(electorate, changes, progress)
+
+    async def _change(
+        self,
+        electorate: bytes,
+        changes: Iterable[tuple[RollChange, VoterDetails | None]],
+        progress: Callable[[int], None] | None,
+    ) -> RollChanged:
         signer, done = load_officer_key(self._profile, "registrar"), 0
         batches = _split_into_batches(iter(changes))
-        head = await self.get_roll_head()
+        head = await self.get_roll_head(electorate=electorate)
+        if electorate and head.data_format < DataFormat.SEALED_V4:
+            raise NotDone(NEEDS_FORMAT_6)
         batch = await asyncio.to_thread(next, batches, None)
         while batch is not None:
-            sending = asyncio.create_task(self._put_batch(batch, signer, head))
+            sending = asyncio.create_task(self._put_batch(batch, signer, head, electorate))
             try:
                 next_batch = await asyncio.to_thread(
                     next, batches, None
@@ -109,12 +135,16 @@ class RollApi(ClientBase):
         return RollChanged(PutRollBatchOutcome.DONE, done)
 
     async def _put_batch(
-        self, batch: _Batch, signer: OfficerKey, head: GetRollHeadResponse
+        self, batch: _Batch, signer: OfficerKey, head: GetRollHeadResponse, electorate: bytes
     ) -> PutRollBatchResponse:
         """Submit one batch, and advance `head` in place."""
         for _ in range(MAX_ATTEMPTS):
             before = head.before or EMPTY_HASH
-            message = batch_message(head.cluster, head.seq + 1, before, batch.acts)
+            message = (
+                electorate_message(head.cluster, electorate, head.seq + 1, before, batch.acts)
+                if electorate
+                else batch_message(head.cluster, head.seq + 1, before, batch.acts)
+            )
             call = self._new_call(attempt_timeout_s=ATTEMPT_TIMEOUT_S)
             request = roll_pb2.PutRollBatchRequest(
                 request_id=call.request_id,
@@ -125,6 +155,8 @@ class RollApi(ClientBase):
                 certificate=signer.certificate,
                 cluster=head.cluster,
                 officer=acting_officer(),
+                electorate=electorate,
+                details=batch.details,
             )
             answer = await call.run(
                 self._routes.officers("registrar"),
@@ -138,7 +170,7 @@ class RollApi(ClientBase):
                 head.seq, head.before = head.seq + 1, digest(message)
             if outcome != PutRollBatchOutcome.SEQ_TAKEN:
                 return answer
-            head.CopyFrom(await self.get_roll_head())
+            head.CopyFrom(await self.get_roll_head(electorate=electorate))
         raise NotDone(
             "another registrar keeps changing the roll; try again when they have finished"
         )
@@ -159,14 +191,14 @@ class RollApi(ClientBase):
                 hedge_delay_s=ATTEMPT_TIMEOUT_S / 2,
             )
 
-    async def get_roll_log(self, *, after: int = 0) -> Sequence[bytes]:
-        """Return the signed roll's log, skipping the first `after` rows (any officer)."""
+    async def get_roll_log(self, *, after: int = 0, electorate: bytes = b"") -> Sequence[bytes]:
+        """Return the log of the signed roll or an `electorate`, from row `after` (any officer)."""
         rows = list[bytes]()
         while True:
             answer = await self._new_call(attempt_timeout_s=ATTEMPT_TIMEOUT_S).run(
                 self._routes.officers("registrar", "operator"),
                 lambda channel: RollServiceStub(channel).ListRollLog,
-                roll_pb2.ListRollLogRequest(after=after),
+                roll_pb2.ListRollLogRequest(after=after, electorate=electorate),
                 mutates=False,
             )
             rows += answer.rows
@@ -197,7 +229,7 @@ class RollApi(ClientBase):
         """Return the keys of a code, given the answer to its lookup."""
         if found.voter_name:
             key = VoterKey.from_code(found.voter_name, typed, found.cluster)
-            return replace(key, display_name=found.display_name)
+            return replace(key, display_name=found.display_name, electorate=found.electorate)
         if not name:
             raise Unauthenticated(
                 "this code was not found: it may have been replaced, or be from an older letter, "
@@ -212,14 +244,17 @@ class RollApi(ClientBase):
                 return key
         return VoterKey.from_code(spellings(name)[-1], typed, head.cluster)
 
-    async def get_my_entry(self, *, by: Credential) -> GetMyEntryResponse:
-        """Return the voter's own entry on the roll: group, weight, number and keys."""
+    async def get_my_entry(self, *, by: Credential, election: str = "") -> GetMyEntryResponse:
+        """Return the voter's own entry: group, weight, number and keys.
+
+        It is the one in the electorate of the `election`, if that has one, or else on the roll.
+        """
         call = self._new_call()
         token = by if isinstance(by, bytes) else await self._tokens.get(call, by)
         return await call.run(
             self._routes.clients(),
             lambda channel: AuthServiceStub(channel).GetMyEntry,
-            auth_pb2.GetMyEntryRequest(token=token),
+            auth_pb2.GetMyEntryRequest(token=token, election=election),
             mutates=False,
         )
 
@@ -253,20 +288,23 @@ class RollApi(ClientBase):
         return parse_outcome(ReplaceMyKeysOutcome, answer.outcome, call.request_id)
 
 
-def _split_into_batches(changes: Iterator[RollChange]) -> Iterator[_Batch]:
+def _split_into_batches(
+    changes: Iterator[tuple[RollChange, VoterDetails | None]],
+) -> Iterator[_Batch]:
     """Yield batches that each get one signature."""
-    batch, size, in_batch = _Batch([], []), 0, set[str | int]()
-    for change in changes:
+    batch, size, in_batch = _Batch([], [], []), 0, set[str | int]()
+    for change, details in changes:
         act = change.act.write()
-        length = len(act) + len(change.name.encode()) + 8
+        length = len(act) + len(change.name.encode()) + 8 + (details.ByteSize() if details else 0)
         voter_ids: set[str | int] = {change.name, change.act.number}
         full = len(batch.acts) == MAX_BATCH_CHANGES or size + length > MAX_BATCH_BYTES
         if batch.acts and (full or voter_ids & in_batch):  # one change per voter in a batch
             yield batch
-            batch, size, in_batch = _Batch([], []), 0, set[str | int]()
+            batch, size, in_batch = _Batch([], [], []), 0, set[str | int]()
         in_batch |= voter_ids
         batch.changes.append(change)
         batch.acts.append(act)
+        batch.details.extend([details] if details else [])
         size += length
     if batch.acts:
         yield batch

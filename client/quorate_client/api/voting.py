@@ -151,7 +151,12 @@ class VotingApi(RegistrarCreation):
         for name in lookalikes(validation.text(voter, "voter")):
             if answer.outcome in _NOT_FOUND:
                 request.voter_name = name
-                answer = await self._query(lambda c: BallotServiceStub(c).CheckBallot, request)
+                answer = await self._read(
+                    lambda channel: BallotServiceStub(channel).CheckBallot,
+                    request,
+                    election,
+                    is_missing=lambda each: each.outcome == CheckBallotOutcome.ELECTION_NOT_FOUND,
+                )
         outcome = CheckBallotOutcome(answer.outcome)
         return CheckedBallot(outcome, answer.receipt, answer.annulled_because)
 
@@ -231,13 +236,17 @@ class VotingApi(RegistrarCreation):
         return (await self._get_election(name, as_officer=as_officer)).election
 
     def list_elections(self, *, page_size: int = 100) -> Listing[Election]:
-        """Return every election, in name order."""
-        size = validation.page_size(page_size)
+        """Return every election, in name order. Those for members only need an officer."""
+        size, (route, is_officer) = validation.page_size(page_size), self._listing_route()
 
         async def fetch(token: str) -> tuple[Sequence[Election], str]:
-            page = await self._query(
+            page = await self._new_call().run(
+                route,
                 lambda channel: ElectionServiceStub(channel).ListElections,
-                election_pb2.ListElectionsRequest(page_size=size, page_token=token),
+                election_pb2.ListElectionsRequest(
+                    page_size=size, page_token=token, include_members_only=is_officer
+                ),
+                mutates=False,
             )
             return page.elections, page.next_page_token
 
@@ -248,9 +257,11 @@ class VotingApi(RegistrarCreation):
 
         Those of a sealed election leave out withheld ballots, so also ask `get_undecided`.
         """
-        answer = await self._query(
+        answer = await self._read(
             lambda channel: ElectionServiceStub(channel).GetResults,
             election_pb2.GetResultsRequest(name=validation.text(name, "name")),
+            name,
+            is_missing=lambda each: each.outcome == GetResultsOutcome.ELECTION_NOT_FOUND,
         )
         outcome = GetResultsOutcome(answer.outcome)
         details = answer.annulled_because, answer.result, answer.waits_for
@@ -456,17 +467,22 @@ class LoginApi(ClientBase):
                 errors.append(error)
         raise errors[0]
 
-    async def log_in_signed(self, voter: str, given: Challenge, signature: bytes) -> Login:
+    async def log_in_signed(
+        self, voter: str, given: Challenge, signature: bytes, *, electorate: bytes = b""
+    ) -> Login:
         """Exchange a signed challenge for a token. Raises Unauthenticated.
 
         `given` is from `get_challenge` for the same voter, who signed it with their login key.
+        `electorate` is from the response to `get_challenge_by_code`.
         """
         name = validation.text(voter, "voter")
         route = self._routes.logins().get(given.authority)
         if route is None:
             raise NotDone("the cluster has another certificate authority since; try again")
         return _login(
-            *await redeem_challenge(self._new_call(), route, name, given.challenge, signature)
+            *await redeem_challenge(
+                self._new_call(), route, name, given.challenge, signature, electorate=electorate
+            )
         )
 
 

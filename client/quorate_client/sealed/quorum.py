@@ -331,8 +331,14 @@ async def count_matching_nodes(
     return count
 
 
-async def agreed_weight(
-    route: Route, token: bytes, *, nodes: Collection[str], majority: int, timeout_s: float
+async def agreed_weight(  # noqa: PLR0913 - a query, and its quorum
+    route: Route,
+    token: bytes,
+    *,
+    nodes: Collection[str],
+    majority: int,
+    timeout_s: float,
+    election: str = "",
 ) -> int:
     """Return the voter's weight as a `majority` of `nodes` reports it. Raises NotDone.
 
@@ -348,7 +354,7 @@ async def agreed_weight(
     call = QuorumCall(
         route,
         lambda channel: AuthServiceStub(channel).GetMyEntry,
-        GetMyEntryRequest(token=token),
+        GetMyEntryRequest(token=token, election=election),
         on_response,
     )
     if not await call.run(nodes, timeout_s):

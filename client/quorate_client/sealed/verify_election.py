@@ -15,6 +15,7 @@ from quorate_client.models import SealedStage
 from quorate_client.profile import Profile
 from quorate_client.tokens import VoterKey
 from quorate_client.validation import from_microseconds
+from quorate_proto.signing.electorate import hash_read_token
 from quorate_proto.signing.encoding import to_base64
 from quorate_proto.v1.auth_pb2 import GetMyEntryResponse
 from quorate_proto.v1.record_pb2 import GetSealedElectionResponse
@@ -110,6 +111,12 @@ def parse_election(
     return SealedElection(
         definition, bool(e) or not any(_unknown_nodes(definition, profile)), response
     )
+
+
+def check_read_token(definition: Definition, read_token: bytes) -> None:
+    """Raise Untrusted for a token that is not everybody's. It would tell the nodes who reads."""
+    if definition.audience and read_token and hash_read_token(read_token) != definition.audience:
+        raise Untrusted("a node gave you another read token than the election's; tell the officers")
 
 
 def check_ballot_key(entry: GetMyEntryResponse, by: VoterKey) -> None:

@@ -3,11 +3,12 @@
 import os
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
+from pathlib import Path
 from secrets import token_bytes
 
 from quorate_client import validation
 from quorate_client.api.roll import RollApi
-from quorate_client.errors import NotDone, Unknown
+from quorate_client.errors import NotDone, NotFound, Unknown
 from quorate_client.files.io import write_file
 from quorate_client.sealed import files, verify_election
 from quorate_client.sealed.files import Envelope, RecordWriter, read_record
@@ -58,13 +59,16 @@ class SealedVotingApi(RollApi):
             e: at least the first 20 bytes of the election hash, which the fingerprint on a
                 voter's letter encodes. Raises Untrusted if the election has another hash.
         """
-        answer = await self._query(
+        answer = await self._read(
             lambda channel: RecordServiceStub(channel).GetSealedElection,
             record_pb2.GetSealedElectionRequest(name=validation.text(name, "name"))
             if name
             else record_pb2.GetSealedElectionRequest(election=e),
+            name or e,
         )
-        return verify_election.parse_election(answer, e, self._profile)
+        election = verify_election.parse_election(answer, e, self._profile)
+        verify_election.check_read_token(election.definition, self._read_token(name or e))
+        return election
 
     async def seal_vote(
         self,
@@ -90,7 +94,7 @@ class SealedVotingApi(RollApi):
         self._check_open()
         path = validation.path(file, "file")
         election.check()
-        entry = await self.get_my_entry(by=by)
+        entry = await self.get_my_entry(by=by, election=election.definition.title)
         verify_election.check_ballot_key(entry, by)
         if by.ballot_key is None:
             raise ValueError("no ballot key")  # never: it was checked
@@ -103,6 +107,10 @@ class SealedVotingApi(RollApi):
         sealed = seal_ballot(definition, weight, key, vote, seed)
         signature = by.ballot_key.sign(signed_messages.ballot(definition.e, key, sealed.cast))
         ballot = BallotFile(definition, entry.number, weight, key, tuple(vote), seed, signature)
+        if definition.audience:
+            read_token = await self.get_read_token(e=definition.e, by=by)
+            verify_election.check_read_token(definition, read_token)
+            ballot = replace(ballot, read_token=read_token)
         files.save_new_ballot(path, ballot)
         return ballot
 
@@ -114,6 +122,7 @@ class SealedVotingApi(RollApi):
         return await agreed_weight(
             self._routes.clients(),
             await self._tokens.get(self._new_call(), by),
+            election=definition.title,
             nodes=nodes,
             majority=quorum_size(nodes, definition),
             timeout_s=self._timeout_s,
@@ -184,7 +193,19 @@ class SealedVotingApi(RollApi):
             progress: called with the number of bytes received.
         """
         self._check_open()
-        with RecordWriter(validation.path(file, "file"), e) as writer:
+        path = validation.path(file, "file")
+        try:
+            return await self._fetch_record(e, path, progress)
+        except NotFound:
+            if not await self._learn_read_token(e):
+                raise
+        return await self._fetch_record(e, path, progress)
+
+    async def _fetch_record(
+        self, e: bytes, path: Path, progress: Callable[[int], None] | None
+    ) -> int:
+        with RecordWriter(path, e) as writer:
+            writer.request.read_token = self._read_token(e)
 
             def on_part(part: record_pb2.FetchRecordResponse) -> bool:
                 is_complete = writer.add_part(part)
@@ -217,7 +238,7 @@ class SealedVotingApi(RollApi):
         self._check_open()
         record = read_record(validation.path(file, "file"))
         request = record_pb2.FetchRecordRequest(
-            election=e, offset=len(record), sha256=digest(record)
+            election=e, offset=len(record), sha256=digest(record), read_token=self._read_token(e)
         )
         return await count_matching_nodes(self._routes.clients(), request, self._timeout_s, enough)
 
@@ -335,5 +356,5 @@ class SealedRelayApi(SealedVotingApi):
     async def get_record_digest(self, e: bytes) -> bytes:
         """Return the hash of the record of election `e`. It changes with every publication."""
         self._check_open()
-        request = record_pb2.FetchRecordRequest(election=e)
+        request = record_pb2.FetchRecordRequest(election=e, read_token=self._read_token(e))
         return await fetch_record_digest(self._routes.clients(), request, self._timeout_s)

@@ -42,7 +42,7 @@ async def watch(
     *,
     timeout_s: float,
     idle_timeout_s: float = WATCH_IDLE_TIMEOUT_S,
-) -> AsyncIterator[A]:
+) -> AsyncGenerator[A]:
     """Yield a stream's messages until a node ends it, resuming at another node after a failure.
 
     Rule 1. Each message is self-contained, so failover loses only time.

@@ -24,7 +24,7 @@ _sym_db = _symbol_database.Default()
 
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n!quorate_proto/v1/attachment.proto\x12\nquorate.v1\"\'\n\x14PutAttachmentRequest\x12\x0f\n\x07\x63ontent\x18\x01 \x01(\x0c\"\'\n\x15PutAttachmentResponse\x12\x0e\n\x06sha256\x18\x01 \x01(\x0c\"&\n\x14GetAttachmentRequest\x12\x0e\n\x06sha256\x18\x01 \x01(\x0c\"(\n\x15GetAttachmentResponse\x12\x0f\n\x07\x63ontent\x18\x01 \x01(\x0c\x32\xbf\x01\n\x11\x41ttachmentService\x12T\n\rPutAttachment\x12 .quorate.v1.PutAttachmentRequest\x1a!.quorate.v1.PutAttachmentResponse\x12T\n\rGetAttachment\x12 .quorate.v1.GetAttachmentRequest\x1a!.quorate.v1.GetAttachmentResponseb\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n!quorate_proto/v1/attachment.proto\x12\nquorate.v1\"\'\n\x14PutAttachmentRequest\x12\x0f\n\x07\x63ontent\x18\x01 \x01(\x0c\"\'\n\x15PutAttachmentResponse\x12\x0e\n\x06sha256\x18\x01 \x01(\x0c\":\n\x14GetAttachmentRequest\x12\x0e\n\x06sha256\x18\x01 \x01(\x0c\x12\x12\n\nread_token\x18\x02 \x01(\x0c\"(\n\x15GetAttachmentResponse\x12\x0f\n\x07\x63ontent\x18\x01 \x01(\x0c\x32\xbf\x01\n\x11\x41ttachmentService\x12T\n\rPutAttachment\x12 .quorate.v1.PutAttachmentRequest\x1a!.quorate.v1.PutAttachmentResponse\x12T\n\rGetAttachment\x12 .quorate.v1.GetAttachmentRequest\x1a!.quorate.v1.GetAttachmentResponseb\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
@@ -36,9 +36,9 @@ if not _descriptor._USE_C_DESCRIPTORS:
   _globals['_PUTATTACHMENTRESPONSE']._serialized_start=90
   _globals['_PUTATTACHMENTRESPONSE']._serialized_end=129
   _globals['_GETATTACHMENTREQUEST']._serialized_start=131
-  _globals['_GETATTACHMENTREQUEST']._serialized_end=169
-  _globals['_GETATTACHMENTRESPONSE']._serialized_start=171
-  _globals['_GETATTACHMENTRESPONSE']._serialized_end=211
-  _globals['_ATTACHMENTSERVICE']._serialized_start=214
-  _globals['_ATTACHMENTSERVICE']._serialized_end=405
+  _globals['_GETATTACHMENTREQUEST']._serialized_end=189
+  _globals['_GETATTACHMENTRESPONSE']._serialized_start=191
+  _globals['_GETATTACHMENTRESPONSE']._serialized_end=231
+  _globals['_ATTACHMENTSERVICE']._serialized_start=234
+  _globals['_ATTACHMENTSERVICE']._serialized_end=425
 # @@protoc_insertion_point(module_scope)

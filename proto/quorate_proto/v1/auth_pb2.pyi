@@ -60,21 +60,25 @@ class GetChallengeRequest(_message.Message):
 
     VOTER_NAME_FIELD_NUMBER: _builtins.int
     CODE_LOOKUP_FIELD_NUMBER: _builtins.int
+    KNOWS_ELECTORATES_FIELD_NUMBER: _builtins.int
     voter_name: _builtins.str
     """the login id; with `code_lookup`, it may be empty or spelled loosely"""
     code_lookup: _builtins.bytes
     """The 16-byte lookup key that a voter's code derives (docs/internals/authentication.md). If it is a voter's, and
     `voter_name` is empty or resembles their login id or display name, the challenge is for that voter.
     """
+    knows_electorates: _builtins.bool
+    """The caller returns `electorate` to Authenticate. Without it, the code of one election gets FAILED_PRECONDITION."""
     def __init__(
         self,
         *,
         voter_name: _builtins.str = ...,
         code_lookup: _builtins.bytes = ...,
+        knows_electorates: _builtins.bool = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["code_lookup", b"code_lookup", "voter_name", b"voter_name"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["code_lookup", b"code_lookup", "knows_electorates", b"knows_electorates", "voter_name", b"voter_name"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -88,6 +92,7 @@ class GetChallengeResponse(_message.Message):
     VOTER_NAME_FIELD_NUMBER: _builtins.int
     DISPLAY_NAME_FIELD_NUMBER: _builtins.int
     CLUSTER_FIELD_NUMBER: _builtins.int
+    ELECTORATE_FIELD_NUMBER: _builtins.int
     challenge: _builtins.bytes
     """32 bytes, good for a minute. Never signed as they are: see AuthenticateRequest.signature."""
     voter_name: _builtins.str
@@ -97,6 +102,8 @@ class GetChallengeResponse(_message.Message):
     display_name: _builtins.str
     cluster: _builtins.bytes
     """16 bytes by which the roll names its cluster"""
+    electorate: _builtins.bytes
+    """the id of the electorate that has the code, if the roll does not"""
     def __init__(
         self,
         *,
@@ -104,10 +111,11 @@ class GetChallengeResponse(_message.Message):
         voter_name: _builtins.str = ...,
         display_name: _builtins.str = ...,
         cluster: _builtins.bytes = ...,
+        electorate: _builtins.bytes = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["challenge", b"challenge", "cluster", b"cluster", "display_name", b"display_name", "voter_name", b"voter_name"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["challenge", b"challenge", "cluster", b"cluster", "display_name", b"display_name", "electorate", b"electorate", "voter_name", b"voter_name"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -120,6 +128,7 @@ class AuthenticateRequest(_message.Message):
     VOTER_NAME_FIELD_NUMBER: _builtins.int
     SIGNATURE_FIELD_NUMBER: _builtins.int
     CHALLENGE_FIELD_NUMBER: _builtins.int
+    ELECTORATE_FIELD_NUMBER: _builtins.int
     voter_name: _builtins.str
     signature: _builtins.bytes
     """By the voter's Ed25519 key, 64 bytes, over these, joined:
@@ -133,16 +142,21 @@ class AuthenticateRequest(_message.Message):
     """The challenge, unchanged. The earliest clients omit it and sign the bare challenge, which nodes accept only if
     `course_login` is on.
     """
+    electorate: _builtins.bytes
+    """As in GetChallengeResponse. The key is then that of the voter's entry in this electorate, and the token is good
+    for its election or meeting alone.
+    """
     def __init__(
         self,
         *,
         voter_name: _builtins.str = ...,
         signature: _builtins.bytes = ...,
         challenge: _builtins.bytes = ...,
+        electorate: _builtins.bytes = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["challenge", b"challenge", "signature", b"signature", "voter_name", b"voter_name"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["challenge", b"challenge", "electorate", b"electorate", "signature", b"signature", "voter_name", b"voter_name"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -176,15 +190,21 @@ class GetMyEntryRequest(_message.Message):
     DESCRIPTOR: _descriptor.Descriptor
 
     TOKEN_FIELD_NUMBER: _builtins.int
+    ELECTION_FIELD_NUMBER: _builtins.int
     token: _builtins.bytes
+    election: _builtins.str
+    """The name of an election or a meeting. If it has an electorate, the response is the voter's entry in that, or has
+    the number 0 if this login has none. The token of one electorate always gets its entry there.
+    """
     def __init__(
         self,
         *,
         token: _builtins.bytes = ...,
+        election: _builtins.str = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["token", b"token"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["election", b"election", "token", b"token"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -286,3 +306,61 @@ class ReplaceMyKeysResponse(_message.Message):
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
 Global___ReplaceMyKeysResponse: _TypeAlias = ReplaceMyKeysResponse  # noqa: Y015
+
+@_typing.final
+class GetReadTokenRequest(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    NAME_FIELD_NUMBER: _builtins.int
+    ELECTION_FIELD_NUMBER: _builtins.int
+    TOKEN_FIELD_NUMBER: _builtins.int
+    KEY_FIELD_NUMBER: _builtins.int
+    SIGNATURE_FIELD_NUMBER: _builtins.int
+    name: _builtins.str
+    """of an election or a meeting; or"""
+    election: _builtins.bytes
+    """E of a sealed election"""
+    token: _builtins.bytes
+    """a member's login; or"""
+    key: _builtins.bytes
+    """the Ed25519 key of a trustee or a named auditor"""
+    signature: _builtins.bytes
+    """By `key`, over these, joined: "quorate/read-request/1" and a zero byte; the length of `name` in UTF-8, 4 bytes
+    big-endian, and `name`; `election`.
+    """
+    def __init__(
+        self,
+        *,
+        name: _builtins.str = ...,
+        election: _builtins.bytes = ...,
+        token: _builtins.bytes = ...,
+        key: _builtins.bytes = ...,
+        signature: _builtins.bytes = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["election", b"election", "key", b"key", "name", b"name", "signature", b"signature", "token", b"token"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___GetReadTokenRequest: _TypeAlias = GetReadTokenRequest  # noqa: Y015
+
+@_typing.final
+class GetReadTokenResponse(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    READ_TOKEN_FIELD_NUMBER: _builtins.int
+    read_token: _builtins.bytes
+    """32 bytes, the same for every reader; empty if it was always public"""
+    def __init__(
+        self,
+        *,
+        read_token: _builtins.bytes = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["read_token", b"read_token"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___GetReadTokenResponse: _TypeAlias = GetReadTokenResponse  # noqa: Y015

@@ -55,6 +55,11 @@ class AuthServiceStub:
                 request_serializer=quorate__proto_dot_v1_dot_auth__pb2.ReplaceMyKeysRequest.SerializeToString,
                 response_deserializer=quorate__proto_dot_v1_dot_auth__pb2.ReplaceMyKeysResponse.FromString,
                 _registered_method=True)
+        self.GetReadToken = channel.unary_unary(
+                '/quorate.v1.AuthService/GetReadToken',
+                request_serializer=quorate__proto_dot_v1_dot_auth__pb2.GetReadTokenRequest.SerializeToString,
+                response_deserializer=quorate__proto_dot_v1_dot_auth__pb2.GetReadTokenResponse.FromString,
+                _registered_method=True)
 
 
 class AuthServiceServicer:
@@ -90,6 +95,15 @@ class AuthServiceServicer:
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def GetReadToken(self, request, context):
+        """Returns the token that reads an election or a meeting which is for members only. Without that token or an
+        officer's certificate, every query answers as if it did not exist. So does this one, with NOT_FOUND, unless the
+        caller is an officer, one of its members, or one of its trustees or named auditors. It needs data format 6.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
 
 def add_AuthServiceServicer_to_server(servicer, server):
     rpc_method_handlers = {
@@ -112,6 +126,11 @@ def add_AuthServiceServicer_to_server(servicer, server):
                     servicer.ReplaceMyKeys,
                     request_deserializer=quorate__proto_dot_v1_dot_auth__pb2.ReplaceMyKeysRequest.FromString,
                     response_serializer=quorate__proto_dot_v1_dot_auth__pb2.ReplaceMyKeysResponse.SerializeToString,
+            ),
+            'GetReadToken': grpc.unary_unary_rpc_method_handler(
+                    servicer.GetReadToken,
+                    request_deserializer=quorate__proto_dot_v1_dot_auth__pb2.GetReadTokenRequest.FromString,
+                    response_serializer=quorate__proto_dot_v1_dot_auth__pb2.GetReadTokenResponse.SerializeToString,
             ),
     }
     generic_handler = grpc.method_handlers_generic_handler(
@@ -223,6 +242,33 @@ class AuthService:
             '/quorate.v1.AuthService/ReplaceMyKeys',
             quorate__proto_dot_v1_dot_auth__pb2.ReplaceMyKeysRequest.SerializeToString,
             quorate__proto_dot_v1_dot_auth__pb2.ReplaceMyKeysResponse.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)
+
+    @staticmethod
+    def GetReadToken(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(
+            request,
+            target,
+            '/quorate.v1.AuthService/GetReadToken',
+            quorate__proto_dot_v1_dot_auth__pb2.GetReadTokenRequest.SerializeToString,
+            quorate__proto_dot_v1_dot_auth__pb2.GetReadTokenResponse.FromString,
             options,
             channel_credentials,
             insecure,

@@ -43,6 +43,11 @@ class AuthServiceStub:
     """Replaces the keys of a voter on the signed roll with keys that only the voter knows. A token is neither needed
     nor sufficient. The voter's tokens are revoked.
     """
+    GetReadToken: _grpc.UnaryUnaryMultiCallable[_auth_pb2.GetReadTokenRequest, _auth_pb2.GetReadTokenResponse]
+    """Returns the token that reads an election or a meeting which is for members only. Without that token or an
+    officer's certificate, every query answers as if it did not exist. So does this one, with NOT_FOUND, unless the
+    caller is an officer, one of its members, or one of its trustees or named auditors. It needs data format 6.
+    """
 
 @_typing.type_check_only
 class AuthServiceAsyncStub(AuthServiceStub):
@@ -58,6 +63,11 @@ class AuthServiceAsyncStub(AuthServiceStub):
     ReplaceMyKeys: _aio.UnaryUnaryMultiCallable[_auth_pb2.ReplaceMyKeysRequest, _auth_pb2.ReplaceMyKeysResponse]  # type: ignore[assignment]
     """Replaces the keys of a voter on the signed roll with keys that only the voter knows. A token is neither needed
     nor sufficient. The voter's tokens are revoked.
+    """
+    GetReadToken: _aio.UnaryUnaryMultiCallable[_auth_pb2.GetReadTokenRequest, _auth_pb2.GetReadTokenResponse]  # type: ignore[assignment]
+    """Returns the token that reads an election or a meeting which is for members only. Without that token or an
+    officer's certificate, every query answers as if it did not exist. So does this one, with NOT_FOUND, unless the
+    caller is an officer, one of its members, or one of its trustees or named auditors. It needs data format 6.
     """
 
 class AuthServiceServicer(metaclass=_abc_1.ABCMeta):
@@ -95,6 +105,17 @@ class AuthServiceServicer(metaclass=_abc_1.ABCMeta):
     ) -> _typing.Union[_auth_pb2.ReplaceMyKeysResponse, _abc.Awaitable[_auth_pb2.ReplaceMyKeysResponse]]:
         """Replaces the keys of a voter on the signed roll with keys that only the voter knows. A token is neither needed
         nor sufficient. The voter's tokens are revoked.
+        """
+
+    @_abc_1.abstractmethod
+    def GetReadToken(
+        self,
+        request: _auth_pb2.GetReadTokenRequest,
+        context: _ServicerContext,
+    ) -> _typing.Union[_auth_pb2.GetReadTokenResponse, _abc.Awaitable[_auth_pb2.GetReadTokenResponse]]:
+        """Returns the token that reads an election or a meeting which is for members only. Without that token or an
+        officer's certificate, every query answers as if it did not exist. So does this one, with NOT_FOUND, unless the
+        caller is an officer, one of its members, or one of its trustees or named auditors. It needs data format 6.
         """
 
 def add_AuthServiceServicer_to_server(servicer: AuthServiceServicer, server: _typing.Union[_grpc.Server, _aio.Server]) -> None: ...

@@ -324,11 +324,14 @@ class CheckBallotRequest(_message.Message):
     VOTER_NAME_FIELD_NUMBER: _builtins.int
     BALLOT_ID_FIELD_NUMBER: _builtins.int
     KNOWS_DELETION_FIELD_NUMBER: _builtins.int
+    READ_TOKEN_FIELD_NUMBER: _builtins.int
     election_name: _builtins.str
     voter_name: _builtins.str
     ballot_id: _builtins.bytes
     knows_deletion: _builtins.bool
     """as in CastBallotRequest"""
+    read_token: _builtins.bytes
+    """see AuthService.GetReadToken"""
     def __init__(
         self,
         *,
@@ -336,10 +339,11 @@ class CheckBallotRequest(_message.Message):
         voter_name: _builtins.str = ...,
         ballot_id: _builtins.bytes = ...,
         knows_deletion: _builtins.bool = ...,
+        read_token: _builtins.bytes = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["ballot_id", b"ballot_id", "election_name", b"election_name", "knows_deletion", b"knows_deletion", "voter_name", b"voter_name"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["ballot_id", b"ballot_id", "election_name", b"election_name", "knows_deletion", b"knows_deletion", "read_token", b"read_token", "voter_name", b"voter_name"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

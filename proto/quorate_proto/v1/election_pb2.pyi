@@ -328,6 +328,9 @@ class Election(_message.Message):
     FINISH_TIME_FIELD_NUMBER: _builtins.int
     EXPIRE_TIME_FIELD_NUMBER: _builtins.int
     DELETE_TIME_FIELD_NUMBER: _builtins.int
+    ELECTORATE_FIELD_NUMBER: _builtins.int
+    MEMBERS_ONLY_FIELD_NUMBER: _builtins.int
+    CORRECTIONS_FIELD_NUMBER: _builtins.int
     name: _builtins.str
     creator: _builtins.str
     state: Global___ElectionState.ValueType
@@ -341,6 +344,10 @@ class Election(_message.Message):
     """The election hash E, if its ballots are sealed: see SealedBallotService and RecordService."""
     meeting: _builtins.str
     """the name of the meeting whose vote it is; see MeetingService"""
+    electorate: _builtins.bytes
+    """the id of its own electorate, or of its meeting's; empty: the roll says who may vote"""
+    members_only: _builtins.bool
+    """reading it needs a token; see AuthService.GetReadToken"""
     @_builtins.property
     def groups(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]: ...
     @_builtins.property
@@ -387,6 +394,10 @@ class Election(_message.Message):
     def delete_time(self) -> _timestamp_pb2.Timestamp:
         """When its ballots and participation were deleted. Its state, turnout and result stay as they were."""
 
+    @_builtins.property
+    def corrections(self) -> Global___Corrections:
+        """unset in lists"""
+
     def __init__(
         self,
         *,
@@ -410,14 +421,95 @@ class Election(_message.Message):
         finish_time: _timestamp_pb2.Timestamp | None = ...,
         expire_time: _timestamp_pb2.Timestamp | None = ...,
         delete_time: _timestamp_pb2.Timestamp | None = ...,
+        electorate: _builtins.bytes = ...,
+        members_only: _builtins.bool = ...,
+        corrections: Global___Corrections | None = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _typing.Literal["announce_time", b"announce_time", "delete_time", b"delete_time", "end_time", b"end_time", "expire_time", b"expire_time", "finish_time", b"finish_time", "open_time", b"open_time", "turnout", b"turnout"]  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["announce_time", b"announce_time", "corrections", b"corrections", "delete_time", b"delete_time", "end_time", b"end_time", "expire_time", b"expire_time", "finish_time", b"finish_time", "open_time", b"open_time", "turnout", b"turnout"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["announce_time", b"announce_time", "annulled_because", b"annulled_because", "choices", b"choices", "creator", b"creator", "definition_hash", b"definition_hash", "delete_time", b"delete_time", "end_time", b"end_time", "expire_time", b"expire_time", "finish_time", b"finish_time", "groups", b"groups", "meeting", b"meeting", "name", b"name", "open_time", b"open_time", "sealed", b"sealed", "state", b"state", "title", b"title", "turnout", b"turnout", "warning_codes", b"warning_codes", "warnings", b"warnings", "withdrawn", b"withdrawn"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["announce_time", b"announce_time", "annulled_because", b"annulled_because", "choices", b"choices", "corrections", b"corrections", "creator", b"creator", "definition_hash", b"definition_hash", "delete_time", b"delete_time", "electorate", b"electorate", "end_time", b"end_time", "expire_time", b"expire_time", "finish_time", b"finish_time", "groups", b"groups", "meeting", b"meeting", "members_only", b"members_only", "name", b"name", "open_time", b"open_time", "sealed", b"sealed", "state", b"state", "title", b"title", "turnout", b"turnout", "warning_codes", b"warning_codes", "warnings", b"warnings", "withdrawn", b"withdrawn"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
 Global___Election: _TypeAlias = Election  # noqa: Y015
+
+@_typing.final
+class Corrections(_message.Message):
+    """What officers have changed since the announcement. A sealed election's record has each as a signed row."""
+
+    DESCRIPTOR: _descriptor.Descriptor
+
+    @_typing.final
+    class Notice(_message.Message):
+        DESCRIPTOR: _descriptor.Descriptor
+
+        TEXT_FIELD_NUMBER: _builtins.int
+        TIME_FIELD_NUMBER: _builtins.int
+        ROW_FIELD_NUMBER: _builtins.int
+        text: _builtins.str
+        row: _builtins.bytes
+        """the signed row of the audit log"""
+        @_builtins.property
+        def time(self) -> _timestamp_pb2.Timestamp: ...
+        def __init__(
+            self,
+            *,
+            text: _builtins.str = ...,
+            time: _timestamp_pb2.Timestamp | None = ...,
+            row: _builtins.bytes = ...,
+        ) -> None: ...
+        _HasFieldArgType: _TypeAlias = _typing.Literal["time", b"time"]  # noqa: Y015
+        def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+        _ClearFieldArgType: _TypeAlias = _typing.Literal["row", b"row", "text", b"text", "time", b"time"]  # noqa: Y015
+        def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+        def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+    ADDED_FIELD_NUMBER: _builtins.int
+    MAY_ADD_FIELD_NUMBER: _builtins.int
+    REKEYED_FIELD_NUMBER: _builtins.int
+    DISPUTED_FIELD_NUMBER: _builtins.int
+    DISPUTED_WEIGHT_FIELD_NUMBER: _builtins.int
+    NOTICES_FIELD_NUMBER: _builtins.int
+    EXTENSIONS_FIELD_NUMBER: _builtins.int
+    CLOSED_EARLY_FIELD_NUMBER: _builtins.int
+    added: _builtins.int
+    """entries of its electorate"""
+    may_add: _builtins.int
+    """the limit on those"""
+    rekeyed: _builtins.int
+    """replacements of an entry's keys; voting cards do not count"""
+    disputed: _builtins.int
+    """ballots that their members say they did not cast; they still count"""
+    disputed_weight: _builtins.int
+    closed_early: _builtins.bool
+    """by an officer, at the election's `end_time`"""
+    @_builtins.property
+    def notices(self) -> _containers.RepeatedCompositeFieldContainer[Global___Corrections.Notice]:
+        """oldest first"""
+
+    @_builtins.property
+    def extensions(self) -> _containers.RepeatedCompositeFieldContainer[_timestamp_pb2.Timestamp]:
+        """each later end that was set, oldest first"""
+
+    def __init__(
+        self,
+        *,
+        added: _builtins.int = ...,
+        may_add: _builtins.int = ...,
+        rekeyed: _builtins.int = ...,
+        disputed: _builtins.int = ...,
+        disputed_weight: _builtins.int = ...,
+        notices: _abc.Iterable[Global___Corrections.Notice] | None = ...,
+        extensions: _abc.Iterable[_timestamp_pb2.Timestamp] | None = ...,
+        closed_early: _builtins.bool = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["added", b"added", "closed_early", b"closed_early", "disputed", b"disputed", "disputed_weight", b"disputed_weight", "extensions", b"extensions", "may_add", b"may_add", "notices", b"notices", "rekeyed", b"rekeyed"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___Corrections: _TypeAlias = Corrections  # noqa: Y015
 
 @_typing.final
 class Withdrawn(_message.Message):
@@ -663,15 +755,19 @@ class GetElectionRequest(_message.Message):
     DESCRIPTOR: _descriptor.Descriptor
 
     NAME_FIELD_NUMBER: _builtins.int
+    READ_TOKEN_FIELD_NUMBER: _builtins.int
     name: _builtins.str
+    read_token: _builtins.bytes
+    """see AuthService.GetReadToken"""
     def __init__(
         self,
         *,
         name: _builtins.str = ...,
+        read_token: _builtins.bytes = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["name", b"name"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["name", b"name", "read_token", b"read_token"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -714,15 +810,19 @@ class WatchElectionRequest(_message.Message):
     DESCRIPTOR: _descriptor.Descriptor
 
     NAME_FIELD_NUMBER: _builtins.int
+    READ_TOKEN_FIELD_NUMBER: _builtins.int
     name: _builtins.str
+    read_token: _builtins.bytes
+    """see AuthService.GetReadToken"""
     def __init__(
         self,
         *,
         name: _builtins.str = ...,
+        read_token: _builtins.bytes = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["name", b"name"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["name", b"name", "read_token", b"read_token"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -803,19 +903,23 @@ class ListElectionsRequest(_message.Message):
 
     PAGE_SIZE_FIELD_NUMBER: _builtins.int
     PAGE_TOKEN_FIELD_NUMBER: _builtins.int
+    INCLUDE_MEMBERS_ONLY_FIELD_NUMBER: _builtins.int
     page_size: _builtins.int
     """1 to 1000; 0 means 100. A page has 64 KiB at most, so it may have fewer."""
     page_token: _builtins.str
     """next_page_token of the previous page, or empty."""
+    include_members_only: _builtins.bool
+    """it has an effect only with an officer's certificate, or in lab mode"""
     def __init__(
         self,
         *,
         page_size: _builtins.int = ...,
         page_token: _builtins.str = ...,
+        include_members_only: _builtins.bool = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["page_size", b"page_size", "page_token", b"page_token"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["include_members_only", b"include_members_only", "page_size", b"page_size", "page_token", b"page_token"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -911,11 +1015,24 @@ class MyElection(_message.Message):
     ELECTION_FIELD_NUMBER: _builtins.int
     VOTED_FIELD_NUMBER: _builtins.int
     EXCLUDED_FIELD_NUMBER: _builtins.int
+    READ_TOKEN_FIELD_NUMBER: _builtins.int
+    NUMBER_FIELD_NUMBER: _builtins.int
+    WEIGHT_FIELD_NUMBER: _builtins.int
+    BALLOT_KEY_FIELD_NUMBER: _builtins.int
+    NEEDS_OTHER_CODE_FIELD_NUMBER: _builtins.int
     voted: _builtins.bool
     excluded: _builtins.bool
-    """This sealed election refuses the voter's ballot despite their group, because they were not on the signed roll
-    when it was frozen. Never set after the end, or for a meeting's vote.
+    """The election refuses the voter's ballot despite their group: they are not in its electorate, or were not on the
+    signed roll when it was frozen. Never set after the end, or for a meeting's vote.
     """
+    read_token: _builtins.bytes
+    """if it is for members only"""
+    number: _builtins.int
+    """The voter's entry, if the election has an electorate and this login can vote with it. Otherwise they are unset."""
+    weight: _builtins.int
+    ballot_key: _builtins.bytes
+    needs_other_code: _builtins.bool
+    """The voter has an entry, but this login cannot use it: they need the code of this election. `voted` is then false."""
     @_builtins.property
     def election(self) -> Global___Election: ...
     def __init__(
@@ -924,10 +1041,15 @@ class MyElection(_message.Message):
         election: Global___Election | None = ...,
         voted: _builtins.bool = ...,
         excluded: _builtins.bool = ...,
+        read_token: _builtins.bytes = ...,
+        number: _builtins.int = ...,
+        weight: _builtins.int = ...,
+        ballot_key: _builtins.bytes = ...,
+        needs_other_code: _builtins.bool = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _typing.Literal["election", b"election"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["election", b"election", "excluded", b"excluded", "voted", b"voted"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["ballot_key", b"ballot_key", "election", b"election", "excluded", b"excluded", "needs_other_code", b"needs_other_code", "number", b"number", "read_token", b"read_token", "voted", b"voted", "weight", b"weight"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -938,15 +1060,19 @@ class GetResultsRequest(_message.Message):
     DESCRIPTOR: _descriptor.Descriptor
 
     NAME_FIELD_NUMBER: _builtins.int
+    READ_TOKEN_FIELD_NUMBER: _builtins.int
     name: _builtins.str
+    read_token: _builtins.bytes
+    """see AuthService.GetReadToken"""
     def __init__(
         self,
         *,
         name: _builtins.str = ...,
+        read_token: _builtins.bytes = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["name", b"name"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["name", b"name", "read_token", b"read_token"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -1029,12 +1155,15 @@ class ListAnswersRequest(_message.Message):
     QUESTION_ID_FIELD_NUMBER: _builtins.int
     PAGE_SIZE_FIELD_NUMBER: _builtins.int
     PAGE_TOKEN_FIELD_NUMBER: _builtins.int
+    READ_TOKEN_FIELD_NUMBER: _builtins.int
     name: _builtins.str
     question_id: _builtins.str
     page_size: _builtins.int
     """1 to 1000; 0 means 100. A page has 64 KiB at most, so it may have fewer."""
     page_token: _builtins.str
     """next_page_token of the previous page, or empty."""
+    read_token: _builtins.bytes
+    """see AuthService.GetReadToken"""
     def __init__(
         self,
         *,
@@ -1042,10 +1171,11 @@ class ListAnswersRequest(_message.Message):
         question_id: _builtins.str = ...,
         page_size: _builtins.int = ...,
         page_token: _builtins.str = ...,
+        read_token: _builtins.bytes = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["name", b"name", "page_size", b"page_size", "page_token", b"page_token", "question_id", b"question_id"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["name", b"name", "page_size", b"page_size", "page_token", b"page_token", "question_id", b"question_id", "read_token", b"read_token"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

@@ -271,6 +271,8 @@ class MyMeeting(_message.Message):
     BALLOTS_FIELD_NUMBER: _builtins.int
     TOKEN_FIELD_NUMBER: _builtins.int
     TOKEN_EXPIRE_TIME_FIELD_NUMBER: _builtins.int
+    READ_TOKEN_FIELD_NUMBER: _builtins.int
+    NEEDS_OTHER_CODE_FIELD_NUMBER: _builtins.int
     number: _builtins.int
     name: _builtins.str
     """the login id"""
@@ -284,6 +286,10 @@ class MyMeeting(_message.Message):
     """the vote that was opened last"""
     token: _builtins.bytes
     """For a member, until the meeting has ended: a token that lasts 12 hours from the login. It is never extended."""
+    read_token: _builtins.bytes
+    """if the meeting is for members only"""
+    needs_other_code: _builtins.bool
+    """as in MyElection; `is_member` is then false"""
     @_builtins.property
     def holds(self) -> _containers.RepeatedCompositeFieldContainer[Global___HeldProxy]: ...
     @_builtins.property
@@ -306,10 +312,12 @@ class MyMeeting(_message.Message):
         ballots: _abc.Iterable[Global___MyBallot] | None = ...,
         token: _builtins.bytes = ...,
         token_expire_time: _timestamp_pb2.Timestamp | None = ...,
+        read_token: _builtins.bytes = ...,
+        needs_other_code: _builtins.bool = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _typing.Literal["token_expire_time", b"token_expire_time"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["ballots", b"ballots", "display_name", b"display_name", "holds", b"holds", "is_member", b"is_member", "name", b"name", "number", b"number", "present", b"present", "represented_by", b"represented_by", "token", b"token", "token_expire_time", b"token_expire_time", "vote", b"vote"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["ballots", b"ballots", "display_name", b"display_name", "holds", b"holds", "is_member", b"is_member", "name", b"name", "needs_other_code", b"needs_other_code", "number", b"number", "present", b"present", "read_token", b"read_token", "represented_by", b"represented_by", "token", b"token", "token_expire_time", b"token_expire_time", "vote", b"vote"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -380,18 +388,22 @@ class GetMeetingRequest(_message.Message):
 
     NAME_FIELD_NUMBER: _builtins.int
     NUMBERS_FIELD_NUMBER: _builtins.int
+    READ_TOKEN_FIELD_NUMBER: _builtins.int
     name: _builtins.str
     numbers: _builtins.bool
     """also return `present`, `proxies` and `entitled`"""
+    read_token: _builtins.bytes
+    """see AuthService.GetReadToken"""
     def __init__(
         self,
         *,
         name: _builtins.str = ...,
         numbers: _builtins.bool = ...,
+        read_token: _builtins.bytes = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["name", b"name", "numbers", b"numbers"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["name", b"name", "numbers", b"numbers", "read_token", b"read_token"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -412,6 +424,7 @@ class GetMeetingResponse(_message.Message):
     PRESENT_FIELD_NUMBER: _builtins.int
     PROXIES_FIELD_NUMBER: _builtins.int
     ENTITLED_FIELD_NUMBER: _builtins.int
+    MEMBERS_ONLY_FIELD_NUMBER: _builtins.int
     terms: _builtins.bytes
     """canonical JSON"""
     state: Global___MeetingState.ValueType
@@ -423,6 +436,8 @@ class GetMeetingResponse(_message.Message):
     """the vote that was opened last"""
     entitled: _builtins.bytes
     """canonical JSON: the entitled set of the current vote"""
+    members_only: _builtins.bool
+    """as in Election"""
     @_builtins.property
     def votes(self) -> _containers.RepeatedCompositeFieldContainer[Global___MeetingVote]:
         """in the order of the agenda"""
@@ -453,10 +468,11 @@ class GetMeetingResponse(_message.Message):
         present: _abc.Iterable[_builtins.int] | None = ...,
         proxies: _abc.Iterable[Global___Proxy] | None = ...,
         entitled: _builtins.bytes = ...,
+        members_only: _builtins.bool = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _typing.Literal["begin_time", b"begin_time", "end_time", b"end_time"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["begin_time", b"begin_time", "current", b"current", "end_time", b"end_time", "entitled", b"entitled", "presence", b"presence", "present", b"present", "proxies", b"proxies", "revision", b"revision", "state", b"state", "terms", b"terms", "votes", b"votes"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["begin_time", b"begin_time", "current", b"current", "end_time", b"end_time", "entitled", b"entitled", "members_only", b"members_only", "presence", b"presence", "present", b"present", "proxies", b"proxies", "revision", b"revision", "state", b"state", "terms", b"terms", "votes", b"votes"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -543,19 +559,27 @@ class ListMeetingsRequest(_message.Message):
 
     PAGE_SIZE_FIELD_NUMBER: _builtins.int
     PAGE_TOKEN_FIELD_NUMBER: _builtins.int
+    INCLUDE_MEMBERS_ONLY_FIELD_NUMBER: _builtins.int
+    TOKEN_FIELD_NUMBER: _builtins.int
     page_size: _builtins.int
     """1 to 1000; 0 means 100. A page has 64 KiB at most, so it may have fewer."""
     page_token: _builtins.str
     """next_page_token of the previous page, or empty."""
+    include_members_only: _builtins.bool
+    """as in ListElectionsRequest"""
+    token: _builtins.bytes
+    """a voter's: also list their meetings that are for members only, and with a meeting's code only that"""
     def __init__(
         self,
         *,
         page_size: _builtins.int = ...,
         page_token: _builtins.str = ...,
+        include_members_only: _builtins.bool = ...,
+        token: _builtins.bytes = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["page_size", b"page_size", "page_token", b"page_token"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["include_members_only", b"include_members_only", "page_size", b"page_size", "page_token", b"page_token", "token", b"token"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -629,20 +653,24 @@ class GetEntitledRequest(_message.Message):
     MEETING_FIELD_NUMBER: _builtins.int
     VOTE_FIELD_NUMBER: _builtins.int
     CURRENT_FIELD_NUMBER: _builtins.int
+    READ_TOKEN_FIELD_NUMBER: _builtins.int
     meeting: _builtins.str
     vote: _builtins.str
     current: _builtins.bool
     """as it would be now, even if one is fixed"""
+    read_token: _builtins.bytes
+    """see AuthService.GetReadToken"""
     def __init__(
         self,
         *,
         meeting: _builtins.str = ...,
         vote: _builtins.str = ...,
         current: _builtins.bool = ...,
+        read_token: _builtins.bytes = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["current", b"current", "meeting", b"meeting", "vote", b"vote"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["current", b"current", "meeting", b"meeting", "read_token", b"read_token", "vote", b"vote"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -825,6 +853,7 @@ class CheckProxyResponse(_message.Message):
     HOLDER_KEY_FIELD_NUMBER: _builtins.int
     CARD_KEY_FIELD_NUMBER: _builtins.int
     CARD_KEY_PAIRS_FIELD_NUMBER: _builtins.int
+    ELECTORATE_FIELD_NUMBER: _builtins.int
     outcome: _builtins.int
     """the ActOutcome that "meeting-proxy" would have with a valid card"""
     meeting_id: _builtins.bytes
@@ -839,6 +868,8 @@ class CheckProxyResponse(_message.Message):
     """the login key of `card`"""
     card_key_pairs: _builtins.int
     """how many it has had"""
+    electorate: _builtins.bytes
+    """the id of the meeting's electorate, if it has one: cards go there, not on the roll"""
     def __init__(
         self,
         *,
@@ -850,10 +881,11 @@ class CheckProxyResponse(_message.Message):
         holder_key: _builtins.bytes = ...,
         card_key: _builtins.bytes = ...,
         card_key_pairs: _builtins.int = ...,
+        electorate: _builtins.bytes = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["card", b"card", "card_key", b"card_key", "card_key_pairs", b"card_key_pairs", "holder_key", b"holder_key", "holder_name", b"holder_name", "meeting_id", b"meeting_id", "outcome", b"outcome", "weight", b"weight"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["card", b"card", "card_key", b"card_key", "card_key_pairs", b"card_key_pairs", "electorate", b"electorate", "holder_key", b"holder_key", "holder_name", b"holder_name", "meeting_id", b"meeting_id", "outcome", b"outcome", "weight", b"weight"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

@@ -62,7 +62,7 @@ class _ActOutcomeEnumTypeWrapper(_enum_type_wrapper._EnumTypeWrapper[_ActOutcome
     """32 MiB in all definitions"""
     ACT_OUTCOME_ROLL_DIFFERS: _ActOutcome.ValueType  # 21
     """freeze: the roll changed after its head was read. announce: the roll is not frozen for this election, or not at
-    the head that the definition names.
+    the head that the definition names; or its electorate has another head.
     """
     ACT_OUTCOME_ACT_REFUSED: _ActOutcome.ValueType  # 22
     """it is against a rule of sealed elections: `refused_because`"""
@@ -116,6 +116,11 @@ class _ActOutcomeEnumTypeWrapper(_enum_type_wrapper._EnumTypeWrapper[_ActOutcome
     """delete: it is a vote of a meeting that has not ended"""
     ACT_OUTCOME_RESULT_TOO_LARGE: _ActOutcome.ValueType  # 64
     """delete: the result has more than 224 KiB when compressed"""
+    ACT_OUTCOME_TOO_MANY_NOTICES: _ActOutcome.ValueType  # 70
+    ACT_OUTCOME_HAS_NOT_CAST: _ActOutcome.ValueType  # 71
+    """disputed: the entry has no ballot, so replace its keys instead"""
+    ACT_OUTCOME_ALREADY_DISPUTED: _ActOutcome.ValueType  # 72
+    """by another action"""
 
 class ActOutcome(_ActOutcome, metaclass=_ActOutcomeEnumTypeWrapper): ...
 
@@ -156,7 +161,7 @@ ACT_OUTCOME_TOO_MUCH_TEXT: ActOutcome.ValueType  # 20
 """32 MiB in all definitions"""
 ACT_OUTCOME_ROLL_DIFFERS: ActOutcome.ValueType  # 21
 """freeze: the roll changed after its head was read. announce: the roll is not frozen for this election, or not at
-the head that the definition names.
+the head that the definition names; or its electorate has another head.
 """
 ACT_OUTCOME_ACT_REFUSED: ActOutcome.ValueType  # 22
 """it is against a rule of sealed elections: `refused_because`"""
@@ -210,6 +215,11 @@ ACT_OUTCOME_MEETING_NOT_ENDED: ActOutcome.ValueType  # 63
 """delete: it is a vote of a meeting that has not ended"""
 ACT_OUTCOME_RESULT_TOO_LARGE: ActOutcome.ValueType  # 64
 """delete: the result has more than 224 KiB when compressed"""
+ACT_OUTCOME_TOO_MANY_NOTICES: ActOutcome.ValueType  # 70
+ACT_OUTCOME_HAS_NOT_CAST: ActOutcome.ValueType  # 71
+"""disputed: the entry has no ballot, so replace its keys instead"""
+ACT_OUTCOME_ALREADY_DISPUTED: ActOutcome.ValueType  # 72
+"""by another action"""
 Global___ActOutcome: _TypeAlias = ActOutcome  # noqa: Y015
 
 @_typing.final
@@ -222,6 +232,7 @@ class ActRequest(_message.Message):
     SIGNATURE_FIELD_NUMBER: _builtins.int
     ATTACHMENT_FIELD_NUMBER: _builtins.int
     OFFICER_FIELD_NUMBER: _builtins.int
+    READ_TOKEN_FIELD_NUMBER: _builtins.int
     id: _builtins.bytes
     """16 random bytes, made by the officer's program before its first try"""
     what: _builtins.str
@@ -233,6 +244,10 @@ class ActRequest(_message.Message):
     """The person for whom a shared certificate acts, as on a hosted desk; at most 256 bytes. The audit log shows
     it beside the certificate's name. It needs data format 5.
     """
+    read_token: _builtins.bytes
+    """For "announce" and "meeting", if it is for members only: 32 random bytes; see AuthService.GetReadToken. The first
+    one stays. A sealed definition has its hash, and a meeting's votes use the meeting's.
+    """
     def __init__(
         self,
         *,
@@ -242,10 +257,11 @@ class ActRequest(_message.Message):
         signature: _builtins.bytes = ...,
         attachment: _builtins.bytes = ...,
         officer: _builtins.str = ...,
+        read_token: _builtins.bytes = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["attachment", b"attachment", "id", b"id", "object", b"object", "officer", b"officer", "signature", b"signature", "what", b"what"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["attachment", b"attachment", "id", b"id", "object", b"object", "officer", b"officer", "read_token", b"read_token", "signature", b"signature", "what", b"what"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

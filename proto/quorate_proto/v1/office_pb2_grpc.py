@@ -131,6 +131,16 @@ class OfficeServiceServicer:
         adopts its newest record (see PutRecord), or states
         that there is none.
 
+        These need data format 6 (docs/internals/electorates.md). For a sealed election, which must have an electorate,
+        "election" takes the place of "name" in the first two.
+        notice     {"name", "text": 1 to 500 bytes}                   Shows a text on the ballot, before the end. At most 20.
+        disputed   {"name", "number"}                                 Records that this entry's member disowns its ballot,
+        which still counts. Once for each number.
+        disclose   {"name"}                                           Makes an election or a meeting public for good.
+        drop-electorate  {"id"}                                       Drops an electorate that nothing is announced with.
+        announce   {"definition", "electorate": {"count", "id", "root"}, "name"}
+        As above, for a definition that has an electorate.
+
         About general meetings (docs/internals/meetings.md); they need data format 5. All but the first also have
         "meeting", its id, and "name". Members and cards are numbers on the signed roll.
         meeting         {"name", "replaces": hash, "terms": hash}     Like "draft", for a meeting's terms.
@@ -174,7 +184,8 @@ class OfficeServiceServicer:
         ["revote": true] (false: the first ballot stands), ["turnout": "officers"] ("everyone" sees how many
         have voted while it is open), ["weighted": true] (false: every voter has one vote)}
         "version" is 2 exactly if there is a ["description"], or a question uses something that release 0.2 lacks.
-        That needs data format 5.
+        That needs data format 5. It is 3, and needs data format 6, if there is any of ["audience": "members"],
+        ["codes": "election" or "lasting"], ["latecomers": a number] and ["officers_see_voters": true].
         Questions are as docs/reference/counting-methods.md has them:
         {"choices", "id", "max", "method", "min", "text", ...}.
 

@@ -24,7 +24,7 @@ _sym_db = _symbol_database.Default()
 
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1cquorate_proto/v1/relay.proto\x12\nquorate.v1\"y\n\x0fPutRelayRequest\x12\x13\n\x0b\x65lection_id\x18\x01 \x01(\x0c\x12\r\n\x05links\x18\x02 \x03(\x0c\x12\r\n\x05\x64raft\x18\x03 \x01(\x0c\x12\x12\n\ndefinition\x18\x04 \x01(\x0c\x12\x0f\n\x07\x61\x63\x63\x65pts\x18\x05 \x01(\x0c\x12\x0e\n\x06\x63losed\x18\x06 \x01(\x08\"\x12\n\x10PutRelayResponse\" \n\x0fGetRelayRequest\x12\r\n\x05token\x18\x01 \x01(\t\"\x9e\x01\n\x10GetRelayResponse\x12\x0f\n\x07trustee\x18\x01 \x01(\r\x12\r\n\x05\x64raft\x18\x02 \x01(\x0c\x12\x12\n\ndefinition\x18\x03 \x01(\x0c\x12\x0f\n\x07\x61\x63\x63\x65pts\x18\x04 \x01(\x0c\x12&\n\x05\x66iles\x18\x05 \x03(\x0b\x32\x17.quorate.v1.RelayedFile\x12\r\n\x05links\x18\x06 \x03(\x0c\x12\x0e\n\x06\x63losed\x18\x07 \x01(\x08\"=\n\x0bRelayedFile\x12\x0f\n\x07trustee\x18\x01 \x01(\r\x12\x0c\n\x04name\x18\x02 \x01(\t\x12\x0f\n\x07\x63ontent\x18\x03 \x01(\x0c\"5\n\x13PutRelayFileRequest\x12\r\n\x05token\x18\x01 \x01(\t\x12\x0f\n\x07\x63ontent\x18\x02 \x01(\x0c\"(\n\x14PutRelayFileResponse\x12\x10\n\x08\x63onflict\x18\x01 \x01(\x08\x32\xef\x01\n\x0cRelayService\x12\x45\n\x08PutRelay\x12\x1b.quorate.v1.PutRelayRequest\x1a\x1c.quorate.v1.PutRelayResponse\x12\x45\n\x08GetRelay\x12\x1b.quorate.v1.GetRelayRequest\x1a\x1c.quorate.v1.GetRelayResponse\x12Q\n\x0cPutRelayFile\x12\x1f.quorate.v1.PutRelayFileRequest\x1a .quorate.v1.PutRelayFileResponseb\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1cquorate_proto/v1/relay.proto\x12\nquorate.v1\"y\n\x0fPutRelayRequest\x12\x13\n\x0b\x65lection_id\x18\x01 \x01(\x0c\x12\r\n\x05links\x18\x02 \x03(\x0c\x12\r\n\x05\x64raft\x18\x03 \x01(\x0c\x12\x12\n\ndefinition\x18\x04 \x01(\x0c\x12\x0f\n\x07\x61\x63\x63\x65pts\x18\x05 \x01(\x0c\x12\x0e\n\x06\x63losed\x18\x06 \x01(\x08\"\x12\n\x10PutRelayResponse\" \n\x0fGetRelayRequest\x12\r\n\x05token\x18\x01 \x01(\t\"\xb2\x01\n\x10GetRelayResponse\x12\x0f\n\x07trustee\x18\x01 \x01(\r\x12\r\n\x05\x64raft\x18\x02 \x01(\x0c\x12\x12\n\ndefinition\x18\x03 \x01(\x0c\x12\x0f\n\x07\x61\x63\x63\x65pts\x18\x04 \x01(\x0c\x12&\n\x05\x66iles\x18\x05 \x03(\x0b\x32\x17.quorate.v1.RelayedFile\x12\r\n\x05links\x18\x06 \x03(\x0c\x12\x0e\n\x06\x63losed\x18\x07 \x01(\x08\x12\x12\n\nread_token\x18\x08 \x01(\x0c\"=\n\x0bRelayedFile\x12\x0f\n\x07trustee\x18\x01 \x01(\r\x12\x0c\n\x04name\x18\x02 \x01(\t\x12\x0f\n\x07\x63ontent\x18\x03 \x01(\x0c\"5\n\x13PutRelayFileRequest\x12\r\n\x05token\x18\x01 \x01(\t\x12\x0f\n\x07\x63ontent\x18\x02 \x01(\x0c\"(\n\x14PutRelayFileResponse\x12\x10\n\x08\x63onflict\x18\x01 \x01(\x08\x32\xef\x01\n\x0cRelayService\x12\x45\n\x08PutRelay\x12\x1b.quorate.v1.PutRelayRequest\x1a\x1c.quorate.v1.PutRelayResponse\x12\x45\n\x08GetRelay\x12\x1b.quorate.v1.GetRelayRequest\x1a\x1c.quorate.v1.GetRelayResponse\x12Q\n\x0cPutRelayFile\x12\x1f.quorate.v1.PutRelayFileRequest\x1a .quorate.v1.PutRelayFileResponseb\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
@@ -38,13 +38,13 @@ if not _descriptor._USE_C_DESCRIPTORS:
   _globals['_GETRELAYREQUEST']._serialized_start=187
   _globals['_GETRELAYREQUEST']._serialized_end=219
   _globals['_GETRELAYRESPONSE']._serialized_start=222
-  _globals['_GETRELAYRESPONSE']._serialized_end=380
-  _globals['_RELAYEDFILE']._serialized_start=382
-  _globals['_RELAYEDFILE']._serialized_end=443
-  _globals['_PUTRELAYFILEREQUEST']._serialized_start=445
-  _globals['_PUTRELAYFILEREQUEST']._serialized_end=498
-  _globals['_PUTRELAYFILERESPONSE']._serialized_start=500
-  _globals['_PUTRELAYFILERESPONSE']._serialized_end=540
-  _globals['_RELAYSERVICE']._serialized_start=543
-  _globals['_RELAYSERVICE']._serialized_end=782
+  _globals['_GETRELAYRESPONSE']._serialized_end=400
+  _globals['_RELAYEDFILE']._serialized_start=402
+  _globals['_RELAYEDFILE']._serialized_end=463
+  _globals['_PUTRELAYFILEREQUEST']._serialized_start=465
+  _globals['_PUTRELAYFILEREQUEST']._serialized_end=518
+  _globals['_PUTRELAYFILERESPONSE']._serialized_start=520
+  _globals['_PUTRELAYFILERESPONSE']._serialized_end=560
+  _globals['_RELAYSERVICE']._serialized_start=563
+  _globals['_RELAYSERVICE']._serialized_end=802
 # @@protoc_insertion_point(module_scope)

@@ -109,12 +109,15 @@ class GetRelayResponse(_message.Message):
     FILES_FIELD_NUMBER: _builtins.int
     LINKS_FIELD_NUMBER: _builtins.int
     CLOSED_FIELD_NUMBER: _builtins.int
+    READ_TOKEN_FIELD_NUMBER: _builtins.int
     trustee: _builtins.int
     """whose token it is, from 1"""
     draft: _builtins.bytes
     definition: _builtins.bytes
     accepts: _builtins.bytes
     closed: _builtins.bool
+    read_token: _builtins.bytes
+    """of the election once it is announced, or of the meeting; see AuthService.GetReadToken"""
     @_builtins.property
     def files(self) -> _containers.RepeatedCompositeFieldContainer[Global___RelayedFile]: ...
     @_builtins.property
@@ -129,10 +132,11 @@ class GetRelayResponse(_message.Message):
         files: _abc.Iterable[Global___RelayedFile] | None = ...,
         links: _abc.Iterable[_builtins.bytes] | None = ...,
         closed: _builtins.bool = ...,
+        read_token: _builtins.bytes = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["accepts", b"accepts", "closed", b"closed", "definition", b"definition", "draft", b"draft", "files", b"files", "links", b"links", "trustee", b"trustee"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["accepts", b"accepts", "closed", b"closed", "definition", b"definition", "draft", b"draft", "files", b"files", "links", b"links", "read_token", b"read_token", "trustee", b"trustee"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

@@ -106,7 +106,13 @@ class _PutRollBatchOutcomeEnumTypeWrapper(_enum_type_wrapper._EnumTypeWrapper[_P
     PUT_ROLL_BATCH_OUTCOME_ROLL_FROZEN: _PutRollBatchOutcome.ValueType  # 17
     """The roll is frozen for a sealed election: `refused_because` says until when."""
     PUT_ROLL_BATCH_OUTCOME_HAS_CAST: _PutRollBatchOutcome.ValueType  # 18
-    """The voter has cast a sealed ballot, so their keys stay until the board is attested."""
+    """The voter has cast a sealed ballot, so their keys stay until the board is attested.
+    In an electorate: the entry has a ballot, plain or sealed.
+    """
+    PUT_ROLL_BATCH_OUTCOME_TOO_MANY_LATECOMERS: _PutRollBatchOutcome.ValueType  # 19
+    """the election's definition allows no more"""
+    PUT_ROLL_BATCH_OUTCOME_ELECTION_OVER: _PutRollBatchOutcome.ValueType  # 20
+    """the electorate's election or meeting has ended"""
 
 class PutRollBatchOutcome(_PutRollBatchOutcome, metaclass=_PutRollBatchOutcomeEnumTypeWrapper):
     """In the order of checking."""
@@ -135,7 +141,13 @@ PUT_ROLL_BATCH_OUTCOME_ROLL_FULL: PutRollBatchOutcome.ValueType  # 16
 PUT_ROLL_BATCH_OUTCOME_ROLL_FROZEN: PutRollBatchOutcome.ValueType  # 17
 """The roll is frozen for a sealed election: `refused_because` says until when."""
 PUT_ROLL_BATCH_OUTCOME_HAS_CAST: PutRollBatchOutcome.ValueType  # 18
-"""The voter has cast a sealed ballot, so their keys stay until the board is attested."""
+"""The voter has cast a sealed ballot, so their keys stay until the board is attested.
+In an electorate: the entry has a ballot, plain or sealed.
+"""
+PUT_ROLL_BATCH_OUTCOME_TOO_MANY_LATECOMERS: PutRollBatchOutcome.ValueType  # 19
+"""the election's definition allows no more"""
+PUT_ROLL_BATCH_OUTCOME_ELECTION_OVER: PutRollBatchOutcome.ValueType  # 20
+"""the electorate's election or meeting has ended"""
 Global___PutRollBatchOutcome: _TypeAlias = PutRollBatchOutcome  # noqa: Y015
 
 @_typing.final
@@ -153,6 +165,8 @@ class Voter(_message.Message):
     DISPLAY_NAME_FIELD_NUMBER: _builtins.int
     HAS_CODE_LOOKUP_FIELD_NUMBER: _builtins.int
     CODE_CHECK_FIELD_NUMBER: _builtins.int
+    SALT_FIELD_NUMBER: _builtins.int
+    DISPUTED_IN_FIELD_NUMBER: _builtins.int
     name: _builtins.str
     """the login id, which never changes"""
     group: _builtins.str
@@ -174,6 +188,14 @@ class Voter(_message.Message):
     """the voter's code is enough to log in"""
     code_check: _builtins.bytes
     """a short hash of that lookup key, by which a registrar recognises the code"""
+    salt: _builtins.bytes
+    """These two are set only in an electorate.
+    of the entry's name hash
+    """
+    @_builtins.property
+    def disputed_in(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]:
+        """the elections in which the entry's ballot is disputed"""
+
     def __init__(
         self,
         *,
@@ -188,10 +210,12 @@ class Voter(_message.Message):
         display_name: _builtins.str = ...,
         has_code_lookup: _builtins.bool = ...,
         code_check: _builtins.bytes = ...,
+        salt: _builtins.bytes = ...,
+        disputed_in: _abc.Iterable[_builtins.str] | None = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["ballot_key", b"ballot_key", "code_check", b"code_check", "display_name", b"display_name", "group", b"group", "has_code_lookup", b"has_code_lookup", "key_pairs", b"key_pairs", "name", b"name", "number", b"number", "own_keys", b"own_keys", "public_key", b"public_key", "weight", b"weight"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["ballot_key", b"ballot_key", "code_check", b"code_check", "display_name", b"display_name", "disputed_in", b"disputed_in", "group", b"group", "has_code_lookup", b"has_code_lookup", "key_pairs", b"key_pairs", "name", b"name", "number", b"number", "own_keys", b"own_keys", "public_key", b"public_key", "salt", b"salt", "weight", b"weight"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -351,23 +375,31 @@ class ListVotersRequest(_message.Message):
     VOTED_IN_FIELD_NUMBER: _builtins.int
     EXCLUDED_FROM_FIELD_NUMBER: _builtins.int
     NUMBERS_FIELD_NUMBER: _builtins.int
+    ELECTORATE_FIELD_NUMBER: _builtins.int
+    NAMES_FIELD_NUMBER: _builtins.int
     page_size: _builtins.int
     """1 to 1000; 0 means 100. A page may have fewer, even none: go on until there is no next one."""
     page_token: _builtins.str
     """next_page_token of the previous page, or empty."""
     voted_in: _builtins.str
-    """The name of a plain election: list only the voters who have voted in it. PERMISSION_DENIED without the
-    registrar's certificate. It has no effect for a sealed or unknown election, or on a node before 0.3.0.
+    """The name of an election: list only the voters who have voted in it. PERMISSION_DENIED without the registrar's
+    certificate. It has no effect for an unknown election, a sealed one without `officers_see_voters`, or on a node
+    before 0.3.0.
     """
     excluded_from: _builtins.str
     """The name of an election: list only the voters for whom `MyElection.excluded` is set. It has no effect
     together with `voted_in`, or on a node before 0.4.0.
     """
+    electorate: _builtins.bytes
     @_builtins.property
     def numbers(self) -> _containers.RepeatedScalarFieldContainer[_builtins.int]:
         """At most 1,000 numbers on the signed roll: consider only these voters, on one page. A node whose
         GetRollHeadResponse has no `checksum` ignores it.
         """
+
+    @_builtins.property
+    def names(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]:
+        """with `electorate`: like `numbers`, by login id"""
 
     def __init__(
         self,
@@ -377,10 +409,12 @@ class ListVotersRequest(_message.Message):
         voted_in: _builtins.str = ...,
         excluded_from: _builtins.str = ...,
         numbers: _abc.Iterable[_builtins.int] | None = ...,
+        electorate: _builtins.bytes = ...,
+        names: _abc.Iterable[_builtins.str] | None = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["excluded_from", b"excluded_from", "numbers", b"numbers", "page_size", b"page_size", "page_token", b"page_token", "voted_in", b"voted_in"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["electorate", b"electorate", "excluded_from", b"excluded_from", "names", b"names", "numbers", b"numbers", "page_size", b"page_size", "page_token", b"page_token", "voted_in", b"voted_in"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -424,12 +458,16 @@ Global___ListVotersResponse: _TypeAlias = ListVotersResponse  # noqa: Y015
 class GetRollHeadRequest(_message.Message):
     DESCRIPTOR: _descriptor.Descriptor
 
+    ELECTORATE_FIELD_NUMBER: _builtins.int
+    electorate: _builtins.bytes
     def __init__(
         self,
+        *,
+        electorate: _builtins.bytes = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["electorate", b"electorate"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -499,6 +537,8 @@ class PutRollBatchRequest(_message.Message):
     CERTIFICATE_FIELD_NUMBER: _builtins.int
     CLUSTER_FIELD_NUMBER: _builtins.int
     OFFICER_FIELD_NUMBER: _builtins.int
+    ELECTORATE_FIELD_NUMBER: _builtins.int
+    DETAILS_FIELD_NUMBER: _builtins.int
     request_id: _builtins.bytes
     """16 to 64 bytes, for the nodes' logs; what makes a batch the same is what is signed."""
     seq: _builtins.int
@@ -513,6 +553,10 @@ class PutRollBatchRequest(_message.Message):
     cluster: _builtins.bytes
     officer: _builtins.str
     """as in ActRequest, but not signed"""
+    electorate: _builtins.bytes
+    """The first batch creates the electorate. What is signed then begins with "quorate/electorate/1" and a zero byte,
+    `cluster` and this id.
+    """
     @_builtins.property
     def acts(self) -> _containers.RepeatedScalarFieldContainer[_builtins.bytes]:
         """Each in canonical JSON (RFC 8785), at most 1,000 and 200 KiB of them. Bytes are base64url
@@ -527,6 +571,10 @@ class PutRollBatchRequest(_message.Message):
     def names(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]:
         """The login names of the added voters, in the order of their changes."""
 
+    @_builtins.property
+    def details(self) -> _containers.RepeatedCompositeFieldContainer[Global___VoterDetails]:
+        """with `electorate`: of the entries that this batch adds or rekeys"""
+
     def __init__(
         self,
         *,
@@ -538,10 +586,12 @@ class PutRollBatchRequest(_message.Message):
         certificate: _builtins.bytes = ...,
         cluster: _builtins.bytes = ...,
         officer: _builtins.str = ...,
+        electorate: _builtins.bytes = ...,
+        details: _abc.Iterable[Global___VoterDetails] | None = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["acts", b"acts", "certificate", b"certificate", "cluster", b"cluster", "names", b"names", "officer", b"officer", "request_id", b"request_id", "seq", b"seq", "signature", b"signature"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["acts", b"acts", "certificate", b"certificate", "cluster", b"cluster", "details", b"details", "electorate", b"electorate", "names", b"names", "officer", b"officer", "request_id", b"request_id", "seq", b"seq", "signature", b"signature"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -582,6 +632,7 @@ class VoterDetails(_message.Message):
     DISPLAY_NAME_FIELD_NUMBER: _builtins.int
     CODE_LOOKUP_FIELD_NUMBER: _builtins.int
     KEY_PAIRS_FIELD_NUMBER: _builtins.int
+    SALT_FIELD_NUMBER: _builtins.int
     number: _builtins.int
     """skipped if nobody has it"""
     display_name: _builtins.str
@@ -590,6 +641,8 @@ class VoterDetails(_message.Message):
     """16 bytes; empty: unchanged"""
     key_pairs: _builtins.int
     """`code_lookup` is ignored unless this is the voter's current count"""
+    salt: _builtins.bytes
+    """16 bytes, for a new entry of an electorate"""
     def __init__(
         self,
         *,
@@ -597,10 +650,11 @@ class VoterDetails(_message.Message):
         display_name: _builtins.str = ...,
         code_lookup: _builtins.bytes = ...,
         key_pairs: _builtins.int = ...,
+        salt: _builtins.bytes = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["code_lookup", b"code_lookup", "display_name", b"display_name", "key_pairs", b"key_pairs", "number", b"number"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["code_lookup", b"code_lookup", "display_name", b"display_name", "key_pairs", b"key_pairs", "number", b"number", "salt", b"salt"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -648,16 +702,19 @@ class ListRollLogRequest(_message.Message):
     DESCRIPTOR: _descriptor.Descriptor
 
     AFTER_FIELD_NUMBER: _builtins.int
+    ELECTORATE_FIELD_NUMBER: _builtins.int
     after: _builtins.int
     """the number of rows to skip"""
+    electorate: _builtins.bytes
     def __init__(
         self,
         *,
         after: _builtins.int = ...,
+        electorate: _builtins.bytes = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["after", b"after"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["after", b"after", "electorate", b"electorate"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -901,3 +958,69 @@ class Mention(_message.Message):
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
 Global___Mention: _TypeAlias = Mention  # noqa: Y015
+
+@_typing.final
+class ListElectoratesRequest(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    def __init__(
+        self,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___ListElectoratesRequest: _TypeAlias = ListElectoratesRequest  # noqa: Y015
+
+@_typing.final
+class ListElectoratesResponse(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    ELECTORATES_FIELD_NUMBER: _builtins.int
+    @_builtins.property
+    def electorates(self) -> _containers.RepeatedCompositeFieldContainer[Global___ElectorateSummary]:
+        """oldest first"""
+
+    def __init__(
+        self,
+        *,
+        electorates: _abc.Iterable[Global___ElectorateSummary] | None = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["electorates", b"electorates"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___ListElectoratesResponse: _TypeAlias = ListElectoratesResponse  # noqa: Y015
+
+@_typing.final
+class ElectorateSummary(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    ID_FIELD_NUMBER: _builtins.int
+    NAME_FIELD_NUMBER: _builtins.int
+    IS_MEETING_FIELD_NUMBER: _builtins.int
+    ENTRIES_FIELD_NUMBER: _builtins.int
+    id: _builtins.bytes
+    name: _builtins.str
+    """of its election or meeting; empty until that is announced"""
+    is_meeting: _builtins.bool
+    entries: _builtins.int
+    def __init__(
+        self,
+        *,
+        id: _builtins.bytes = ...,
+        name: _builtins.str = ...,
+        is_meeting: _builtins.bool = ...,
+        entries: _builtins.int = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["entries", b"entries", "id", b"id", "is_meeting", b"is_meeting", "name", b"name"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___ElectorateSummary: _TypeAlias = ElectorateSummary  # noqa: Y015

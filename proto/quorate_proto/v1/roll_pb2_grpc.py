@@ -27,6 +27,9 @@ if _version_not_supported:
 
 class RollServiceStub:
     """PERMISSION_DENIED without the registrar's certificate (operators may list), except in lab mode.
+
+    An electorate is the signed roll of one election or meeting (docs/internals/electorates.md). A request with
+    `electorate` is about that one, and an unknown id is an empty one. Electorates need data format 6.
     """
 
     def __init__(self, channel):
@@ -80,10 +83,18 @@ class RollServiceStub:
                 request_serializer=quorate__proto_dot_v1_dot_roll__pb2.PlanErasureRequest.SerializeToString,
                 response_deserializer=quorate__proto_dot_v1_dot_roll__pb2.PlanErasureResponse.FromString,
                 _registered_method=True)
+        self.ListElectorates = channel.unary_unary(
+                '/quorate.v1.RollService/ListElectorates',
+                request_serializer=quorate__proto_dot_v1_dot_roll__pb2.ListElectoratesRequest.SerializeToString,
+                response_deserializer=quorate__proto_dot_v1_dot_roll__pb2.ListElectoratesResponse.FromString,
+                _registered_method=True)
 
 
 class RollServiceServicer:
     """PERMISSION_DENIED without the registrar's certificate (operators may list), except in lab mode.
+
+    An electorate is the signed roll of one election or meeting (docs/internals/electorates.md). A request with
+    `electorate` is about that one, and an unknown id is an empty one. Electorates need data format 6.
     """
 
     def RegisterVoter(self, request, context):
@@ -151,6 +162,13 @@ class RollServiceServicer:
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def ListElectorates(self, request, context):
+        """Lists the electorates that can still change: those of elections and meetings that are not announced or not over.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
 
 def add_RollServiceServicer_to_server(servicer, server):
     rpc_method_handlers = {
@@ -199,6 +217,11 @@ def add_RollServiceServicer_to_server(servicer, server):
                     request_deserializer=quorate__proto_dot_v1_dot_roll__pb2.PlanErasureRequest.FromString,
                     response_serializer=quorate__proto_dot_v1_dot_roll__pb2.PlanErasureResponse.SerializeToString,
             ),
+            'ListElectorates': grpc.unary_unary_rpc_method_handler(
+                    servicer.ListElectorates,
+                    request_deserializer=quorate__proto_dot_v1_dot_roll__pb2.ListElectoratesRequest.FromString,
+                    response_serializer=quorate__proto_dot_v1_dot_roll__pb2.ListElectoratesResponse.SerializeToString,
+            ),
     }
     generic_handler = grpc.method_handlers_generic_handler(
             'quorate.v1.RollService', rpc_method_handlers)
@@ -209,6 +232,9 @@ def add_RollServiceServicer_to_server(servicer, server):
  # This class is part of an EXPERIMENTAL API.
 class RollService:
     """PERMISSION_DENIED without the registrar's certificate (operators may list), except in lab mode.
+
+    An electorate is the signed roll of one election or meeting (docs/internals/electorates.md). A request with
+    `electorate` is about that one, and an unknown id is an empty one. Electorates need data format 6.
     """
 
     @staticmethod
@@ -444,6 +470,33 @@ class RollService:
             '/quorate.v1.RollService/PlanErasure',
             quorate__proto_dot_v1_dot_roll__pb2.PlanErasureRequest.SerializeToString,
             quorate__proto_dot_v1_dot_roll__pb2.PlanErasureResponse.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)
+
+    @staticmethod
+    def ListElectorates(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(
+            request,
+            target,
+            '/quorate.v1.RollService/ListElectorates',
+            quorate__proto_dot_v1_dot_roll__pb2.ListElectoratesRequest.SerializeToString,
+            quorate__proto_dot_v1_dot_roll__pb2.ListElectoratesResponse.FromString,
             options,
             channel_credentials,
             insecure,

@@ -27,7 +27,11 @@ GRPC_GENERATED_VERSION: str
 GRPC_VERSION: str
 
 class RollServiceStub:
-    """PERMISSION_DENIED without the registrar's certificate (operators may list), except in lab mode."""
+    """PERMISSION_DENIED without the registrar's certificate (operators may list), except in lab mode.
+
+    An electorate is the signed roll of one election or meeting (docs/internals/electorates.md). A request with
+    `electorate` is about that one, and an unknown id is an empty one. Electorates need data format 6.
+    """
 
     @_typing.overload
     def __new__(cls, channel: _grpc.Channel) -> _Self: ...
@@ -56,10 +60,16 @@ class RollServiceStub:
     """Says what the cluster has of a person, on the roll or removed, and what the action `erase` (see OfficeService)
     would leave. It changes nothing. UNAVAILABLE until the cluster has enabled data format 5.
     """
+    ListElectorates: _grpc.UnaryUnaryMultiCallable[_roll_pb2.ListElectoratesRequest, _roll_pb2.ListElectoratesResponse]
+    """Lists the electorates that can still change: those of elections and meetings that are not announced or not over."""
 
 @_typing.type_check_only
 class RollServiceAsyncStub(RollServiceStub):
-    """PERMISSION_DENIED without the registrar's certificate (operators may list), except in lab mode."""
+    """PERMISSION_DENIED without the registrar's certificate (operators may list), except in lab mode.
+
+    An electorate is the signed roll of one election or meeting (docs/internals/electorates.md). A request with
+    `electorate` is about that one, and an unknown id is an empty one. Electorates need data format 6.
+    """
 
     def __init__(self, channel: _aio.Channel) -> None: ...
     RegisterVoter: _aio.UnaryUnaryMultiCallable[_roll_pb2.RegisterVoterRequest, _roll_pb2.RegisterVoterResponse]  # type: ignore[assignment]
@@ -85,9 +95,15 @@ class RollServiceAsyncStub(RollServiceStub):
     """Says what the cluster has of a person, on the roll or removed, and what the action `erase` (see OfficeService)
     would leave. It changes nothing. UNAVAILABLE until the cluster has enabled data format 5.
     """
+    ListElectorates: _aio.UnaryUnaryMultiCallable[_roll_pb2.ListElectoratesRequest, _roll_pb2.ListElectoratesResponse]  # type: ignore[assignment]
+    """Lists the electorates that can still change: those of elections and meetings that are not announced or not over."""
 
 class RollServiceServicer(metaclass=_abc_1.ABCMeta):
-    """PERMISSION_DENIED without the registrar's certificate (operators may list), except in lab mode."""
+    """PERMISSION_DENIED without the registrar's certificate (operators may list), except in lab mode.
+
+    An electorate is the signed roll of one election or meeting (docs/internals/electorates.md). A request with
+    `electorate` is about that one, and an unknown id is an empty one. Electorates need data format 6.
+    """
 
     @_abc_1.abstractmethod
     def RegisterVoter(
@@ -165,5 +181,13 @@ class RollServiceServicer(metaclass=_abc_1.ABCMeta):
         """Says what the cluster has of a person, on the roll or removed, and what the action `erase` (see OfficeService)
         would leave. It changes nothing. UNAVAILABLE until the cluster has enabled data format 5.
         """
+
+    @_abc_1.abstractmethod
+    def ListElectorates(
+        self,
+        request: _roll_pb2.ListElectoratesRequest,
+        context: _ServicerContext,
+    ) -> _typing.Union[_roll_pb2.ListElectoratesResponse, _abc.Awaitable[_roll_pb2.ListElectoratesResponse]]:
+        """Lists the electorates that can still change: those of elections and meetings that are not announced or not over."""
 
 def add_RollServiceServicer_to_server(servicer: RollServiceServicer, server: _typing.Union[_grpc.Server, _aio.Server]) -> None: ...

@@ -7,6 +7,7 @@ auditors.
 Rule 3: its hash E is on every letter, as a fingerprint. A client encrypts a ballot for no other E.
 Rule 4: all ballots are padded to one length, so that the length reveals nothing.
 Rule 5: in a meeting's vote, the entitled set says who may cast, and `groups` who is a member.
+Rule 6: with `codes`, it has its own electorate, or its meeting's. `roll` is then the head of that.
 """
 
 from base64 import b32decode, b32encode
@@ -17,6 +18,7 @@ from dataclasses import dataclass, field, replace
 from quorate_common.data_format import DataFormat
 from quorate_counting import Question, QuestionError
 from quorate_counting.decision import needs_meeting
+from quorate_counting.definition import ELECTION_CODES, LASTING_CODES, MAX_LATECOMERS
 from quorate_counting.definition import Definition as PlainDefinition
 from quorate_counting.questions import MAX_TEXT_BYTES
 from quorate_proto.signing.ed25519 import is_of_small_order
@@ -60,7 +62,7 @@ RULES_VERSION = 3
 Its outcome states the electorate.
 """
 WEIGHTS_VERSION = 4
-"""The version with `by_heads`, and with meetings' votes that count every ballot."""
+"""The version with electorates, `by_heads`, and meetings' votes that count every ballot."""
 OFFICER = "officer"
 """The only value of `key_holder`."""
 MAX_TITLE_BYTES, MAX_NAME_BYTES = 1000, 256
@@ -155,6 +157,13 @@ class Definition:
     meeting: MeetingVote | None = None
     by_heads: bool = False
     """Whether every ballot has weight 1, whatever the roll says. A meeting has its own flag."""
+    codes: str = ""
+    """The kind of codes, if it has an electorate. `late_roll` and `reissues` are then unused."""
+    latecomers: int = 0
+    """How many entries may be added to the electorate."""
+    audience: bytes = b""
+    """The hash of the read token if it is for members only, or else empty."""
+    officers_see_voters: bool = False
     version: int = field(init=False, compare=False)
     """The oldest version that can express it."""
     written: bytes = field(init=False, repr=False, compare=False)
@@ -168,7 +177,7 @@ class Definition:
         has_new_field = self.description or self.close_by_hand or self.key_holder or self.meeting
         if has_new_field or any(question.version > 1 for question in self.questions):
             version = RULES_VERSION
-        if self.by_heads or (self.meeting and self.small == "accept"):
+        if self.codes or self.by_heads or (self.meeting and self.small == "accept"):
             version = WEIGHTS_VERSION
         object.__setattr__(self, "version", version)
         object.__setattr__(self, "written", to_json(self._as_json()))
@@ -181,6 +190,13 @@ class Definition:
         if definition.written != written:
             raise MemberError("definition.questions", "are not in canonical form")
         return definition
+
+    @property
+    def electorate_id(self) -> bytes:
+        """The id of its electorate, or empty if the cluster's roll says who may vote."""
+        if not self.codes:
+            return b""
+        return self.meeting.entitled.meeting_id if self.meeting else self.election_id
 
     @property
     def majority(self) -> int:
@@ -220,7 +236,6 @@ class Definition:
             "election": to_base64(self.election_id),
             "ends": self.ends_us,
             "groups": list(self.groups),
-            "late_roll": self.late_roll,
             "min_cast": self.min_cast,
             "min_class": self.min_class,
             "nodes": [node_json(each) for each in self.nodes],
@@ -228,8 +243,6 @@ class Definition:
             "opens": self.opens_us,
             "padded": self.padded,
             "questions": [question.as_json() for question in self.questions],
-            "reissues": self.reissues,
-            "roll": {"count": self.roll.count, "root": to_base64(self.roll.root)},
             "salt": to_base64(self.salt),
             "small": self.small,
             "suite": SUITE,
@@ -238,6 +251,7 @@ class Definition:
             "version": self.version,
             "wait_board": self.wait_board_s,
             "wait_last": self.wait_last_s,
+            **self._voters_json(),
         }
         if self.other_cas:
             members["other_cas"] = list(map(to_base64, self.other_cas))
@@ -252,6 +266,16 @@ class Definition:
         if self.meeting:
             members["meeting"] = self.meeting.as_json()
         return members | ({"page": to_base64(self.page)} if self.page else {})
+
+    def _voters_json(self) -> dict[str, object]:
+        head = {"count": self.roll.count, "root": to_base64(self.roll.root)}
+        if not self.codes:
+            return {"late_roll": self.late_roll, "reissues": self.reissues, "roll": head}
+        fields: dict[str, object] = {"codes": self.codes, "electorate": head}
+        fields["latecomers"] = self.latecomers
+        if self.audience:
+            fields["audience"] = to_base64(self.audience)
+        return fields | ({"officers_see_voters": True} if self.officers_see_voters else {})
 
 
 def format_fingerprint(e: bytes) -> str:
@@ -310,32 +334,39 @@ def _read(members: FieldReader) -> Definition:
     has_key_holder = members.has("key_holder")
     if has_key_holder and members.text("key_holder") != OFFICER:
         raise members.error("key_holder", f'must be "{OFFICER}", or missing')
+    codes = members.text("codes") if members.has("codes") else ""
+    if codes not in ("", ELECTION_CODES, LASTING_CODES):
+        raise members.error("codes", f'must be "{ELECTION_CODES}" or "{LASTING_CODES}"')
     definition = Definition(
+        audience=members.data("audience", HASH_BYTES) if codes and members.has("audience") else b"",
         auditors=members.each("auditors", lambda each: _signer(each, "key"), 0, MAX_AUDITORS),
         by_heads=_is_set(members, "by_heads"),
         ca=members.data("ca", HASH_BYTES),
         classes=members.each("classes", _class, 1, MAX_CLASSES),
         close_by_hand=_is_set(members, "close_by_hand"),
         cluster=members.data("cluster", ID_BYTES),
+        codes=codes,
         complaints_s=members.integer("complaints"),
         description=members.text("description", MAX_TEXT_BYTES, least=1) if has_description else "",
         election_id=members.data("election", ID_BYTES),
         ends_us=members.integer("ends", 1),
         groups=tuple(_text(each, members) for each in members.array("groups", 1, MAX_GROUPS)),
         key_holder=OFFICER if has_key_holder else "",
-        late_roll=members.flag("late_roll"),
+        late_roll=not codes and members.flag("late_roll"),
+        latecomers=members.integer("latecomers", 0, MAX_LATECOMERS) if codes else 0,
         meeting=members.inner("meeting", MeetingVote.read) if members.has("meeting") else None,
         min_cast=members.integer("min_cast", 1),
         min_class=members.integer("min_class", 1),
         nodes=members.each("nodes", read_node, 1, MAX_NODES),
+        officers_see_voters=bool(codes) and _is_set(members, "officers_see_voters"),
         opening_days=members.integer("opening_days"),
         opens_us=members.integer("opens"),
         other_cas=tuple(FieldReader({"other_cas": each}).data("other_cas") for each in others),
         padded=members.integer("padded", PADDED_STEP, MAX_PADDED),
         page=members.data("page", HASH_BYTES) if members.has("page") else b"",
         questions=_questions(members),
-        reissues=members.integer("reissues"),
-        roll=members.inner("roll", read_head),
+        reissues=0 if codes else members.integer("reissues"),
+        roll=members.inner("electorate" if codes else "roll", read_head),
         salt=members.data("salt", ID_BYTES),
         small=members.text("small"),
         title=members.text("title", MAX_TITLE_BYTES, least=1),
@@ -413,6 +444,7 @@ def _inconsistencies(definition: Definition) -> Iterator[tuple[str, str]]:
         yield "classes", f"a weight has fewer than {d.min_class} holders (min_class)"
     if d.by_heads and (d.meeting or weights != [1] or needs_weights(d.questions)):
         yield "by_heads", "is only for an election that uses no weights, outside a meeting"
+    yield from _electorate_inconsistencies(d)
     if list(d.groups) != sorted(set(d.groups)):
         yield "groups", "must ascend, none of them twice"
     if d.opens_us >= d.ends_us:
@@ -427,6 +459,17 @@ def _inconsistencies(definition: Definition) -> Iterator[tuple[str, str]]:
         yield "padded", f"a ballot may have {max_ballot_bytes(d.questions)} bytes"
     yield from _duplicates(d)
     yield from _meeting_inconsistencies(d)
+
+
+def _electorate_inconsistencies(d: Definition) -> Iterator[tuple[str, str]]:
+    if not d.codes:
+        return
+    if d.by_heads:
+        yield "by_heads", "is not for an election with an electorate, whose weights are 1 instead"
+    if d.meeting and d.latecomers:
+        yield "latecomers", "must be 0 in a meeting"
+    if not (d.meeting or needs_weights(d.questions)) and any(of.weight != 1 for of in d.classes):
+        yield "classes", "must have only the weight 1: no question uses weights"
 
 
 def _meeting_inconsistencies(d: Definition) -> Iterator[tuple[str, str]]:

@@ -8,6 +8,7 @@ from dataclasses import dataclass
 
 from quorate_common.files.reading import MIB
 from quorate_proto.signing.ed25519 import SIGNATURE_BYTES, is_signed
+from quorate_proto.signing.electorate import READ_TOKEN_BYTES
 from quorate_proto.signing.encoding import FieldReader, MemberError, from_json, to_base64, to_json
 from quorate_record.crypto.onion import SEED_BYTES, SealedBallot, seal_ballot
 from quorate_record.formats import signed_messages
@@ -34,6 +35,8 @@ class BallotFile:
     seed: bytes
     signature: bytes
     receipt: Receipt | None = None
+    read_token: bytes = b""
+    """For fetching the record, if the election is for members only."""
 
     def sealed(self) -> SealedBallot:
         """Return the ballot in all its layers: always the same bytes."""
@@ -55,6 +58,8 @@ class BallotFile:
         }
         if self.receipt is not None:
             members["receipt"] = self.receipt.as_json()
+        if self.read_token:
+            members["read_token"] = to_base64(self.read_token)
         return to_json(members)
 
     @classmethod
@@ -75,6 +80,9 @@ def _read(members: FieldReader) -> BallotFile:
         seed=members.data("seed", SEED_BYTES),
         signature=members.data("signature", SIGNATURE_BYTES),
         receipt=members.inner("receipt", Receipt.read) if members.has("receipt") else None,
+        read_token=members.data("read_token", READ_TOKEN_BYTES)
+        if members.has("read_token")
+        else b"",
     )
     cast_bytes = members.data("ballot")
     if found.sealed().cast != cast_bytes:

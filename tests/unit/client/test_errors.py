@@ -109,6 +109,7 @@ def test_the_public_names_are_these() -> None:
         "load_private_key",
         "load_public_key",
         "new_request_id",
+        "reading_with",
     ]
     assert all(hasattr(quorate_client, name) for name in quorate_client.__all__)
 

@@ -58,7 +58,7 @@ def test_every_option_can_be_set() -> None:
         ({"opens": 5}, "opens", "before the end"),
         ({"revote": 1}, "revote", "true or false"),
         ({"turnout": []}, "turnout", "everyone"),
-        ({"version": 3}, "version", "must be 1 or 2"),
+        ({"version": 4}, "version", "must be 1, 2 or 3"),
         ({"colour": "red"}, "colour", "is none of"),
     ],
 )

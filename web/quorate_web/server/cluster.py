@@ -90,11 +90,15 @@ class ClusterClient(AsyncClient, LoginApi, SealedRelayApi, ElectionFeedApi):
             if profile is self._profile:
                 await asyncio.sleep(FEED_RETRY_S)
 
-    async def get_roll_head(self, *, cached: bool = True) -> GetRollHeadResponse:
+    async def get_roll_head(
+        self, *, electorate: bytes = b"", cached: bool = True
+    ) -> GetRollHeadResponse:
         """Return the roll's head. Logins need only its `cluster`, which stays the same for ever.
 
         With `cached`, an answer is used until `feed_version` changes.
         """
+        if electorate:
+            return await super().get_roll_head(electorate=electorate)
         version = self.feed_version
         if cached and self._roll_head is not None and self._roll_head[0] == version:
             return self._roll_head[1]
@@ -114,7 +118,8 @@ class ClusterClient(AsyncClient, LoginApi, SealedRelayApi, ElectionFeedApi):
             message = login_message(issued.authority, key.name, issued.challenge)
         except ValueError as error:
             raise NotDone(f"a node sent an invalid login challenge ({error})") from None
-        return key, await self.log_in_signed(key.name, issued, key.key.sign(message))
+        signature = key.key.sign(message)
+        return key, await self.log_in_signed(key.name, issued, signature, electorate=key.electorate)
 
     @property
     def profile(self) -> Profile:

@@ -1,0 +1,85 @@
+"""Officers' calls on electorates, and the signed actions that correct a running election."""
+
+from collections.abc import Iterable, Sequence
+
+from quorate_client import validation
+from quorate_client.api.base import Listing
+from quorate_client.api.decisions import DecisionsApi
+from quorate_client.api.roll import RollApi
+from quorate_client.models import ActionResult
+from quorate_common.data_format import DataFormat
+from quorate_proto.signing.encoding import to_base64
+from quorate_proto.v1 import roll_pb2
+from quorate_proto.v1.roll_pb2 import ElectorateSummary, Voter
+from quorate_proto.v1.roll_pb2_grpc import RollServiceStub
+
+
+class ElectorateApi(RollApi, DecisionsApi):
+    """An electorate is the signed roll of one election or meeting. `change_roll` writes it."""
+
+    def list_entries(
+        self, electorate: bytes, *, names: Iterable[str] | None = None, voted_in: str = ""
+    ) -> Listing[Voter]:
+        """Return an electorate's entries by login id, without voting cards (any officer).
+
+        With `names`, at most 1,000, return only theirs. With the name of an election as `voted_in`,
+        return only those with a ballot in it, or none if the nodes do not tell (registrar).
+        """
+        wanted = None if names is None else set(names)
+
+        async def fetch(token: str) -> tuple[Sequence[Voter], str]:
+            if wanted == set():
+                return (), ""
+            request = roll_pb2.ListVotersRequest(
+                electorate=electorate,
+                names=wanted,
+                voted_in=voted_in,
+                page_size=1000,
+                page_token=token,
+            )
+            page = await self._query(
+                lambda channel: RollServiceStub(channel).ListVoters, request, as_officer=True
+            )
+            if voted_in and not page.only_voted:
+                return (), ""
+            return page.voters, page.next_page_token
+
+        return Listing(fetch)
+
+    async def list_electorates(self) -> list[ElectorateSummary]:
+        """Return the electorates that can still change, oldest first (any officer)."""
+        if (await self.get_roll_head()).data_format < DataFormat.SEALED_V4:
+            return []
+        answer = await self._query(
+            lambda channel: RollServiceStub(channel).ListElectorates,
+            roll_pb2.ListElectoratesRequest(),
+            as_officer=True,
+        )
+        return list(answer.electorates)
+
+    async def drop_electorate(self, electorate: bytes) -> ActionResult:
+        """Drop an electorate that nothing is announced with (registrar). Its id is free again."""
+        return await self.submit_action("drop-electorate", {"id": to_base64(electorate)})
+
+    async def post_notice(
+        self, election: str, text: str, *, act_id: bytes | None = None
+    ) -> ActionResult:
+        """Put a signed notice on the ballot of a running election, for good (registrar)."""
+        fields = {"text": validation.text(text, "text")}
+        return await self._act_on("notice", election, fields, act_id, DataFormat.SEALED_V4)
+
+    async def record_dispute(
+        self, election: str, number: int, *, act_id: bytes | None = None
+    ) -> ActionResult:
+        """Record that the member with this entry disowns its ballot (registrar).
+
+        The ballot still counts. Results state how many are disputed.
+        """
+        fields = {"number": number}
+        return await self._act_on("disputed", election, fields, act_id, DataFormat.SEALED_V4)
+
+    async def disclose(self, name: str, *, act_id: bytes | None = None) -> ActionResult:
+        """Make an election, or a meeting with its votes, public for good (registrar)."""
+        await self._check_format(DataFormat.SEALED_V4)
+        fields = {"name": validation.text(name, "name")}
+        return await self.submit_action("disclose", fields, act_id=act_id)
