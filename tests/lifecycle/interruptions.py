@@ -9,6 +9,8 @@ Rule 2. A killed program still unwinds, but every later point raises too. So its
 Rule 3. In a race, one officer runs at a time. Turns change at points, and at a lock that is taken.
 Rule 4. Only commands, forms and the jobs that forms start draw choices. Periodic jobs do not, so a
         seed replays.
+Rule 5. Those jobs take the code list's lock at any time, and a command that only reads then leaves
+        open changes to them. So the reading that is checked waits for that lock.
 """
 
 import asyncio
@@ -36,6 +38,7 @@ _WRITING = os.O_WRONLY | os.O_RDWR
 _TEMPORARY = re.compile(r"\.\w+\.tmp$")
 _running = ContextVar("running", default=(None, False))
 _in_transaction = ContextVar("in_transaction", default=False)
+_awaits_code_list = ContextVar("awaits_code_list", default=False)
 
 
 class KilledError(Exception):
@@ -212,8 +215,20 @@ def _changing(function, verb, is_change=lambda *_, **__: True):
     return at_point
 
 
+@contextmanager
+def awaiting_code_list():
+    """Let the commands in this block wait for the code list's lock (rule 5)."""
+    token = _awaits_code_list.set(True)
+    try:
+        yield
+    finally:
+        _awaits_code_list.reset(token)
+
+
 def _locking(flock):
     def giving_way(descriptor, operation):
+        if _awaits_code_list.get() and _name_of(descriptor) == ".letters.csv.lock":
+            return flock(descriptor, operation & ~fcntl.LOCK_NB)
         while (program := _running.get()[0]) and isinstance(plan := Program.plan, Race):
             try:
                 return flock(descriptor, operation | fcntl.LOCK_NB)
@@ -225,6 +240,10 @@ def _locking(flock):
         return flock(descriptor, operation)
 
     return giving_way
+
+
+def _name_of(descriptor):
+    return Path(f"/proc/self/fd/{descriptor}").readlink().name
 
 
 def _finalizing(finalize):

@@ -11,7 +11,7 @@ from unittest.mock import patch
 
 from lifecycle.clock import SPAN_DAYS, injected_clock
 from lifecycle.installation import Installation, RefusedError, until
-from lifecycle.interruptions import Kill, Race, points, resume_logging
+from lifecycle.interruptions import Kill, Race, awaiting_code_list, points, resume_logging
 from lifecycle.invariants import Invariants
 from lifecycle.model import Club
 from lifecycle.post import Post
@@ -105,7 +105,8 @@ class World(ExitStack):
     def read_roll(self):
         """Return the product's list of members."""
         codes = ["--codes=letters.csv"] * (self.installation.folder / "letters.csv").exists()
-        return self.installation.ask("roll", "list", *codes)["members"]
+        with awaiting_code_list():
+            return self.installation.ask("roll", "list", *codes)["members"]
 
     def read_codes(self):
         """Return the rows of the code list's file, by login id."""
