@@ -1,4 +1,8 @@
-"""Checking the audit-log rows of one sealed election, and the history that follows from them."""
+"""Checking the audit-log rows of one sealed election, and the history that follows from them.
+
+An election with an electorate has a log of its own, which starts with its announcement and holds no
+row about anything else. Only a meeting's vote has earlier rows: those of `is_preamble`.
+"""
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from copy import copy
@@ -8,6 +12,7 @@ from typing import NamedTuple, Protocol, cast
 from quorate_counting.questions import Question
 from quorate_counting.slate import why_cannot_withdraw
 from quorate_proto.signing.ed25519 import is_signed
+from quorate_proto.signing.electorate import MAX_NOTICE_BYTES, MAX_NOTICES
 from quorate_proto.signing.encoding import FieldReader, digest, to_base64, to_json
 from quorate_record.action_types import BEFORE_ANNOUNCEMENT, read_casting_vote, read_withdrawal
 from quorate_record.formats import signed_messages
@@ -60,6 +65,11 @@ class ElectionHistory:
     cluster_rows: set[bytes] = field(default_factory=set[bytes])
     """Hashes of the cluster's own rows."""
     pages: list[bytes] = field(default_factory=list[bytes])
+    notices: list[Action] = field(default_factory=list[Action])
+    disputed: list[int] = field(default_factory=list[int])
+    """The numbers of the entries whose members disown their ballots."""
+    extensions: list[int] = field(default_factory=list[int])
+    """Each later end that was set."""
     withdrawn: Mapping[str, tuple[int, ...]] = field(default_factory=dict[str, tuple[int, ...]])
     """The candidates who withdrew, by question id. Replaced, never changed, as is the next."""
     casting_votes: Mapping[str, bool] = field(default_factory=dict[str, bool])
@@ -96,6 +106,18 @@ def cluster_row_hash(what: str, payload: bytes) -> bytes:
     return digest(what.encode() + b"\0" + payload)
 
 
+def is_preamble(definition: Definition, row: Action) -> bool:
+    """Return whether a row may precede the announcement in the log of a meeting's vote."""
+    if definition.meeting is None or not row.signature:
+        return False
+    if row.what == "meeting":  # it has no id; `audit.meeting` follows its hash to the terms
+        return True
+    is_own = row.payload.get("meeting") == to_base64(definition.meeting.entitled.meeting_id)
+    if row.what == "meeting-open":
+        return is_own and row.payload.get("vote") == definition.title
+    return is_own and row.what in ("meeting-proxy", "meeting-revoke")
+
+
 class Signers(Protocol):
     """Verifies officers' signatures."""
 
@@ -109,7 +131,8 @@ class ActionAuditor:
 
     Nodes use it to refuse invalid rows, and auditors to find them. `steps` are the hashes of the
     complete steps, from step 0, and may grow. `cast` returns the board's ballot for a ballot key:
-    empty if the voter has not voted, None if it is no voter's current key.
+    empty if it has none, None if it is no voter's current key. In an electorate, a key that was
+    replaced still counts as a voter's. The caller checks that a disputed entry has a ballot.
     """
 
     def __init__(
@@ -129,6 +152,8 @@ class ActionAuditor:
             "announce": self._announce,
             "extend": self._extend,
             "withdraw-candidate": self._withdraw_candidate,
+            "notice": self._notice,
+            "disputed": self._disputed,
             "close-early": self._close_early,
             "close": self._close,
             "restored": self._restored,
@@ -193,6 +218,10 @@ class ActionAuditor:
                 yield "is not signed by an officer of this cluster"
         if self._is_about_election(row):
             yield from self._check_election_row(row)
+        elif self._definition.codes and (
+            self.history.announced or not is_preamble(self._definition, row)
+        ):
+            yield "does not belong in the log of this election"
 
     def _is_about_election(self, row: Action) -> bool:
         if row.what in BEFORE_ANNOUNCEMENT:
@@ -204,6 +233,8 @@ class ActionAuditor:
         if handler is None:
             yield "is not an action on a sealed election"
             return
+        if self._definition.codes and not self.history.announced and row.what != "announce":
+            yield "comes before the announcement"
         if row.what in CLUSTER_ACTIONS:
             if row.by or row.id or row.signature:
                 yield "is written by the cluster, and cannot be an officer's"
@@ -218,6 +249,8 @@ class ActionAuditor:
 
     def _freeze(self, _: Action, members: FieldReader) -> Iterator[str]:
         members.data("id")
+        if self._definition.codes:
+            yield "freezes the roll for an election that has an electorate"
         if self.history.frozen:
             yield "the roll was frozen for it already"
         if members.inner("roll", read_head) != self._definition.roll:
@@ -234,7 +267,8 @@ class ActionAuditor:
         if self.history.announced:
             yield "was announced already"
         # In a meeting, the announcement itself freezes the roll.
-        if not self._definition.meeting and (not self.history.frozen or self.history.thawed):
+        needs_freeze = not (self._definition.meeting or self._definition.codes)
+        if needs_freeze and (not self.history.frozen or self.history.thawed):
             yield "was announced without a freeze of the roll"
         self.history.announced = row.written
 
@@ -245,6 +279,29 @@ class ActionAuditor:
         if self.history.has_ended(row.at_us):
             yield "moves the end after it has passed"
         self.history.ends_us = ends_us
+        self.history.extensions.append(ends_us)
+
+    def _notice(self, row: Action, members: FieldReader) -> Iterator[str]:
+        members.text("text", MAX_NOTICE_BYTES, least=1)
+        if not self._definition.codes:
+            yield "posts a notice in an election that has no electorate"
+        elif self.history.has_ended(row.at_us) or self.history.final_action is not None:
+            yield "posts a notice after voting has ended"
+        elif len(self.history.notices) >= MAX_NOTICES:
+            yield f"posts more than {MAX_NOTICES} notices"
+        else:
+            self.history.notices.append(row)
+
+    def _disputed(self, _: Action, members: FieldReader) -> Iterator[str]:
+        number = members.integer("number", 1)
+        if not self._definition.codes:
+            yield "records a dispute in an election that has no electorate"
+        elif self.history.final_action is not None:
+            yield "records a dispute after the election was confirmed or annulled"
+        elif number in self.history.disputed:
+            yield f"records a second dispute about number {number}"
+        else:
+            self.history.disputed.append(number)
 
     def _withdraw_candidate(self, row: Action, members: FieldReader) -> Iterator[str]:
         question_id, name = read_withdrawal(members)

@@ -5,7 +5,9 @@ The format is POSIX ustar with mode 0644, owner and group 0 without names, time 
 
 After the table of contents come, each as soon as it exists: `definition.json`, `certificates.json`,
 `announcement.json`, `roll.jsonl`, `board.jsonl`, `board.json`; a list and an account for each layer
-and weight; `outcome.json`, `outcome-signatures.json`, `final.json` and `actions.jsonl`.
+and weight; `outcome.json`, `outcome-signatures.json`, `final.json` and `actions.jsonl`. An election
+with an electorate has `electorate.jsonl` in place of `roll.jsonl`, and after it, if it is a
+meeting's vote, `terms.json`.
 """
 
 import re
@@ -22,6 +24,8 @@ DEFINITION = "definition.json"
 CERTIFICATES = "certificates.json"
 ANNOUNCEMENT = "announcement.json"
 ROLL = "roll.jsonl"
+ELECTORATE = "electorate.jsonl"
+TERMS = "terms.json"
 BOARD_ROWS = "board.jsonl"
 BOARD = "board.json"
 OUTCOME = "outcome.json"
@@ -29,7 +33,17 @@ OUTCOME_SIGNED = "outcome-signatures.json"
 FINAL = "final.json"
 ACTIONS = "actions.jsonl"
 
-_BEFORE = (CONTENTS, DEFINITION, CERTIFICATES, ANNOUNCEMENT, ROLL, BOARD_ROWS, BOARD)
+_BEFORE = (
+    CONTENTS,
+    DEFINITION,
+    CERTIFICATES,
+    ANNOUNCEMENT,
+    ROLL,
+    ELECTORATE,
+    TERMS,
+    BOARD_ROWS,
+    BOARD,
+)
 _AFTER = (OUTCOME, OUTCOME_SIGNED, FINAL, ACTIONS)
 _LAYER = re.compile(r"layer-([1-7])/weight-([1-9]\d{0,15})\.(list|json)")
 
@@ -56,6 +70,11 @@ class Document(ABC):
     @classmethod
     @abstractmethod
     def _parse(cls, members: FieldReader) -> Self: ...
+
+
+def roll_name(*, has_electorate: bool) -> str:
+    """Return the name of the file that says who may vote."""
+    return ELECTORATE if has_electorate else ROLL
 
 
 def list_name(layer: int, weight: int) -> str:

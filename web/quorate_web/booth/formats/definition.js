@@ -18,6 +18,7 @@ import { electionHash } from "./signed_messages.js";
 
 const BASE32 = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
 const PRINTED_BYTES = 20;
+const MAX_LATECOMERS = 100_000;
 const LAYER_OVERHEAD_BYTES = 48; // the ephemeral key and the authentication tag
 
 /** @type {import("./schema.js").Schema<Uint8Array>} */
@@ -35,55 +36,66 @@ const sealingKey = (value, where) => {
 };
 
 const name = text(256, 1);
-const fields = object(
-  {
-    auditors: list(object({ key: signingKey, name }), 0, 100),
-    ca: data(32),
-    classes: list(object({ holders: integer(1), weight: integer(1) }), 1, 1000),
-    cluster: data(16),
-    complaints: integer(),
-    election: data(16),
-    ends: integer(1),
-    groups: list(name, 1, 200),
-    late_roll: flag,
-    min_cast: integer(1),
-    min_class: integer(1),
-    nodes: list(object({ name, receipt_key: signingKey }), 1, 25),
-    opening_days: integer(),
-    opens: integer(),
-    padded: integer(64, 4096),
-    questions: list(question, 1, 100),
-    reissues: integer(),
-    roll: object({ count: integer(), root: data(32) }),
-    salt: data(16),
-    small: oneOf("accept", "withhold"),
-    suite: list(integer(), 3, 3),
-    title: text(1000, 1),
-    trustees: list(
-      object({ deposit_key: sealingKey, name, opening_key: sealingKey, signing_key: signingKey }),
-      1,
-      7,
-    ),
-    version: oneOf(1, 2, 3, 4),
-    wait_board: integer(),
-    wait_last: integer(),
-  },
-  {
-    by_heads: oneOf(true),
-    close_by_hand: oneOf(true),
-    description: text(4000, 1),
-    key_holder: oneOf("officer"),
-    meeting: meetingFields,
-    other_cas: list(data(), 1, 20),
-    page: data(32),
-  },
+const head = object({ count: integer(), root: data(32) });
+const required = {
+  auditors: list(object({ key: signingKey, name }), 0, 100),
+  ca: data(32),
+  classes: list(object({ holders: integer(1), weight: integer(1) }), 1, 1000),
+  cluster: data(16),
+  complaints: integer(),
+  election: data(16),
+  ends: integer(1),
+  groups: list(name, 1, 200),
+  min_cast: integer(1),
+  min_class: integer(1),
+  nodes: list(object({ name, receipt_key: signingKey }), 1, 25),
+  opening_days: integer(),
+  opens: integer(),
+  padded: integer(64, 4096),
+  questions: list(question, 1, 100),
+  salt: data(16),
+  small: oneOf("accept", "withhold"),
+  suite: list(integer(), 3, 3),
+  title: text(1000, 1),
+  trustees: list(
+    object({ deposit_key: sealingKey, name, opening_key: sealingKey, signing_key: signingKey }),
+    1,
+    7,
+  ),
+  version: oneOf(1, 2, 3, 4),
+  wait_board: integer(),
+  wait_last: integer(),
+};
+const optional = {
+  close_by_hand: oneOf(true),
+  description: text(4000, 1),
+  key_holder: oneOf("officer"),
+  meeting: meetingFields,
+  other_cas: list(data(), 1, 20),
+  page: data(32),
+};
+const withRoll = object({ ...required, late_roll: flag, reissues: integer(), roll: head }, { ...optional, by_heads: oneOf(true) });
+const withElectorate = object(
+  { ...required, codes: oneOf("election", "lasting"), electorate: head, latecomers: integer(0, MAX_LATECOMERS) },
+  { ...optional, audience: data(32), officers_see_voters: oneOf(true) },
 );
+
+/**
+ * @param {any} value
+ * @returns {ReturnType<typeof withRoll> & Partial<ReturnType<typeof withElectorate>>}
+ */
+function fields(value) {
+  if (value?.codes === undefined) return withRoll(value, "definition");
+  const read = withElectorate(value, "definition");
+  return { ...read, late_roll: false, reissues: 0, roll: read.electorate };
+}
 
 /**
  * The fields are those of docs/security/sealed-format.md, with their bytes decoded:
  * `election` is its id, 16
  * bytes; times are microseconds since 1970, waits seconds. And besides: `e`, its hash; `printed`, E
  * as it stands on letters; `written`, its own bytes; `majority`, how many nodes that is.
+ * With `codes` it has an electorate, and `roll` is the head of that.
  *
  * @typedef {ReturnType<typeof fields> & {e: Uint8Array, printed: string, written: Uint8Array,
  *   majority: number}} Definition
@@ -96,7 +108,7 @@ const fields = object(
  * @returns {Promise<Definition>}
  */
 export async function readDefinition(written) {
-  const read = fields(fromJson(written), "definition");
+  const read = fields(fromJson(written));
   const version = versionOf(read);
   if (read.version !== version) throw fieldError("definition.version", `must be ${version} for this content`);
   if (read.key_holder && read.trustees.length > 1) throw fieldError("definition.key_holder", "must be the only trustee");
@@ -104,6 +116,10 @@ export async function readDefinition(written) {
   if (read.by_heads && (read.meeting || read.classes.some((of) => of.weight > 1) || needsWeights(read.questions))) {
     throw fieldError("definition.by_heads", "is only for an election that uses no weights, outside a meeting");
   }
+  if (read.codes && !read.meeting && !needsWeights(read.questions) && read.classes.some((of) => of.weight > 1)) {
+    throw fieldError("definition.classes", "must have only the weight 1: no question uses weights");
+  }
+  if (read.meeting && read.latecomers) throw fieldError("definition.latecomers", "must be 0 in a meeting");
   checkMeetingVote(read);
   const keys = [
     ...read.auditors.map((each) => each.key),
@@ -117,11 +133,14 @@ export async function readDefinition(written) {
 }
 
 /** Return the oldest version that can express a definition. @param {ReturnType<typeof fields>} read */
-function versionOf({ by_heads, close_by_hand, description, key_holder, meeting, other_cas, questions, small }) {
-  if (by_heads || (meeting && small === "accept")) return 4;
+function versionOf({ by_heads, close_by_hand, codes, description, key_holder, meeting, other_cas, questions, small }) {
+  if (codes || by_heads || (meeting && small === "accept")) return 4;
   if (close_by_hand || description || key_holder || meeting || questions.some(needsVersion3)) return 3;
   return other_cas ? 2 : 1;
 }
+
+/** Return the name of the record's file that says who may vote. @param {Definition} definition */
+export const rollFile = ({ codes }) => (codes ? "electorate.jsonl" : "roll.jsonl");
 
 /**
  * Return the weight of a ballot outside a meeting, given its voter's weight on the roll.
