@@ -210,6 +210,7 @@ class Client:
     resume_election = _blocking(AsyncClient.resume_election)
     unfreeze_roll = _blocking(AsyncClient.unfreeze_roll)
     unregister_voter = _blocking(AsyncClient.unregister_voter)
+    use_read_token = _blocking(AsyncClient.use_read_token)
     voter_by_code = _blocking(AsyncClient.voter_by_code)
     wait_results = _blocking(AsyncClient.wait_results)
     withdraw_candidate = _blocking(AsyncClient.withdraw_candidate)

@@ -31,6 +31,7 @@ from quorate_common.files.parsing import ParseError, decode_text, parse_json
 from quorate_common.files.reading import GIB, MIB, format_size
 from quorate_common.files.writing import sync_file, sync_folder, write_all
 from quorate_proto.signing.codes import read_code
+from quorate_proto.signing.electorate import READ_TOKEN_BYTES
 from quorate_proto.signing.encoding import FieldReader, to_base64, to_json
 from quorate_record.formats.definition import PUBLIC_KEY_BYTES
 
@@ -67,6 +68,7 @@ class SealedLine:
     key: bytes
     ballot: bytes
     signature: bytes
+    read_token: bytes = b""
 
     @property
     def encoded(self) -> bytes:
@@ -78,6 +80,8 @@ class SealedLine:
             "number": self.number,
             "signature": to_base64(self.signature),
         }
+        if self.read_token:
+            members["read_token"] = to_base64(self.read_token)
         return json.dumps(members).encode() + b"\n"
 
 
@@ -154,6 +158,7 @@ def _parse_sealed(line: int, members: FieldReader) -> SealedLine:
         members.data("key", PUBLIC_KEY_BYTES),
         members.data("ballot"),
         members.data("signature", SIGNATURE_BYTES),
+        members.data("read_token", READ_TOKEN_BYTES) if members.has("read_token") else b"",
     )
 
 

@@ -1,7 +1,7 @@
 """`quorate ballots`: cast bundles of ballots that were filled in elsewhere."""
 
 from collections.abc import Callable, Generator, Mapping, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, nullcontext
 from pathlib import Path
 from typing import Annotated, NamedTuple, cast
 
@@ -35,6 +35,7 @@ from quorate_client import (
     Unknown,
     Vote,
     VoterKey,
+    reading_with,
 )
 from quorate_client.files.io import write_file
 from quorate_client.sealed.files import read_sealed_ballot
@@ -104,17 +105,25 @@ def collect(
 ) -> None:
     """Collect sealed ballots into a bundle, to cast from another machine.
 
-    Only public data is copied. Nobody can read or change a vote in the bundle.
+    Only what the election's record will have is copied, and any token to read that record.
+    Nobody can read or change a vote in the bundle.
 
     Example: quorate ballots collect station-7.jsonl *.ballot
     """
     if bundle.exists():
         raise LocalError(f"{bundle}: exists; name another file")
-    read = (Envelope.of(read_sealed_ballot(file)) for file in ballots)
-    envelopes = {each.signature: each for each in read}  # copies are one
+    read = {each.signature: each for each in map(read_sealed_ballot, ballots)}  # copies are one
     lines = [
-        SealedLine(number, each.definition.e, each.number, each.key, each.ballot, each.signature)
-        for number, each in enumerate(envelopes.values(), 1)
+        SealedLine(
+            number,
+            each.definition.e,
+            each.number,
+            each.key,
+            each.sealed().cast,
+            each.signature,
+            each.read_token,
+        )
+        for number, each in enumerate(read.values(), 1)
     ]
     content = b"".join(line.encoded for line in lines)
     if len(content) > MAX_BUNDLE_BYTES:
@@ -174,9 +183,11 @@ def _cast_plain(
     repeated, doubtful = not run.log.is_untouched, list[tuple[PlainLine, bytes]]()
     has_codes = any(line.code for line, _ in given)
     cluster = run.client.get_roll_head().cluster if has_codes else b""
+    names = {line.election for line, _ in given if line.code}
+    has_own_codes = {name for name in names if _may_have_own_codes(run.client, name)}
 
     def credential(line: PlainLine) -> Credential:
-        if line.code and len(spellings(line.voter)) > 1:
+        if line.code and (line.election in has_own_codes or len(spellings(line.voter)) > 1):
             return run.client.voter_by_code(line.voter, line.code)
         if line.code:
             return VoterKey.from_code(line.voter, line.code, cluster)
@@ -206,6 +217,13 @@ def _cast_plain(
         _record_plain(run, line, ballot_id, CastBallot(outcome, found.receipt))
 
 
+def _may_have_own_codes(client: Client, election: str) -> bool:
+    try:
+        return bool(client.get_election(election).electorate)
+    except NotFound:  # it may be for members only
+        return True
+
+
 def _record_plain(run: _CastRun, line: PlainLine, ballot_id: bytes, answer: CastBallot) -> None:
     more: dict[str, object] = {"election": line.election, "voter": line.voter}
     if answer.outcome == CastBallotOutcome.COUNTED:
@@ -223,7 +241,8 @@ def _cast_sealed(run: _CastRun, given: Sequence[SealedLine]) -> None:
     for e in dict.fromkeys(line.e for line in given):
         of_it = [line for line in given if line.e == e]
         try:
-            definition = run.client.get_sealed_election("", e=e).definition
+            with reading_with(token) if (token := of_it[0].read_token) else nullcontext():
+                definition = run.client.get_sealed_election("", e=e).definition
         except NotFound:
             for line in of_it:
                 run.put(line.line, CastBallotOutcome.ELECTION_NOT_FOUND.name, {})

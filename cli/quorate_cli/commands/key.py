@@ -65,6 +65,7 @@ def from_code(
     Example: quorate key from-code ada.pem
     """
     by, _ = load_voter(settings, voter, None, code_from, use_code=True)
+    _require_lasting(by)
     with settings.client() as client:
         client.get_my_entry(by=by)  # a wrong name has a wrong key, and would be found out too late
     if by.ballot_key is not None:
@@ -95,6 +96,7 @@ def replace(
     Example: quorate key replace mine.pem
     """
     old, _ = load_voter(settings, voter, key, code_from, use_code=key is None)
+    _require_lasting(old)
     if not file.exists():
         write_key_files(file)
     new = VoterKey.load(old.name, file)
@@ -106,6 +108,14 @@ def replace(
     require_outcome(outcome, ReplaceMyKeysOutcome.REPLACED)
     message = f"replaced: {old.name} votes with {file} from now on, and with nothing else"
     console.print_result({"voter": old.name, "file": str(file)}, message, as_json=settings.json)
+
+
+def _require_lasting(by: VoterKey) -> None:
+    if by.electorate:
+        raise LocalError(
+            "this code is for one election or meeting, so vote with it directly; for keys of "
+            "your own, ask an officer for your lasting code"
+        )
 
 
 def _describe_key(file: Path) -> tuple[dict[str, object], list[str]]:

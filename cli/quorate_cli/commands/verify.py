@@ -81,6 +81,7 @@ def verify(
     Example: quorate verify board.ballot --number 958-863-224-031
     """
     kept = read_sealed_ballot(ballot)
+    settings.access.read_token = kept.read_token
     report, parsed = audited(settings, kept.definition.e, record)
     try:
         found = verify_ballot(kept, number, parsed, report)
@@ -117,6 +118,7 @@ def complain(
     Example: quorate complain board.ballot -o dropped.json
     """
     kept = read_sealed_ballot(ballot)
+    settings.access.read_token = kept.read_token
     _, parsed = audited(settings, kept.definition.e, record)
     found = complaint(kept, parsed)
     document: dict[str, object] = {"evidence": None, "shows_vote_to": ""}

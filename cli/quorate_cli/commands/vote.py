@@ -1,7 +1,7 @@
 """`quorate vote`: cast a ballot, or check whether it was counted."""
 
 from collections.abc import Generator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
@@ -39,6 +39,7 @@ from quorate_client import (
     CastBallot,
     CastBallotOutcome,
     CheckBallotOutcome,
+    CheckedBallot,
     Client,
     LocalError,
     NotDone,
@@ -50,17 +51,29 @@ from quorate_client import (
 from quorate_client.files.ballot_file import LockedBallot, SavedBallot, lock_ballot, read_ballot
 from quorate_client.sealed.files import is_sealed_ballot
 from quorate_counting.naming import find_choice
+from quorate_proto.signing.encoding import from_base64, to_base64
 
 
 def is_settled(settings: Settings, ballot: SavedBallot) -> bool:
     """Return whether the ballot's outcome is final, so filling it in again is pointless."""
     if ballot.filled:
         return False
+    return _ask_about(settings, ballot).outcome != CheckBallotOutcome.NOT_COUNTED_YET
+
+
+def _ask_about(settings: Settings, ballot: SavedBallot) -> CheckedBallot:
     with settings.client() as client:
-        answer = client.check_ballot(
-            ballot.election, voter=ballot.voter, ballot_id=ballot.ballot_id
-        )
-    return answer.outcome != CheckBallotOutcome.NOT_COUNTED_YET
+        if ballot.read_token:
+            client.use_read_token(from_base64(ballot.read_token))
+        return client.check_ballot(ballot.election, voter=ballot.voter, ballot_id=ballot.ballot_id)
+
+
+def _read_token(settings: Settings, election: str, by: VoterKey) -> str | None:
+    """Return the token that a ballot file needs. Casting reports what goes wrong here."""
+    with suppress(QuorateError), settings.client() as client:
+        if client.get_election(election).members_only:
+            return to_base64(client.get_read_token(election, by=by))
+    return None
 
 
 @dataclass(frozen=True, slots=True)
@@ -127,6 +140,8 @@ class _Casting:
         except KeyboardInterrupt:
             words = "interrupted: unknown (safe to repeat); to find out the outcome"
             raise InterruptedBallot(words, ballot.ballot_id, self.follow_up.cast(ballot)) from None
+        if answer.outcome == CastBallotOutcome.GROUP_NOT_ALLOWED:
+            vote_sealed.refuse_outsider(self.settings, ballot.election, self.by)
         require_outcome(
             answer.outcome,
             CastBallotOutcome.COUNTED,
@@ -179,10 +194,7 @@ def check_ballot(settings: Settings, ballot: SavedBallot, follow_up: FollowUpCom
 
     Raises NotCounted if it never will be, and Unknown if a request may still be in flight.
     """
-    with settings.client() as client:
-        answer = client.check_ballot(
-            ballot.election, voter=ballot.voter, ballot_id=ballot.ballot_id
-        )
+    answer = _ask_about(settings, ballot)
     outcome = answer.outcome.name
     match answer.outcome:
         case CheckBallotOutcome.COUNTED:
@@ -344,7 +356,8 @@ def _vote(
         else:
             was_saved = source.is_given and follow_up.file is not None and follow_up.file.exists()
             choice, vote = source.fill_in(settings, election, by, repeated=repeated or was_saved)
-            wanted = replace(wanted, choice=choice, vote=vote)
+            token = None if follow_up.file is None else _read_token(settings, election, by)
+            wanted = replace(wanted, choice=choice, vote=vote, read_token=token)
     follow_up = replace(follow_up, key=key, code=key is None)
     _Casting(settings, by, follow_up).cast(wanted, repeated=repeated)
 

@@ -14,6 +14,7 @@ from pathlib import Path
 import typer
 
 from quorate_cli.options import prompts
+from quorate_cli.options.access import HINT
 from quorate_cli.options.ballot import BallotSource, Paper
 from quorate_cli.options.common import Settings
 from quorate_cli.output import console
@@ -21,6 +22,7 @@ from quorate_cli.output.ballots import (
     file_named_after,
     heading,
     introduction,
+    notice_lines,
     sealed_ballot_json,
     signature_status,
 )
@@ -34,6 +36,7 @@ from quorate_cli.output.outcomes import (
 )
 from quorate_client import (
     CastSealedBallotOutcome,
+    Client,
     LocalError,
     NotDone,
     NotFound,
@@ -69,13 +72,27 @@ def find(settings: Settings, name: str, fingerprint: str | None) -> SealedElecti
     except NotFound as error:
         if fingerprint is None:
             return None
-        raise NotFound(f"{name}: there is no sealed election of that name") from error
+        raise NotFound(f"{name}: there is no sealed election of that name; {HINT}") from error
     except NotDone as error:
         raise NotDone(f"not cast (definite): {error}") from error
     except LocalError:
         if fingerprint is None:  # nodes of an earlier version know no sealed elections
             return None
         raise
+
+
+def refuse_outsider(settings: Settings, name: str, by: VoterKey) -> None:
+    """Raise Rejected with the cause, if an election's electorate is why it refuses a voter."""
+    mine = None
+    with suppress(QuorateError), settings.client() as client:
+        listed = client.list_my_elections(by=by, page_size=1000)
+        mine = next((each for each in listed if each.election.name == name), None)
+    if mine.needs_other_code if mine else by.electorate:
+        reason = "this code is not for this election; use the one in its own invitation"
+        raise Rejected("GROUP_NOT_ALLOWED", reason)
+    if mine and mine.excluded and mine.election.electorate:
+        reason = "you are not on this election's list of voters; ask an officer to add you"
+        raise Rejected("GROUP_NOT_ALLOWED", reason)
 
 
 @dataclass(frozen=True, slots=True)
@@ -108,28 +125,41 @@ class Booth:
         self.election.check()
         definition = self.election.definition
         with self.settings.client() as client:
-            entry = client.get_my_entry(by=by)
-            check_ballot_key(entry, by)
-            weights = {of.weight for of in definition.classes}
-            weight = definition.ballot_weight(entry.number, entry.weight)
-            is_entitled = entry.group in definition.groups and weight in weights
-            if definition.meeting:
-                is_entitled = bool(definition.meeting.weight_of(entry.number))
-            if not is_entitled:
-                raise rejected("GROUP_NOT_ALLOWED")
-            mine = client.list_my_elections(by=by, page_size=1000)
-            if any(each.excluded and each.election.sealed == definition.e for each in mine):
-                reason = "you were added after this election's roll was frozen, and cannot vote"
-                raise Rejected("GROUP_NOT_ALLOWED", reason)
+            weight = self._weight_of(client, by)
             console.print_note(*heading(self.election))
             if not self.election.is_identified:
                 _confirm_fingerprint()
             console.print_note(*introduction(definition, weight, path))
+            if definition.codes:
+                details = client.get_election_details(definition.title)
+                console.print_note(*notice_lines(details))
             seed, withdrawn = f"{definition.title}\0{by.name}", self.election.withdrawn
             paper = Paper(definition.description, seed, withdrawn, client.get_attachment)
             vote = source.vote(definition.questions, title=definition.title, paper=paper)
             client.seal_vote(self.election, vote, path, by=by)
         cast(self.settings, path, repeated=False)
+
+    def _weight_of(self, client: Client, by: VoterKey) -> int:
+        """Return the weight of the voter's ballot. Raises Rejected if they have none."""
+        definition = self.election.definition
+        entry = client.get_my_entry(by=by, election=definition.title)
+        if definition.codes and not entry.number:
+            refuse_outsider(self.settings, definition.title, by)
+            raise rejected("GROUP_NOT_ALLOWED")
+        check_ballot_key(entry, by)
+        weights = {of.weight for of in definition.classes}
+        weight = definition.ballot_weight(entry.number, entry.weight)
+        is_member = bool(definition.codes) or entry.group in definition.groups
+        is_entitled = is_member and weight in weights
+        if definition.meeting:
+            is_entitled = bool(definition.meeting.weight_of(entry.number))
+        if not is_entitled:
+            raise rejected("GROUP_NOT_ALLOWED")
+        mine = client.list_my_elections(by=by, page_size=1000)
+        if any(each.excluded and each.election.sealed == definition.e for each in mine):
+            reason = "you were added after this election's roll was frozen, and cannot vote"
+            raise Rejected("GROUP_NOT_ALLOWED", reason)
+        return weight
 
     def _check_pending(self, path: Path, by: VoterKey, source: BallotSource) -> None:
         """Refuse a ballot file of another voter, or one with a different vote."""
@@ -181,6 +211,7 @@ def _refuse_deleted(settings: Settings, ballot: BallotFile) -> None:
 def cast(settings: Settings, file: Path, *, repeated: bool) -> None:
     """Send the ballot in a file, and print the outcome."""
     ballot = read_sealed_ballot(file)
+    settings.access.read_token = ballot.read_token
     _refuse_deleted(settings, ballot)
     again = command_line("quorate", "vote", *settings.flags(), "--ballot", str(file))
     printed_lines = list[str]()

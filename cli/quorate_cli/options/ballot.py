@@ -18,6 +18,7 @@ from quorate_cli.options import prompts
 from quorate_cli.options.common import Settings, check_name
 from quorate_cli.options.prompts import ask
 from quorate_cli.output import console
+from quorate_cli.output.ballots import notice_lines
 from quorate_cli.output.outcomes import Rejected, rejected
 from quorate_cli.output.questions import detail_lines, explanation_lines, prose_lines, yes_no_words
 from quorate_cli.output.results import fit_width
@@ -324,6 +325,7 @@ class BallotSource:
                         raise rejected("ALREADY_CAST")
             if self.answers_from is None:
                 _introduce(now, repeated=repeated)
+            console.print_note(*notice_lines(now))
             _warn_of_rare_weight(definition)
             seed = f"{election}\0{by.name}"
             paper = Paper(definition.description, seed, now.withdrawn, client.get_attachment)
@@ -380,6 +382,7 @@ def _check_choice(settings: Settings, election: str, choice: str) -> None:
     if find_choice(question, choice) in now.withdrawn.get(question.id, ()):
         words = "this candidate has withdrawn, so nothing was sent; choose another"
         raise Rejected("CHOICE_NOT_FOUND", words)
+    console.print_note(*notice_lines(now))
     _warn_of_rare_weight(now.definition)
 
 

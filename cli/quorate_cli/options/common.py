@@ -5,17 +5,19 @@ import inspect
 import os
 import re
 from collections.abc import Callable, Generator, Mapping
-from contextlib import contextmanager, suppress
-from dataclasses import dataclass, fields
+from contextlib import ExitStack, contextmanager, suppress
+from dataclasses import dataclass, field, fields
 from datetime import datetime, timedelta
 from pathlib import Path
 from typing import Annotated, Any, Concatenate, ParamSpec, TypeVar
 
 import typer
+from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
+from quorate_cli.options.access import Access
 from quorate_cli.output.console import with_names
 from quorate_cli.output.times import format_time
-from quorate_client import Client, LocalError, Profile
+from quorate_client import Client, LocalError, Profile, VoterKey
 from quorate_client.profile import FILE_NAME
 from quorate_client.validation import (
     MAX_REQUEST_ID_BYTES,
@@ -50,6 +52,13 @@ class Settings:
     plaintext: bool = False
     timeout: float | None = None
     json: bool = False
+    read_with: Path | None = None
+    access: Access = field(default_factory=Access, compare=False)
+
+    @property
+    def readers(self) -> list[VoterKey | Ed25519PrivateKey]:
+        """The keys with which later clients read what is for members only. Append to it."""
+        return self.access.readers
 
     @property
     def timeout_s(self) -> float:
@@ -83,6 +92,7 @@ class Settings:
     def flags(self) -> list[str]:
         """Return the flags that select the same cluster in another command."""
         non_empty = {"--cluster": self.cluster, "--endpoints": self.endpoints, "--ca": self.ca}
+        non_empty["--read-with"] = self.read_with
         flags = [f for name, value in non_empty.items() if value for f in (name, str(value))]
         return [*flags, "--plaintext"] if self.plaintext else flags
 
@@ -92,7 +102,11 @@ class Settings:
 
     def client(self) -> Client:
         """Return a client for the selected cluster."""
-        return Client(self.profile(), timeout_s=self.timeout_s)
+        with ExitStack() as stack:
+            client = stack.enter_context(Client(self.profile(), timeout_s=self.timeout_s))
+            self.access.grant(client, self.read_with)
+            stack.pop_all()
+        return client
 
 
 def check_timeout(seconds: float | None) -> float | None:
@@ -193,6 +207,15 @@ _COMMON: dict[str, object] = {
             callback=check_timeout,
             help="Time limit for each request, including retries. Default: "
             f"{DEFAULT_TIMEOUT_S:.0f}.",
+        ),
+    ],
+    "read_with": Annotated[
+        Path | None,
+        _option(
+            "--read-with",
+            metavar="FILE",
+            parser=file_name,
+            help="For an election for members only: a file with your code, or your link.",
         ),
     ],
     "json": Annotated[bool, _option("--json", help="Print the result as JSON.")],

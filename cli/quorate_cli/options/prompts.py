@@ -169,9 +169,22 @@ def load_voter(
 ) -> tuple[VoterKey, Path | None]:
     """Return the voter's keys and their file; the file is None if they come from a code.
 
-    Asks for the name only with a key file, or with a code that the cluster cannot find.
+    Asks for the name only with a key file, or with a code that the cluster cannot find. The command
+    then reads elections as this voter.
     """
-    use_code = use_code or code_from is not None
+    found = _load_voter(settings, voter, key, code_from, use_code=use_code or code_from is not None)
+    settings.readers.append(found[0])
+    return found
+
+
+def _load_voter(
+    settings: Settings,
+    voter: str | None,
+    key: Path | None,
+    code_from: Path | None,
+    *,
+    use_code: bool,
+) -> tuple[VoterKey, Path | None]:
     if key is not None and use_code:
         raise typer.BadParameter("give --key or a code, not both")
     if key is None and not use_code:

@@ -13,7 +13,7 @@ from pathlib import Path
 from quorate_cli.output import console
 from quorate_cli.output.console import command_line, with_names
 from quorate_cli.output.times import format_time
-from quorate_client import SealedCast, SealedElection
+from quorate_client import ElectionDetails, SealedCast, SealedElection
 from quorate_client.files.ballot_file import SavedBallot
 from quorate_proto.v1.ballot_pb2 import Receipt
 from quorate_record.formats.definition import Definition, format_fingerprint
@@ -91,6 +91,14 @@ def heading(election: SealedElection) -> Iterator[str]:
     yield f"{election.definition.title}: sealed ballots, open until {format_time(election.ends)}"
     yield f"  fingerprint  {election.fingerprint}"
     yield "     Compare it with your letter, from the first to the last character."
+
+
+def notice_lines(now: ElectionDetails) -> Iterator[str]:
+    """Yield what the officers have put on a ballot, and whether they see who has voted."""
+    for notice in now.election.corrections.notices:
+        yield f"Notice from the officers: {' '.join(notice.text.split())}"
+    if now.definition.officers_see_voters:
+        yield "The officers can see whether you have voted."
 
 
 def introduction(definition: Definition, weight: int, file: Path) -> Iterator[str]:

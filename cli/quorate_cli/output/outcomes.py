@@ -84,7 +84,8 @@ MESSAGES = {
     ),
     "TOO_MUCH_TEXT": "the cluster holds as much text of elections as it can, which is 32 MiB",
     "INVALID_TOKEN": "the cluster refused the voter's token; are they still on the roll?",
-    "ELECTION_NOT_FOUND": "there is no such election; see `quorate election list`",
+    "ELECTION_NOT_FOUND": "there is no such election; see `quorate election list`. If it is for "
+    "members only, add --read-with FILE, with your code in that file",
     "GROUP_NOT_ALLOWED": "the voter's group may not vote in this election",
     "ELECTION_CLOSED": "the election is closed",
     "ALREADY_CAST": (

@@ -8,7 +8,7 @@ from typing import Any, Generic, Protocol, Self, TypeVar
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 from quorate_client import validation
-from quorate_client.errors import LocalError, NotFound, closed_error
+from quorate_client.errors import LocalError, NotFound, Unauthenticated, closed_error
 from quorate_client.models import CastBallotOutcome, Outcome, parse_outcome
 from quorate_client.profile import OFFICER_ROLES, Profile
 from quorate_client.read_tokens import given_read_token
@@ -129,6 +129,11 @@ class ClientBase:
         if by not in self._readers:
             self._readers.append(by)
 
+    async def use_read_token(self, read_token: bytes) -> None:
+        """Like `read_as`, with a token from a link, a ballot file or `get_read_token`."""
+        self._check_open()
+        self._read_tokens[""] = read_token
+
     async def get_read_token(
         self, name: str = "", *, e: bytes = b"", by: Credential | Ed25519PrivateKey | None = None
     ) -> bytes:
@@ -165,7 +170,7 @@ class ClientBase:
             return False
         name, e = (subject, b"") if isinstance(subject, str) else ("", subject)
         for by in [*self._readers, *([None] if self._is_reading_officer() else [])]:
-            with suppress(NotFound, LocalError):  # the latter if the nodes are too old
+            with suppress(NotFound, Unauthenticated, LocalError):  # the last: nodes are too old
                 token = await self.get_read_token(name, e=e, by=by)
                 is_new = token != self._read_token(subject)
                 self._read_tokens[subject] = self._read_tokens[""] = token

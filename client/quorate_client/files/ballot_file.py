@@ -25,13 +25,17 @@ from quorate_common.files.parsing import parse_json
 from quorate_common.files.reading import NONBLOCKING
 from quorate_common.files.writing import sync_file, sync_folder, write_all
 from quorate_counting.answers import Answer
+from quorate_proto.signing.encoding import from_base64
 
 Answers = tuple[Answer, ...]
 
 
 @dataclass(frozen=True, slots=True)
 class SavedBallot:
-    """The file's content: a `choice` or `vote`, or once counted the `cluster_time` (ISO 8601)."""
+    """The file's content: a `choice` or `vote`, or once counted the `cluster_time` (ISO 8601).
+
+    `read_token` is there if the election is for members only. It is in base64url.
+    """
 
     election: str
     voter: str
@@ -39,6 +43,7 @@ class SavedBallot:
     choice: str | None = None
     cluster_time: str | None = None
     vote: Answers | None = None
+    read_token: str | None = None
 
     @property
     def filled(self) -> bool:
@@ -73,8 +78,7 @@ class LockedBallot:
 
     def save_receipt(self, cluster_time: str) -> None:
         """Replace the ballot with its receipt, atomically. Raises LocalError."""
-        ballot = self.saved
-        receipt = SavedBallot(ballot.election, ballot.voter, ballot.ballot_id, None, cluster_time)
+        receipt = replace(self.saved, choice=None, vote=None, cluster_time=cluster_time)
         self._file.allow_replacing()
         write_file(self.path, encode_ballot(receipt))
 
@@ -163,6 +167,9 @@ def _parse_ballot(document: object) -> SavedBallot | None:
     given = table.get("vote")  # the cluster validates the answers
     vote = cast("Answers", _frozen(cast("object", given))) if isinstance(given, list) else None
     saved = SavedBallot(election, voter, bytes.fromhex(ballot_id), choice, cluster_time, vote)
+    if isinstance(read_token := table.get("read_token"), str):
+        from_base64(read_token)
+        saved = replace(saved, read_token=read_token)
     complete = election and voter and (choice or vote or cluster_time)
     sized = REQUEST_ID_BYTES <= len(saved.ballot_id) <= MAX_REQUEST_ID_BYTES
     return saved if complete and sized else None

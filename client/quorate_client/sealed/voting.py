@@ -67,7 +67,7 @@ class SealedVotingApi(RollApi):
             name or e,
         )
         election = verify_election.parse_election(answer, e, self._profile)
-        verify_election.check_read_token(election.definition, self._read_token(name or e))
+        verify_election.check_read_token(election.definition, self._read_tokens.get(name or e, b""))
         return election
 
     async def seal_vote(

@@ -134,7 +134,7 @@ ARGUMENTS: dict[str, tuple[tuple[object, ...], dict[str, object]]] = {
     "change_electorate": ((bytes(16), ()), {}),
     "disclose": (("lunch",), {}),
     "post_notice": (("lunch", "Read soup for soap."), {}),
-    "read_as": ((TOKEN,), {}),
+    **dict.fromkeys(("read_as", "use_read_token"), ((TOKEN,), {})),
     "record_dispute": (("lunch", 1), {}),
     **dict.fromkeys(("drop_electorate", "list_entries"), ((bytes(16),), {})),
     "put_meeting": (("agm", TERMS), {}),
