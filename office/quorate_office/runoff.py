@@ -106,7 +106,7 @@ def sealed_terms(definition: SealedDefinition) -> SealedTerms:
         min_cast=definition.min_cast,
         min_class=definition.min_class,
         opening_days=definition.opening_days,
-        reissues=definition.reissues,
+        reissues=None if definition.codes else definition.reissues,
         small=definition.small,
         wait_board=definition.wait_board_s,
         wait_last=definition.wait_last_s,

@@ -16,7 +16,7 @@ from quorate_office.election_toml.formatting import (
     format_election_file,
     question_settings,
 )
-from quorate_office.election_toml.keys import SEALED_FIELDS, TERMS, check_keys
+from quorate_office.election_toml.keys import ACCESS_FIELDS, SEALED_FIELDS, TERMS, check_keys
 from quorate_office.election_toml.lines import line_of
 from quorate_office.election_toml.parsing import (
     parse_election_table,
@@ -28,6 +28,7 @@ from quorate_office.election_toml.sample import example
 from quorate_office.election_toml.sealed_terms import read_sealed_terms, sealed_table
 
 __all__ = [
+    "ACCESS_FIELDS",
     "SEALED_FIELDS",
     "TERMS",
     "ElectionFileError",

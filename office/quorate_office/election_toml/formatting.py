@@ -11,7 +11,7 @@ from quorate_counting.definition import Definition
 from quorate_counting.questions import MOTION_CHOICES, YES_NO_GRADES, Question
 from quorate_counting.rules import Quorum
 from quorate_office.election_toml.errors import Table
-from quorate_office.election_toml.keys import TERMS
+from quorate_office.election_toml.keys import ACCESS_FIELDS, TERMS
 from quorate_office.election_toml.sealed_terms import sealed_table
 
 
@@ -25,7 +25,7 @@ def format_election_file(
         lines.append(f"opens = {_format_time(definition.opens_us)}")
     lines.append(f"ends = {_format_time(definition.ends_us)}")
     members = definition.as_json()
-    lines += [f"{term} = {_format_value(members[term])}" for term in TERMS if term in members]
+    lines += _format_pairs({key: members[key] for key in TERMS + ACCESS_FIELDS if key in members})
     lines += _format_pairs(sealed_table(sealed))
     if quorum := common_quorum(definition.questions):
         lines.append(f"quorum = {_format_value(quorum.as_json())}")

@@ -14,9 +14,10 @@ SEALED_FIELDS = ("sealed", *(field.name for field in fields(SealedTerms)))
 
 
 TERMS = ("close_by_hand", "publish_by_hand", "revote", "weighted", "turnout", "export")
+ACCESS_FIELDS = ("codes", "audience", "latecomers", "officers_see_voters")
 ELECTION_FIELDS = (
     *("name", "title", "description", "groups", "opens", "ends", "quorum"),
-    *(*TERMS, *SEALED_FIELDS, "questions"),
+    *(*TERMS, *ACCESS_FIELDS, *SEALED_FIELDS, "questions"),
 )
 QUESTION_FIELDS = tuple(field.name for field in fields(Question))
 DETAILS_FIELDS = tuple(field.name for field in fields(ChoiceDetails))
@@ -27,10 +28,12 @@ _RULE_FIELDS = {
 }
 _SYNONYMS = {
     "at_least": ("min", "minimum"),
+    "audience": ("members_only", "private", "public", "visibility"),
     "casting_vote": ("chair", "chair_decides", "tie_break"),
     "choices": ("answers", "candidates", "options"),
     "ends": ("close", "closes", "closing", "deadline", "end_date", "until"),
     "groups": ("electorate", "voters"),
+    "latecomers": ("additions", "admit", "late"),
     "link": ("homepage", "url", "website"),
     "more_than": ("above", "over"),
     "none_of_the_above": ("nota", "reopen_nominations", "ron"),

@@ -18,6 +18,7 @@ from quorate_counting.questions import Question
 from quorate_office.election_toml.details import AttachmentCollector
 from quorate_office.election_toml.errors import ElectionFileError, FieldPath, Table, describe_error
 from quorate_office.election_toml.keys import (
+    ACCESS_FIELDS,
     ELECTION_FIELDS,
     QUESTION_FIELDS,
     SEALED_FIELDS,
@@ -110,12 +111,25 @@ def parse_election_table(table: Table, folder: Path | None = None) -> WrittenEle
         if place[:1] == ("groups",) and len(place) > 1:  # the file's groups are not sorted
             place = ("groups", groups.index(in_order[cast("int", place[1])]))
         raise ElectionFileError(place, Message(reason, problem.code, **problem.params)) from None
+    _check_roll_settings(table, definition)
     _check_texts([definition.title], ("title",))
     for number, question in enumerate(definition.questions):
         _check_texts([" ".join(question.text.split())], ("questions", number, "text"))
         _check_added_choice(question, ("questions", number))
     ignores_weights = table.get("weighted") is False
     return WrittenElection(name, definition, sealed, files.contents, ignores_weights)
+
+
+def _check_roll_settings(table: Table, definition: Definition) -> None:
+    """Refuse the settings of a frozen roll in an election that has an electorate."""
+    instead = {
+        "reissues": "any code that has not voted can be replaced",
+        "late_roll": "latecomers says how many members may be added",
+    }
+    others = [each for each in ACCESS_FIELDS if each in definition.as_json()]
+    for key, reason in instead.items():
+        if others and key in table:
+            raise ElectionFileError((key,), f"cannot be used with {others[0]}: {reason}; remove it")
 
 
 def _question(value: object, number: int, files: AttachmentCollector) -> Table:

@@ -20,6 +20,11 @@ ends = {ends}       # can be postponed, but not brought forward
 # quorum = {{ at_least = "1/3" }}        # with fewer ballots, nothing is decided
 # export = true                        # publish the rankings; a rare one can identify a voter
 
+# codes = "election"                   # new codes that vote in this election alone; or "lasting"
+# audience = "members"                 # only members, trustees and auditors can read it
+# latecomers = 10                      # how many you may add later: quorate election admit
+# officers_see_voters = true           # officers see who has voted, in a secret ballot too
+
 sealed = false                         # a node's operator can find out how people voted
 # For a secret ballot, replace that line and the title with key_holder = "officer", or with:
 #     trustees = ["Fay", "Gus", "Hal"]

@@ -40,8 +40,13 @@ def end_proxies(client: Client, removed: Iterable[int]) -> None:
     numbers = set(removed)
     try:
         for meeting in unended_meetings(client) if numbers else ():
-            for proxy in client.get_meeting(meeting.name, numbers=True).proxies:
-                if numbers & {proxy.member, proxy.holder}:
-                    client.revoke_proxy(meeting.name, proxy.member)
+            end_proxies_in(client, meeting.name, numbers)
     except QuorateError as error:
         log.warning("if a removed voter gave or held proxies, revoke them at the desk: %s", error)
+
+
+def end_proxies_in(client: Client, meeting: str, numbers: set[int]) -> None:
+    """Revoke the proxies of one meeting that these roll numbers gave or held."""
+    for proxy in client.get_meeting(meeting, numbers=True).proxies:
+        if numbers & {proxy.member, proxy.holder}:
+            client.revoke_proxy(meeting, proxy.member)

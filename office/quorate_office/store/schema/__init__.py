@@ -6,6 +6,7 @@ from pathlib import Path
 
 from quorate_office.store.schema import (
     documents,
+    electorates,
     imports,
     keys,
     mail,
@@ -20,6 +21,7 @@ TABLES = (
     *members.TABLES,
     *imports.TABLES,
     *keys.TABLES,
+    *electorates.TABLES,
     *mail.TABLES,
     *meetings.TABLES,
     *repairs.TABLES,
@@ -49,5 +51,13 @@ def _add_tables(database: sqlite3.Connection, _: Path) -> None:
     database.executemany(mail.NOTE_RUN, runs)
 
 
-MIGRATIONS: tuple[Callable[[sqlite3.Connection, Path], None], ...] = (_create, _add_tables)
+def _add_electorates(database: sqlite3.Connection, _: Path) -> None:
+    create_tables(database)
+
+
+MIGRATIONS: tuple[Callable[[sqlite3.Connection, Path], None], ...] = (
+    _create,
+    _add_tables,
+    _add_electorates,
+)
 """The one at index N leads from version N to N + 1. It gets the officer's folder."""

@@ -1,0 +1,136 @@
+"""Cures for mistakes in an election that is under way. Each is safe to repeat.
+
+They raise LocalError if nothing can be done, and NotFound for an unknown election or member. The
+caller offers the mail that should follow: an invitation, or the news of more time.
+"""
+
+from typing import NamedTuple
+
+from quorate_client import ActionOutcome, ActionResult, Client, ElectionState, UsageError
+from quorate_client.errors import local_error
+from quorate_common.messages import Message
+from quorate_office.elections.manage import extend as extend  # noqa: PLC0414
+from quorate_office.electorate import Electorate, Replaced
+from quorate_office.electorate.writing import no_more_latecomers, voting_is_over
+from quorate_office.roll import members
+from quorate_office.roll.cards import unended_meetings
+from quorate_office.roll.credentials import CodeList
+from quorate_office.roll.csv_import import MAX_WEIGHT
+from quorate_office.roll.directory import Directory, Member
+from quorate_proto.signing.confusables import name_key
+from quorate_proto.signing.electorate import MAX_NOTICE_BYTES
+from quorate_proto.v1.roll_pb2 import Voter
+
+_DONE = ActionResult(ActionOutcome.DONE)
+
+
+class NewMember(NamedTuple):
+    """The details of somebody who is not on the member list yet, as `add_member` takes them.
+
+    `group` may be left out if the election has only one.
+    """
+
+    email: str = ""
+    group: str = ""
+    weight: int = 1
+    member_number: str = ""
+    namesake: bool = False
+
+
+class Admitted(NamedTuple):
+    """A member who can vote now. Unless `is_new`, they could before."""
+
+    member: Member
+    is_new: bool
+
+
+def require_electorate(client: Client, codes: CodeList, name: str) -> Electorate:
+    """Return the electorate of an election or a meeting."""
+    if electorate := Electorate.of(client, codes, name):
+        return electorate
+    is_meeting = any(each.name == name for each in unended_meetings(client))
+    if not is_meeting and client.get_election(name).HasField("delete_time"):
+        raise local_error(f"{name}: its ballots are deleted", code="electorate-deleted")
+    raise local_error(
+        f'{name} has no list of voters of its own (codes = "election"), so the member list says '
+        "who may vote; change that instead",
+        code="no-electorate",
+        name=name,
+    )
+
+
+def admit(
+    client: Client, codes: CodeList, election: str, name: str, *, new: NewMember | None = None
+) -> Admitted:
+    """Let a forgotten member vote. Raises MemberError for a wrong value in `new`.
+
+    `name` is a member's login id. With `new`, it is the name of somebody to put on the member list
+    first, which happens only if the election can take them.
+    """
+    electorate = require_electorate(client, codes, election)
+    if new is None:
+        member = members.get_member(client, codes, name)
+    else:
+        member = _add_member(electorate, name, new)
+    return Admitted(member, bool(electorate.admit([member.login_id])))
+
+
+def _add_member(electorate: Electorate, name: str, new: NewMember) -> Member:
+    client, codes, groups = electorate.client, electorate.codes, electorate.rules.groups
+    wanted = name_key(name), new.email.strip().lower(), new.member_number.strip()
+    for person in Directory(client, codes).similar(name, new.email, new.member_number):
+        known = name_key(person.display_name), person.email.lower(), person.member_number
+        if person.voter and known == wanted:  # an earlier attempt has added them
+            return members.get_member(client, codes, person.login_id)
+    if not new.group and len(groups) > 1:
+        text = f"choose their group: {', '.join(groups)}"
+        problem = Message(text, code="admit-group-missing", groups=", ".join(groups))
+        raise members.MemberError(problem, "group")
+    new = new._replace(group=new.group or next(iter(groups)))
+    if 0 < new.weight <= MAX_WEIGHT:  # `add_member` refuses any other
+        electorate.check_admission(Voter(name=name, group=new.group, weight=new.weight, number=1))
+    if not electorate.is_meeting:
+        election = client.get_election(electorate.name)
+        if election.state not in {ElectionState.ANNOUNCED, ElectionState.OPEN}:
+            raise voting_is_over()
+        if election.corrections.added >= election.corrections.may_add:
+            raise no_more_latecomers()
+    return members.add_member(client, codes, name, **new._asdict())
+
+
+def replace_code(
+    client: Client, codes: CodeList, election: str, login: str, *, replaces: int = 0
+) -> Replaced:
+    """Give a member a new code for an election or a meeting, as `Electorate.replace_code` does."""
+    return require_electorate(client, codes, election).replace_code(login, replaces=replaces)
+
+
+def record_dispute(client: Client, codes: CodeList, election: str, login: str) -> ActionResult:
+    """Record that a member disowns their ballot. The outcome is HAS_NOT_CAST if there is none."""
+    act = require_electorate(client, codes, election).dispute(login, election)
+    return _DONE if act.outcome == ActionOutcome.ALREADY_DISPUTED else act
+
+
+def post_notice(
+    client: Client, election: str, text: str, *, act_id: bytes | None = None
+) -> ActionResult:
+    """Put a notice on the ballot for good, unless it is the latest one. Raises UsageError."""
+    text = " ".join(text.split())
+    if not 0 < (size := len(text.encode(errors="replace"))) <= MAX_NOTICE_BYTES:
+        problem = f"the notice has {size} bytes, and 1 to {MAX_NOTICE_BYTES} are allowed"
+        raise UsageError(Message(problem, code="notice-invalid", size=size, most=MAX_NOTICE_BYTES))
+    found = client.get_election(election)
+    if found.sealed and not found.electorate:
+        raise local_error(
+            f'{election}: a secret ballot takes notices only if it has codes = "election" or '
+            '"lasting"; write to the members instead',
+            code="notice-needs-electorate",
+        )
+    if [each.text for each in found.corrections.notices][-1:] == [text]:
+        return _DONE
+    return client.post_notice(election, text, act_id=act_id)
+
+
+def disclose(client: Client, name: str, *, act_id: bytes | None = None) -> ActionResult:
+    """Make an election, or a meeting with its votes, public for good."""
+    return client.disclose(name, act_id=act_id)

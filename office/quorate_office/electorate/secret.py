@@ -1,0 +1,94 @@
+"""An electorate's secret in the store, and what is derived from it. All here raises LocalError.
+
+Rule 1. The secret is stored before anything derived from it is sent, and is never replaced.
+Rule 2. A code also depends on its entry's salt and key version, which only the cluster has. So a
+        refused or killed replacement loses no code, and erasing the salt ends the derivation.
+"""
+
+from collections.abc import Iterable
+from secrets import token_bytes
+
+from cryptography.hazmat.primitives.hashes import SHA256
+from cryptography.hazmat.primitives.kdf.hkdf import HKDF
+
+from quorate_client.errors import local_error
+from quorate_office.roll.credentials import CodeList
+from quorate_office.store.locks import retrying
+from quorate_proto.signing.codes import RANDOM_BYTES, make_code
+from quorate_proto.signing.electorate import READ_TOKEN_BYTES
+from quorate_proto.signing.encoding import tag, u64
+
+SECRET_BYTES = 32
+_CODE, _READ_TOKEN = tag("election-code"), tag("election-read-token")
+
+
+def make_secret(codes: CodeList, electorate_id: bytes, *, draft: str = "") -> bytes:
+    """Return an electorate's secret, which is made if there is none."""
+
+    def make() -> None:
+        row = electorate_id, token_bytes(SECRET_BYTES), draft
+        with codes.saving():
+            codes.store.query("INSERT OR IGNORE INTO electorates VALUES (?, ?, ?)", row)
+
+    if find_secret(codes, electorate_id) is None:
+        retrying(make)
+    return require_secret(codes, electorate_id)
+
+
+def find_secret(codes: CodeList, electorate_id: bytes) -> bytes | None:
+    """Return an electorate's secret, if this folder has it."""
+    rows = codes.store.query("SELECT secret FROM electorates WHERE id = ?", (electorate_id,))
+    return bytes(rows[0][0]) if rows else None
+
+
+def require_secret(codes: CodeList, electorate_id: bytes, name: str = "this election") -> bytes:
+    """Return an electorate's secret. Another desk of a shared folder may have just made it."""
+    if find_secret(codes, electorate_id) is None and codes.store.is_shared:
+        codes.store.catch_up()
+    if (secret := find_secret(codes, electorate_id)) is None:
+        folder = codes.path.absolute().parent
+        raise local_error(
+            f"{folder} lacks the codes of {name}; use the folder in which it was announced, or "
+            "restore a backup of that folder from after the announcement",
+            code="electorate-secret-missing",
+            folder=folder,
+            name=name,
+        )
+    return secret
+
+
+def stored_ids(codes: CodeList) -> dict[bytes, str]:
+    """Return the ids of this folder's electorates, each with the name of its draft, if any."""
+    return dict(codes.store.query("SELECT id, draft FROM electorates ORDER BY rowid"))
+
+
+def note_announced(codes: CodeList, electorate_id: bytes) -> None:
+    """Part a secret from its draft, whose name may be used again."""
+    sql = "UPDATE electorates SET draft = '' WHERE id = ?"
+    retrying(lambda: codes.store.query(sql, (electorate_id,)))
+
+
+def delete_secrets(codes: CodeList, ids: Iterable[bytes]) -> None:
+    """Delete these electorates' secrets."""
+    rows = [(each,) for each in stored_ids(codes).keys() & set(ids)]
+
+    def delete() -> None:
+        with codes.store.transaction() as database:
+            database.executemany("DELETE FROM electorates WHERE id = ?", rows)
+
+    if rows:
+        retrying(delete)
+
+
+def derive_code(secret: bytes, salt: bytes, version: int) -> str:
+    """Return the code of an entry's key pair. The first has the `version` 1."""
+    return make_code(_derive(secret, _CODE + salt + u64(version), RANDOM_BYTES))
+
+
+def read_token_of(codes: CodeList, electorate_id: bytes) -> bytes:
+    """Return the read token whose hash a sealed definition has, if it is for members only."""
+    return _derive(require_secret(codes, electorate_id), _READ_TOKEN, READ_TOKEN_BYTES)
+
+
+def _derive(secret: bytes, info: bytes, length: int) -> bytes:
+    return HKDF(algorithm=SHA256(), length=length, salt=None, info=info).derive(secret)

@@ -1,0 +1,212 @@
+"""Makes an electorate's entries from the member list, and writes them before the announcement.
+
+Rule 1. An election's entries get fresh numbers and salts, and are sent in the order of those
+        numbers. Nothing in its record then links an entry to the roll, unless codes are lasting.
+Rule 2. An attempt drops what an earlier one has left, and begins again. The cluster refuses that
+        once the electorate is announced.
+"""
+
+from collections import Counter
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
+from dataclasses import dataclass
+from secrets import randbelow, token_bytes
+from typing import NamedTuple
+
+from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
+
+from quorate_client import (
+    ActionOutcome,
+    Client,
+    LocalError,
+    PutRollBatchOutcome,
+    RollChange,
+    RollChanged,
+    VoterKey,
+)
+from quorate_client.errors import local_error
+from quorate_counting.definition import ELECTION_CODES
+from quorate_office.electorate.secret import delete_secrets, derive_code, make_secret
+from quorate_office.roll.credentials import END_OF_NUMBERS, FIRST_NUMBER, CodeList, Letter
+from quorate_office.roll.directory import Directory
+from quorate_office.roll.roll_copy import CodeState
+from quorate_proto.signing.codes import derive_lookup
+from quorate_proto.signing.electorate import MEMBER, OWN_KEYS
+from quorate_proto.signing.roll import SALT_BYTES, Add, hash_name
+from quorate_proto.v1.roll_pb2 import Voter, VoterDetails
+from quorate_record.formats.signed_messages import Head
+
+Progress = Callable[[int, int], None]
+"""Called with the number of entries written, and their total."""
+EntryChange = tuple[RollChange, VoterDetails | None]
+
+
+class Candidate(NamedTuple):
+    """A voter of the roll, with their lasting code if the list has it."""
+
+    voter: Voter
+    code: str
+    has_own_keys: bool
+
+    @classmethod
+    def of(cls, voter: Voter, letter: Letter | None, state: CodeState) -> "Candidate":
+        """Combine what `Directory.entries` yields."""
+        code = letter.code if letter and state == CodeState.VALID else ""
+        return cls(voter, code, state == CodeState.NOT_NEEDED and bool(voter.number))
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Rules:
+    """Who gets an entry, and which.
+
+    Attributes:
+        kind: "election" or "lasting", as a definition's `codes`.
+        by_heads: every entry has the weight 1.
+    """
+
+    groups: Collection[str]
+    kind: str
+    is_meeting: bool = False
+    is_sealed: bool = False
+    by_heads: bool = False
+
+    def takes(self, voter: Voter) -> bool:
+        """Return whether a voter gets an entry. Those off the signed roll have no ballot key."""
+        needs_number = self.is_meeting or (self.is_sealed and self.kind != ELECTION_CODES)
+        return voter.group in self.groups and bool(voter.number or not needs_number)
+
+    def weight_of(self, voter: Voter) -> int:
+        """Return the weight of a voter's entry."""
+        return 1 if self.by_heads else voter.weight or 1
+
+    def candidates(self, client: Client, codes: CodeList) -> list[Candidate]:
+        """Return everybody who gets an entry now."""
+        entries = Directory(client, codes).entries(self.groups)
+        return [Candidate.of(*each) for each in entries if self.takes(each[0])]
+
+    def additions(
+        self, candidates: Sequence[Candidate], secret: bytes, cluster: bytes
+    ) -> Iterator[EntryChange]:
+        """Yield the changes that add these voters, by number."""
+        numbers = [each.voter.number for each in candidates] if self.is_meeting else []
+        numbered = zip(numbers or _draw_numbers(len(candidates)), candidates, strict=True)
+        for number, (voter, lasting_code, has_own_keys) in sorted(numbered, key=lambda it: it[0]):
+            salt, kind, code = token_bytes(SALT_BYTES), MEMBER, lasting_code
+            if self.kind == ELECTION_CODES and not has_own_keys:
+                code = derive_code(secret, salt, 1)
+                keys = VoterKey.from_code(voter.name, code, cluster).public_pair
+            else:
+                kind = MEMBER if voter.number and not has_own_keys else OWN_KEYS
+                keys = voter.public_key, voter.ballot_key or _unusable_key()
+            name = hash_name(voter.name, number, salt)
+            details = VoterDetails(
+                number=number,
+                display_name=voter.display_name,
+                code_lookup=derive_lookup(code) if code else b"",
+                key_pairs=1,
+                salt=salt,
+            )
+            add = Add(number, kind, self.weight_of(voter), *keys, name)
+            yield RollChange(add, voter.name), details
+
+
+def count(candidates: Iterable[Candidate]) -> Counter[tuple[str, int]]:
+    """Count voters by their group and their weight on the roll."""
+    return Counter((each.voter.group, each.voter.weight or 1) for each in candidates)
+
+
+def create(  # noqa: PLR0913 - an electorate's rules
+    client: Client,
+    codes: CodeList,
+    electorate_id: bytes,
+    groups: Collection[str],
+    kind: str,
+    *,
+    is_meeting: bool = False,
+    is_sealed: bool = False,
+    by_heads: bool = False,
+    progress: Progress | None = None,
+) -> Head:
+    """Write an electorate of the members of `groups`, and return its head. Raises LocalError."""
+    rules = Rules(
+        groups=groups, kind=kind, is_meeting=is_meeting, is_sealed=is_sealed, by_heads=by_heads
+    )
+    return write(client, codes, electorate_id, rules, rules.candidates(client, codes), progress)
+
+
+def write(  # noqa: PLR0913, PLR0917 - as `create`
+    client: Client,
+    codes: CodeList,
+    electorate_id: bytes,
+    rules: Rules,
+    candidates: Sequence[Candidate],
+    progress: Progress | None = None,
+) -> Head:
+    """Like `create`, for these voters. An electorate that is announced stays as it is."""
+    if not candidates and not rules.is_meeting:
+        raise local_error(
+            "nobody on the member list is in the election's groups; see `quorate roll import`",
+            code="electorate-empty",
+        )
+    head = client.get_roll_head(electorate=electorate_id)
+    if not head.rows or client.drop_electorate(electorate_id).outcome == ActionOutcome.DONE:
+        report = progress or (lambda _done, _total: None)
+        report(0, len(candidates))
+        changes = rules.additions(candidates, make_secret(codes, electorate_id), head.cluster)
+        result = client.change_electorate(
+            electorate_id, changes, progress=lambda done: report(done, len(candidates))
+        )
+        if result.outcome != PutRollBatchOutcome.DONE:
+            client.drop_electorate(electorate_id)
+            raise refusal(result)
+        head = client.get_roll_head(electorate=electorate_id)
+    return Head(head.rows, head.root)
+
+
+def abandon(client: Client, codes: CodeList, electorate_id: bytes) -> bool:
+    """Drop an electorate and its secret. Returns False, and keeps both, if it is announced."""
+    if client.get_roll_head(electorate=electorate_id).rows:
+        client.drop_electorate(electorate_id)
+        if client.get_roll_head(electorate=electorate_id).rows:
+            return False
+    delete_secrets(codes, [electorate_id])
+    return True
+
+
+def refusal(result: RollChanged) -> LocalError:
+    """Return the error for a refused change of an electorate."""
+    if result.outcome == PutRollBatchOutcome.ELECTION_OVER:
+        return voting_is_over()
+    if result.outcome == PutRollBatchOutcome.TOO_MANY_LATECOMERS:
+        return no_more_latecomers()
+    reason = f"{result.outcome} {result.refused_because}".strip()
+    return local_error(
+        f"the list of voters was not changed ({reason}); `quorate doctor` may say why",
+        code="electorate-refused",
+        reason=reason,
+    )
+
+
+def voting_is_over() -> LocalError:
+    """Return the error for a change after the end."""
+    return local_error("voting has ended, so its voters cannot change", code="electorate-over")
+
+
+def no_more_latecomers() -> LocalError:
+    """Return the error for an addition beyond the definition's limit."""
+    return local_error(
+        "this election allows no more members to be added; if they must vote, annul it and "
+        "announce it again",
+        code="too-many-latecomers",
+    )
+
+
+def _draw_numbers(wanted: int) -> list[int]:
+    drawn = dict[int, None]()  # a set's order would depend on the numbers
+    while len(drawn) < wanted:
+        drawn[FIRST_NUMBER + randbelow(END_OF_NUMBERS - FIRST_NUMBER)] = None
+    return list(drawn)
+
+
+def _unusable_key() -> bytes:
+    """Return a ballot key for somebody who has none, and needs none in a plain election."""
+    return Ed25519PrivateKey.generate().public_key().public_bytes_raw()
