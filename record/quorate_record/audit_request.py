@@ -50,7 +50,7 @@ def differing_files(here: Record, there: Record) -> Iterator[str]:
         one, other = here.files[name], there.files[name]
         if name == archive.ACTIONS:
             same = one.split(b"\n")[:rows] == other.split(b"\n")[:rows]
-        elif name == archive.ROLL:  # it grows until the board
+        elif name == here.roll_name:  # it grows until the board
             same = one.startswith(other) or other.startswith(one)
         else:
             same = one == other or _without_signers(name, one) == _without_signers(name, other)
@@ -191,10 +191,8 @@ def _dropped_ballots(evidence: Evidence, record: Record) -> set[tuple[bytes, int
     if isinstance(evidence, LayerEvidence):
         return {(evidence.after, evidence.weight)}
     if isinstance(evidence, ReceiptEvidence):
-        key = evidence.receipt.key
-        return {
-            (key, person.weight) for person in record.people.values() if person.ballot_key == key
-        }
+        person = record.voters_by_key().get(evidence.receipt.key)
+        return set() if person is None else {(evidence.receipt.key, person.weight)}
     return set()
 
 

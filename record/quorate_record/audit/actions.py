@@ -132,7 +132,7 @@ class ActionAuditor:
     Nodes use it to refuse invalid rows, and auditors to find them. `steps` are the hashes of the
     complete steps, from step 0, and may grow. `cast` returns the board's ballot for a ballot key:
     empty if it has none, None if it is no voter's current key. In an electorate, a key that was
-    replaced still counts as a voter's. The caller checks that a disputed entry has a ballot.
+    replaced still counts as a voter's. `has_ballot` says whether a number is on the board.
     """
 
     def __init__(
@@ -144,6 +144,7 @@ class ActionAuditor:
     ) -> None:
         self._definition, self._officers = definition, officers
         self.steps, self.cast = steps, cast
+        self.has_ballot: Callable[[int], bool] = lambda _: True  # unknown until there is a board
         self._ids: set[bytes] = set()
         self.history = ElectionHistory(definition.ends_us, definition.opening_days)
         self._handlers: Mapping[str, Callable[[Action, FieldReader], Iterator[str]]] = {
@@ -300,6 +301,8 @@ class ActionAuditor:
             yield "records a dispute after the election was confirmed or annulled"
         elif number in self.history.disputed:
             yield f"records a second dispute about number {number}"
+        elif not self.has_ballot(number):
+            yield f"records a dispute about number {number}, which has no ballot"
         else:
             self.history.disputed.append(number)
 

@@ -28,10 +28,17 @@ from quorate_record.audit.layers import (
     step_hashes,
     unauthorized_substitutions,
 )
-from quorate_record.audit.meeting import count_members, log_problems, revoked_proxies, roll_problems
-from quorate_record.audit.outcome import audit_outcome, report_progress
+from quorate_record.audit.meeting import (
+    are_last_terms,
+    count_members,
+    log_problems,
+    revoked_proxies,
+    roll_problems,
+    terms_problems,
+)
+from quorate_record.audit.outcome import audit_outcome, closest_margin, report_progress
 from quorate_record.audit.reader import Record, read_record
-from quorate_record.audit.report import Report
+from quorate_record.audit.report import Corrections, Report, format_utc
 from quorate_record.audit.roll import RollAuditor, RollEntry
 from quorate_record.formats import archive, signed_messages
 from quorate_record.formats.ballots import BoardRow
@@ -66,9 +73,9 @@ def _ballot_problems(record: Record, row: BoardRow, person: RollEntry | None) ->
     if definition.meeting:
         if not definition.meeting.weight_of(row.number):
             yield f"number {row.number} is not in the entitled set"
-    elif person.group not in definition.groups or weight not in weights:
+    elif person.group not in definition.voter_groups or weight not in weights:
         yield f"number {row.number} may not vote here"
-    elif late and not definition.late_roll:
+    elif late and not (definition.late_roll or definition.codes):
         yield f"number {row.number} came on the roll too late"
     if len(row.ballot) != definition.entry_bytes(0):
         yield f"a ballot has {definition.entry_bytes(0)} bytes, and this {len(row.ballot)}"
@@ -129,11 +136,13 @@ def audit(
     audit_layers(record, report)
     for name in missing_accounts(record):
         report.add_finding(name, "is missing, although the layer has other weights")
-    history = _audit_actions(record, steps, roll, coverage, report)
+    history = _audit_actions(record, steps, coverage, report)
     _audit_announcement(record, history, report)
     _audit_meeting(record, history, coverage, report)
     audit_outcome(record, steps, history, coverage, report)
     report_progress(record, history, steps, report)
+    if record.definition.codes:
+        _report_corrections(record, roll, history, report)
     if report.is_other:
         report.clear_blame()
     return report, record
@@ -182,16 +191,16 @@ def _audit_roll(record: Record, coverage: Coverage, report: Report) -> RollAudit
     roll = RollAuditor(record.definition, record.officers)
     frozen = record.definition.roll
     if Head.of(record.roll[: frozen.count]) != frozen:
-        report.add_finding(archive.ROLL, "does not begin with the definition's roll")
+        report.add_finding(record.roll_name, "does not begin with the definition's roll")
 
     def check_rows(rows: Sequence[bytes], first: int) -> None:
         for place, problem in roll.problems(rows, first):
             at_fault = () if place in roll.unknown else coverage.board
-            report.add_finding(f"{archive.ROLL}, row {place + 1}", problem, at_fault)
+            report.add_finding(f"{record.roll_name}, row {place + 1}", problem, at_fault)
 
     check_rows(record.roll[: frozen.count], 0)
     if meeting := record.definition.meeting:
-        groups = record.definition.groups
+        groups = record.definition.voter_groups
         people = {n: (of.group, of.weight) for n, of in roll.people.items() if not of.is_removed}
         members = count_members(people.values(), groups)
         for problem in roll_problems(meeting.entitled, groups, people.get, members):
@@ -203,29 +212,61 @@ def _audit_roll(record: Record, coverage: Coverage, report: Report) -> RollAudit
     check_rows(record.roll[frozen.count :], frozen.count)
     if record.board is None and len(record.roll) > frozen.count:
         report.add_finding(
-            archive.ROLL, "has rows after the definition's, and there is no board yet"
+            record.roll_name, "has rows after the definition's, and there is no board yet"
         )
     record.people = roll.people
     persons = len(record.persons())
     report.add_check("voters", persons, "a registrar signed for each of them")
     if cards := len(roll.people) - persons:
         report.add_note(f"Voting cards of meetings on the roll, which are not people: {cards:,}.")
-    if roll.reissued or roll.added_late:
+    if not record.definition.codes and (roll.reissued or roll.added_late):
         since = f"lost letters replaced {roll.reissued}, voters added {roll.added_late}"
         report.add_note(f"Since the freeze: {since}.")
     return roll
 
 
-def _audit_actions(
-    record: Record, steps: list[bytes], roll: RollAuditor, coverage: Coverage, report: Report
-) -> ElectionHistory:
+def _report_corrections(
+    record: Record, roll: RollAuditor, history: ElectionHistory, report: Report
+) -> None:
+    disputed = set(history.disputed)
+    weight = sum(row.weight for row in record.rows if row.number in disputed)
+    notices = tuple(str(row.payload["text"]) for row in history.notices)
+    report.corrections = Corrections(roll.added_late, roll.reissued, len(disputed), weight, notices)
+    if record.board is None:
+        report.add_note(
+            f"Ballots disputed so far: {len(disputed):,}. The record shows added voters and "
+            "replaced codes once voting has closed."
+        )
+    else:
+        report.add_note(str(report.corrections))
+    if weight:
+        report.add_note(
+            f"Disputed ballots still count. Their total weight is {weight:,}."
+            + "".join(f" The closest decision was by {by:,}." for by in closest_margin(record))
+        )
+    for ends_us in history.extensions:
+        report.add_note(f"An officer moved the end to {format_utc(ends_us)}.")
+    for row, text in zip(history.notices, notices, strict=True):
+        report.add_note(f'Notice of {format_utc(row.at_us)}: "{text}"')
+
+
+def _action_auditor(record: Record, steps: list[bytes]) -> ActionAuditor:
     ballots_by_key = {row.key: row.ballot for row in record.rows}
-    last_keys = {person.ballot_key for person in roll.people.values()}
+    voters = record.voters_by_key()
 
     def cast(key: bytes) -> bytes | None:
-        return ballots_by_key.get(key, b"") if key in last_keys else None
+        return ballots_by_key.get(key, b"") if key in voters else None
 
     auditor = ActionAuditor(record.definition, record.officers, steps, cast)
+    if record.board is not None:
+        auditor.has_ballot = {row.number for row in record.rows}.__contains__
+    return auditor
+
+
+def _audit_actions(
+    record: Record, steps: list[bytes], coverage: Coverage, report: Report
+) -> ElectionHistory:
+    auditor = _action_auditor(record, steps)
     counted = coverage.counted or len(record.actions)
 
     def check_rows(first: int, end: int) -> ElectionHistory:
@@ -250,6 +291,8 @@ def _audit_actions(
         report.add_finding(where, problem, coverage.outcome)
     for is_layer, where, problem in missing_overrides(record, steps, then, history):
         report.add_finding(where, problem, coverage.outcome if is_layer else ())
+    if record.definition.codes and not history.announced:
+        report.add_finding(archive.ACTIONS, "lacks the announcement")
     record.officers.used.update(row.by for row in record.actions)  # includes unsigned actions
     board = record.board
     if board is not None:
@@ -326,9 +369,20 @@ def _audit_meeting(
     signed = [(row.what, row.payload) for row in before if row.signature]
     for problem in log_problems(meeting.entitled, record.definition.title, signed):
         report.add_finding(archive.DEFINITION, problem, coverage.board)
-    # No blame: before format 6, honest nodes took an opening that a revocation had overtaken.
+    # Before format 6, honest nodes took an opening that a revocation had overtaken.
+    at_fault = coverage.board if record.definition.codes else ()
     for problem in revoked_proxies(meeting.entitled, record.definition.title, signed):
-        report.add_finding(archive.DEFINITION, problem)
+        report.add_finding(archive.DEFINITION, problem, at_fault)
+    if record.definition.codes:
+        if (terms := record.files.get(archive.TERMS)) is None:
+            report.add_finding(archive.TERMS, "is missing")
+        elif not are_last_terms(terms, signed):
+            report.add_finding(archive.TERMS, "does not have the terms that an officer signed last")
+        else:
+            for problem in terms_problems(record.definition, meeting.entitled, terms):
+                report.add_finding(archive.TERMS, problem, coverage.board)
+        proxies = len(meeting.entitled.proxies)
+        report.add_check("proxies", proxies, "nobody holds more than the signed terms allow")
     report.add_check(
         "entitled", len(meeting.entitled.voters), "each is a member or their card, never both"
     )

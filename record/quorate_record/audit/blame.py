@@ -18,7 +18,7 @@ from quorate_record.formats import archive, signed_messages
 from quorate_record.formats.signed_messages import Head, Signed, valid_signers
 
 Parties = tuple[str, ...]
-_FILE_ACTIONS = frozenset({"differs", "seen", "lost", "go-on"})
+_FILE_ACTIONS = frozenset({"differs", "disputed", "seen", "lost", "go-on"})
 """The rows that are checked against the board or a step."""
 
 
@@ -59,7 +59,7 @@ def signature_coverage(record: Record, step: bytes, report: Report) -> Coverage:
     if board is not None:
         heads = {
             archive.BOARD_ROWS: (board.ballots, record.ballots),
-            archive.ROLL: (board.roll, Head.of(record.roll)),
+            record.roll_name: (board.roll, Head.of(record.roll)),
             archive.ACTIONS: (board.actions, Head.of(written[: board.actions.count])),
         }
         whole = _heads_match(archive.BOARD, heads, report)

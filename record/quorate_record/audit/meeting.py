@@ -9,15 +9,21 @@ for this member, in the hands of this holder, and for nobody else.
 Rule 3: the totals, on which quorums and majorities rest, follow from the set and the roll.
 Rule 4: an officer has signed the set's hash when opening the vote.
 Rule 5: no officer has revoked a card of the set before that.
+Rule 6: in a meeting with an electorate, the vote follows the terms that an officer signed last, and
+nobody holds more proxies than they allow.
 
 Check-ins are not signed, so nothing here shows that a member was really there.
 """
 
+from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 
+from quorate_counting.definition import LASTING_CODES, MEMBERS
 from quorate_counting.rules import Headcount, Presence
-from quorate_proto.signing.encoding import to_base64
-from quorate_record.meetings import EntitledSet, card_group
+from quorate_proto.signing.encoding import FieldReader, digest, from_json, to_base64, to_json
+from quorate_record.formats.charter import Charter
+from quorate_record.formats.definition import Definition
+from quorate_record.meetings import MAX_PROXIES_HELD, EntitledSet, card_group
 
 Standing = tuple[str, int]
 """A voter's group and weight on the roll."""
@@ -85,6 +91,42 @@ def revoked_proxies(entitled: EntitledSet, vote: str, rows: Sequence[SignedRow])
     for member, _, card in entitled.proxies:
         if repr(card) in revoked:
             yield f"the proxy of member {member} (card {card}) was revoked before the vote opened"
+
+
+def terms_problems(definition: Definition, entitled: EntitledSet, written: bytes) -> Iterator[str]:
+    """Yield each violation of rule 6. Fields that have no bearing on this vote are not read."""
+    try:
+        terms = FieldReader({"terms": from_json(written)}).mapping("terms")
+        limit = FieldReader({"max_proxies": 0, **terms}).integer("max_proxies", 0, MAX_PROXIES_HELD)
+    except ValueError as error:
+        yield str(error)
+        return
+    charter = Charter.of(definition)
+    expected = {
+        "audience": MEMBERS if definition.audience else None,
+        "charter": charter and from_json(charter.written),
+        "codes": definition.codes,
+        "groups": list(definition.groups),
+        "id": to_base64(entitled.meeting_id),
+        "officers_see_voters": definition.officers_see_voters or None,
+    }
+    stated = {"codes": LASTING_CODES, **terms}
+    for name, value in expected.items():
+        if to_json(stated.get(name)) != to_json(value):
+            yield f"its field {name} does not match the definition"
+    for holder, held in Counter(each.holder for each in entitled.proxies).items():
+        if held > limit:
+            yield f"member {holder} holds {held} proxies, and the terms allow {limit}"
+
+
+def are_last_terms(written: bytes, rows: Sequence[SignedRow]) -> bool:
+    """Return whether each `meeting` row replaces the one before, and the last names these terms."""
+    current: object = ""
+    for fields in (fields for what, fields in rows if what == "meeting"):
+        if fields.get("replaces") != current or not fields.get("terms"):
+            return False
+        current = fields["terms"]
+    return current == to_base64(digest(written))
 
 
 def _up_to_opening(entitled: EntitledSet, vote: str, rows: Sequence[SignedRow]) -> list[SignedRow]:

@@ -57,6 +57,11 @@ class Record:
     people: Mapping[int, RollEntry] = field(default_factory=dict[int, RollEntry])
 
     @property
+    def roll_name(self) -> str:
+        """The file that `roll` is from."""
+        return archive.roll_name(has_electorate=bool(self.definition.codes))
+
+    @property
     def has_intact_board(self) -> bool:
         """Whether this copy's rows match the head in `board.json`."""
         whole = self.board is not None and self.board.ballots == self.ballots
@@ -108,7 +113,15 @@ class Record:
         return {
             number: entry
             for number, entry in self.people.items()
-            if not is_card_group(entry.group) or entry.group in self.definition.groups
+            if not is_card_group(entry.group) or entry.group in self.definition.voter_groups
+        }
+
+    def voters_by_key(self) -> dict[bytes, RollEntry]:
+        """Return the voters by ballot key. In an electorate, replaced keys are included."""
+        return {
+            key: entry
+            for entry in self.people.values()
+            for key in (entry.ballot_key, *(entry.former_keys if self.definition.codes else ()))
         }
 
     def voted(self) -> Headcount:
@@ -125,9 +138,9 @@ class Record:
             d.class_of(person.weight)
             for person in self.people.values()
             if not person.is_removed
-            and person.group in d.groups
+            and person.group in d.voter_groups
             and d.class_of(person.weight) in allowed
-            and (d.late_roll or person.since < d.roll.count)
+            and (d.late_roll or d.codes or person.since < d.roll.count)
         ]
         return Headcount(len(weights), sum(weights))
 
@@ -176,7 +189,8 @@ def read_record(files: Mapping[str, bytes], report: Report) -> Record | None:
         files=files,
         definition=definition,
         officers=officers,
-        roll=reader.read(archive.ROLL, split_lines) or [],
+        roll=reader.read(archive.roll_name(has_electorate=bool(definition.codes)), split_lines)
+        or [],
         actions=reader.rows(archive.ACTIONS, written, audit_log.read),
         announcement=reader.read(archive.ANNOUNCEMENT, Announcement.read, optional=True),
         board=reader.read(archive.BOARD, Board.read, optional=True),
@@ -237,6 +251,13 @@ def _check_contents(files: Mapping[str, bytes], definition: Definition, report: 
             report.add_finding(
                 archive.account_name(layer, weight), "belongs to a layer that does not exist"
             )
+    is_used = {
+        archive.ROLL: not definition.codes,
+        archive.ELECTORATE: definition.codes,
+        archive.TERMS: definition.codes and definition.meeting,
+    }
+    for name in (name for name, used in is_used.items() if name in files and not used):
+        report.add_finding(name, "does not belong in the record of this election")
     for name in archive.missing_files(files):
         report.add_finding(name, "is missing, although later files are present")
     report.add_check("files", len(files), "the archive is complete, and in canonical form")

@@ -9,7 +9,7 @@ A report ends with what no record can prove, so that nobody overestimates it.
 
 import json
 from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import dataclass, field
+from dataclasses import asdict, dataclass, field
 from datetime import UTC, datetime
 from textwrap import wrap
 from typing import NamedTuple
@@ -36,6 +36,30 @@ class Check:
     proves: str
 
 
+@dataclass(frozen=True, slots=True)
+class Corrections:
+    """What officers have changed in an election with an electorate, since its announcement.
+
+    Before the board, a record shows no added or rekeyed entries, and no weights of ballots.
+    """
+
+    added: int
+    rekeyed: int
+    disputed: int
+    disputed_weight: int
+    notices: tuple[str, ...]
+
+    def __str__(self) -> str:
+        return (
+            f"Since the announcement: voters added {self.added:,}, codes replaced "
+            f"{self.rekeyed:,}, ballots disputed {self.disputed:,}."
+        )
+
+    def as_json(self) -> dict[str, object]:
+        """Return it as JSON values."""
+        return asdict(self) | {"notices": list(self.notices)}
+
+
 @dataclass(slots=True)
 class Report:
     """The result of an audit.
@@ -47,6 +71,7 @@ class Report:
         due_us: the deadline for decryption, while it is incomplete.
         results: a sentence for each question.
         outcomes: the same as data, as in the JSON of `quorate election result`.
+        corrections: None if the election has no electorate.
     """
 
     e: bytes = b""
@@ -61,6 +86,7 @@ class Report:
     checks: list[Check] = field(default_factory=list[Check])
     notes: list[str] = field(default_factory=list[str])
     outcomes: list[dict[str, object]] = field(default_factory=list[dict[str, object]])
+    corrections: Corrections | None = None
 
     @property
     def is_good(self) -> bool:
@@ -151,6 +177,7 @@ def as_json(report: Report, now_us: int = 0) -> dict[str, object]:
             {"count": each.count, "proves": each.proves, "what": each.what}
             for each in report.checks
         ],
+        "corrections": report.corrections and report.corrections.as_json(),
         "election": to_base64(report.e),
         "findings": [
             {"parties": list(found.parties), "what": found.what, "where": found.where}

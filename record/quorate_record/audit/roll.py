@@ -1,10 +1,17 @@
-"""Checking the signed roll row by row, and comparing it with the registrar's list of voters.
+"""Checking the signed roll or an electorate row by row, and comparing it with a list of voters.
 
 Rule 1: a batch hashes the previous one and is signed by a registrar. Keys that a voter generated
 are signed by the old ballot key and by both new keys.
 Rule 2: a number is assigned once, no key appears twice, and nothing follows a voter's removal.
 Rule 3: after the definition's head, only late voters are added and lost letters replaced.
 Replacements are limited in number, and never replace keys that a voter generated.
+
+An electorate has only batches, whose signatures cover its id. Its `group` is an entry's kind.
+
+Rule 4: an entry keeps its kind, and keys of the kind `own-keys` are never replaced. Other keys may
+be replaced any number of times.
+Rule 5: outside a meeting, the batches up to the definition's head only add entries, in ascending
+order of their numbers. At most `latecomers` follow, each with a weight of the definition's classes.
 
 The roll has a salted hash of each name. The salts are on the voters' letters and in the list that
 `quorate roll import --codes` wrote, so that list links numbers to names. The list is unsigned, so a
@@ -19,6 +26,7 @@ from typing import NamedTuple
 
 from quorate_common.files.reading import MIB
 from quorate_proto.signing.ed25519 import is_of_small_order, is_signed
+from quorate_proto.signing.electorate import OWN_KEYS, electorate_message
 from quorate_proto.signing.encoding import FieldReader, digest, from_json, to_json
 from quorate_proto.signing.roll import (
     EMPTY_HASH,
@@ -35,6 +43,7 @@ from quorate_proto.signing.roll import (
 )
 from quorate_record.audit.officers import REGISTRAR, Officers
 from quorate_record.formats.definition import PUBLIC_KEY_BYTES, Definition
+from quorate_record.meetings import card_group, is_card_group
 
 _SIGNERS = 3  # of new keys
 
@@ -51,6 +60,8 @@ class RollEntry:
     key_version: int = 1
     own_keys: bool = False
     is_removed: bool = False
+    former_keys: tuple[bytes, ...] = ()
+    """The ballot keys that a registrar has replaced."""
 
 
 class _Batch(NamedTuple):
@@ -63,8 +74,9 @@ class _Batch(NamedTuple):
 class RollAuditor:
     """Checks the roll of one record.
 
-    `people` are the voters by number. `reissued` and `added_late` count since the freeze. `unknown`
-    has the indexes of batches that cannot be verified because the signer's certificate is missing.
+    `people` are the voters by number. `reissued` and `added_late` count since the definition's
+    head. In a meeting's electorate they leave out cards, and added members, who cannot vote here.
+    `unknown` has the indexes of batches whose signer's certificate is missing.
     """
 
     def __init__(self, definition: Definition, officers: Officers) -> None:
@@ -75,6 +87,11 @@ class RollAuditor:
         self.people: dict[int, RollEntry] = {}
         self.reissued = self.added_late = 0
         self.unknown: set[int] = set()
+        self._last_added = 0
+        self._weights = {each.weight for each in definition.classes}
+        self._kinds = set(definition.voter_groups)
+        if definition.meeting:
+            self._kinds.add(card_group(definition.meeting.entitled.meeting_id))
 
     def problems(self, rows: Sequence[bytes], first: int = 0) -> Iterator[tuple[int, str]]:
         """Apply more rows, and yield the index and the reason for each invalid one.
@@ -92,7 +109,7 @@ class RollAuditor:
         """Return the number of eligible voters with each weight."""
         held: dict[int, int] = {}
         for person in self.people.values():
-            if not person.is_removed and person.group in self._definition.groups:
+            if not person.is_removed and person.group in self._definition.voter_groups:
                 weight = self._definition.class_of(person.weight)
                 held[weight] = held.get(weight, 0) + 1
         return held
@@ -103,9 +120,13 @@ class RollAuditor:
             batch = self._read_batch(row)
             yield from self._check_batch(batch, place)
             for act in map(parse_change, batch.acts):
-                if frozen:
+                if self._definition.codes:
+                    yield from self._check_in_electorate(act, is_late=frozen)
+                elif frozen:
                     yield from self._check_after_freeze(act)
                 yield from self._apply(act, place)
+        elif self._definition.codes:
+            yield "is not a batch"
         elif frozen:
             yield "a voter's new keys, after the freeze"
         else:
@@ -124,7 +145,12 @@ class RollAuditor:
 
     def _check_batch(self, batch: _Batch, place: int) -> Iterator[str]:
         """Check a batch as a whole. The next batch must hash it even if it is invalid."""
-        message = batch_message(self._definition.cluster, batch.seq, self._before, batch.acts)
+        d, chained = self._definition, (batch.seq, self._before, batch.acts)
+        message = (
+            electorate_message(d.cluster, d.electorate_id, *chained)
+            if d.codes
+            else batch_message(d.cluster, *chained)
+        )
         if batch.seq != self._seq + 1:
             yield f"is batch {batch.seq}, where {self._seq + 1} must be"
         if batch.by not in self._officers.known:
@@ -144,6 +170,34 @@ class RollAuditor:
         else:
             yield f"a {type(act).__name__.lower()} of voter {act.number}, after the freeze"
 
+    def _check_in_electorate(self, act: Act, *, is_late: bool) -> Iterator[str]:
+        person, is_meeting = self.people.get(act.number), self._definition.meeting is not None
+        if isinstance(act, Add):
+            if act.group not in self._kinds:
+                yield f"number {act.number} is of an unknown kind"
+            if not is_meeting:
+                yield from self._check_latecomer(act) if is_late else self._check_order(act)
+        elif isinstance(act, Reissue) and is_late:
+            self.reissued += person is not None and not is_card_group(person.group)
+        elif is_late:
+            yield f"number {act.number} is changed or removed after the announcement"
+        elif not is_meeting:
+            yield f"number {act.number} is changed before the announcement, and not just added"
+        elif isinstance(act, Change) and person is not None and act.group != person.group:
+            yield f"number {act.number} changes its kind"
+
+    def _check_order(self, act: Add) -> Iterator[str]:
+        if act.number <= self._last_added:
+            yield f"number {act.number} is not in ascending order"
+        self._last_added = act.number
+
+    def _check_latecomer(self, act: Add) -> Iterator[str]:
+        self.added_late += 1
+        if self.added_late == self._definition.latecomers + 1:
+            yield f"more than {self._definition.latecomers} voters added since the announcement"
+        if act.weight not in self._weights:
+            yield f"number {act.number} is added with weight {act.weight}, which nobody else has"
+
     def _apply(self, act: Act, place: int) -> Iterator[str]:
         person = self.people.get(act.number)
         if isinstance(act, Add):
@@ -151,8 +205,9 @@ class RollAuditor:
                 yield f"number {act.number} is assigned twice"
                 return
             yield from self._register_keys(act.login_key, act.ballot_key)
+            own_keys = bool(self._definition.codes) and act.group == OWN_KEYS
             self.people[act.number] = RollEntry(
-                act.group, act.weight, act.ballot_key, act.name, place
+                act.group, act.weight, act.ballot_key, act.name, place, own_keys=own_keys
             )
             return
         if person is None or person.is_removed:
@@ -169,6 +224,7 @@ class RollAuditor:
                 if act.version != (expected := person.key_version + 1):
                     yield f"the keys of voter {act.number} must have version {expected}"
                 yield from self._register_keys(act.login_key, act.ballot_key)
+                person.former_keys += (person.ballot_key,)
                 person.ballot_key, person.key_version = act.ballot_key, person.key_version + 1
 
     def _new_keys(self, row: bytes) -> Iterator[str]:

@@ -22,6 +22,7 @@ from quorate_counting.definition import ELECTION_CODES, LASTING_CODES, MAX_LATEC
 from quorate_counting.definition import Definition as PlainDefinition
 from quorate_counting.questions import MAX_TEXT_BYTES
 from quorate_proto.signing.ed25519 import is_of_small_order
+from quorate_proto.signing.electorate import MEMBER, OWN_KEYS
 from quorate_proto.signing.encoding import FieldReader, MemberError, from_json, to_base64, to_json
 from quorate_record.formats.meeting_vote import MAX_TELLERS, MIN_BALLOTS, MeetingVote
 from quorate_record.formats.signed_messages import Head, Signer, election_hash
@@ -197,6 +198,11 @@ class Definition:
         if not self.codes:
             return b""
         return self.meeting.entitled.meeting_id if self.meeting else self.election_id
+
+    @property
+    def voter_groups(self) -> tuple[str, ...]:
+        """The values of `group` that its voters have. In an electorate, these are the kinds."""
+        return (MEMBER, OWN_KEYS) if self.codes else self.groups
 
     @property
     def majority(self) -> int:

@@ -144,7 +144,7 @@ def _check_key(record: Record, number: int, key: bytes) -> CheckState:
     person = record.people.get(number)
     if person is not None and person.ballot_key == key:
         return CheckState.FOUND
-    # Before the board, the record has only the frozen roll, without replaced letters.
+    # Before the board, the record has only the definition's roll, without later changes.
     return CheckState.MISSING if record.board is not None else CheckState.NOT_YET
 
 
@@ -263,9 +263,10 @@ def check_abstention(record: Record, number: int) -> BallotCheck:
     """Check that the board has no ballot for a voter who did not vote.
 
     Raises ValueError for a number that is not on the roll, so that a typo does not look like
-    success.
+    success. Before the board, it may be that of a latecomer.
     """
-    if number not in record.people:
+    may_be_late = record.board is None and record.definition.latecomers
+    if number not in record.people and not may_be_late:
         raise ValueError(f"nobody on the roll has number {number}; take yours from your letter")
     what = f"nobody has voted in the name of number {number}"
     if record.board is None:

@@ -103,6 +103,8 @@ def open_(  # noqa: PLR0913 - one argument per option
         if done is None:
             layer_key = _opening_key(workdir, context, shares or ())
             typed = None if paper is None else parse_fingerprint(paper)
+            if checked.corrections is not None:
+                console.print_note(str(checked.corrections), "")
             _confirm(begin(context, layer_key.layer, typed, first=never_opened), yes=yes)
             done = _open(workdir, context, layer_key)
         for file in shares or ():
@@ -112,6 +114,8 @@ def open_(  # noqa: PLR0913 - one argument per option
         "layer": done.layer,
         "began": format_fingerprint(checked.steps[done.layer - 1]),
     }
+    if checked.corrections is not None:
+        document["corrections"] = checked.corrections.as_json()
     console.print_result(
         document | _numbers(done.accounts),
         *_summary_lines(done.accounts),

@@ -11,11 +11,13 @@ import { anything, data, integer, list, object, oneOf, table, text } from "../fo
 import * as messages from "../formats/signed_messages.js";
 import { hereFields, lostFields, threshold } from "../formats/trustees.js";
 import { checking } from "./checks.js";
+import { isPreamble } from "./meeting.js";
 
 export const SECOND_US = 1_000_000;
 const UNSIGNED_CALLS = ["annul", "creators", "register", "roll", "unregister"];
 const CLUSTER_ROWS = ["close", "restored", "differs", "seen", "here"];
 const BEFORE_ANNOUNCEMENT = ["freeze", "thaw"];
+const [MAX_NOTICES, MAX_NOTICE_BYTES] = [20, 500];
 const anyText = text(1 << 20);
 const rowFields = object(
   {
@@ -46,6 +48,8 @@ export class History {
   /** @type {{layer: number, evidence: string[], index: number}[]} */ overrides = [];
   /** @type {string[]} */ differs = [];
   /** @type {{auditor: number, step: Uint8Array, time: number}[]} */ seen = [];
+  /** @type {{text: string, at: number}[]} */ notices = [];
+  /** The numbers whose members disown their ballots. @type {Set<number>} */ disputed = new Set();
   /** The choices that withdrew, by question id. @type {Map<string, number[]>} */ withdrawn = new Map();
   /** By question id. @type {Map<string, Row>} */ castingVotes = new Map();
   /** The last step that is known to be complete. */ complete = 0;
@@ -69,10 +73,11 @@ export class History {
 
 /**
  * `cast` returns the board's ballot for a key: empty if there is none, null for no voter's key.
+ * `hasBallot`: whether a number is on the board; true while there is none.
  * `openedAt`: the length of the log when the last layer was opened; Infinity if the record does not say.
  *
  * @typedef {{definition: Definition, steps: Uint8Array[], openedAt: number,
- *   cast: (key: Uint8Array) => Uint8Array | null}} Facts
+ *   cast: (key: Uint8Array) => Uint8Array | null, hasBallot: (number: number) => boolean}} Facts
  * @typedef {Facts & {row: Row, history: History, require: import("./checks.js").Require}} Context
  * @typedef {[Record<string, any>, (fields: any, context: Context) => unknown]} Rule
  */
@@ -103,7 +108,7 @@ const RULES = {
   announce: [
     {},
     (_, { definition, history, row, require }) => {
-      require(!history.announced && (definition.meeting || (history.isFrozen && !history.isThawed)));
+      require(!history.announced && (definition.codes || definition.meeting || (history.isFrozen && !history.isThawed)));
       history.announced = row;
     },
   ],
@@ -113,6 +118,21 @@ const RULES = {
       const { history, require } = context;
       require(ends > history.ends && isVoting(context) && !history.isClosedEarly);
       history.ends = ends;
+    },
+  ],
+  notice: [
+    { text: text(MAX_NOTICE_BYTES, 1) },
+    (fields, context) => {
+      const { definition, history, row, require } = context;
+      require(definition.codes && isVoting(context) && !history.isClosedEarly && !history.final);
+      require(history.notices.push({ text: fields.text, at: row.at }) <= MAX_NOTICES);
+    },
+  ],
+  disputed: [
+    { number: integer(1) },
+    ({ number }, { definition, hasBallot, history, require }) => {
+      require(definition.codes && !history.final && !history.disputed.has(number) && hasBallot(number));
+      history.disputed.add(number);
     },
   ],
   "close-early": [
@@ -237,12 +257,21 @@ const RULES = {
   annul: [{ reason: anyText }, (_, { history, row }) => (history.final ??= row)],
 };
 
-/** Apply a row if it is about this election. An unknown kind is refused. @param {Context} context */
+/**
+ * Apply a row if it is about this election. An unknown kind is refused. So is a row about anything
+ * else, if the election has an electorate.
+ *
+ * @param {Context} context
+ */
 async function apply(context) {
-  const { definition, row, require } = context;
+  const { definition, history, row, require } = context;
   const isEarly = BEFORE_ANNOUNCEMENT.includes(row.what);
   const [field, own] = isEarly ? ["id", definition.election] : ["election", definition.e];
-  if (row.object[field] !== toBase64(own)) return;
+  if (row.object[field] !== toBase64(own)) {
+    require(!definition.codes || (!history.announced && isPreamble(definition, row)));
+    return;
+  }
+  require(!definition.codes || (!isEarly && (history.announced || row.what === "announce")));
   require(Object.hasOwn(RULES, row.what));
   require(CLUSTER_ROWS.includes(row.what) ? !row.by.length && !row.id.length : row.signature.length);
   const [schema, rule] = RULES[row.what];

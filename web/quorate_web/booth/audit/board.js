@@ -5,6 +5,7 @@ import { isSigned } from "../crypto/ed25519.js";
 import { digest } from "../crypto/encoding.js";
 import { CodedError } from "../errors.js";
 import { fromBase64, fromUtf8 } from "../formats/bytes.js";
+import { rollFile } from "../formats/definition.js";
 import { object } from "../formats/schema.js";
 import { signedBy } from "../formats/signatures.js";
 import * as messages from "../formats/signed_messages.js";
@@ -33,9 +34,9 @@ const fields = object({ actions: head, ballots: head, roll: head, signatures: si
  */
 export async function readBoard(reader) {
   const { definition, files } = reader;
-  const roll = reader.rows("roll.jsonl");
+  const roll = reader.rows(rollFile(definition));
   if (!files.has("board.json")) {
-    await reader.matchesPrefix("roll.jsonl", roll, definition.roll);
+    await reader.matchesPrefix(rollFile(definition), roll, definition.roll);
     return null;
   }
   const parsed = reader.json("board.json", fields);
@@ -47,7 +48,7 @@ export async function readBoard(reader) {
   const signers = await reader.majority("board.json", parsed.signatures, message);
   const whole = [
     await reader.matches("board.jsonl", written, parsed.ballots),
-    await reader.matches("roll.jsonl", roll, parsed.roll),
+    await reader.matches(rollFile(definition), roll, parsed.roll),
     await reader.matchesPrefix("actions.jsonl", reader.rows("actions.jsonl"), parsed.actions),
   ];
   const rows = reader.read("board.jsonl", () => written.map(rowOf));

@@ -12,7 +12,7 @@
 import { layerName, writeArchive } from "../formats/archive.js";
 import { equal, toBase64 } from "../formats/bytes.js";
 import { fromJson, toJson } from "../formats/canonical_json.js";
-import { formatFingerprint } from "../formats/definition.js";
+import { formatFingerprint, rollFile } from "../formats/definition.js";
 import { charterHash, charterOf } from "../formats/meeting.js";
 import { anything, list, object } from "../formats/schema.js";
 import { signedBy } from "../formats/signatures.js";
@@ -22,7 +22,7 @@ import { auditActions } from "./actions.js";
 import { auditAuthorizations } from "./authorization.js";
 import { check, checking, Violation } from "./checks.js";
 import { isConsistent } from "./definition.js";
-import { isOpenedByOfficer } from "./meeting.js";
+import { followsTerms, isOpenedByOfficer } from "./meeting.js";
 import { auditCertificates } from "./officers.js";
 import { openRecord, readSteps } from "./record.js";
 import { headcount, recount } from "./recount.js";
@@ -37,9 +37,16 @@ const announcementFields = object({ accepts: list(acceptance), act: anything, ch
 /** @typedef {Awaited<ReturnType<typeof readSteps>>} Steps */
 /** `part` runs from 0 to 1. @typedef {(part: number, step: "lists" | "ballots" | "count") => void} Progress */
 /**
+ * What officers have changed in an election with an electorate. `at` is in microseconds. Before the
+ * board, a record shows no added or rekeyed entries, and no weights of ballots.
+ *
+ * @typedef {{added: number, rekeyed: number, disputed: number, disputedWeight: number,
+ *   notices: {text: string, at: number}[]}} Corrections
+ */
+/**
  * A record that keeps the rules. `accepts` is null until the announcement is signed.
  *
- * @typedef {Steps & {definition: Definition, history: import("./actions.js").History,
+ * @typedef {Steps & {definition: Definition, history: import("./actions.js").History, corrections: Corrections | null,
  *   electorate: import("./roll.js").Electorate, accepts: ReturnType<typeof acceptance>[] | null}} Audited
  */
 /**
@@ -49,7 +56,7 @@ const announcementFields = object({ accepts: list(acceptance), act: anything, ch
  *
  * @typedef {{definition: Definition, reached: string, findings: import("./reader.js").Finding[],
  *   ballots: number, closedEarly: Date | null, meeting: string, withheld: import("../counting/count.js").Headcount,
- *   results: Awaited<ReturnType<typeof recount>> | null}} Report
+ *   corrections: Corrections | null, results: Awaited<ReturnType<typeof recount>> | null}} Report
  */
 
 /**
@@ -91,6 +98,7 @@ export async function verifyElection(record, progress) {
   return {
     ...report,
     ballots: rows.length,
+    corrections: audited?.corrections ?? null,
     withheld: headcount(rows.filter(({ weight }) => !weights.includes(weight))),
     closedEarly: audited?.history.isClosedEarly ? new Date(audited.history.ends / 1000) : null,
     meeting: definition.meeting ? formatFingerprint(await charterHash(charterOf(definition))) : "",
@@ -112,7 +120,8 @@ async function auditArchive({ definition, files }, { board, lists, outcome }, ar
     "definition.json",
     "certificates.json",
     ...ifPresent("announcement.json"),
-    "roll.jsonl",
+    rollFile(definition),
+    ...(definition.codes && definition.meeting ? ["terms.json"] : []),
     ...(board ? ["board.jsonl", "board.json"] : []),
     ...openings.flatMap((name) => [`${name}.list`, `${name}.json`]),
     ...(outcome ? ["outcome.json", ...ifPresent("outcome-signatures.json")] : []),
@@ -136,30 +145,45 @@ async function auditRules(reader, found, progress) {
   const { board, outcome, steps } = found;
   check(isConsistent(definition), "file-wrong", "definition.json");
   const officers = await auditCertificates(reader);
-  const [roll, actions] = [reader.rows("roll.jsonl"), reader.rows("actions.jsonl")];
-  check(board || roll.length === definition.roll.count, "file-other", "roll.jsonl");
-  const voters = await auditRoll(definition, officers, roll);
+  const [roll, actions] = [reader.rows(rollFile(definition)), reader.rows("actions.jsonl")];
+  check(board || roll.length === definition.roll.count, "file-other", rollFile(definition));
+  const { added, reissued, voters } = await auditRoll(definition, officers, roll);
   const electorate = electorateOf(definition, voters);
   if (board) await auditBallots(definition, board, electorate, progress);
 
   // With nothing to open, the outcome names the log as of the board, which dates no layer.
   const openedAt = outcome && board?.weights.length ? outcome.actions.count : Infinity;
-  const history = await auditActions({ definition, steps, openedAt, cast: ballotFinder(voters, board) }, officers, actions);
+  const voted = new Set(board?.rows.map(({ number }) => number));
+  const hasBallot = (/** @type {number} */ number) => !board || voted.has(number);
+  const facts = { definition, steps, openedAt, cast: ballotFinder(definition, voters, board), hasBallot };
+  const history = await auditActions(facts, officers, actions);
+  check(!definition.codes || history.announced, "file-other", "actions.jsonl");
   check(!definition.meeting || (await isOpenedByOfficer(definition, actions.map(fromJson))), "entitled-wrong", "actions.jsonl");
+  if (definition.codes && definition.meeting) {
+    const terms = reader.files.get("terms.json");
+    await checking("entitled-wrong", { file: "terms.json" }, async (require) => require(await followsTerms(definition, terms, actions.map(fromJson))));
+  }
   check(!officers.unused.size, "file-other", "certificates.json");
-  const audited = { ...found, definition, history, electorate, accepts: await auditAnnouncement(reader, history) };
+  const { disputed, notices } = history;
+  const disputedWeight = (board?.rows ?? []).reduce((sum, { number, weight }) => sum + (disputed.has(number) ? weight : 0), 0);
+  const corrections = definition.codes ? { added, rekeyed: reissued, disputed: disputed.size, disputedWeight, notices } : null;
+  const audited = { ...found, definition, history, corrections, electorate, accepts: await auditAnnouncement(reader, history) };
   auditOrder(reader, audited, actions.length);
   await auditAuthorizations(audited);
   return audited;
 }
 
 /**
+ * In an electorate, a key that was replaced still counts as a voter's.
+ *
+ * @param {Definition} definition
  * @param {Map<number, import("./roll.js").Voter>} voters
  * @param {Steps["board"]} board
  * @returns {import("./actions.js").Facts["cast"]}
  */
-function ballotFinder(voters, board) {
-  const ballots = new Map([...voters.values()].map(({ key }) => [toBase64(key), new Uint8Array(0)]));
+function ballotFinder({ codes }, voters, board) {
+  const keys = [...voters.values()].flatMap(({ formerKeys, key }) => (codes ? [key, ...formerKeys] : [key]));
+  const ballots = new Map(keys.map((key) => [toBase64(key), new Uint8Array(0)]));
   for (const { key, ballot } of board?.rows ?? []) ballots.set(toBase64(key), ballot);
   return (key) => ballots.get(toBase64(key)) ?? null;
 }

@@ -10,6 +10,7 @@
 import { CodedError } from "../errors.js";
 import { equal, fromUtf8, toBase64 } from "../formats/bytes.js";
 import { fromJson, toJson } from "../formats/canonical_json.js";
+import { rollFile } from "../formats/definition.js";
 import { isSignedByVoter } from "./board.js";
 
 /** @typedef {import("../voter/ballot_file.js").Ballot} Ballot */
@@ -39,7 +40,7 @@ import { isSignedByVoter } from "./board.js";
  */
 export function findBallot(reader, { board, lists }, ballot, number) {
   const isOwn = lastKeyOf(reader, number) === toBase64(ballot.key);
-  // Until the board stands the record has the roll as it was frozen, without later letters.
+  // Until the board stands the record has the definition's roll, without later changes.
   const missing = board ? "missing" : "not-yet";
   /** @type {Check[]} */
   const checks = [{ what: "key", state: isOwn ? "found" : missing }];
@@ -89,7 +90,7 @@ export function unacceptedOf(board, { cast, number, signers }) {
 
 /**
  * Check that nobody voted in an abstainer's name. Throws CodedError for an unknown number, so that a typo
- * does not pass for good news.
+ * does not pass for good news. Before the board, it may be that of a latecomer.
  *
  * @param {import("./reader.js").RecordReader} reader
  * @param {Board | null} board
@@ -97,7 +98,8 @@ export function unacceptedOf(board, { cast, number, signers }) {
  * @returns {Check}
  */
 export function checkAbstention(reader, board, number) {
-  if (!lastKeyOf(reader, number)) throw new CodedError("number-unknown", { number });
+  const mayBeLate = !board && reader.definition.latecomers;
+  if (!lastKeyOf(reader, number) && !mayBeLate) throw new CodedError("number-unknown", { number });
   if (!board) return { what: "nobody", state: "not-yet" };
   const hasVoted = board.rows.some((row) => row.number === number);
   return { what: "nobody", state: hasVoted ? "missing" : "found" };
@@ -124,8 +126,8 @@ export async function listedKeyOf(definition, board, number) {
  * @param {number} number
  */
 function lastKeyOf(reader, number) {
-  const actions = reader.read("roll.jsonl", () =>
-    reader.rows("roll.jsonl").flatMap((row) => {
+  const actions = reader.read(rollFile(reader.definition), () =>
+    reader.rows(rollFile(reader.definition)).flatMap((row) => {
       if (!fromUtf8(row).includes(`"number":${number},`)) return []; // reading all takes long
       const item = /** @type {any} */ (fromJson(row));
       return Array.isArray(item.acts) ? item.acts : [item];

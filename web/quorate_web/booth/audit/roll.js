@@ -1,7 +1,7 @@
 // @ts-check
 /**
- * The signed roll, and the board's rows against it. Ballots that no voter signed would let their
- * author subtract them from the result and read the rest.
+ * The signed roll or the electorate, and the board's rows against it. Ballots that no voter signed
+ * would let their author subtract them from the result and read the rest.
  */
 
 import { mapInBatches } from "../batches.js";
@@ -10,8 +10,8 @@ import { digest, tag, u64 } from "../crypto/encoding.js";
 import { merkleRoot } from "../crypto/merkle.js";
 import { concat, equal, toBase64 } from "../formats/bytes.js";
 import { fromJson, toJson } from "../formats/canonical_json.js";
-import { classOf, entryBytes } from "../formats/definition.js";
-import { ballotWeights } from "../formats/meeting.js";
+import { classOf, entryBytes, rollFile, voterGroups } from "../formats/definition.js";
+import { ballotWeights, cardGroup } from "../formats/meeting.js";
 import { anything, data, integer, list, object, oneOf, text } from "../formats/schema.js";
 import { isSignedByVoter } from "./board.js";
 import { check, checking, Violation } from "./checks.js";
@@ -23,11 +23,10 @@ import { matchesRoll } from "./meeting.js";
  * `weight` is 1 if the definition has `by_heads`.
  *
  * @typedef {{group: string, weight: number, key: Uint8Array, version: number, isLate: boolean,
- *   hasOwnKeys?: boolean, isRemoved?: boolean}} Voter
+ *   formerKeys: Uint8Array[], hasOwnKeys?: boolean, isRemoved?: boolean}} Voter
  */
 /** Everybody who could vote, with their ballot's key and weight, by number. @typedef {Map<number, {key: Uint8Array, weight: number}>} Electorate */
 
-const FILE = "roll.jsonl";
 const positive = integer(1);
 const keys = { ballot_key: data(32), login_key: data(32) };
 const standing = { group: text(Number.MAX_SAFE_INTEGER), weight: positive };
@@ -54,7 +53,10 @@ class Roll {
   #keys = new Set();
   #previous = new Uint8Array(0);
   #seq = 0;
-  #reissued = 0;
+  #lastAdded = 0;
+  /** These two count since the definition's head. In a meeting's electorate they leave out cards and added members. */
+  added = 0;
+  reissued = 0;
 
   /** @param {Definition} definition @param {import("./officers.js").Officers} officers */
   constructor(definition, officers) {
@@ -65,17 +67,18 @@ class Roll {
   /** @param {Uint8Array} line @param {number} index */
   append(line, index) {
     const isLate = index >= this.definition.roll.count;
-    return checking("roll-wrong", { file: FILE, row: index + 1 }, async (require) => {
+    return checking("roll-wrong", { file: rollFile(this.definition), row: index + 1 }, async (require) => {
       const value = /** @type {any} */ (fromJson(line));
       if (value.acts) return this.#batch(batch(value, "batch"), isLate, require);
-      require(!isLate);
+      require(!isLate && !this.definition.codes);
       return this.#replace(replacement(value, "keys"), require);
     });
   }
 
   /** Return whether the voters' weights are the definition's classes, or fit its entitled set. */
   matchesClasses() {
-    const { classes, groups, meeting } = this.definition;
+    const { classes, meeting } = this.definition;
+    const groups = voterGroups(this.definition);
     if (meeting) return matchesRoll(this.definition, new Map([...this.voters].filter(([, voter]) => !voter.isRemoved)));
     const held = new Map();
     for (const { group, weight, isRemoved } of this.voters.values()) {
@@ -86,9 +89,9 @@ class Roll {
 
   /** @param {ReturnType<typeof batch>} row @param {boolean} isLate @param {Require} require */
   async #batch(row, isLate, require) {
+    const { cluster, codes, election, meeting } = this.definition;
     const message = concat(
-      tag("roll"),
-      this.definition.cluster,
+      codes ? concat(tag("electorate"), cluster, meeting?.entitled.meeting ?? election) : concat(tag("roll"), cluster),
       u64(row.seq),
       await digest(this.#previous),
       await merkleRoot(row.acts.map(toJson)),
@@ -98,8 +101,29 @@ class Roll {
     for (const value of row.acts) {
       const schema = CHANGES.get(value.act);
       require(schema);
-      this.#change(schema?.(value, "change"), isLate, require);
+      const change = /** @type {any} */ (schema?.(value, "change"));
+      if (codes) require(this.#fitsElectorate(change, isLate));
+      else if (isLate && change.act !== "add") require(change.act === "reissue" && ++this.reissued <= this.definition.reissues);
+      this.#change(change, isLate, require);
     }
+  }
+
+  /** Count a change of an electorate, and return whether it is allowed there. @param {any} change @param {boolean} isLate */
+  #fitsElectorate({ act, group, number, weight }, isLate) {
+    const { classes, latecomers = 0, meeting } = this.definition;
+    const kinds = voterGroups(this.definition);
+    const kind = this.voters.get(number)?.group ?? "";
+    if (act === "reissue" && isLate) {
+      if (kinds.includes(kind)) this.reissued++;
+      return true;
+    }
+    if (act !== "add") return meeting && !isLate && (act !== "change" || group === kind);
+    if (meeting) return kinds.includes(group) || group === cardGroup(meeting);
+    if (!kinds.includes(group)) return false;
+    if (isLate) return ++this.added <= latecomers && classes.some((of) => of.weight === weight);
+    const isAscending = number > this.#lastAdded;
+    this.#lastAdded = number;
+    return isAscending;
   }
 
   /** @param {any} change @param {boolean} isLate @param {Require} require */
@@ -108,17 +132,18 @@ class Roll {
     const weight = classOf(this.definition, change.weight);
     if (act === "add") {
       require(!this.voters.has(number));
-      const voter = { group, weight, key: change.ballot_key, version: 0, isLate };
+      const hasOwnKeys = Boolean(this.definition.codes) && group === "own-keys";
+      const voter = { group, weight, key: change.ballot_key, version: 0, isLate, formerKeys: [], hasOwnKeys };
       this.voters.set(number, voter);
       this.#setKeys(voter, { ...change, version: 1 }, require);
       return;
     }
     const voter = this.#voter(number, require);
-    if (isLate) require(act === "reissue" && ++this.#reissued <= this.definition.reissues);
     if (act === "change") Object.assign(voter, { group, weight });
     else if (act === "strike") voter.isRemoved = true;
     else {
       require(!voter.hasOwnKeys);
+      voter.formerKeys.push(voter.key);
       this.#setKeys(voter, change, require);
     }
   }
@@ -158,7 +183,7 @@ class Roll {
 }
 
 /**
- * Check the roll, and return its voters by number.
+ * Check the roll, and return it with its voters by number.
  *
  * @param {Definition} definition
  * @param {import("./officers.js").Officers} officers
@@ -167,13 +192,13 @@ class Roll {
 export async function auditRoll(definition, officers, lines) {
   const roll = new Roll(definition, officers);
   const frozen = lines.slice(0, definition.roll.count);
-  check(frozen.length === definition.roll.count && equal(await merkleRoot(frozen), definition.roll.root), "file-other", FILE);
+  check(frozen.length === definition.roll.count && equal(await merkleRoot(frozen), definition.roll.root), "file-other", rollFile(definition));
   for (const [index, line] of frozen.entries()) await roll.append(line, index);
-  check(roll.matchesClasses(), definition.meeting ? "entitled-wrong" : "file-other", FILE);
+  check(roll.matchesClasses(), definition.meeting ? "entitled-wrong" : "file-other", rollFile(definition));
   for (let index = frozen.length; index < lines.length; index++) {
     await roll.append(lines[index], index);
   }
-  return roll.voters;
+  return roll;
 }
 
 /**
@@ -181,11 +206,13 @@ export async function auditRoll(definition, officers, lines) {
  * @param {Map<number, Voter>} voters
  * @returns {Electorate}
  */
-export function electorateOf({ classes, groups, late_roll, meeting }, voters) {
+export function electorateOf(definition, voters) {
+  const { classes, codes, late_roll, meeting } = definition;
+  const groups = voterGroups(definition);
   if (meeting) return new Map([...ballotWeights(meeting)].map(([number, weight]) => [number, { ...voters.get(number), weight }]));
   const weights = new Set(classes.map(({ weight }) => weight));
   const mayVote = (/** @type {Voter} */ { group, isLate, isRemoved, weight }) =>
-    !isRemoved && groups.includes(group) && weights.has(weight) && (late_roll || !isLate);
+    !isRemoved && groups.includes(group) && weights.has(weight) && (late_roll || codes || !isLate);
   return new Map([...voters].filter(([, voter]) => mayVote(voter)));
 }
 

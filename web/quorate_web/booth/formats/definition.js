@@ -139,6 +139,9 @@ function versionOf({ by_heads, close_by_hand, codes, description, key_holder, me
   return other_cas ? 2 : 1;
 }
 
+/** Return the values of `group` that its voters have. In an electorate, these are the kinds. @param {Definition} definition */
+export const voterGroups = ({ codes, groups }) => (codes ? ["member", "own-keys"] : groups);
+
 /** Return the name of the record's file that says who may vote. @param {Definition} definition */
 export const rollFile = ({ codes }) => (codes ? "electorate.jsonl" : "roll.jsonl");
 

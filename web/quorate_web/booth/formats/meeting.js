@@ -7,7 +7,7 @@
 
 import { isSigned } from "../crypto/ed25519.js";
 import { digest, tag } from "../crypto/encoding.js";
-import { concat, equal } from "./bytes.js";
+import { concat, equal, toHex } from "./bytes.js";
 import { fromJson, toJson } from "./canonical_json.js";
 import { needsWeights } from "./questions.js";
 import { data, fieldError, integer, list, object, oneOf } from "./schema.js";
@@ -41,6 +41,9 @@ export const meetingFields = object(
 
 /** Return the login id of a voting card. @param {number} card */
 export const cardName = (card) => `quorate-card:${card}`;
+
+/** Return the group of a meeting's voting cards. @param {Meeting} meeting */
+export const cardGroup = ({ entitled }) => `quorate-card:${toHex(entitled.meeting)}`;
 
 /**
  * Return the number of each member or card that may cast, with the member whose ballot it is.

@@ -18,9 +18,11 @@ const REFUSALS = {
   "file-missing": "archive",
   "file-stray": "archive",
   "opening-forbidden": "authorization",
+  electorate: "roll",
   final: "actions",
   layer: "layers",
   record: "archive",
+  terms: "definition",
 };
 
 /**

@@ -90,6 +90,7 @@ async function openStep(context, { files, relay }, loss) {
     count: context.audited.lists[layer - 1].reduce((sum, { entries }) => sum + entries.length, 0),
     owner: loss ? nameOf(context, layer) : "",
     isSubstitute,
+    corrections: context.audited.corrections,
   };
   const open = async () => {
     await begin(context, layer);

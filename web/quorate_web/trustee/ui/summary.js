@@ -24,7 +24,9 @@ function rules(definition) {
     voters: [
       say("summary.count", { count, groups: definition.groups }),
       ...(isWeighted ? classes.map((each) => say("summary.weight", each)) : []),
-      say(late, { count: definition.reissues }),
+      definition.codes ? say("summary.latecomers", { count: definition.latecomers ?? 0 }) : say(late, { count: definition.reissues }),
+      definition.officers_see_voters && say("summary.officers-see"),
+      definition.audience && say("summary.members-only"),
     ],
     trustees: [
       verbatim("bdi", trustees.map(({ name }) => name).join(", ")),

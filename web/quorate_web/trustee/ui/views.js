@@ -38,6 +38,10 @@ const waiting = (key, values) => [heading(key, values), paragraph(`${key}.text`,
 /** @param {string} fingerprint */
 const fingerprintBox = (fingerprint) => codeBox("fingerprint", fingerprint);
 
+/** @param {import("../../booth/audit/election.js").Corrections | null} corrections */
+const correctionsNote = (corrections) =>
+  corrections !== null && paragraph("open.corrections", { added: corrections.added, rekeyed: corrections.rekeyed, disputed: corrections.disputed });
+
 /** The views of each stage. @type {Record<string, Record<string, View>>} */
 export const VIEWS = {
   key: {
@@ -109,10 +113,11 @@ export const VIEWS = {
     ],
     "await-vote": ({ fingerprint }) => [heading("await-vote"), paragraph("await-vote.text"), codeBox("fingerprint.meeting", fingerprint)],
     "await-teller": ({ name }) => [heading("await-teller", { name }), paragraph("await-vote.text")],
-    "open-vote": ({ count, entitled, questions }, { act }) => [
+    "open-vote": ({ corrections, count, entitled, questions }, { act }) => [
       heading("open"),
       questions.map((/** @type {string} */ text) => verbatim("h2", text)),
       paragraph("open-vote.text", { count, entitled }),
+      correctionsNote(corrections),
       warning("open-vote.warning"),
       button("open-vote.button", () => act("open")),
     ],
@@ -153,9 +158,10 @@ export const VIEWS = {
       warning("copy.first.warning"),
       plainButton("copy.first.button", () => act("first")),
     ],
-    open: ({ code, count, owner, isSubstitute }, { act }) => [
+    open: ({ code, corrections, count, owner, isSubstitute }, { act }) => [
       heading(owner ? "open.for" : "open", { owner }),
       paragraph("open.checked", { count }),
+      correctionsNote(corrections),
       paragraph("open.text"),
       isSubstitute && paragraph("open.substitute"),
       codeBox("field.paper", code),
