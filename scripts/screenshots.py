@@ -222,6 +222,7 @@ def open_election(desk: Page) -> None:
     desk.fill("#title", "Board")
     desk.fill("[name='q0.text']", "Who shall chair the club?")
     desk.fill("[name='q0.choices']", "Ann Archer\nBen Bold\nCyn Cole")
+    desk.click("summary:text-is('Quorum')")
     desk.fill("#quorum", "1/2")
     desk.check("[name=sealed][value=no]")
     desk.wait_for_selector("#paper >> text=Cyn Cole")

@@ -108,7 +108,7 @@ def sign_page_and_close(chromium, officer, site):
         desk.open("/election?name=Board")
         assert not barriers(desk.page, "changed voting page", "phone")
         check_page(status=1)
-        desk.press("button:text-is('Sign the new fingerprint')")
+        desk.press("button:text-is('Approve the new page')")
         check_page(status=0)
         desk.open("/election?name=Board")
         expect(main).not_to_contain_text("The voting page has changed")

@@ -110,6 +110,7 @@ def test_the_form_asks_about_rare_weights_only_for_a_weighted_secret_vote(desk):
     page = desk.open("/draft/new?template=person")
     choice = page.get_by_role("radio", name="Count every ballot")
     expect(choice).to_be_hidden()
+    page.click("summary:text-is('Quorum')")
     page.locator("select[name^=quorum]:has([value=weight])").select_option("weight")
     expect(choice).to_be_visible()
     expect(page.locator("[name=small]:checked")).to_have_count(0)

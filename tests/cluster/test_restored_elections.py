@@ -293,7 +293,9 @@ def test_a_freeze_is_listed_and_ended_without_its_files(tmp_path, quorate):
         with officer_at_desk(tmp_path) as desk:
             assert "An unfinished setup" in desk.open("/")
             assert "An unfinished setup" in desk.open("/roll")
-            assert "An unfinished setup" not in desk.press("Unfreeze the roll", {"sure": "yes"})
+            assert "An unfinished setup" not in desk.press(
+                "Unfreeze the member list", {"sure": "yes"}
+            )
         assert [each.name for each in client.list_freezes()] == ["open"]
 
 

@@ -320,7 +320,7 @@ def test_questions_come_and_go_without_a_script_and_nothing_typed_is_lost(desk: 
 
 
 WRONG = {
-    "sealed": ("", "Choose whether the ballots are sealed."),
+    "sealed": ("", "Choose how secret the ballots must be."),
     "title": ("x" * 1001, "Title: This is too long: it has 1001 bytes, and 1000 are allowed."),
     "name": ("x" * 257, "Short name: This is too long: it has 257 bytes, and 256 are allowed."),
     "groups": ("", "Groups that may vote: Enter who may vote."),
@@ -544,7 +544,7 @@ def test_a_german_page_shows_warnings_in_german(desk: TestClient, cluster: Offic
     cluster.slips = ["nobody on the roll is in the group staff"]
     cluster.warning_codes = [{"code": "group-empty", "params": {"group": "staff"}}]
     page = desk.get("/draft?name=lunch", headers={"Accept-Language": "de"}).text
-    assert "Niemand im Wählerverzeichnis ist in der Gruppe staff" in re.sub(BDI, "", page)
+    assert "Kein Mitglied gehört zur Gruppe staff" in re.sub(BDI, "", page)
 
 
 def test_a_result_that_is_being_counted_can_be_published_in_a_moment(
@@ -601,7 +601,7 @@ def test_a_rule_that_the_election_cannot_have_is_refused_and_not_dropped(
     filled |= {"trustees": ["Ada" if sealed == "yes" else ""], field: [value]}
     answer = desk.post("/draft/write", data=filled)
     assert answer.status_code == 422
-    assert "sealed" in re.findall(rf'id="flaw-{field}">(.*?)</span>', answer.text)[0]
+    assert "secret ballot" in re.findall(rf'id="flaw-{field}">(.*?)</span>', answer.text)[0]
     assert shown(answer.text)[field] == [value]
     assert not list(tmp_path.glob("*.toml"))
 

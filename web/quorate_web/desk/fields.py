@@ -20,6 +20,7 @@ LABELS: Mapping[str, Text] = {
     "ends": lazy("Ends"),
     "zone": lazy("Time zone"),
     "quorum": lazy("Quorum"),
+    "latecomers": lazy("Forgotten members whom you can add"),
     "trustees": lazy("Trustees"),
     "wait_board": lazy("Wait before the first trustee opens"),
     "wait_last": lazy("Wait before the last trustee opens"),

@@ -53,13 +53,13 @@ ACTION_ERRORS: Mapping[ActionOutcome, Text] = {
     ActionOutcome.END_TIME_PASSED: lazy("The end has passed: nobody could vote."),
     ActionOutcome.END_TIME_NOT_LATER: lazy("The end can only be moved to a later time."),
     ActionOutcome.TOO_MANY_EXTENSIONS: lazy("The end was moved as often as is allowed."),
-    ActionOutcome.VOTER_NOT_FOUND: lazy("There is no such voter on the roll."),
+    ActionOutcome.VOTER_NOT_FOUND: lazy("There is no such member."),
     ActionOutcome.VOTER_IN_ELECTION: lazy("This person cannot be erased yet"),
     ActionOutcome.ON_SIGNED_ROLL: lazy("The list of members has just changed. Try again."),
     ActionOutcome.TOO_MANY_ELECTIONS: lazy("The limit on the number of elections is reached."),
     ActionOutcome.TOO_MUCH_TEXT: lazy("The limit on the total text of all elections is reached."),
-    ActionOutcome.ROLL_DIFFERS: lazy("The roll has changed meanwhile. Do it again."),
-    ActionOutcome.ACT_REFUSED: lazy("That is against the rules of sealed elections."),
+    ActionOutcome.ROLL_DIFFERS: lazy("The member list has changed meanwhile. Do it again."),
+    ActionOutcome.ACT_REFUSED: lazy("That is against the rules of secret ballots."),
     ActionOutcome.QUESTION_NOT_FOUND: lazy("The election has no such question."),
     ActionOutcome.NOT_A_CANDIDATE: lazy("No candidate on the ballot has this name."),
     ActionOutcome.ALREADY_WITHDRAWN: lazy("The candidate has already withdrawn."),
@@ -72,6 +72,9 @@ ACTION_ERRORS: Mapping[ActionOutcome, Text] = {
     ActionOutcome.AWAITS_CASTING_VOTE: lazy("A motion is tied. Record the casting vote first."),
     ActionOutcome.MEETING_NOT_ENDED: lazy("End the meeting first."),
     ActionOutcome.RESULT_TOO_LARGE: lazy("The result is too large to be kept without the ballots."),
+    ActionOutcome.TOO_MANY_NOTICES: lazy("The ballot has as many notices as are allowed."),
+    ActionOutcome.HAS_NOT_CAST: lazy("Nobody has voted with this code. Replace it instead."),
+    ActionOutcome.ALREADY_DISPUTED: lazy("This ballot is already disputed."),
     ActionOutcome.ANOTHER_VOTE_OPEN: lazy("Another vote is open. Close it first."),
     ActionOutcome.ATTENDANCE_DIFFERS: lazy("The list of members has just changed. Try again."),
     ActionOutcome.CARD_INVALID: lazy("The list of members has just changed. Try again."),
@@ -96,7 +99,7 @@ RETRYABLE = frozenset({ActionOutcome.ELECTION_OPEN})
 """Outcomes that may change in a moment: here, a result that is still being counted."""
 ROLL_ERRORS: Mapping[PutRollBatchOutcome, Text] = {
     PutRollBatchOutcome.CLUSTER_DIFFERS: lazy("That was signed for another installation."),
-    PutRollBatchOutcome.SEQ_TAKEN: lazy("Somebody else is changing the roll. Try again."),
+    PutRollBatchOutcome.SEQ_TAKEN: lazy("Somebody else is changing the member list. Try again."),
     PutRollBatchOutcome.SIGNATURE_INVALID: lazy("Your certificate does not allow this."),
     PutRollBatchOutcome.ACT_INVALID: lazy(
         "This program's version does not match the servers'. Update both."
@@ -104,7 +107,7 @@ ROLL_ERRORS: Mapping[PutRollBatchOutcome, Text] = {
     PutRollBatchOutcome.GROUP_INVALID: lazy("A group's name is too long, or not allowed."),
     PutRollBatchOutcome.WEIGHT_INVALID: lazy("A weight is a whole number from 1 to 1,000,000."),
     PutRollBatchOutcome.NUMBER_TAKEN: lazy("That number has been used before. Try again."),
-    PutRollBatchOutcome.NUMBER_UNKNOWN: lazy("There is no such voter on the signed roll."),
+    PutRollBatchOutcome.NUMBER_UNKNOWN: lazy("There is no such member."),
     PutRollBatchOutcome.NAME_INVALID: lazy("The name is too long, or not allowed."),
     PutRollBatchOutcome.NAME_TAKEN: lazy("There is a voter of that name already."),
     PutRollBatchOutcome.KEYS_ARE_HERS: lazy(
@@ -115,12 +118,16 @@ ROLL_ERRORS: Mapping[PutRollBatchOutcome, Text] = {
     ),
     PutRollBatchOutcome.PUBLIC_KEY_INVALID: lazy("That key is not valid."),
     PutRollBatchOutcome.KEY_TAKEN: lazy(
-        "That key has been on the roll before. Each key can be used only once."
+        "That key has been used before. Each key can be used only once."
     ),
-    PutRollBatchOutcome.ROLL_FULL: lazy("The roll is full."),
-    PutRollBatchOutcome.ROLL_FROZEN: lazy("The roll is frozen for a sealed election."),
+    PutRollBatchOutcome.ROLL_FULL: lazy("The member list is full."),
+    PutRollBatchOutcome.ROLL_FROZEN: lazy("The member list is frozen for a secret ballot."),
+    PutRollBatchOutcome.TOO_MANY_LATECOMERS: lazy(
+        "This election allows no more members to be added."
+    ),
+    PutRollBatchOutcome.ELECTION_OVER: lazy("The election is over."),
     PutRollBatchOutcome.HAS_CAST: lazy(
-        "This voter has voted in a sealed election. Their keys cannot change until it is over."
+        "This member has voted in a secret ballot. Their code cannot change until it is over."
     ),
 }
 

@@ -15,11 +15,17 @@ from zoneinfo import ZoneInfo
 from quorate_client import SealedTerms, WrittenElection
 from quorate_client.validation import format_duration, from_microseconds
 from quorate_common.messages import message_of
-from quorate_counting.definition import MAX_QUESTIONS, Definition
+from quorate_counting.definition import (
+    ELECTION_CODES,
+    MAX_QUESTIONS,
+    MEMBERS,
+    PUBLIC,
+    Definition,
+    default_latecomers,
+)
 from quorate_counting.questions import Question
 from quorate_counting.registry import METHODS
 from quorate_office.election_toml import (
-    TERMS,
     ElectionFileError,
     Table,
     common_quorum,
@@ -57,13 +63,13 @@ METHOD_NAMES: Mapping[str, Text] = {
 
 METHOD_FIELDS = {method.short_name: shown_fields(method) for method in METHODS.values()}
 
-FLAGS = tuple(term for term in TERMS if term != "turnout")
+FLAGS = ("close_by_hand", "publish_by_hand", "revote", "weighted", "export", "officers_see_voters")
 WAITS = ("wait_board", "wait_last", "complaints")
 SEALED_NUMBERS = ("opening_days", "min_class")
 HELD_MIN_CLASS = "held_min_class"
 """The field for `min_class` if the officer holds the key, where it has another default."""
-TRUSTEES_CLOSE_BY_HAND = "trustees_close_by_hand"
-"""The field for `close_by_hand` if there are trustees, where it is not ticked at first."""
+TRUSTEES_FIELDS = {flag: f"trustees_{flag}" for flag in ("close_by_hand", "officers_see_voters")}
+"""The fields for these flags if there are trustees, where they are not ticked at first."""
 OPEN_DAYS, EVENING = 7, 20
 MAX_DERIVED_NAME_CHARS = 40
 QUESTION_TEMPLATES: Mapping[str, Mapping[str, str]] = {
@@ -74,9 +80,13 @@ QUESTION_TEMPLATES: Mapping[str, Mapping[str, str]] = {
 }
 """The fields that a new question starts with."""
 _NOT_WHEN_SEALED = {
-    "revote": lazy("In a sealed election the first ballot counts. Untick voting again."),
-    "publish_by_hand": lazy("A sealed result always waits for an officer. Untick that rule."),
-    "export": lazy("A sealed election's record always has the opened ballots. Untick that rule."),
+    "revote": lazy("In a secret ballot the first vote counts. Untick voting again."),
+    "publish_by_hand": lazy(
+        "The result of a secret ballot always waits for an officer. Untick that rule."
+    ),
+    "export": lazy(
+        "Auditors of a secret ballot always get the ballots, without names. Untick that rule."
+    ),
 }
 _ANY_ELECTION = {
     "name": ["preview"],
@@ -101,6 +111,17 @@ def new_election(template: str, now: datetime, zone: str) -> FormFields:
     if template != "motion":  # people are elected by secret ballot
         filled["sealed"] = [OFFICER]
     return with_questions(filled, [_new_question(template)])
+
+
+def with_usual_access(filled: FormFields, members: int) -> FormFields:
+    """Return the form with the settings that a new election for so many members starts with."""
+    return {
+        **filled,
+        "codes": [ELECTION_CODES],
+        "audience": [MEMBERS],
+        "latecomers": [str(default_latecomers(members))],
+        "officers_see_voters": ["yes"],
+    }
 
 
 def _new_question(template: str) -> Mapping[str, str]:
@@ -142,6 +163,9 @@ def fields_of(
         "opens": [_time_field(definition.opens_us, zone) if definition.opens_us else ""],
         "turnout": ["officers" if definition.turnout == "officers" and sealed is None else ""],
         "sealed": ["no"],
+        "codes": [definition.codes],
+        "audience": [definition.audience],
+        "latecomers": ["" if definition.latecomers is None else str(definition.latecomers)],
     }
     if sealed is not None and sealed.key_holder:
         is_usual = sealed.min_class == SealedTerms.held_by_officer().min_class
@@ -156,8 +180,8 @@ def fields_of(
         if sealed.small == "accept":  # its `min_class` must not outlast the choice
             filled |= {"min_class": [""], HELD_MIN_CLASS: [""]}
     filled |= {flag: ["yes"] for flag in FLAGS if getattr(definition, flag)}
-    if definition.close_by_hand and filled["sealed"] == ["yes"]:
-        filled[TRUSTEES_CLOSE_BY_HAND] = ["yes"]
+    if filled["sealed"] == ["yes"]:
+        filled |= {field: ["yes"] for flag, field in TRUSTEES_FIELDS.items() if flag in filled}
     quorum = common_quorum(definition.questions)
     rule = rule_fields("quorum", quorum.as_json() if quorum else {})
     filled |= {name: [value] for name, value in rule.items()}
@@ -252,7 +276,9 @@ def _inapplicable(filled: FormFields) -> Iterator[FieldError]:
     secrecy = form_value(filled, "sealed")
     for field in ("trustees", *SEALED_NUMBERS, *WAITS) if secrecy != "yes" else ():
         if form_value(filled, field).strip():
-            reason = lazy("This is only for ballots sealed by trustees. Choose those, or clear it.")
+            reason = lazy(
+                "This is only for a secret ballot with trustees. Choose that, or clear it."
+            )
             yield FieldError(field, reason)
     if secrecy == "no":
         return
@@ -261,7 +287,7 @@ def _inapplicable(filled: FormFields) -> Iterator[FieldError]:
             yield FieldError(flag, reason)
     if form_value(filled, "turnout") == "everyone":
         yield FieldError(
-            "turnout", lazy("While a sealed election is open, only officers see turnout.")
+            "turnout", lazy("While a secret ballot is open, only officers see turnout.")
         )
 
 
@@ -280,7 +306,7 @@ def _error_text(table: Table, error: ElectionFileError) -> Text:
 def _table(filled: FormFields) -> Table:
     """Convert the form to an election file's table."""
     if form_value(filled, "sealed") not in {OFFICER, "yes", "no"}:
-        raise FormError(FieldError("sealed", lazy("Choose whether the ballots are sealed.")))
+        raise FormError(FieldError("sealed", lazy("Choose how secret the ballots must be.")))
     table: Table = {
         "groups": groups_in(filled),
         "name": form_value(filled, "name").strip(),
@@ -295,9 +321,14 @@ def _table(filled: FormFields) -> Table:
     else:
         table |= {"sealed": False, "title": form_value(filled, "title").strip()}
         table["turnout"] = form_value(filled, "turnout") or "everyone"
-    fields = {"close_by_hand": TRUSTEES_CLOSE_BY_HAND} if "trustees" in table else {}
+    fields = TRUSTEES_FIELDS if "trustees" in table else {}
     table |= {flag: True for flag in FLAGS if form_value(filled, fields.get(flag, flag))}
+    if text := form_value(filled, "latecomers").strip():
+        table["latecomers"] = read_number("latecomers", text)
+    audience = form_value(filled, "audience")
     optional = {
+        "codes": form_value(filled, "codes"),
+        "audience": "" if audience == PUBLIC else audience,
         "description": read_paragraphs(form_value(filled, "description")),
         "quorum": rule_table("quorum", {name: form_value(filled, name) for name in filled}),
     }

@@ -33,7 +33,7 @@ from quorate_web.desk.elections.election_form import usual_end
 from quorate_web.desk.elections.relay_state import progress_of, relay_of, trustee_page_hash
 from quorate_web.desk.elections.status import ElectionStatus, read_status
 from quorate_web.desk.elections.turnout_chart import turnout_chart
-from quorate_web.desk.fields import FormError, moment_of, written
+from quorate_web.desk.fields import FieldError, FormError, moment_of, written
 from quorate_web.desk.mail.mail_state import site_for
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
@@ -57,7 +57,11 @@ async def counted(ctx: DeskContext) -> Response:
 
 
 async def _show(
-    ctx: DeskContext, name: str, status: int = 200, *, error: Text | None = None
+    ctx: DeskContext,
+    name: str,
+    error: Text | FieldError | None = None,
+    *,
+    is_stuck: bool = False,
 ) -> Response:
     found = await read_status(ctx, name)
     now, publication, turnout = found.details, found.publication, found.details.election.turnout
@@ -67,11 +71,13 @@ async def _show(
     relay = relay_of(ctx.desk, found.sealed) if found.next_step == "trustees" else None
     return ctx.render_desk(
         "elections/election.html",
-        status,
+        200 if error is None else 422,
         chart=turnout_chart(samples, now) if samples else None,
         ends=written(from_microseconds(now.election.end_time.ToMicroseconds()), ctx.zone),
-        error=error,
+        error=None if isinstance(error, FieldError) else error,
+        errors=[error] if isinstance(error, FieldError) else [],
         filled=ctx.filled,
+        is_stuck=is_stuck,
         it=found,
         key=await asyncio.to_thread(_key_state, ctx.desk.folder, found),
         outcomes=sections(publication, ctx.gettext) if publication else [],
@@ -114,9 +120,14 @@ def _key_state(folder: Path, status: ElectionStatus) -> KeyState | None:
     return KeyState(has_passphrase=file.has_passphrase(), is_copy=key.is_copy)
 
 
-async def show_error(ctx: DeskContext, error: Text) -> Response:
-    """Show the election that a form names, with the form's error."""
-    return await _show(ctx, form_value(ctx.filled, "name"), 422, error=error)
+async def show_error(
+    ctx: DeskContext, error: Text | FieldError, *, is_stuck: bool = False
+) -> Response:
+    """Show the election that a form names, with the form's error.
+
+    `is_stuck` offers to continue the count despite evidence.
+    """
+    return await _show(ctx, form_value(ctx.filled, "name"), error, is_stuck=is_stuck)
 
 
 def _quorums(now: ElectionDetails) -> dict[QuorumCheck, list[int]]:

@@ -12,6 +12,7 @@ from urllib.parse import urlencode
 from starlette.responses import Response
 
 from quorate_client import ActionOutcome, LocalError, SealedElection
+from quorate_common.messages import message_of
 from quorate_office.sealed import announcing, key_holder, setups
 from quorate_office.sealed.election_files import load_setup
 from quorate_office.sealed.election_key import ElectionKey, WantedKey, parse_backup, unlock_file
@@ -37,6 +38,8 @@ from quorate_web.server.i18n.errors import error_text
 from quorate_web.server.request import redirect
 
 _UNSAVED = FieldError("backup", lazy("Save the backup first."))
+_KEY_ERRORS = {"key-busy", "key-is-copy", "key-missing", "opening-too-early"}
+"""Reasons not to count that say nothing about the ballots."""
 
 
 @desk_page
@@ -212,7 +215,10 @@ async def open_ballots(ctx: DeskContext) -> Response:
             )
         )
     except LocalError as error:
-        return await show_error(ctx, describe_error(error))
+        code, reason = getattr(message_of(error), "code", ""), describe_error(error)
+        if code == "passphrase-wrong":
+            return await show_error(ctx, FieldError("passphrase", reason))
+        return await show_error(ctx, reason, is_stuck=code not in _KEY_ERRORS)
     page = redirect("/election", name=name)  # it says what the election waits for
     return (
         page if act.outcome == ActionOutcome.ELECTION_OPEN else ctx.after_action(act, lambda: page)

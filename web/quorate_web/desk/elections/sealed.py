@@ -106,6 +106,18 @@ BUTTONS: Mapping[Step, Text] = {
     Step.ANNOUNCE: lazy("Announce it"),
 }
 """The button for each of the officer's steps."""
+_ELECTORATE_STEP_TEXTS: Mapping[Step, Text] = {
+    **STEP_TEXTS,
+    Step.FREEZE: lazy("All trustees' keys are here. Next, fix who may vote."),
+    Step.THAW: lazy("The end passed before the election was announced. Start again."),
+    Step.ACCEPT: lazy("Waiting for the trustees to accept."),
+}
+"""An election with an electorate does not freeze the roll."""
+_ELECTORATE_BUTTONS: Mapping[Step, Text] = {
+    **BUTTONS,
+    Step.FREEZE: lazy("Fix who may vote"),
+    Step.THAW: lazy("Start again"),
+}
 _NEED_CONFIRMATION = {Step.FREEZE, Step.THAW, Step.ANNOUNCE}
 _COMMANDS = {
     Step.KEYS: ("draft", "quorate trustee new"),
@@ -133,12 +145,13 @@ async def show_setup(
     step, missing, definition, warnings, seen = await ctx.desk.run(
         lambda client: announcing.overview(client, setup)
     )
+    has_electorate = written.definition.has_electorate(sealed=True)
     needed, command = _COMMANDS.get(step, ("", ""))
     return ctx.render_desk(
         "elections/sealed.html",
         status,
         asked=step in _NEED_CONFIRMATION,
-        button=BUTTONS.get(step),
+        button=(_ELECTORATE_BUTTONS if has_electorate else BUTTONS).get(step),
         command=f"{command} {_file(setup, needed).name}" if needed else "",
         definition=definition,
         errors=errors,
@@ -156,7 +169,7 @@ async def show_setup(
         trustee_page_hash=trustee_page_hash,
         unsure=status != 200 and not errors,  # noqa: PLR2004 - HTTP
         warnings=list(map(error_text, warnings)),
-        words=STEP_TEXTS[step],
+        words=(_ELECTORATE_STEP_TEXTS if has_electorate else STEP_TEXTS)[step],
         written=written,
     )
 

@@ -5,7 +5,7 @@ from quorate_web.server.i18n import lazy
 TEXTS = {
     # The practice election
     "practice-roll-frozen": lazy(
-        "The members cannot change during a sealed election. Try again when it has ended."
+        "The members cannot change during a secret ballot. Try again when it has ended."
     ),
     "practice-group": lazy("Nobody can join or leave the group of the sample members."),
     "practice-refused": lazy("A step of the practice failed (%(outcome)s). Try again."),
@@ -94,10 +94,8 @@ TEXTS = {
     "duration-invalid": lazy("Enter a duration such as 12h, 1d or 1w (hours, days, weeks), or 0."),
     "duration-too-long": lazy("That is too long: at most %(most)s days are allowed."),
     # Warnings about an election, from the nodes
-    "group-empty": lazy("Nobody on the roll is in the group %(group)s."),
-    "group-misspelled": lazy(
-        "Nobody on the roll is in the group %(group)s. Did you mean %(near)s?"
-    ),
+    "group-empty": lazy("No member is in the group %(group)s."),
+    "group-misspelled": lazy("No member is in the group %(group)s. Did you mean %(near)s?"),
     "one-choice": lazy("Question %(number)s has only one choice. Put each choice on its own line."),
     "choices-similar": lazy("The choices %(one)s and %(other)s are nearly the same."),
     "weight-identifies": lazy(
@@ -142,7 +140,7 @@ TEXTS = {
     ),
     "majority-unreachable": lazy(
         "Question %(number)s cannot reach its majority: it needs %(needed)s of the %(votes)s votes "
-        "on the roll. Change the rule or the groups, or import your voters."
+        "of the members. Change the rule or the groups, or import your voters."
     ),
     "quorum-unreachable": lazy(
         "The quorum cannot be reached: %(needed)s must vote, and only %(voters)s may. Lower the "
@@ -153,7 +151,7 @@ TEXTS = {
         "have %(weight)s. Lower the quorum, check the groups, or import your voters."
     ),
     "weights-ignored": lazy(
-        "Voters have different weights on the roll, and this election ignores them. Tick “Count "
+        "Members have different weights, and this election ignores them. Tick “Count "
         "each ballot with its voter's weight”, or choose “one vote each” for every question."
     ),
 }

@@ -4,9 +4,9 @@ from quorate_web.server.i18n import lazy
 
 TEXTS = {
     # Sealed elections
-    "not-sealed": lazy("The ballots of %(name)s are not sealed."),
+    "not-sealed": lazy("%(name)s is not a secret ballot."),
     "no-eligible-voters": lazy(
-        "Nobody on the roll is in the groups that may vote. Import your voter list first."
+        "No member is in the groups that may vote. Import your member list first."
     ),
     "key-missing": lazy("The election's key is missing or damaged: %(file)s"),
     "key-unsaved": lazy("Save the backup first."),
@@ -25,10 +25,10 @@ TEXTS = {
     "key-log-unusable": lazy("The file %(file)s cannot be used. Move it away, and try again."),
     "key-refused": lazy("The key may not be used for this: %(reason)s"),
     "key-opened-other": lazy(
-        "A copy of this key has begun to open other ballots, so these stay closed. If these are "
+        "A copy of this key has begun to count other ballots, so these stay closed. If these are "
         "the right ones, annul the vote and hold it again."
     ),
-    "key-is-copy": lazy("Confirm that no other copy of this key has opened other ballots."),
+    "key-is-copy": lazy("Confirm that no other copy of this key has counted other ballots."),
     "passphrase-short": lazy("A passphrase needs at least %(least)s letters from a to z."),
     "passphrase-wrong": lazy("That is not the passphrase of this key. Check all six words."),
     "backup-invalid": lazy(
@@ -45,7 +45,7 @@ TEXTS = {
     "election-name-taken": lazy("There is an election of that name already."),
     "opening-too-early": lazy("Voters first have time to check their ballots, until %(when)s."),
     "many-unopened": lazy(
-        "Many ballots could not be opened. Continue the opening below, or annul the election."
+        "Many ballots could not be read. Continue the count below, or annul the election."
     ),
     "count-differs": lazy(
         "Nothing was published, because this desk and the servers count differently. Ask your "
@@ -53,12 +53,12 @@ TEXTS = {
     ),
     "record-invalid": lazy("Nothing was published, because the check failed: %(reason)s"),
     "weights-unconfirmed": lazy(
-        "Voters have weights on the roll. Tick “Count each ballot with its voter's weight”, or "
+        "Members have different weights. Tick “Count each ballot with its voter's weight”, or "
         "choose “one vote each” for every question."
     ),
     "too-many-weights": lazy(
-        "The roll has %(count)s different weights, and at most %(most)s are allowed. Group voters"
-        " into bands of equal weight."
+        "The members have %(count)s different weights, and at most %(most)s are allowed. Group"
+        " voters into bands of equal weight."
     ),
     "too-few-voters": lazy(
         "Only %(count)s may vote, and the minimum is %(least)s. With so few voters the result can"
@@ -77,7 +77,7 @@ TEXTS = {
         "former-cas.pem into the desk's cluster folder, and to start the desk again."
     ),
     "audit-log-foreign": lazy(
-        "The audit log has signatures from another installation. Sealed elections need a new "
+        "The audit log has signatures from another installation. Secret ballots need a new "
         "installation."
     ),
     "meeting-ca-changed": lazy(
@@ -99,16 +99,16 @@ TEXTS = {
     ),
     "restored-record-refused": lazy("%(name)s stays on hold: %(reason)s"),
     "ca-changed": lazy(
-        "The servers have new certificates, which this election does not know. Unfreeze the roll,"
-        " and start with a new draft."
+        "The servers have new certificates, which this election does not know. Discard the draft,"
+        " and start with a new one."
     ),
     "nodes-unreachable": lazy(
         "These servers do not answer: %(nodes)s. All of them must be running this version of the "
         "program."
     ),
     "lab-cannot-seal": lazy(
-        "This is a practice installation without officers' certificates. It cannot hold sealed "
-        "elections."
+        "This is a practice installation without officers' certificates. It cannot hold secret "
+        "ballots."
     ),
     "certificate-foreign": lazy(
         "Your certificate does not belong to the servers that this folder is for."
