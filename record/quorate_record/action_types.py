@@ -13,6 +13,7 @@ from typing import NamedTuple, cast
 
 from quorate_common.data_format import DataFormat
 from quorate_proto.signing.confusables import MAX_NAME_BYTES
+from quorate_proto.signing.electorate import MAX_NOTICE_BYTES
 from quorate_proto.signing.encoding import MAX_JSON_INT, FieldReader, MemberError, from_json
 from quorate_record.meetings import ID_BYTES
 
@@ -42,6 +43,42 @@ class Announce(NamedTuple):
 
     name: str
     definition: bytes
+
+
+class AnnounceTo(NamedTuple):
+    """Like `Announce`, with the electorate that has this id, number of rows and root."""
+
+    name: str
+    definition: bytes
+    electorate_id: bytes
+    rows: int
+    root: bytes
+
+
+class Notice(NamedTuple):
+    """Show a text on an election's ballot."""
+
+    name: str
+    text: str
+
+
+class Dispute(NamedTuple):
+    """Record that the member with this entry disowns its ballot."""
+
+    name: str
+    number: int
+
+
+class Disclose(NamedTuple):
+    """Make an election or a meeting public for good."""
+
+    name: str
+
+
+class DropElectorate(NamedTuple):
+    """Drop an electorate that nothing is announced with."""
+
+    electorate_id: bytes
 
 
 class Extend(NamedTuple):
@@ -188,7 +225,9 @@ class SealedAction(NamedTuple):
     fields: Fields
 
 
-ElectionAction = Extend | Close | Publish | TakeOver | WithdrawCandidate | CastingVote
+ElectionAction = (
+    Extend | Close | Publish | TakeOver | WithdrawCandidate | CastingVote | Notice | Dispute
+)
 """The actions that change an announced election, which is not sealed."""
 MeetingAction = ChangeStage | PutVote | OpenVote | GiveProxy | RevokeProxy
 """The actions that change an existing meeting, whose `name` and id they have."""
@@ -197,6 +236,9 @@ Setting = SetCreators | SetRetention
 UnsealedAction = (
     PutDraft
     | Announce
+    | AnnounceTo
+    | Disclose
+    | DropElectorate
     | Annul
     | Delete
     | Resume
@@ -237,6 +279,18 @@ def _optional_hash(fields: FieldReader, field: str) -> bytes:
     return value
 
 
+def _parse_announce(fields: FieldReader) -> Announce | AnnounceTo:
+    announce = Announce(_name(fields), fields.data("definition", _HASH_BYTES))
+    if not fields.has("electorate"):
+        return announce
+    return fields.inner(
+        "electorate",
+        lambda f: AnnounceTo(
+            *announce, f.data("id", ID_BYTES), f.integer("count"), f.data("root", _HASH_BYTES)
+        ),
+    )
+
+
 def _parse_creators(fields: FieldReader) -> SetCreators:
     if not fields.has("everyone"):
         groups = fields.array("groups", 0, MAX_GROUPS)
@@ -266,6 +320,12 @@ def _word_casting_vote(fields: Fields) -> str:
 
 def _word_draft(fields: Fields) -> str:
     return _("drafted %(name)s") if fields.get("definition") else _("deleted the draft of %(name)s")
+
+
+def _word_roll(fields: Fields) -> str:
+    if "electorate" in fields:
+        return _("changed the list of voters of an election or a meeting")
+    return _("changed the signed roll")
 
 
 def _word_take_over(fields: Fields) -> str:
@@ -340,7 +400,7 @@ ACTION_TYPES: Mapping[str, ActionType] = {
     ),
     "announce": ActionType(
         _("announced %(name)s"),
-        lambda f: Announce(_name(f), f.data("definition", _HASH_BYTES)),
+        _parse_announce,
         sealed=True,
     ),
     "extend": ActionType(
@@ -391,6 +451,27 @@ ACTION_TYPES: Mapping[str, ActionType] = {
         lambda f: SetRetention(f.integer("seconds", 0, MAX_RETENTION_S)),
         since=DataFormat.ELECTORATES,
     ),
+    # Electorates and corrections.
+    "notice": ActionType(
+        _("posted a notice in %(name)s: %(text)s"),
+        lambda f: Notice(_name(f), f.text("text", MAX_NOTICE_BYTES, least=1)),
+        sealed=True,
+        since=DataFormat.SEALED_V4,
+    ),
+    "disputed": ActionType(
+        _("recorded that voter %(number)s disputes the ballot cast in their name in %(name)s"),
+        lambda f: Dispute(_name(f), f.integer("number", 1)),
+        sealed=True,
+        since=DataFormat.SEALED_V4,
+    ),
+    "disclose": ActionType(
+        _("made %(name)s public"), lambda f: Disclose(_name(f)), since=DataFormat.SEALED_V4
+    ),
+    "drop-electorate": ActionType(
+        _("discarded the list of voters of an unannounced election"),
+        lambda f: DropElectorate(f.data("id", ID_BYTES)),
+        since=DataFormat.SEALED_V4,
+    ),
     # General meetings.
     "meeting": _of_meetings(
         _word_meeting,
@@ -433,7 +514,7 @@ ACTION_TYPES: Mapping[str, ActionType] = {
     # Written by nodes, for officers' unsigned calls.
     "register": ActionType(_("registered a voter, or replaced a voter's key")),
     "unregister": ActionType(_("removed a voter from the roll")),
-    "roll": ActionType(_("changed the signed roll")),
+    "roll": ActionType(_word_roll),
     # Written by nodes, for events.
     "count": ActionType(_("counted %(name)s")),
     "differs": ActionType(_("a ballot with a receipt is missing from the ballots of %(name)s")),

@@ -236,7 +236,7 @@ class ElectionsAgainstModel(RuleBasedStateMachine):
     def the_electorate_is_everybody_who_was_entitled_while_it_was_open(self) -> None:
         for theirs, ours in zip(self.model.elections(), self.state.in_order(), strict=True):
             if not ours.annulled_because:  # it has no turnout
-                size = self.state.electorates.size(ours)
+                size = self.state.eligible.size(ours)
                 assert size.voters == len(self.model.electorate(theirs))
 
     @invariant()

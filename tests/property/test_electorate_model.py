@@ -96,7 +96,7 @@ def test_the_electorate_is_everybody_entitled_while_open_at_their_greatest_weigh
             now = {name: max(weight, before.get(name, 0)) for name, weight in roll.items()}
             electorate = {name: weight for name, weight in (before | now).items() if weight}
         election = nodes.election("board")
-        size = nodes.state.electorates.size(election)
+        size = nodes.state.eligible.size(election)
         assert size == (len(electorate), sum(electorate.values()))
         assert election.voted.voters <= size.voters
         assert election.voted.weight <= size.weight

@@ -120,7 +120,7 @@ def counts_of(election: Election) -> tuple[int, ...]:
 def of_acts(state: Elections) -> frozenset[Fact]:
     """Return what the log of actions alone says: the rest is seen of elections."""
     rows = state.audit_log.freeze()
-    return frozenset(acted(act_id) for act_id, row in rows if act_id and row.endswith(_LOGGED))
+    return frozenset(acted(each.id) for each in rows if each.id and each.row.endswith(_LOGGED))
 
 
 def of_election(state: Elections, name: str) -> frozenset[Fact]:

@@ -16,6 +16,7 @@ from quorate_node.services.roll import BATCH_OUTCOMES, details_command, voter_me
 from quorate_proto.internal import command_pb2 as commands
 from quorate_proto.signing.roll import signer_of
 from quorate_proto.v1 import meeting_pb2, meeting_pb2_grpc, roll_pb2, roll_pb2_grpc
+from quorate_replication.state.commands.electorates import check_batch
 from quorate_replication.state.machine import Elections
 from quorate_replication.state.outcome import Outcome
 
@@ -136,7 +137,7 @@ class FakeRoll(roll_pb2_grpc.RollServiceServicer):
                 signature=request.signature,
             )
             outcome = self.roll.do(commands.Command(put_roll_batch=batch))
-            place = self.roll.state.signed.check(batch).position
+            place = check_batch(self.roll.state, batch, 0).position
             return roll_pb2.PutRollBatchResponse(outcome=BATCH_OUTCOMES[outcome], act=place)
 
         return self._answer(request, context, do)

@@ -22,6 +22,7 @@ from quorate_proto.signing.actions import action_message, row_signer
 from quorate_proto.signing.encoding import MemberError, from_base64
 from quorate_record.action_types import (
     Delete,
+    DropElectorate,
     Erase,
     PutDraft,
     PutMeeting,
@@ -201,7 +202,7 @@ class AdminApplication:
     async def why_annulled_by(self, act: pb.Act) -> str:
         """Return the reason for the annulment of the election that an action is about."""
         action = parse_action(act.what, act.object)
-        if isinstance(action, Setting | Erase):
+        if isinstance(action, Setting | Erase | DropElectorate):
             return ""
         election: Election | None
         if isinstance(action, SealedAction):

@@ -212,7 +212,7 @@ def find(state: Elections, name: str) -> ElectionView | None:
     is_announced = bool(view.box.definition or view.box.e)
     return replace(
         view,
-        eligible=state.electorates.size(election),
+        eligible=state.eligible.size(election),
         withdrawn=withdrawn_from(state, election),
         announced_us=state.audit_log.time_of(election.request_id) if is_announced else 0,
     )

@@ -17,6 +17,7 @@ from quorate_proto.v1.roll_pb2 import PlanErasureRequest, PlanErasureResponse
 from quorate_record.formats.definition import Definition
 from quorate_replication import Elections, NotCommitted, Outcome, Replica
 from quorate_replication.state import limits
+from quorate_replication.state.commands.electorates import check_batch
 from quorate_replication.state.commands.sealed import freeze_row
 from quorate_replication.state.roll.voters import Voter
 
@@ -89,7 +90,7 @@ class SignedRollApplication:
         outcome = await self._replica.propose(command, timeout_s)
         if outcome is Outcome.ACCEPTED:
             return outcome, 0
-        verdict = await self._replica.read(lambda state: state.signed.check(batch))
+        verdict = await self._replica.read(lambda state: check_batch(state, batch, 0))
         return outcome, verdict.position if verdict.outcome is outcome else 0
 
     @property

@@ -213,6 +213,7 @@ class Act(_message.Message):
     OFFICER_FIELD_NUMBER: _builtins.int
     KEPT_FIELD_NUMBER: _builtins.int
     ADOPTED_FIELD_NUMBER: _builtins.int
+    READ_TOKEN_FIELD_NUMBER: _builtins.int
     id: _builtins.bytes
     what: _builtins.str
     object: _builtins.bytes
@@ -222,6 +223,8 @@ class Act(_message.Message):
     """the signer, as in PutRollBatch; nothing in lab mode"""
     officer: _builtins.str
     """the person for whom the signer acts, if any. Since version 5."""
+    read_token: _builtins.bytes
+    """since version 6; see quorate.v1.ActRequest"""
     @_builtins.property
     def kept(self) -> Global___KeptResult:
         """since version 5, for "delete": added by the proposing node, and not signed"""
@@ -242,10 +245,11 @@ class Act(_message.Message):
         officer: _builtins.str = ...,
         kept: Global___KeptResult | None = ...,
         adopted: Global___Adoption | None = ...,
+        read_token: _builtins.bytes = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _typing.Literal["adopted", b"adopted", "kept", b"kept"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["adopted", b"adopted", "attachment", b"attachment", "by", b"by", "id", b"id", "kept", b"kept", "object", b"object", "officer", b"officer", "signature", b"signature", "what", b"what"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["adopted", b"adopted", "attachment", b"attachment", "by", b"by", "id", b"id", "kept", b"kept", "object", b"object", "officer", b"officer", "read_token", b"read_token", "signature", b"signature", "what", b"what"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -489,18 +493,22 @@ class Bearer(_message.Message):
 
     VOTER_NAME_FIELD_NUMBER: _builtins.int
     KEY_VERSION_FIELD_NUMBER: _builtins.int
+    ELECTORATE_FIELD_NUMBER: _builtins.int
     voter_name: _builtins.str
     key_version: _builtins.int
     """0: no valid token"""
+    electorate: _builtins.bytes
+    """since version 6: the token is for an entry of this electorate, and not for the roll"""
     def __init__(
         self,
         *,
         voter_name: _builtins.str = ...,
         key_version: _builtins.int = ...,
+        electorate: _builtins.bytes = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["key_version", b"key_version", "voter_name", b"voter_name"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["electorate", b"electorate", "key_version", b"key_version", "voter_name", b"voter_name"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -742,7 +750,7 @@ Global___EnterSigner: _TypeAlias = EnterSigner  # noqa: Y015
 
 @_typing.final
 class PutRollBatch(_message.Message):
-    """A registrar's changes of the signed roll, applied atomically."""
+    """A registrar's changes of the signed roll or of an electorate, applied atomically."""
 
     DESCRIPTOR: _descriptor.Descriptor
 
@@ -752,12 +760,16 @@ class PutRollBatch(_message.Message):
     NAMES_FIELD_NUMBER: _builtins.int
     BY_FIELD_NUMBER: _builtins.int
     SIGNATURE_FIELD_NUMBER: _builtins.int
+    ELECTORATE_FIELD_NUMBER: _builtins.int
+    DETAILS_FIELD_NUMBER: _builtins.int
     cluster: _builtins.bytes
     """16 bytes: what the roll names its cluster by"""
     seq: _builtins.int
     by: _builtins.bytes
     """the signer: the first 16 bytes of the certificate's SHA-256"""
     signature: _builtins.bytes
+    electorate: _builtins.bytes
+    """since version 6, as is the next; empty: the roll"""
     @_builtins.property
     def acts(self) -> _containers.RepeatedScalarFieldContainer[_builtins.bytes]:
         """canonical JSON, as it is signed"""
@@ -765,6 +777,10 @@ class PutRollBatch(_message.Message):
     @_builtins.property
     def names(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]:
         """of the voters who are added, in the order of their acts; not signed"""
+
+    @_builtins.property
+    def details(self) -> _containers.RepeatedCompositeFieldContainer[Global___VoterDetails]:
+        """with `electorate`: of the entries that it adds or rekeys; not signed"""
 
     def __init__(
         self,
@@ -775,10 +791,12 @@ class PutRollBatch(_message.Message):
         names: _abc.Iterable[_builtins.str] | None = ...,
         by: _builtins.bytes = ...,
         signature: _builtins.bytes = ...,
+        electorate: _builtins.bytes = ...,
+        details: _abc.Iterable[Global___VoterDetails] | None = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["acts", b"acts", "by", b"by", "cluster", b"cluster", "names", b"names", "seq", b"seq", "signature", b"signature"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["acts", b"acts", "by", b"by", "cluster", b"cluster", "details", b"details", "electorate", b"electorate", "names", b"names", "seq", b"seq", "signature", b"signature"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -814,10 +832,13 @@ class VoterDetails(_message.Message):
     DISPLAY_NAME_FIELD_NUMBER: _builtins.int
     CODE_LOOKUP_FIELD_NUMBER: _builtins.int
     KEY_PAIRS_FIELD_NUMBER: _builtins.int
+    SALT_FIELD_NUMBER: _builtins.int
     number: _builtins.int
     display_name: _builtins.str
     code_lookup: _builtins.bytes
     key_pairs: _builtins.int
+    salt: _builtins.bytes
+    """since version 6, for a new entry of an electorate"""
     def __init__(
         self,
         *,
@@ -825,10 +846,11 @@ class VoterDetails(_message.Message):
         display_name: _builtins.str = ...,
         code_lookup: _builtins.bytes = ...,
         key_pairs: _builtins.int = ...,
+        salt: _builtins.bytes = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["code_lookup", b"code_lookup", "display_name", b"display_name", "key_pairs", b"key_pairs", "number", b"number"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["code_lookup", b"code_lookup", "display_name", b"display_name", "key_pairs", b"key_pairs", "number", b"number", "salt", b"salt"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

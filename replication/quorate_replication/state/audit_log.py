@@ -3,38 +3,61 @@
 Rule 1: an action's id is used once. A repeated action gets its first answer.
 Rule 2: the log is bounded. When it is full, officers' actions are rejected, because nothing is done
 without a row. Unsigned calls may fill only half of it.
+Rule 3: each row belongs to one chain, and a record holds one chain. The records of elections
+without an electorate hold the shared one, so it has nothing that is for members only.
 """
 
-from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import dataclass
+from bisect import bisect_left
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
 from itertools import islice
+from operator import attrgetter
 from typing import NamedTuple, cast
 
 from quorate_proto.signing.encoding import from_json, to_json
 from quorate_proto.signing.merkle import MerkleTree
+from quorate_record.formats.signed_messages import Head
 from quorate_replication.state import limits
 from quorate_replication.state.outcome import Outcome
+
+SHARED = b""
+UNPUBLISHED = b"-"
+"""The chain that no record holds. Other chains are named by an election hash or a meeting's id."""
+
+
+class Entry(NamedTuple):
+    """A row with its id, its chain, and its position in the whole log."""
+
+    id: bytes
+    row: bytes
+    chain: bytes = SHARED
+    position: int = 0
 
 
 @dataclass(frozen=True, slots=True)
 class FrozenAuditLog:
-    """An immutable view of the audit log."""
+    """An immutable view of the audit log, or of a part of it."""
 
-    _rows: Sequence[tuple[bytes, bytes]]  # shared with the live log, which only grows
+    _rows: Sequence[Entry]  # shared with the live log, which only grows, as are the chains
     count: int
+    _chains: Mapping[bytes, Sequence[Entry]] = field(default_factory=dict[bytes, Sequence[Entry]])
 
-    def __iter__(self) -> Iterator[tuple[bytes, bytes]]:
-        """Yield the id and the bytes of each row."""
+    def __iter__(self) -> Iterator[Entry]:
         return islice(self._rows, self.count)
 
     def rows(self, first: int = 0, end: int | None = None) -> Iterator[bytes]:
         """Yield the rows from `first` up to, but excluding, `end`."""
         last = self.count if end is None else min(end, self.count)
-        return (row for _, row in islice(self._rows, first, last))
+        return (entry.row for entry in islice(self._rows, first, last))
+
+    def chain(self, name: bytes) -> "FrozenAuditLog":
+        """Return one chain of the whole log."""
+        rows = self._chains.get(name, ())
+        return FrozenAuditLog(rows, bisect_left(rows, self.count, key=attrgetter("position")))
 
     def branch(self, shared: int, rows: Iterable[bytes]) -> "FrozenAuditLog":
         """Return a log that has the first `shared` rows of this one, and then others."""
-        joined = [*self._rows[:shared], *((b"", row) for row in rows)]
+        joined = [*self._rows[:shared], *(Entry(b"", row) for row in rows)]
         return FrozenAuditLog(joined, len(joined))
 
 
@@ -42,9 +65,10 @@ class AuditLog:
     """All rows, as canonical JSON. The certificates that they name are in `Signers`."""
 
     def __init__(self) -> None:
-        self._rows: list[tuple[bytes, bytes]] = []  # with their ids
+        self._rows: list[Entry] = []
+        self._chains: dict[bytes, list[Entry]] = {}
         self._positions: dict[bytes, int] = {}  # by id; rows of the cluster have none
-        self._tree = MerkleTree()
+        self._tree, self._shared_tree = MerkleTree(), MerkleTree()
         self._bytes = 0
 
     def __len__(self) -> int:
@@ -58,11 +82,15 @@ class AuditLog:
             and self._bytes < limits.MAX_AUDIT_LOG_BYTES // share
         )
 
-    def add(self, row: bytes, act_id: bytes) -> None:
+    def add(self, row: bytes, act_id: bytes, chain: bytes = SHARED) -> None:
         """Append a row. The cluster's own rows have an empty id and always fit."""
         if act_id:
             self._positions[act_id] = len(self._rows)
-        self._rows.append((act_id, row))
+        entry = Entry(act_id, row, chain, len(self._rows))
+        self._rows.append(entry)
+        self._chains.setdefault(chain, []).append(entry)
+        if chain == SHARED:
+            self._shared_tree.append(row)
         self._tree.append(row)
         self._bytes += len(row)
 
@@ -74,11 +102,11 @@ class AuditLog:
         """Return the time of the row with this id, in microseconds; 0 if there is none."""
         if act_id not in self._positions:
             return 0
-        return cast("dict[str, int]", from_json(self._rows[self._positions[act_id]][1]))["at"]
+        return cast("dict[str, int]", from_json(self._rows[self._positions[act_id]].row))["at"]
 
     def is_same(self, act_id: bytes, what: str, act_object: bytes) -> bool:
         """Return whether the row with this id has this name and object."""
-        row = cast("dict[str, object]", from_json(self._rows[self._positions[act_id]][1]))
+        row = cast("dict[str, object]", from_json(self._rows[self._positions[act_id]].row))
         return row["what"] == what and to_json(row["object"]) == act_object
 
     @property
@@ -86,13 +114,25 @@ class AuditLog:
         """The Merkle root of all rows."""
         return self._tree.root
 
+    @property
+    def shared_head(self) -> Head:
+        """The head of the shared chain."""
+        return Head(self._shared_tree.count, self._shared_tree.root)
+
+    def chain_after(self, chain: bytes, position: int) -> Sequence[bytes]:
+        """Return the rows of a chain, starting at a position of the whole log."""
+        rows = self._chains.get(chain, [])
+        return [
+            each.row for each in rows[bisect_left(rows, position, key=attrgetter("position")) :]
+        ]
+
     def after(self, position: int, limit: int) -> Sequence[bytes]:
         """Return up to `limit` rows, starting at `position`."""
-        return [row for _, row in self._rows[position : position + limit]]
+        return [entry.row for entry in self._rows[position : position + limit]]
 
     def freeze(self) -> FrozenAuditLog:
         """Return an immutable view."""
-        return FrozenAuditLog(self._rows, len(self._rows))
+        return FrozenAuditLog(self._rows, len(self._rows), self._chains)
 
 
 class Withdrawal(NamedTuple):

@@ -1,13 +1,13 @@
-"""One election: its end, its electorate, who has voted, and its ballot box.
+"""One election: its end, who is eligible, who has voted, and its ballot box.
 
-The electorate is everybody who was entitled to vote at any time while the election was open:
+Turnout and quorums count as eligible everybody who could vote at any time while it was open:
 
 Rule 1: a name counts once, however often it leaves and returns, as it has only one ballot.
 Rule 2: it counts with the greatest weight that it had while entitled, so the ballots never weigh
-        more than the electorate.
-Rule 3: after the end the electorate never changes.
+        more than the eligible.
+Rule 3: after the end their number never changes.
 
-In a meeting's vote the electorate is fixed at the opening instead; see `commands/meetings.py`.
+In a meeting's vote they are fixed at the opening instead; see `commands/meetings.py`.
 """
 
 from dataclasses import dataclass, field, replace
@@ -17,8 +17,10 @@ from typing_extensions import TypeVar
 
 from quorate_counting.questions import Question
 from quorate_counting.rules import Headcount, Presence
+from quorate_proto.internal import snapshot_pb2 as pb
 from quorate_record.meetings import EntitledSet
 from quorate_replication.state import limits
+from quorate_replication.state.access import PUBLIC, Access
 from quorate_replication.state.ballot_box import BallotBox, VoteError, read_vote
 from quorate_replication.state.collections import SortedMap
 from quorate_replication.state.meetings.meeting import parse_entitled
@@ -26,17 +28,17 @@ from quorate_replication.state.outcome import Outcome
 
 
 @dataclass(slots=True)
-class Electorate:
-    """Until it is final, only its difference from the roll is stored: joining costs nothing."""
+class Eligible:
+    """The eligible voters. Until the end, only their difference from the roll is stored."""
 
     final: Headcount | None = None
     """Its size, once that can no longer change."""
     surplus: Headcount = field(default_factory=Headcount)
-    """The part of the electorate that `former` adds to the voters entitled now."""
+    """What `former` adds to the voters entitled now."""
     former: SortedMap[int] = field(default_factory=SortedMap[int])
     """By name, the greatest weight of each voter who now has less, or is no longer entitled."""
 
-    def copy(self) -> "Electorate":
+    def copy(self) -> "Eligible":
         """Return an independent copy."""
         return replace(self, former=self.former.copy())
 
@@ -82,6 +84,38 @@ class Deletion(NamedTuple):
     withheld_weight: int = 0
 
 
+@dataclass(slots=True)
+class Corrections:
+    """What officers have changed since the announcement, apart from the end."""
+
+    added: int = 0
+    may_add: int = 0
+    rekeyed: int = 0
+    notices: tuple[bytes, ...] = ()
+    """Their rows of the audit log."""
+    disputed: dict[int, int] = field(default_factory=dict[int, int])
+    """The weight of each disputed ballot, by its entry's number."""
+
+    def save(self) -> pb.CorrectionsState | None:
+        """Return its part of a snapshot record, if it has one."""
+        if self == Corrections():
+            return None
+        return pb.CorrectionsState(
+            added=self.added,
+            may_add=self.may_add,
+            rekeyed=self.rekeyed,
+            notices=self.notices,
+            disputed=self.disputed.keys(),
+            disputed_weights=self.disputed.values(),
+        )
+
+    @classmethod
+    def load(cls, record: pb.CorrectionsState) -> Self:
+        """Restore it from a snapshot. Raises ValueError."""
+        disputed = dict(zip(record.disputed, record.disputed_weights, strict=True))
+        return cls(record.added, record.may_add, record.rekeyed, tuple(record.notices), disputed)
+
+
 Box_co = TypeVar("Box_co", bound=BallotBox, default=BallotBox, covariant=True)
 
 
@@ -111,12 +145,17 @@ class Election(Generic[Box_co]):
     """An officer's reason; empty unless it is annulled."""
     creator_since: int = 0
     """The creator's `Voter.since`, because the name may later belong to another person."""
-    electorate: Electorate | None = None
+    eligible: Eligible | None = None
     """None until the cluster writes format 5."""
     entitled: bytes = b""
     """The entitled set, if it is a meeting's vote. The meeting stores it, and the next field."""
     presence: Presence | None = None
     deletion: Deletion | None = None
+    electorate_id: bytes = b""
+    """Of its own electorate, or its meeting's; empty if the roll says who may vote."""
+    access: Access = PUBLIC
+    """A meeting's vote has that of its meeting instead; see `StateStore.access`."""
+    corrections: Corrections = field(default_factory=Corrections)
 
     def copy(self) -> Self:
         """Return an independent copy. Large maps are copied on write."""
@@ -126,7 +165,8 @@ class Election(Generic[Box_co]):
             participation=self.participation.copy(),
             extensions=self.extensions.copy(),
             late=self.late.copy(),
-            electorate=None if self.electorate is None else self.electorate.copy(),
+            eligible=None if self.eligible is None else self.eligible.copy(),
+            corrections=replace(self.corrections, disputed=self.corrections.disputed.copy()),
         )
 
     @property

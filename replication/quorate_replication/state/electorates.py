@@ -1,147 +1,135 @@
-"""Keeps each election's `Electorate` in step with the roll and the cluster clock.
+"""Electorates: the signed roll of one election or meeting. `commands/electorates` has their rules.
 
-The indexes here follow from the elections, so no snapshot holds them. An election from before
-format 5 gets its electorate with the first batch of that format: from the roll as it is then, and
-from who has voted. Until then the state is byte for byte what an older node holds.
+An electorate has the roll's batches, log and entries. An entry's group is its kind.
+
+Rule 1: the first batch creates it, and an announcement binds it to one election or meeting.
+Rule 2: the id of a bound electorate is never free again, so no old token becomes valid in another.
 """
 
-from collections.abc import Callable
+from collections.abc import Iterable, Iterator, Sequence
+from typing import NamedTuple
 
 from quorate_counting.rules import Headcount
-from quorate_replication.state.ballot_box.sealed import SealedBox
-from quorate_replication.state.clock import NEVER_US
-from quorate_replication.state.collections import DeadlineHeap, SortedMap
-from quorate_replication.state.election import Election, Electorate, holds
-from quorate_replication.state.roll.signed import Freezes, SignedVoters
+from quorate_proto.internal import snapshot_pb2 as pb
+from quorate_proto.signing.electorate import MEMBER, OWN_KEYS, electorate_message
+from quorate_replication.state.collections import SortedView
+from quorate_replication.state.roll.signed import FrozenRollLog, SignedRoll, Signers
 from quorate_replication.state.roll.voters import Roll, Voter
+
+KINDS = (MEMBER, OWN_KEYS)
+"""The kinds of the entries that are people."""
+
+
+class FrozenElectorate(NamedTuple):
+    """An immutable view of an electorate."""
+
+    head: pb.ElectorateRecord
+    voters: SortedView[bytes]
+    log: FrozenRollLog
+
+
+class Electorate(SignedRoll):
+    """One electorate."""
+
+    def __init__(self, electorate_id: bytes, signers: Signers) -> None:
+        super().__init__(Roll(filters_keys=False), signers, own_keys_group=OWN_KEYS)
+        self.id = electorate_id
+        self.name = ""
+        """Of its election or meeting; empty until that is announced."""
+        self.is_meeting = False
+        self.last_added = 0
+        """The number in its last change."""
+        self.is_sorted = True
+        """Whether it has only additions of people, ascending by number. The order then tells
+        nothing about the member list.
+        """
+
+    @property
+    def size(self) -> Headcount:
+        """How many people it has, and their weight."""
+        return self.roll.groups.of(KINDS)
+
+    def message(self, cluster: bytes, seq: int, acts: Sequence[bytes]) -> bytes:
+        """Return what a registrar signs for the next batch. It names this electorate."""
+        return electorate_message(cluster, self.id, seq, self.log.before, acts)
+
+    def erase(self, name: str, alias: str) -> None:
+        """Replace a login id by an opaque id, and drop the details and the salt."""
+        if (entry := self.roll.get_any(name)) is not None:
+            self.voters.numbers.give(entry.number, "")
+            self.roll.erase(entry, alias)
+
+    def freeze(self) -> FrozenElectorate:
+        """Return an immutable view."""
+        head = pb.ElectorateRecord(
+            id=self.id,
+            name=self.name,
+            is_meeting=self.is_meeting,
+            last_added=self.last_added,
+            is_sorted=self.is_sorted,
+        )
+        return FrozenElectorate(head, self.roll.freeze(), self.log.freeze())
 
 
 class Electorates:
-    """Starts, updates and finalizes electorates.
+    """All electorates by id, oldest first."""
 
-    Args:
-        signed_voters: the signed roll's voters, and through them the whole roll.
-        freezes: the signed roll's freezes, which record who joined late.
-        elections: all elections by name.
-        mutable: returns the copy of an election that may be changed.
-        now_us: reads the cluster clock.
-    """
+    def __init__(self, signers: Signers) -> None:
+        self._signers = signers
+        self._by_id: dict[bytes, Electorate] = {}
+        self.retired: dict[bytes, None] = {}
+        """The ids of bound electorates that are gone: an ordered set."""
 
-    def __init__(
-        self,
-        signed_voters: SignedVoters,
-        freezes: Freezes,
-        elections: SortedMap[Election],
-        mutable: Callable[[Election], Election],
-        now_us: Callable[[], int],
-    ) -> None:
-        self._signed_voters = signed_voters
-        self._roll: Roll = signed_voters.roll
-        self._freezes = freezes
-        self._elections = elections
-        self._mutable = mutable
-        self._now_us = now_us
-        self._missing: set[str] = set()  # elections that have no electorate yet
-        self._running: dict[str, frozenset[str]] = {}  # unsealed and not final: their groups
-        self._ends = DeadlineHeap()
+    def __iter__(self) -> Iterator[Electorate]:
+        return iter(self._by_id.values())
 
-    def size(self, election: Election) -> Headcount:
-        """Return an election's electorate; before format 5, who is in its groups now."""
-        if election.electorate is None:
-            return self._roll.groups.of(election.box.groups)
-        return election.electorate.size(self._entitled_now(election))
+    def get(self, electorate_id: bytes) -> Electorate | None:
+        """Return the electorate with this id."""
+        return self._by_id.get(electorate_id)
 
-    def watch(self, election: Election) -> None:
-        """Follow an election that is new, or has a new end."""
-        if election.electorate is None:
-            self._missing.add(election.name)
-        elif election.electorate.final is None:
-            self._ends.add(election.end_us, election.name)
-            if not election.box.is_sealed:  # then the signed roll is frozen: nobody leaves
-                self._running[election.name] = frozenset(election.box.groups)
+    def get_or_empty(self, electorate_id: bytes) -> Electorate:
+        """Return the electorate with this id, or an empty one that is not stored."""
+        return self._by_id.get(electorate_id) or Electorate(electorate_id, self._signers)
 
-    def ended(self, name: str) -> None:
-        """Note that an election was closed or annulled, perhaps before its end."""
-        self._ends.add(NEVER_US, name)
+    def add(self, electorate: Electorate) -> None:
+        """Store an electorate. A known one keeps its place."""
+        self._by_id[electorate.id] = electorate
 
-    def forget(self, name: str) -> None:
-        """Stop following an election that was withdrawn."""
-        self._missing.discard(name)
-        self._running.pop(name, None)
+    def is_free(self, electorate_id: bytes) -> bool:
+        """Return whether nothing was ever announced with this id."""
+        return electorate_id not in self.retired and not self.get_or_empty(electorate_id).name
 
-    def settle(self, *, may_start: bool) -> None:
-        """Start missing electorates if the format allows it, and finalize those that are over.
+    def bind(self, electorate_id: bytes, name: str, *, is_meeting: bool = False) -> None:
+        """Give an election or a meeting the electorate with a free id."""
+        electorate = self.get_or_empty(electorate_id)
+        electorate.name, electorate.is_meeting = name, is_meeting
+        self.add(electorate)
 
-        Call it whenever the clock or an election may have changed, before the roll does.
-        """
-        while may_start and self._missing:
-            self._start(self._mutable(self._elections[self._missing.pop()]))
-        now_us = self._now_us()
-        for name in self._ends.passed(now_us):
-            election = self._elections.get(name)
-            if election is not None and election.is_closed(now_us):
-                self._finalize(election)
+    def drop(self, electorate_id: bytes) -> bool:
+        """Drop an electorate with its entries and its log. Return whether there was one."""
+        electorate = self._by_id.pop(electorate_id, None)
+        if electorate is not None and electorate.name:
+            self.retired[electorate_id] = None
+        return electorate is not None
 
-    def voter_changed(self, before: Voter, after: Voter) -> None:
-        """Record in every open election that a voter left, returned, or changed group or weight."""
-        for name, groups in self._running.items():
-            had, has = _weight_in(groups, before), _weight_in(groups, after)
-            if had == has:
-                continue
-            election = self._elections[name]
-            if election.box.opens_us and self._now_us() < election.box.opens_us:
-                continue
-            if (electorate := self._mutable(election).electorate) is not None:
-                electorate.change(after.name, had, has)
+    def by_code(self, lookup: bytes) -> tuple[Electorate, Voter] | None:
+        """Return the newest announced electorate that has a code's lookup key, and the entry."""
+        for electorate in reversed(self._by_id.values()):
+            name = electorate.roll.name_by_code(lookup) if electorate.name else ""
+            if name and (entry := electorate.roll.get(name)) is not None:
+                return electorate, entry
+        return None
 
-    def _start(self, election: Election) -> None:
-        electorate = election.electorate = Electorate()
-        if election.is_closed(self._now_us()):
-            self._finalize(election)
-        elif not holds(election, SealedBox):
-            groups = frozenset(election.box.groups)
-            for voter in filter(None, map(self._roll.get_any, election.participation)):
-                if not _weight_in(groups, voter):
-                    electorate.change(voter.name, voter.weight, 0)
-        elif not election.box.terms.late_roll:  # nobody can join it or leave it any more
-            self._finalize(election)
-        self.watch(election)
+    def entries_of(self, name: str) -> Iterable[tuple[Electorate, Voter]]:
+        """Return the entries of a login id, also struck ones, oldest first."""
+        return [(each, entry) for each in self if (entry := each.roll.get_any(name)) is not None]
 
-    def _finalize(self, election: Election) -> None:
-        self._running.pop(election.name, None)
-        if election.electorate is None or election.electorate.final is not None:
-            return
-        size, voted = self.size(election), election.voted
-        if holds(election, SealedBox) and not election.box.terms.late_roll:
-            late = self._joined_late(election.box)
-            size = Headcount(size.voters - late.voters, size.weight - late.weight)
-        # Of voters who left before format 5, only the ballots remain.
-        size = Headcount(max(size.voters, voted.voters), max(size.weight, voted.weight))
-        if (electorate := self._mutable(election).electorate) is not None:
-            electorate.finalize(size)
-
-    def _entitled_now(self, election: Election) -> Headcount:
-        if not holds(election, SealedBox):
-            return self._roll.groups.of(election.box.groups)
-        voters = self._roll.signed_groups.weights(election.box.groups)
-        if election.box.terms.by_heads:
-            return Headcount(sum(voters.values()), sum(voters.values()))
-        weights = {each.weight for each in election.box.terms.classes} & voters.keys()
-        return Headcount(sum(voters[w] for w in weights), sum(voters[w] * w for w in weights))
-
-    def _joined_late(self, sealed: SealedBox) -> Headcount:
-        """Return how many of `_entitled_now` joined after the roll was frozen."""
-        terms = sealed.terms
-        freeze = self._freezes.get(terms.election_id)
-        allowed = {each.weight for each in terms.classes}
-        late = filter(
-            None, map(self._signed_voters.sealed_voter, () if freeze is None else freeze.added)
-        )
-        joined = (terms.class_of(voter.weight) for voter in late if voter.group in terms.groups)
-        weights = [weight for weight in joined if weight in allowed]
-        return Headcount(len(weights), sum(weights))
-
-
-def _weight_in(groups: frozenset[str], voter: Voter) -> int:
-    """Return a voter's weight in an election of these groups; 0 if they are not entitled."""
-    return voter.weight if voter.registered and voter.group in groups else 0
+    def load(self, record: pb.ElectorateRecord) -> Electorate:
+        """Add an electorate from a snapshot, without entries and rows. Raises ValueError."""
+        if record.id in self._by_id:
+            raise ValueError("an electorate appears twice")
+        electorate = self.get_or_empty(record.id)
+        electorate.name, electorate.is_meeting = record.name, record.is_meeting
+        electorate.last_added, electorate.is_sorted = record.last_added, record.is_sorted
+        self.add(electorate)
+        return electorate

@@ -94,8 +94,12 @@ MAX_ROLL_BATCH = 1000
 """Changes that a registrar signs at once."""
 MAX_ROLL_LOG_BYTES = 384 << 20
 """The signed roll's log. A million voters take 240 MiB."""
+MAX_ENTRIES = 1_000_000
+"""Of all electorates, whose logs together have the limit of the roll's. Deletion frees them."""
+MAX_WAITING_ELECTORATES = 20
+"""Electorates that nothing is announced with."""
 MAX_OWN_KEYS_BYTES = 64 << 20
-"""The part of that log that voters' own key replacements may take."""
+"""The part of the roll's log that voters' own key replacements may take."""
 MAX_KEY_PAIRS = 16
 """Key replacements by a voter stop at this pair. The limit does not bind a registrar."""
 MAX_SIGNERS = 1000

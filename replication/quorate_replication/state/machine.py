@@ -13,6 +13,7 @@ from quorate_replication.state.ballot_box.sealed import SealedBox
 from quorate_replication.state.commands import (
     audit_rows,
     deletion,
+    electorates,
     meetings,
     office_store,
     restored,
@@ -58,7 +59,7 @@ class Elections(StateStore):
         self.forgetting.settle()
         self.office.expire_uploads(self.clock.now_us)
         may_start = batch.version >= DataFormat.ELECTORATES
-        self.electorates.settle(may_start=may_start)
+        self.eligible.settle(may_start=may_start)
         outcomes = list[Outcome]()
         for command in batch.commands:
             if command.HasField("cast_ballot"):  # nearly all are
@@ -69,7 +70,7 @@ class Elections(StateStore):
                 outcomes.append(office_store.apply(self, command, batch))
             else:
                 outcomes.append(self._apply_command(command, batch))
-                self.electorates.settle(may_start=may_start)
+                self.eligible.settle(may_start=may_start)
                 if not command.HasField("cast_sealed"):
                     self.version = object()
         if self.roll.erased and not _NO_SUCH_VOTER.isdisjoint(outcomes):
@@ -97,7 +98,8 @@ class Elections(StateStore):
                 close_sealed(self, election)
             elif holds(election, ContestBox):
                 self.close_contest(election)
-                audit_rows.log_event(self, "close", {"name": election.name})
+                chain = audit_rows.chain_of(self, election.name)
+                audit_rows.log_event(self, "close", {"name": election.name}, chain=chain)
 
     def _apply_command(self, command: pb.Command, batch: pb.Batch) -> Outcome:
         """Apply a command, and log it if it is an officer's unsigned call."""
@@ -114,9 +116,10 @@ class Elections(StateStore):
         known = self.audit_log.has_id(audit_rows.row_id(command))
         if not known and not self.audit_log.has_room(signed=False):
             return Outcome.LOG_FULL
+        chain = audit_rows.chain_of_call(self, command)  # the command may remove its election
         outcome = self._dispatch(command, batch)
         if outcome.is_acceptance and not known:
-            audit_rows.log_unsigned_call(self, command, batch.clock_us)
+            audit_rows.log_unsigned_call(self, command, batch.clock_us, chain)
         return outcome
 
     def _dispatch(self, command: pb.Command, batch: pb.Batch) -> Outcome:
@@ -157,7 +160,7 @@ class Elections(StateStore):
                 new = command.enter_signer
                 return self.signed.signers.enter(Signer(new.certificate, new.key, tuple(new.roles)))
             case "put_roll_batch":
-                return self.signed.put_batch(command.put_roll_batch)
+                return electorates.put_batch(self, command.put_roll_batch, batch)
             case "replace_keys":
                 return self.signed.replace_keys(command.replace_keys)
             case "put_voter_details" if batch.version >= DataFormat.ELECTORATES:
@@ -211,14 +214,15 @@ class Elections(StateStore):
         own = election is not None and election.creator == name
         if election is not None and own and command.request_id in election.extensions:
             return Outcome.ACCEPTED
-        voter = self.roll.bearer(name, command.bearer.key_version)
+        voter = self.login(command.bearer)
         if voter is None:
             return Outcome.INVALID_TOKEN
         if election is None:
             return Outcome.ELECTION_NOT_FOUND
         if election.annulled_because:
             return Outcome.ELECTION_ANNULLED
-        if (election.creator, election.creator_since) != (voter.name, voter.since):
+        is_creator = (election.creator, election.creator_since) == (voter.name, voter.since)
+        if not is_creator or command.bearer.electorate:
             return Outcome.NOT_CREATOR
         return extend(self, election, command.request_id, command.end_us, batch)
 
@@ -257,7 +261,8 @@ class Elections(StateStore):
             return Outcome.ACCEPTED if known == command.digest else Outcome.RESULT_DIFFERS
         self.record_result(election, command.digest)
         fields = {"hash": to_base64(command.digest), "name": election.name}
-        audit_rows.log_event(self, "count", fields, batch.clock_us)
+        chain = audit_rows.chain_of(self, election.name)
+        audit_rows.log_event(self, "count", fields, batch.clock_us, chain=chain)
         return Outcome.ACCEPTED
 
     def _cast_ballot(self, command: pb.CastBallot, batch: pb.Batch) -> Outcome:

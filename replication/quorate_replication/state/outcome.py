@@ -145,6 +145,13 @@ class Outcome(enum.IntEnum):
     VOTER_IN_ELECTION = 110
     """Erasure: the person takes part in an election or a meeting that is not over."""
 
+    # Electorates and corrections. `quorate/v1/roll.proto` and `office.proto` explain each.
+    TOO_MANY_LATECOMERS = 130
+    ELECTION_OVER = 131
+    TOO_MANY_NOTICES = 132
+    HAS_NOT_CAST = 133
+    ALREADY_DISPUTED = 134
+
     # The officers' store. `quorate/v1/store.proto` explains each.
     LEASE_NOT_HELD = 120
     REVISION_DIFFERS = 121

@@ -29,6 +29,7 @@ from quorate_record.formats.signed_messages import Head
 from quorate_replication import membership
 from quorate_replication.membership import ClusterConfig
 from quorate_replication.state import limits
+from quorate_replication.state.access import Access
 from quorate_replication.state.audit_log import Withdrawal
 from quorate_replication.state.ballot_box import BallotBox
 from quorate_replication.state.ballot_box.contest import ContestBox, parse_definition
@@ -37,8 +38,9 @@ from quorate_replication.state.ballot_box.sealed import (
 )
 from quorate_replication.state.ballot_box.simple import SimpleBox, pack_ballot_paper
 from quorate_replication.state.clock import ClusterClock
+from quorate_replication.state.collections import SortedView
 from quorate_replication.state.commands.meetings import attach
-from quorate_replication.state.election import Deletion, Election, Electorate
+from quorate_replication.state.election import Corrections, Deletion, Election, Eligible
 from quorate_replication.state.limits import (
     PARTICIPANTS_PER_RECORD,
     SNAPSHOT_VERSION,
@@ -50,7 +52,7 @@ from quorate_replication.state.machine import Elections, FrozenElections
 from quorate_replication.state.meetings.meeting import Meeting
 from quorate_replication.state.outcome import Outcome
 from quorate_replication.state.quotas import Creators
-from quorate_replication.state.roll.signed import Freeze, Signer
+from quorate_replication.state.roll.signed import Freeze, FrozenRollLog, SignedRoll, Signer
 
 _RECORD_ORDER = {
     "header": 0,
@@ -65,23 +67,27 @@ _RECORD_ORDER = {
     "signed_roll": 9,
     "roll_row": 10,
     "freeze": 11,
-    "election": 12,
-    "participation": 12,
-    "late": 12,
-    "former": 12,
-    "replaced": 12,
-    "answers": 12,
-    "profile": 12,
-    "relay": 13,
-    "meeting": 14,
-    "meeting_part": 14,
-    "forgotten": 15,
-    "retention_s": 16,
-    "store": 17,
-    "store_chunk": 18,
-    "store_part": 19,
+    "retired_electorate": 12,
+    "electorate": 13,
+    "election": 14,
+    "participation": 14,
+    "late": 14,
+    "former": 14,
+    "replaced": 14,
+    "answers": 14,
+    "profile": 14,
+    "relay": 15,
+    "meeting": 16,
+    "meeting_part": 16,
+    "forgotten": 17,
+    "retention_s": 18,
+    "store": 19,
+    "store_chunk": 20,
+    "store_part": 21,
 }
 _ONCE = {"clock", "roster", "creators", "signed_roll", "forgotten", "retention_s", "store"}
+_OF_A_ROLL = ("voter", "signed_roll", "roll_row")
+"""These follow each electorate too, in the same order."""
 
 
 class SnapshotLoader:
@@ -89,6 +95,8 @@ class SnapshotLoader:
 
     def __init__(self) -> None:
         self.state = Elections()
+        self._signed: SignedRoll = self.state.signed
+        self._roll_section = 0  # within an electorate
         self._election: Election | None = None
         self._meeting: Meeting | None = None
         self._section = 0
@@ -98,7 +106,8 @@ class SnapshotLoader:
 
     def take(self, records: Sequence[pb.SnapshotRecord]) -> None:
         """Load consecutive records of one kind. Raises SnapshotError."""
-        if records[0].HasField("voter") and self._section == _RECORD_ORDER["voter"]:
+        if records[0].HasField("voter") and self._has_header:
+            self._check_order("voter")
             self._voters(records)
         else:
             for record in records:
@@ -110,10 +119,7 @@ class SnapshotLoader:
             raise SnapshotError("snapshot: does not begin with its one header")
         if kind is None or kind == "footer":
             raise SnapshotError("snapshot: a record of an unknown kind")
-        section = _RECORD_ORDER[kind]
-        if section < self._section or (section == self._section and kind in _ONCE):
-            raise SnapshotError(f"snapshot: a {kind} record is out of order")
-        self._section = section
+        self._check_order(kind)
         match kind:
             case "header":
                 self._header(record.header)
@@ -121,8 +127,13 @@ class SnapshotLoader:
                 self._members(record)
             case "creators" | "withdrawal" | "acts" | "draft":
                 self._admin_record(record)
-            case "signer" | "voter" | "signed_roll" | "roll_row":
+            case "signer" | "signed_roll" | "roll_row":
                 self._roll(record)
+            case "retired_electorate":
+                self.state.electorates.retired[record.retired_electorate] = None
+            case "electorate":
+                self._signed = _parsed(self.state.electorates.load, record.electorate)
+                self._roll_section, self._last_voter = 0, ""
             case "freeze":
                 self.state.freezes.begin(record.freeze.election_id, _freeze(record.freeze))
             case "relay":
@@ -139,6 +150,15 @@ class SnapshotLoader:
                 self._begin_election(record.election)
             case _:
                 self._election_part(record)
+
+    def _check_order(self, kind: str) -> None:
+        section, last = _RECORD_ORDER[kind], self._section
+        if kind in _OF_A_ROLL and last == _RECORD_ORDER["electorate"]:
+            last, self._roll_section = self._roll_section, section
+        else:
+            self._section = section
+        if section < last or (section == last and kind in _ONCE):
+            raise SnapshotError(f"snapshot: a {kind} record is out of order")
 
     def _header(self, header: pb.SnapshotHeader) -> None:
         if header.version > SNAPSHOT_VERSION:
@@ -172,7 +192,7 @@ class SnapshotLoader:
             _parsed(parse_definition, work.draft.definition)
             self.state.drafts[work.draft.name] = work.draft.definition
         for act in work.acts.acts:
-            self.state.audit_log.add(act.row, act.id)
+            self.state.audit_log.add(act.row, act.id, act.chain)
 
     def _withdrawal(self, record: pb.WithdrawalState) -> None:
         self.state.forgetting.residue += 1  # as when it was applied
@@ -199,15 +219,13 @@ class SnapshotLoader:
         for record, voter, name in zip(records, voters, names, strict=True):
             record.DiscardUnknownFields()
             if voter.number and voter.registered:
-                self.state.signed.voters.numbers.give(voter.number, name)
-        self.state.roll.load(names, voters, [record.SerializeToString() for record in records])
+                self._signed.voters.numbers.give(voter.number, name)
+        self._signed.roll.load(names, voters, [record.SerializeToString() for record in records])
 
     def _roll(self, record: pb.SnapshotRecord) -> None:
-        """Load a voter, a signer or a part of the signed roll's log."""
-        signed = self.state.signed
-        if record.HasField("voter"):
-            self._voters((record,))
-        elif record.HasField("signer"):
+        """Load a signer, or a part of the log of the signed roll or of an electorate."""
+        signed = self._signed
+        if record.HasField("signer"):
             signer = record.signer
             entered = Signer(signer.certificate, signer.key, tuple(signer.roles))
             if signed.signers.enter(entered) is not Outcome.ACCEPTED:
@@ -245,7 +263,10 @@ class SnapshotLoader:
             late_extensions=tuple(record.late_extensions),
             annulled_because=record.annulled_because,
             creator_since=record.creator_since,
-            electorate=_electorate(record.electorate) if record.HasField("electorate") else None,
+            eligible=_eligible(record.eligible) if record.HasField("eligible") else None,
+            electorate_id=record.electorate,
+            access=Access.load(record.access),
+            corrections=_parsed(Corrections.load, record.corrections),
             deletion=_deletion(record.deletion) if record.HasField("deletion") else None,
         )
         self.state.add_election(self._election)
@@ -253,15 +274,15 @@ class SnapshotLoader:
     def _election_part(self, record: pb.SnapshotRecord) -> None:
         election = self._election_of(record)
         if record.HasField("former"):
-            self._former_voters(election.electorate, record.former)
+            self._former_voters(election.eligible, record.former)
         else:
             self._ballots(election, record)
 
-    def _former_voters(self, electorate: Electorate | None, chunk: pb.FormerChunk) -> None:
-        if electorate is None or electorate.final is not None:
+    def _former_voters(self, eligible: Eligible | None, chunk: pb.FormerChunk) -> None:
+        if eligible is None or eligible.final is not None:
             raise SnapshotError("snapshot: former voters of an election that keeps none")
         for voter in chunk.voters:
-            electorate.former[self._next_key(voter.voter_name)] = voter.weight
+            eligible.former[self._next_key(voter.voter_name)] = voter.weight
 
     def _ballots(self, election: Election, record: pb.SnapshotRecord) -> None:
         """Load participants, late requests or answers, and check their order."""
@@ -269,7 +290,7 @@ class SnapshotLoader:
             names = [each.voter_name for each in voted]
             self._last_key = _last(self._last_key, names)
             if election.box.is_sealed:  # saves memory where it is scarcest
-                names = self.state.roll.names.shared(names)
+                names = self.state.roll_of(election.electorate_id).roll.names.shared(names)
             election.participation.extend(names, [each.request_id for each in voted])
         for voter in record.late.voters:
             election.late[self._next_key(voter.voter_name)] = tuple(voter.request_ids)
@@ -334,9 +355,9 @@ def _freeze(record: pb.FreezeState) -> Freeze:
     return Freeze(head, dict.fromkeys(record.added), record.reissued)
 
 
-def _electorate(record: pb.ElectorateState) -> Electorate:
+def _eligible(record: pb.EligibleState) -> Eligible:
     heads = Headcount(record.voters, record.weight)
-    return Electorate(final=heads) if record.final else Electorate(surplus=heads)
+    return Eligible(final=heads) if record.final else Eligible(surplus=heads)
 
 
 def _deletion(record: pb.DeletionState) -> Deletion:
@@ -511,8 +532,8 @@ def _election_frames(election: Election) -> Iterator[bytes]:
         yield _frame(_participation_record(some))
     for latecomers in batched(election.late.in_order(), PARTICIPANTS_PER_RECORD):
         yield _frame(pb.SnapshotRecord(late=late_chunk(latecomers)))
-    if election.electorate is not None:
-        for former in batched(election.electorate.former.in_order(), PARTICIPANTS_PER_RECORD):
+    if election.eligible is not None:
+        for former in batched(election.eligible.former.in_order(), PARTICIPANTS_PER_RECORD):
             voters = (pb.FormerVoter(voter_name=name, weight=most) for name, most in former)
             yield _frame(pb.SnapshotRecord(former=pb.FormerChunk(voters=voters)))
     yield from map(_frame, election.box.extra_records())
@@ -520,7 +541,7 @@ def _election_frames(election: Election) -> Iterator[bytes]:
 
 def _acts_frames(frozen: FrozenElections) -> Iterator[bytes]:
     for some in batched(iter(frozen.audit_log), ACTS_PER_RECORD):
-        acts = (pb.ActState(id=act_id, row=row) for act_id, row in some)
+        acts = (pb.ActState(id=each.id, row=each.row, chain=each.chain) for each in some)
         yield _frame(pb.SnapshotRecord(acts=pb.ActChunk(acts=acts)))
     for name, definition in frozen.drafts.in_order():
         yield _frame(pb.SnapshotRecord(draft=pb.DraftState(name=name, definition=definition)))
@@ -529,20 +550,28 @@ def _acts_frames(frozen: FrozenElections) -> Iterator[bytes]:
 def _roll_frames(frozen: FrozenElections) -> Iterator[bytes]:
     for signer in frozen.signers:
         yield _frame(pb.SnapshotRecord(signer=pb.SignerState(**signer._asdict())))
-    for _, packed in frozen.voters.in_order():  # voters are stored as snapshot records
-        yield _framed(packed)
-    log = frozen.roll_log
-    if log.length:
-        begins = pb.SignedRollState(cluster=log.cluster, seq=log.seq, before=log.before)
-        yield _frame(pb.SnapshotRecord(signed_roll=begins))
-        for row in log.rows:
-            yield _frame(pb.SnapshotRecord(roll_row=row))
+    yield from _voter_frames(frozen.voters, frozen.roll_log)
     for election_id, freeze in frozen.freezes:
         head = pb.HeadState(count=freeze.roll.count, root=freeze.roll.root)
         saved = pb.FreezeState(
             election_id=election_id, roll=head, added=freeze.added, reissued=freeze.reissued
         )
         yield _frame(pb.SnapshotRecord(freeze=saved))
+    for electorate_id in frozen.retired_electorates:
+        yield _frame(pb.SnapshotRecord(retired_electorate=electorate_id))
+    for electorate in frozen.electorates:
+        yield _frame(pb.SnapshotRecord(electorate=electorate.head))
+        yield from _voter_frames(electorate.voters, electorate.log)
+
+
+def _voter_frames(voters: SortedView[bytes], log: FrozenRollLog) -> Iterator[bytes]:
+    for _, packed in voters.in_order():  # voters are stored as snapshot records
+        yield _framed(packed)
+    if log.length:
+        begins = pb.SignedRollState(cluster=log.cluster, seq=log.seq, before=log.before)
+        yield _frame(pb.SnapshotRecord(signed_roll=begins))
+        for row in log.rows:
+            yield _frame(pb.SnapshotRecord(roll_row=row))
 
 
 def _version_for(config: ClusterConfig | None) -> int:
@@ -579,18 +608,21 @@ def _election_record(election: Election) -> pb.ElectionState:
         late_extensions=election.late_extensions,
         annulled_because=election.annulled_because,
         creator_since=election.creator_since,
+        electorate=election.electorate_id,
+        access=election.access.save(),
+        corrections=election.corrections.save(),
     )
     election.box.save(record)
-    if election.electorate is not None:
-        record.electorate.CopyFrom(_electorate_record(election.electorate))
+    if election.eligible is not None:
+        record.eligible.CopyFrom(_eligible_record(election.eligible))
     if election.deletion is not None:
         record.deletion.CopyFrom(pb.DeletionState(**election.deletion._asdict()))
     return record
 
 
-def _electorate_record(electorate: Electorate) -> pb.ElectorateState:
-    voters, weight = electorate.surplus if electorate.final is None else electorate.final
-    return pb.ElectorateState(final=electorate.final is not None, voters=voters, weight=weight)
+def _eligible_record(eligible: Eligible) -> pb.EligibleState:
+    voters, weight = eligible.surplus if eligible.final is None else eligible.final
+    return pb.EligibleState(final=eligible.final is not None, voters=voters, weight=weight)
 
 
 def _participation_record(ballots: Iterable[tuple[str, bytes]]) -> pb.SnapshotRecord:

@@ -8,8 +8,10 @@ with `mutable`.
 from collections.abc import Iterator
 from dataclasses import dataclass
 
+from quorate_proto.internal import command_pb2 as pb
 from quorate_record.audit.actions import ActionAuditor
 from quorate_replication.membership import ClusterConfig
+from quorate_replication.state.access import PUBLIC, Access
 from quorate_replication.state.audit_log import AuditLog, FrozenAuditLog, Withdrawal, Withdrawals
 from quorate_replication.state.ballot_box.contest import ContestBox, CountFacts
 from quorate_replication.state.ballot_box.sealed import AcceptedBallot, SealedBox
@@ -22,13 +24,15 @@ from quorate_replication.state.collections import (
     paginate,
 )
 from quorate_replication.state.election import Box_co, Deletion, Election, holds
-from quorate_replication.state.electorates import Electorates
+from quorate_replication.state.electorates import Electorates, FrozenElectorate
+from quorate_replication.state.eligible import EligibleTracker
 from quorate_replication.state.forgetting import Forgetting
 from quorate_replication.state.meetings.meeting import Meeting, Meetings
 from quorate_replication.state.office_store import FrozenOfficeStore, OfficeStore
 from quorate_replication.state.quotas import Creators, Quotas
 from quorate_replication.state.relays import Relay, Relays
 from quorate_replication.state.roll.signed import (
+    ClusterRoll,
     Freeze,
     FreezeRules,
     Freezes,
@@ -36,7 +40,7 @@ from quorate_replication.state.roll.signed import (
     SignedRoll,
     Signer,
 )
-from quorate_replication.state.roll.voters import Roll
+from quorate_replication.state.roll.voters import Roll, Voter
 
 
 @dataclass(frozen=True, slots=True)
@@ -63,6 +67,8 @@ class FrozenElections:
     """The forgetting counter."""
     forgotten_by_commands: int = 0
     """The part of it that does not follow from the elections."""
+    electorates: tuple[FrozenElectorate, ...] = ()
+    retired_electorates: tuple[bytes, ...] = ()
 
     def dismantle(self) -> Iterator[None]:
         """Free the view in short steps. It is unusable afterwards; shared data is not affected."""
@@ -71,7 +77,8 @@ class FrozenElections:
         late = [election.late.freeze() for election in elections if election.late]
         boxes = [election.box.copy() for election in elections]
         yield from self.elections.dismantle()
-        for view in (self.voters, self.office.changes, *ballots):
+        entries = (each.voters for each in self.electorates)
+        for view in (self.voters, self.office.changes, *ballots, *entries):
             yield from view.dismantle()
         for latecomers in late:
             yield from latecomers.dismantle()
@@ -88,7 +95,8 @@ class StateStore:
         """The latest committed cluster configuration, if the log has one."""
         self.roll = Roll()
         self.freezes = Freezes()
-        self.signed = SignedRoll(self.roll, FreezeRules(self.freezes, self._sealed_ballot))
+        self.signed = ClusterRoll(self.roll, FreezeRules(self.freezes, self._sealed_ballot))
+        self.electorates = Electorates(self.signed.signers)
         self.creators = Creators()
         self.retention_s = 0
         """How long a finished election's ballots are kept; 0 means for ever."""
@@ -113,14 +121,15 @@ class StateStore:
         """A cache: each sealed election's audit, and the number of rows that it has read."""
         self._sealed: dict[bytes, str] = {}  # names by election hash
         self._ids: dict[bytes, str] = {}  # names by election id
-        self.electorates = Electorates(
+        self.eligible = EligibleTracker(
             self.signed.voters,
+            self.electorates,
             self.freezes,
             self.elections,
             self.mutable,
             lambda: self.clock.now_us,
         )
-        self.roll.on_change = self.electorates.voter_changed
+        self.roll.on_change = self.eligible.voter_changed
         self.forgetting = Forgetting(self.elections, lambda: self.clock.now_us)
         self.uncounted: dict[str, None] = {}
         """Names of elections that are over, and have no result yet: an ordered set."""
@@ -150,10 +159,10 @@ class StateStore:
         del self.elections[election.name]
         self.listing_version = object()
         self._unshared.discard(election.name)
-        self.electorates.forget(election.name)
+        self.eligible.forget(election.name)
         self.forgetting.residue += 1  # the log may hold ballots that it rejected
         self.meetings.reset_vote(election.name)
-        if self._delete_unused_attendance(election.name):
+        if self._delete_unused_attendance(election.name) or self._drop_own_electorate(election):
             self.forgetting.record()
         self.quotas.release(election.creator, election.name, election.text_bytes)
 
@@ -168,7 +177,7 @@ class StateStore:
     def end_moved(self, election: Election) -> None:
         """Index an election's new end."""
         self._ends.add(election.end_us, election.name)
-        self.electorates.watch(election)
+        self.eligible.watch(election)
         self.forgetting.watch(election)
         if election.box.logs_close and not election.box.closed:
             self._closings.add(election.end_us, election.name)
@@ -194,7 +203,7 @@ class StateStore:
         election = self.mutable(election)
         election.box.close()
         self.forgetting.watch(election)
-        self.electorates.ended(election.name)
+        self.eligible.ended(election.name)
         self._queue_for_count(election)
 
     def record_result(self, election: Election[ContestBox], digest: bytes) -> None:
@@ -207,7 +216,7 @@ class StateStore:
         election = self.mutable(election)
         election.annul(reason)
         self.forgetting.watch(election)
-        self.electorates.ended(election.name)
+        self.eligible.ended(election.name)
         self.quotas.annulled(election.creator, election.name)
         self.uncounted.pop(election.name, None)
 
@@ -219,6 +228,16 @@ class StateStore:
             self.relays.remove(election.box.terms.election_id)
         self.meetings.delete_entitled(election.name)
         self._delete_unused_attendance(election.name)
+        self._drop_own_electorate(election)
+
+    def drop_electorate(self, electorate_id: bytes) -> None:
+        """Drop an electorate, if there is one, and purge its names from the disks."""
+        if self.electorates.drop(electorate_id):
+            self.forgetting.record()
+
+    def _drop_own_electorate(self, election: Election) -> bool:
+        is_own = self.meetings.of_vote(election.name) is None
+        return is_own and self.electorates.drop(election.electorate_id)
 
     def _delete_unused_attendance(self, vote: str) -> bool:
         """Delete the attendance of a vote's meeting if only deleted votes remain. Return if so."""
@@ -227,6 +246,7 @@ class StateStore:
             return False
         self.meetings.delete_attendance(meeting)
         self.relays.remove(meeting.terms.meeting_id)
+        self.electorates.drop(meeting.electorate_id)
         return True
 
     def _queue_for_count(self, election: Election) -> None:
@@ -247,6 +267,31 @@ class StateStore:
     def has_name(self, name: str) -> bool:
         """Return whether an election, a meeting or a meeting's vote has the name."""
         return name in self.elections or self.meetings.uses_name(name)
+
+    def access(self, name: str) -> Access:
+        """Return who may read an election, a meeting or a meeting's vote."""
+        found = self.meetings.of_vote(name) or self.meetings.get(name) or self.elections.get(name)
+        return PUBLIC if found is None else found.access
+
+    def roll_of(self, electorate_id: bytes) -> SignedRoll:
+        """Return an electorate, which is empty if it is unknown; for no id, the cluster's roll."""
+        return self.electorates.get_or_empty(electorate_id) if electorate_id else self.signed
+
+    def login(self, bearer: pb.Bearer) -> Voter | None:
+        """Return the roll's voter or the electorate's entry whose token this is, if it is valid."""
+        return self.roll_of(bearer.electorate).roll.bearer(bearer.voter_name, bearer.key_version)
+
+    def entry_for(self, electorate_id: bytes, bearer: pb.Bearer) -> Voter | None:
+        """Return for whom a login acts in an electorate, or on the roll if the id is empty.
+
+        The token of an electorate is good only there. One of the roll acts for an entry only while
+        both have the same login key, so an old invitation does not vote in a new election.
+        """
+        voter = self.login(bearer)
+        if voter is None or bearer.electorate == electorate_id:
+            return voter
+        entry = None if bearer.electorate else self.roll_of(electorate_id).roll.get(voter.name)
+        return entry if entry is not None and entry.public_key == voter.public_key else None
 
     def sealed(self, e: bytes) -> Election[SealedBox] | None:
         """Return the sealed election with this election hash."""
@@ -295,6 +340,8 @@ class StateStore:
             retention_s=self.retention_s,
             forgotten=self.forgetting.counter,
             forgotten_by_commands=self.forgetting.recorded,
+            electorates=tuple(each.freeze() for each in self.electorates),
+            retired_electorates=tuple(self.electorates.retired),
         )
 
     def is_closed(self, election: Election) -> bool:
@@ -303,7 +350,7 @@ class StateStore:
 
     def count_facts(self, election: Election[ContestBox]) -> CountFacts:
         """Return what an election's count needs besides its box. The close fixes all of it."""
-        size = self.electorates.size(election)
+        size = self.eligible.size(election)
         return CountFacts(election.voted, size, election.box.withdrawn, election.presence)
 
     def open_until(self, name: str) -> int | None:
@@ -316,9 +363,10 @@ class StateStore:
         return paginate(((e.name, e, e.listed_bytes) for e in self.elections.after(after)), size)
 
     def records(self) -> int:
-        """Return the state's approximate size: names on the roll, elections and ballots."""
+        """Return the state's approximate size: names on all rolls, elections and ballots."""
+        entries = sum(len(each.roll) for each in self.electorates)
         cast = sum(len(election.participation) for election in self.elections.values())
-        return len(self.roll) + len(self.elections) + cast
+        return len(self.roll) + entries + len(self.elections) + cast
 
     def in_order(self) -> list[Election]:
         """Return every election by name."""

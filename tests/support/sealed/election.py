@@ -202,7 +202,7 @@ class SealedElection(Town):
         election = self.state.sealed(self.definition.e)
         assert election is not None
         return tally.Circumstances(
-            self.state.electorates.size(election),
+            self.state.eligible.size(election),
             Headcount(len(self.board_rows), sum(row.weight for row in self.board_rows)),
             history_of(self.state, self.held).withdrawn,
             self.weights(withheld=True),

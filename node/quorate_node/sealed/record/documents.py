@@ -281,7 +281,7 @@ def _circumstances(state: Elections, e: bytes) -> dict[str, object]:
     if election is None:
         return {}
     withdrawn = history_of(state, election.box).withdrawn
-    return {"electorate": state.electorates.size(election), "withdrawn": withdrawn}
+    return {"electorate": state.eligible.size(election), "withdrawn": withdrawn}
 
 
 def _freeze_ballots(state: Elections, e: bytes) -> _FrozenBallots:

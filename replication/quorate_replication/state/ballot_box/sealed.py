@@ -8,6 +8,7 @@ from dataclasses import dataclass, field, replace
 from functools import lru_cache
 from typing import ClassVar, NamedTuple
 
+from quorate_counting.definition import MEMBERS, PUBLIC
 from quorate_counting.definition import Definition as PlainDefinition
 from quorate_counting.questions import Question
 from quorate_proto.internal import snapshot_pb2 as pb
@@ -17,9 +18,10 @@ from quorate_proto.signing.actions import row_signer
 from quorate_proto.signing.ed25519 import is_signed
 from quorate_proto.signing.encoding import digest, to_base64
 from quorate_record.formats import signed_messages
+from quorate_record.formats.audit_log import read as read_row
 from quorate_record.formats.definition import Definition
 from quorate_record.formats.signed_messages import Head
-from quorate_replication.state.audit_log import FrozenAuditLog
+from quorate_replication.state.audit_log import SHARED, FrozenAuditLog
 from quorate_replication.state.ballot_box import BoxSummary, VoteError
 from quorate_replication.state.limits import SEALED_PER_RECORD
 
@@ -105,6 +107,8 @@ class SealedBox:
     weight: int = 0
     """The total weight of all ballots, for a quorum. Kept only if the definition has version 3."""
     restored: Restored | None = None
+    meeting_terms: bytes = b""
+    """Of a meeting's vote with an electorate: the terms as they were at the announcement."""
 
     def copy(self) -> "SealedBox":
         pending = {what: signed.copy() for what, signed in self.pending.items()}
@@ -141,11 +145,27 @@ class SealedBox:
         counted = self.attested.get(Attest.KIND_OUTCOME)
         return b"" if counted is None else counted.subject
 
+    @property
+    def chain(self) -> bytes:
+        """The chain of the audit log that takes its rows."""
+        return self.e if self.terms.codes else SHARED
+
     def record_log(self, log: FrozenAuditLog) -> FrozenAuditLog:
         """Return the audit log as this election's record and its signed heads have it."""
+        chain = log.chain(self.chain)
+        if self.meeting_terms and (first := next(iter(chain), None)) is not None:
+            chain = chain.branch(0, (*self._preamble(log, first.position), *chain.rows()))
         if (restored := self.restored) is None:
-            return log
-        return log.branch(restored.shared, (*restored.adopted, *self._rows_since(log, restored)))
+            return chain
+        return chain.branch(restored.shared, (*restored.adopted, *self._rows_since(log, restored)))
+
+    def _preamble(self, log: FrozenAuditLog, end: int) -> Iterator[bytes]:
+        """Yield the meeting's rows before a position, except the openings of other votes."""
+        title = self.terms.title
+        for _, row, _, position in log.chain(self.terms.electorate_id):
+            is_opening = row.endswith(b'"what":"meeting-open"}')
+            if position < end and (not is_opening or read_row(row).payload["vote"] == title):
+                yield row
 
     def is_ahead_of_record(self, log: FrozenAuditLog) -> bool:
         """Return whether an officer whom the definition does not know has acted since a restore."""
@@ -222,6 +242,10 @@ class SealedBox:
             turnout="officers",
             weighted=any(each.weight > 1 for each in terms.classes),
             description=terms.description,
+            codes=terms.codes,
+            audience=MEMBERS if terms.audience else PUBLIC,
+            latecomers=terms.latecomers if terms.codes else None,
+            officers_see_voters=terms.officers_see_voters,
         )
 
     def pack_choice(self, choice: str) -> Sequence[bytes]:
@@ -260,6 +284,7 @@ class SealedBox:
             checked=self.checked,
             act=self.act,
             weight=self.weight,
+            meeting_terms=self.meeting_terms,
             roll=_head(self.roll),
             actions=_head(self.actions),
             board_actions=_head(self.board_actions),
@@ -294,6 +319,7 @@ class SealedBox:
             checked=state.checked,
             act=state.act,
             weight=state.weight,
+            meeting_terms=state.meeting_terms,
             roll=_read_head(state, "roll"),
             actions=_read_head(state, "actions"),
             board_actions=_read_head(state, "board_actions"),

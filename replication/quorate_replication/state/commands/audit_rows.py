@@ -11,6 +11,10 @@ from quorate_common.data_format import DataFormat
 from quorate_proto.internal import command_pb2 as pb
 from quorate_proto.signing.actions import ID_BYTES, MAX_OFFICER_BYTES, encode_row
 from quorate_proto.signing.encoding import MAX_JSON_INT, tag, text, to_base64, to_json
+from quorate_replication.state.audit_log import SHARED, UNPUBLISHED
+from quorate_replication.state.ballot_box.contest import ContestBox
+from quorate_replication.state.ballot_box.sealed import SealedBox
+from quorate_replication.state.election import holds
 from quorate_replication.state.store import StateStore
 
 UNSIGNED_COMMANDS = (
@@ -51,19 +55,42 @@ def row_id(command: pb.Command) -> bytes:
     return sha256(tag("request") + _request_id(command)).digest()[:ID_BYTES]
 
 
-def log_unsigned_call(state: StateStore, command: pb.Command, reading_us: int) -> None:
+def chain_of(state: StateStore, name: str) -> bytes:
+    """Return the chain for a row that names an election or a meeting by its name.
+
+    It is the shared one, unless that has any of the settings that came with electorates.
+    """
+    meeting, election = state.meetings.get(name), state.elections.get(name)
+    is_apart = (
+        (meeting is not None and meeting.electorate_id)
+        or (holds(election, SealedBox) and election.electorate_id)
+        or (holds(election, ContestBox) and election.box.terms.has_electorate(sealed=True))
+    )
+    return UNPUBLISHED if is_apart else SHARED
+
+
+def chain_of_call(state: StateStore, command: pb.Command) -> bytes:
+    """Return the chain for the row of an officer's unsigned call."""
+    if command.HasField("withdraw_election"):
+        return chain_of(state, command.withdraw_election.name)
+    return UNPUBLISHED if command.put_roll_batch.electorate else SHARED
+
+
+def log_unsigned_call(
+    state: StateStore, command: pb.Command, reading_us: int, chain: bytes
+) -> None:
     """Log an officer's unsigned call."""
     what, fields = _describe_call(command)
     act = pb.Act(id=row_id(command), what=what, object=to_json(fields))
     act.by, act.officer = command.by, command.officer
-    state.audit_log.add(action_row(state, act, reading_us), act.id)
+    state.audit_log.add(action_row(state, act, reading_us), act.id, chain)
 
 
 def log_event(
-    state: StateStore, what: str, fields: Mapping[str, object], reading_us: int = 0
+    state: StateStore, what: str, fields: Mapping[str, object], reading_us: int = 0, *, chain: bytes
 ) -> None:
     """Log an event of the cluster."""
-    state.audit_log.add(event_row(state, what, to_json(fields), reading_us), b"")
+    state.audit_log.add(event_row(state, what, to_json(fields), reading_us), b"", chain)
 
 
 def event_row(state: StateStore, what: str, payload: bytes, reading_us: int) -> bytes:
@@ -84,7 +111,8 @@ def _describe_call(command: pb.Command) -> tuple[str, dict[str, object]]:
             return "creators", {"everyone": True}
         case "put_roll_batch":
             batch = command.put_roll_batch
-            return "roll", {"acts": len(batch.acts), "seq": batch.seq}
+            named = {"electorate": to_base64(batch.electorate)} if batch.electorate else {}
+            return "roll", {"acts": len(batch.acts), "seq": batch.seq, **named}
         case "register_voter":
             return "register", {"voter": _hash_voter(command, command.register_voter.name)}
         case _:
@@ -98,6 +126,8 @@ def _hash_voter(command: pb.Command, name: str) -> str:
 
 def _request_id(command: pb.Command) -> bytes:
     kind = command.WhichOneof("kind")
+    if (batch := command.put_roll_batch).electorate:  # a dropped one starts again at 1
+        return b"electorate %d " % batch.seq + batch.electorate + b"".join(batch.acts)
     if kind == "put_roll_batch":  # its sequence number is unique
         return b"roll %d" % command.put_roll_batch.seq
     return b"" if kind is None else getattr(getattr(command, kind), "request_id", b"")

@@ -16,7 +16,7 @@ from quorate_record.action_types import Delete, SetRetention
 from quorate_replication.state import limits
 from quorate_replication.state.ballot_box.contest import ContestBox
 from quorate_replication.state.ballot_box.sealed import SealedBox
-from quorate_replication.state.commands.audit_rows import log_event
+from quorate_replication.state.commands.audit_rows import chain_of, log_event
 from quorate_replication.state.commands.decisions import has_open_tie
 from quorate_replication.state.commands.sealed import history_of
 from quorate_replication.state.election import Deletion, Election, holds
@@ -91,7 +91,7 @@ def expire(state: StateStore, command: pb.ExpireElection, version: int) -> Outco
         return Outcome.NOT_EXPIRED
     outcome = _delete(state, election, command.kept, state.clock.now_us, version)
     if outcome is Outcome.ACCEPTED:
-        log_event(state, "expire", {"name": election.name})
+        log_event(state, "expire", {"name": election.name}, chain=chain_of(state, election.name))
     return outcome
 
 

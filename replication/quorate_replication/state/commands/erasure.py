@@ -3,9 +3,12 @@
 Rule 1: nothing is dropped from an election, so turnouts, results and boards stay the same.
 Rule 2: the login id is free afterwards, and whoever gets it is a new voter. So a person is not
         erased while they have a ballot in an election that is not over, or can cast one.
-Rule 3: only a signed batch removes a voter from the signed roll. That comes first.
+Rule 3: only a signed batch removes a voter from the signed roll, or from a planned meeting. That
+        comes first.
 Rule 4: the entry keeps its key version, and new names start above it. So no old token of the name
         becomes valid again.
+Rule 5: every electorate loses the name, the display name, the salt and the lookup key. That waits
+        while the entry can still vote, or a board is to be built from it.
 """
 
 from collections.abc import Iterator
@@ -18,9 +21,10 @@ from quorate_record.action_types import Erase
 from quorate_record.meetings import is_card_group
 from quorate_replication.state.ballot_box.contest import ContestBox
 from quorate_replication.state.collections import SortedMap
-from quorate_replication.state.commands.meetings import may_cast
+from quorate_replication.state.commands.electorates import awaits_board, can_change, elections_of
+from quorate_replication.state.commands.meetings import may_cast, member_groups
 from quorate_replication.state.election import Election, holds
-from quorate_replication.state.meetings.meeting import Stage
+from quorate_replication.state.meetings.meeting import Meeting, Stage
 from quorate_replication.state.outcome import Outcome
 from quorate_replication.state.roll.voters import Voter
 from quorate_replication.state.store import StateStore
@@ -53,22 +57,36 @@ def is_person(voter: Voter) -> bool:
     return not voter.erased and not (voter.number and is_card_group(voter.group))
 
 
+def find_person(state: StateStore, name: str) -> Voter | None:
+    """Return the person with a login id. One whom only electorates have counts as removed."""
+    if (voter := state.roll.get_any(name)) is not None:
+        return voter if is_person(voter) else None
+    for _, entry in state.electorates.entries_of(name):
+        if is_person(entry):
+            shown = entry.display_name
+            return Voter(name, "", entry.public_key, 0, registered=False, display_name=shown)
+    return None
+
+
 def erase(state: StateStore, action: Erase, act: pb.Act, batch: pb.Batch) -> Outcome:
     """Erase the voter whom an officer's action refers to."""
     alias = opaque_id(act.id)
     if len(act.attachment) != ATTACHMENT_BYTES or alias in state.roll.names:
         return Outcome.MALFORMED
-    candidates = filter(is_person, state.roll.with_key(act.attachment[SALT_BYTES:]))
-    voter = next(
-        (each for each in candidates if hash_voter(each.name, act.attachment) == action.voter), None
-    )
-    if voter is None:
+    rolls = (state.roll, *(each.roll for each in state.electorates))
+    names = (each.name for roll in rolls for each in roll.with_key(act.attachment[SALT_BYTES:]))
+    name = next((each for each in names if hash_voter(each, act.attachment) == action.voter), "")
+    if (voter := find_person(state, name)) is None:
         return Outcome.VOTER_NOT_FOUND
     if any(obstacles(state, voter, batch.clock_us)):
         return Outcome.VOTER_IN_ELECTION
-    if voter.registered and voter.number:
+    entries = state.electorates.entries_of(voter.name)
+    is_listed = any(entry.registered and can_change(state, of) for of, entry in entries)
+    if is_listed or (voter.registered and voter.number):
         return Outcome.ON_SIGNED_ROLL
     state.roll.erase(voter, alias)
+    for electorate, _ in entries:
+        electorate.erase(voter.name, alias)
     for election in state.in_order():
         if election.creator == voter.name:
             state.transfer(election, "", 0)
@@ -84,8 +102,8 @@ def _by_voter(election: Election) -> Iterator[SortedMap[Any]]:
     """Yield every map of an election whose keys are login ids."""
     yield election.participation
     yield election.late
-    if election.electorate is not None:
-        yield election.electorate.former
+    if election.eligible is not None:
+        yield election.eligible.former
     if holds(election, ContestBox):
         yield election.box.answers
         yield election.box.replaced
@@ -99,26 +117,38 @@ def obstacles(state: StateStore, voter: Voter, reading_us: int) -> Iterator[Obst
         # A ballot that one clock found late is remembered, so that a repeat is not counted.
         if voter.name in election.participation or voter.name in election.late:
             yield Obstacle(Reason.HAS_VOTED, election.name)
-        elif election.box.opens_us <= now_us and _can_vote(election, voter):
+        elif _can_vote(state, election, voter.name, now_us):
             yield Obstacle(Reason.CAN_VOTE, election.name)
-    if not (voter.registered and voter.number):
-        return
     for meeting in state.meetings.by_name.values():
-        attendance = meeting.attendance
-        has_proxy = voter.number in attendance.proxies or voter.number in attendance.held
-        if meeting.stage is Stage.OPEN and voter.group in meeting.terms.groups:
-            yield Obstacle(Reason.MEETING_OPEN, meeting.name)
-        elif meeting.stage is not Stage.ENDED and has_proxy:
-            yield Obstacle(Reason.PROXY, meeting.name)
-    for election_id, _ in state.freezes:
+        yield from _meeting_obstacles(state, meeting, voter.name)
+    for electorate, entry in state.electorates.entries_of(voter.name):
+        if not electorate.name:
+            yield Obstacle(Reason.ROLL_FROZEN, "")
+        for election in elections_of(state, electorate) if entry.registered else ():
+            if awaits_board(election) and state.is_closed(election):
+                yield Obstacle(Reason.ROLL_FROZEN, election.name)
+    for election_id, _ in state.freezes if voter.registered and voter.number else ():
         sealed = state.by_id(election_id)
         yield Obstacle(Reason.ROLL_FROZEN, "" if sealed is None else sealed.name)
 
 
-def _can_vote(election: Election, voter: Voter) -> bool:
-    if not voter.registered or (election.box.is_sealed and not voter.number):
+def _meeting_obstacles(state: StateStore, meeting: Meeting, name: str) -> Iterator[Obstacle]:
+    voter, attendance = state.roll_of(meeting.electorate_id).roll.get(name), meeting.attendance
+    if voter is None or not voter.number or meeting.stage is Stage.ENDED:
+        return
+    if meeting.stage is Stage.OPEN and voter.group in member_groups(meeting):
+        yield Obstacle(Reason.MEETING_OPEN, meeting.name)
+    elif voter.number in attendance.proxies or voter.number in attendance.held:
+        yield Obstacle(Reason.PROXY, meeting.name)
+
+
+def _can_vote(state: StateStore, election: Election, name: str, now_us: int) -> bool:
+    """Return whether a person can vote now. An entry of an electorate stays, so it counts early."""
+    voter = state.roll_of(election.electorate_id).roll.get(name)
+    if voter is None or (election.box.is_sealed and not voter.number):
         return False
-    return may_cast(election, voter.number, voter.group)
+    has_begun = bool(election.electorate_id) or election.box.opens_us <= now_us
+    return has_begun and may_cast(election, voter.number, voter.group)
 
 
 def has_erased_ballot(state: StateStore, election: Election, request_id: bytes) -> bool:

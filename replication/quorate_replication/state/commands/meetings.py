@@ -8,6 +8,7 @@ Rule 3: that revision was current less than a minute ago, and is not older than 
 From format 6, no officer has revoked a proxy since, which would fail the audit.
 Rule 4: at most one vote of a meeting is open.
 Rule 5: check-ins leave no row in the audit log.
+Rule 6: the members and cards of a meeting with an electorate are its entries, and not the roll's.
 """
 
 from collections.abc import Callable, Iterable, Sequence
@@ -17,8 +18,10 @@ from typing import TypeVar
 
 from quorate_common.data_format import DataFormat
 from quorate_counting.decision import needs_meeting
+from quorate_counting.definition import MEMBERS
 from quorate_counting.questions import Question
 from quorate_proto.internal import command_pb2 as pb
+from quorate_proto.signing.electorate import READ_TOKEN_BYTES
 from quorate_proto.signing.encoding import MAX_JSON_INT, to_json
 from quorate_record.action_types import (
     GiveProxy,
@@ -38,8 +41,10 @@ from quorate_record.meetings import (
     is_card_group,
 )
 from quorate_replication.state import limits
+from quorate_replication.state.access import Access
 from quorate_replication.state.ballot_box.contest import ContestBox
-from quorate_replication.state.election import Election, Electorate
+from quorate_replication.state.election import Election, Eligible
+from quorate_replication.state.electorates import KINDS
 from quorate_replication.state.meetings.attendance import Event, Kind
 from quorate_replication.state.meetings.meeting import Meeting, Stage, Vote
 from quorate_replication.state.outcome import Outcome
@@ -110,18 +115,27 @@ def put_meeting(state: StateStore, action: PutMeeting, act: pb.Act, _: pb.Batch)
         return Outcome.MALFORMED
     if terms.digest != action.terms:
         return Outcome.MALFORMED
-    if meeting is None:
-        return _add_meeting(state, Meeting(action.name, terms))
-    return _change_terms(state, meeting, terms)
+    if meeting is not None:
+        return _change_terms(state, meeting, terms)
+    meeting = Meeting(action.name, terms)
+    if terms.audience == MEMBERS:
+        if len(act.read_token) != READ_TOKEN_BYTES:
+            return Outcome.MALFORMED
+        meeting.access = Access(act.read_token)
+    return _add_meeting(state, meeting)
 
 
 def _add_meeting(state: StateStore, meeting: Meeting) -> Outcome:
     others = state.meetings.by_name.values()
     if any(other.terms.meeting_id == meeting.terms.meeting_id for other in others):
         return Outcome.MEETING_IN_USE
+    if meeting.electorate_id and not state.electorates.is_free(meeting.electorate_id):
+        return Outcome.MEETING_IN_USE
     if len(others) >= limits.MAX_MEETINGS or not _has_room(state, meeting.size_bytes):
         return Outcome.MEETING_FULL
     state.meetings.add(meeting)
+    if meeting.electorate_id:
+        state.electorates.bind(meeting.electorate_id, meeting.name, is_meeting=True)
     return Outcome.ACCEPTED
 
 
@@ -131,6 +145,7 @@ def _change_terms(state: StateStore, meeting: Meeting, terms: MeetingTerms) -> O
     before, attendance = meeting.terms, meeting.attendance
     if (
         terms.meeting_id != before.meeting_id
+        or _settings(terms) != _settings(before)
         or before.charter not in (b"", terms.charter)
         or (attendance.revision and terms.groups != before.groups)
         or any(len(held) > terms.max_proxies for held in attendance.held.values())
@@ -140,10 +155,15 @@ def _change_terms(state: StateStore, meeting: Meeting, terms: MeetingTerms) -> O
     return Outcome.ACCEPTED
 
 
+def _settings(terms: MeetingTerms) -> tuple[str, str, bool]:
+    return terms.codes, terms.audience, terms.officers_see_voters
+
+
 def _delete_meeting(state: StateStore, meeting: Meeting) -> Outcome:
     if any(vote.name in state.elections for vote in meeting.votes):
         return Outcome.MEETING_IN_USE
     state.meetings.remove(meeting)
+    state.drop_electorate(meeting.electorate_id)
     return Outcome.ACCEPTED
 
 
@@ -296,16 +316,21 @@ def entitled_set(
     terms, attendance = meeting.terms, meeting.attendance
     return attendance.as_of(attendance.revision if revision is None else revision).entitled(
         terms.meeting_id,
-        state.roll.signed_groups.of(terms.groups),
+        state.roll_of(meeting.electorate_id).roll.signed_groups.of(member_groups(meeting)),
         lambda number: member_weight(state, meeting, number),
         excluded,
     )
 
 
+def member_groups(meeting: Meeting) -> Sequence[str]:
+    """Return the groups that a meeting's members have on its roll."""
+    return KINDS if meeting.electorate_id else meeting.terms.groups
+
+
 def member_weight(state: StateStore, meeting: Meeting, number: int) -> int:
     """Return the weight of the member with this number; 0 if there is no such member."""
-    voter = state.signed.voters.sealed_voter(number)
-    return voter.weight if voter is not None and voter.group in meeting.terms.groups else 0
+    voter = state.roll_of(meeting.electorate_id).voters.sealed_voter(number)
+    return voter.weight if voter is not None and voter.group in member_groups(meeting) else 0
 
 
 def check_announcement(
@@ -340,16 +365,19 @@ def attach(state: StateStore, election: Election) -> None:
     """Give a new election the entitled set of its vote. Any other election stays as it is."""
     meeting = state.meetings.of_vote(election.name)
     vote = None if meeting is None else meeting.vote(election.name)
-    if vote is not None and vote.presence is not None:
+    if meeting is not None and vote is not None and vote.presence is not None:
+        election.electorate_id = meeting.electorate_id
         election.entitled, election.presence = vote.entitled, vote.presence
-        election.electorate = Electorate(final=vote.presence.voting)
+        election.eligible = Eligible(final=vote.presence.voting)
 
 
 def may_cast(election: Election, number: int, group: str) -> bool:
     """Return whether the roll's entry with this number and group has a ballot in an election."""
     if (entitled := election.entitlement) is not None:
         return number in entitled.voters
-    return group in election.box.groups and not is_card_group(group)
+    return (bool(election.electorate_id) or group in election.box.groups) and not is_card_group(
+        group
+    )
 
 
 # ---------------------------------------------------------------------- proxies
@@ -374,7 +402,8 @@ def give_proxy(
     member, holder, number = action.member, action.holder, action.card
     if (outcome := check_proxy(state, meeting, member, holder)) is not Outcome.ACCEPTED:
         return outcome
-    card, weight = state.signed.voters.sealed_voter(number), member_weight(state, meeting, member)
+    card = state.roll_of(meeting.electorate_id).voters.sealed_voter(number)
+    weight = member_weight(state, meeting, member)
     expected = card_name(number), card_group(meeting.terms.meeting_id), weight
     if card is None or (card.name, card.group, card.weight) != expected:
         return Outcome.CARD_INVALID
@@ -402,17 +431,19 @@ def revoke_proxy(
 def check_in(state: StateStore, command: pb.CheckIn, batch: pb.Batch) -> Outcome:
     """Record that a member arrives or leaves. A repeated request changes nothing."""
     meeting, at_door = state.meetings.get(command.meeting), command.HasField("member")
-    bearer = command.bearer
-    voter = None if at_door else state.roll.get(bearer.voter_name)
+    bearer, electorate_id = command.bearer, b"" if meeting is None else meeting.electorate_id
+    voter = None if at_door else state.roll_of(electorate_id).roll.get(bearer.voter_name)
     number = command.member if voter is None else voter.number
     request = _hash(bytes([command.present]) + command.request_id)[:_REQUEST_HASH_BYTES]
     known = () if meeting is None else meeting.requests.get(number, ())
     if request in known:
         return Outcome.ACCEPTED
-    if not at_door and (voter is None or voter.key_version != bearer.key_version):
+    if not at_door and state.login(bearer) is None:
         return Outcome.INVALID_TOKEN
     if meeting is None:
         return Outcome.MEETING_NOT_FOUND
+    if not at_door and state.entry_for(electorate_id, bearer) is None:
+        return Outcome.NOT_A_MEMBER
     outcome = _check_move(state, meeting, number, present=command.present, at_door=at_door)
     if outcome is not Outcome.ACCEPTED:
         return outcome

@@ -11,13 +11,16 @@ from typing import Any, TypeVar
 
 from quorate_common.data_format import LATEST_FORMAT, DataFormat
 from quorate_counting.decision import needs_meeting
+from quorate_counting.definition import MEMBERS, RULES_VERSION, Definition, default_latecomers
 from quorate_proto.internal import command_pb2 as pb
 from quorate_proto.signing.actions import ID_BYTES
 from quorate_proto.signing.ed25519 import MAX_OFFICER_SIGNATURE_BYTES
+from quorate_proto.signing.electorate import READ_TOKEN_BYTES
 from quorate_proto.signing.encoding import FieldReader, MemberError, from_json
 from quorate_record.action_types import (
     ACTION_TYPES,
     Announce,
+    AnnounceTo,
     Annul,
     Close,
     ElectionAction,
@@ -31,20 +34,26 @@ from quorate_record.action_types import (
     parse_action,
 )
 from quorate_record.formats.definition import data_format_of
+from quorate_record.formats.signed_messages import Head
 from quorate_record.meetings import MeetingTerms, VoteDraft
 from quorate_replication.state import limits
+from quorate_replication.state.access import Access
+from quorate_replication.state.audit_log import SHARED, UNPUBLISHED
 from quorate_replication.state.ballot_box.contest import ContestBox, parse_definition
 from quorate_replication.state.commands import (
+    corrections,
     decisions,
     deletion,
+    electorates,
     erasure,
     meetings,
     restored,
     sealed,
 )
-from quorate_replication.state.commands.audit_rows import action_row, can_name_officer
+from quorate_replication.state.commands.audit_rows import action_row, can_name_officer, chain_of
 from quorate_replication.state.commands.voters import extend, withdraw
 from quorate_replication.state.election import Election, holds
+from quorate_replication.state.electorates import Electorate
 from quorate_replication.state.outcome import Outcome
 from quorate_replication.state.store import StateStore
 
@@ -78,10 +87,27 @@ def apply_action(state: StateStore, act: pb.Act, batch: pb.Batch) -> Outcome:
         # The auditor's rules reject an unknown name.
         handler = SEALED_HANDLERS.get(act.what, sealed.log_if_allowed)
         return sealed.apply_sealed_action(state, handler, act, batch)
+    chain = _chain_for(state, act.what, action, batch)  # the action may remove what it names
     outcome = HANDLERS[act.what](state, action, act, batch)
     if outcome.is_acceptance:
-        state.audit_log.add(action_row(state, act, batch.clock_us), act.id)
+        chain = chain or _chain_for(state, act.what, action, batch)
+        state.audit_log.add(action_row(state, act, batch.clock_us), act.id, chain)
     return outcome
+
+
+_NEVER_SHARED = frozenset({"draft", "notice", "disclose", "drop-electorate"})
+_OF_A_MEETINGS_CHAIN = frozenset({"meeting", "meeting-open", "meeting-proxy", "meeting-revoke"})
+
+
+def _chain_for(state: StateStore, what: str, action: object, batch: pb.Batch) -> bytes:
+    """Return the chain of the audit log for an action that names no election by its hash."""
+    if what in _NEVER_SHARED and batch.version >= DataFormat.SEALED_V4:
+        return UNPUBLISHED
+    name: str = getattr(action, "name", "")
+    if what in _OF_A_MEETINGS_CHAIN:
+        meeting = state.meetings.get(name)
+        return SHARED if meeting is None else meeting.electorate_id or SHARED
+    return chain_of(state, name)
 
 
 def needs_newer_format(state: StateStore, act: pb.Act, data_format: int) -> bool:
@@ -98,16 +124,16 @@ def needs_newer_format(state: StateStore, act: pb.Act, data_format: int) -> bool
 def _format_of_document(state: StateStore, act: pb.Act) -> DataFormat:
     """Return the format that the definition or draft of an action needs. Raises ValueError."""
     match parse_action(act.what, act.object):
-        case PutDraft(definition=digest) if digest and parse_definition(act.attachment).version > 1:
-            return DataFormat.ELECTORATES
-        case Announce(name=name) if (
-            name in state.drafts and parse_definition(state.drafts[name]).version > 1
-        ):
-            return DataFormat.ELECTORATES
-        case PutMeeting(terms=digest) if (
-            digest and MeetingTerms.read(act.attachment).weighted is not None
-        ):
+        case PutDraft(definition=digest) if digest:
+            return _format_of_definition(act.attachment)
+        case Announce(name=name) if name in state.drafts:
+            return _format_of_definition(state.drafts[name])
+        case AnnounceTo():
             return DataFormat.SEALED_V4
+        case PutMeeting(terms=digest) if digest:
+            terms = MeetingTerms.read(act.attachment)
+            is_new = terms.weighted is not None or terms.has_electorate
+            return DataFormat.SEALED_V4 if is_new else DataFormat.OFFICERS
         case PutVote(draft=digest) if digest and VoteDraft.read(act.attachment).count_every_ballot:
             return DataFormat.SEALED_V4
         case SealedAction() if act.what == "announce":
@@ -115,6 +141,13 @@ def _format_of_document(state: StateStore, act: pb.Act) -> DataFormat:
             return data_format_of(FieldReader(definition).integer("version"))
         case _:
             return DataFormat.OFFICERS
+
+
+def _format_of_definition(definition: bytes) -> DataFormat:
+    version = parse_definition(definition).version
+    if version > RULES_VERSION:
+        return DataFormat.SEALED_V4
+    return DataFormat.ELECTORATES if version == RULES_VERSION else DataFormat.OFFICERS
 
 
 def _is_well_formed(act: pb.Act, max_attachment_bytes: int) -> bool:
@@ -186,7 +219,9 @@ def _put_draft(state: StateStore, action: PutDraft, act: pb.Act, _: pb.Batch) ->
     return Outcome.ACCEPTED
 
 
-def _announce(state: StateStore, action: Announce, act: pb.Act, batch: pb.Batch) -> Outcome:
+def _announce(
+    state: StateStore, action: Announce | AnnounceTo, act: pb.Act, batch: pb.Batch
+) -> Outcome:
     definition = state.drafts.get(action.name)
     if definition is None:
         return Outcome.DRAFT_NOT_FOUND
@@ -194,22 +229,45 @@ def _announce(state: StateStore, action: Announce, act: pb.Act, batch: pb.Batch)
         return Outcome.DRAFT_CHANGED
     if action.name in state.elections:
         return Outcome.NAME_TAKEN
-    ends_us = parse_definition(definition).ends_us
-    if ends_us <= max(state.clock.now_us, batch.clock_us):
+    terms = parse_definition(definition)
+    if terms.ends_us <= max(state.clock.now_us, batch.clock_us):
         return Outcome.END_TIME_PASSED
+    if terms.audience == MEMBERS and len(act.read_token) != READ_TOKEN_BYTES:
+        return Outcome.MALFORMED
+    electorate = _electorate_for(state, action, terms)
+    if isinstance(electorate, Outcome):
+        return electorate
     election: Election = Election(
         name=action.name,
         creator="",
         request_id=act.id,
-        end_us=ends_us,
+        end_us=terms.ends_us,
         born_closed=False,
         box=ContestBox.create(definition),
+        access=Access(act.read_token if terms.audience == MEMBERS else b""),
     )
     room = state.quotas.check_all(election.text_bytes)
     if room is Outcome.ACCEPTED:
         del state.drafts[action.name]
+        if electorate is not None:
+            state.electorates.bind(electorate.id, election.name)
+            default = default_latecomers(electorate.size.voters)
+            election.corrections.may_add = default if terms.latecomers is None else terms.latecomers
+            election.electorate_id = electorate.id
         state.add_election(election)
     return room
+
+
+def _electorate_for(
+    state: StateStore, action: Announce | AnnounceTo, terms: Definition
+) -> Electorate | Outcome | None:
+    """Return the electorate that an announcement names, None if it needs none, or the rejection."""
+    if not terms.has_electorate(sealed=False):
+        return Outcome.MALFORMED if isinstance(action, AnnounceTo) else None
+    if not isinstance(action, AnnounceTo):
+        return Outcome.ROLL_DIFFERS
+    head = Head(action.rows, action.root)
+    return electorates.unannounced(state, action.electorate_id, head) or Outcome.ROLL_DIFFERS
 
 
 def _close(state: StateStore, election: Election, _: Close, __: pb.Act, batch: pb.Batch) -> Outcome:
@@ -258,6 +316,10 @@ HANDLERS: Mapping[str, Handler[Any]] = {
     "resume": restored.resume,
     "withdraw-candidate": _on_election(decisions.withdraw_candidate),
     "casting-vote": _on_election(decisions.give_casting_vote),
+    "notice": _on_election(corrections.post_notice),
+    "disputed": _on_election(corrections.record_dispute),
+    "disclose": corrections.disclose,
+    "drop-electorate": electorates.drop,
     "meeting": meetings.put_meeting,
     "meeting-begin": meetings.on_meeting(meetings.begin),
     "meeting-end": meetings.on_meeting(meetings.end),
@@ -274,6 +336,8 @@ SEALED_HANDLERS: Mapping[str, sealed.Handler] = {
     "close-early": sealed.close_early,
     "withdraw-candidate": decisions.withdraw_sealed_candidate,
     "casting-vote": decisions.give_sealed_casting_vote,
+    "notice": corrections.post_sealed_notice,
+    "disputed": corrections.record_sealed_dispute,
     "page": sealed.log_if_allowed,
     "lost": sealed.log_if_allowed,
     "go-on": sealed.log_if_allowed,

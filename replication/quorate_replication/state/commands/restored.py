@@ -19,6 +19,7 @@ from quorate_record.action_types import Resume
 from quorate_record.formats import audit_log
 from quorate_record.formats.audit_log import Action
 from quorate_replication.state.ballot_box.sealed import Restored, SealedBox
+from quorate_replication.state.commands import corrections
 from quorate_replication.state.commands.sealed import apply_final_action, attest, put_step
 from quorate_replication.state.election import holds
 from quorate_replication.state.outcome import Outcome
@@ -35,7 +36,7 @@ def hold(state: StateStore, command: pb.HoldElection) -> Outcome:
     if box.restored is not None and box.is_ahead_of_record(log):  # no key helps any more
         box.restored = box.restored._replace(is_held=True, can_sign=False)
         return Outcome.ACCEPTED
-    shared = log.count if box.restored is None else box.restored.shared
+    shared = box.record_log(log).count if box.restored is None else box.restored.shared
     box.restored = Restored(
         shared=shared,
         adopted=tuple(box.record_log(log).rows(shared)),
@@ -91,7 +92,8 @@ def _is_final(box: SealedBox, row: Action) -> bool:
 def _append(state: StateStore, box: SealedBox, rows: list[Action]) -> None:
     for row in rows:
         if row.is_about(box.e):
-            state.audit_log.add(row.written, row.id)
+            state.audit_log.add(row.written, row.id, box.chain)
+            corrections.adopt(state, box.e, row)
         if box.restored is not None:
             adopted = (*box.restored.adopted, row.written)
             box.restored = box.restored._replace(adopted=adopted, since=len(state.audit_log))

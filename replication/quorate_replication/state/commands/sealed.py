@@ -4,7 +4,8 @@ A row enters an election's audit log only if `quorate_record.audit.actions` allo
 state follows from the rows, so snapshots omit it. It is built on first use and then kept current.
 
 An officer's action names the election by its hash, or by its id before it is announced. A meeting's
-vote has no freeze of its own: its announcement freezes the roll.
+vote has no freeze of its own: its announcement freezes the roll. An election with an electorate
+freezes nothing, and its rows go to a chain of their own.
 
 A ballot is cast in one call, without a login:
 
@@ -18,14 +19,17 @@ nodes hold the same signatures, and their records have the same bytes.
 """
 
 import re
+from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 from itertools import islice
 from typing import Any, cast
 
+from quorate_counting.definition import MEMBERS
 from quorate_counting.definition import Definition as PlainDefinition
 from quorate_proto.internal import command_pb2 as pb
 from quorate_proto.signing.ed25519 import is_signed
+from quorate_proto.signing.electorate import READ_TOKEN_BYTES, hash_read_token
 from quorate_proto.signing.encoding import (
     FieldReader,
     from_base64,
@@ -33,7 +37,7 @@ from quorate_proto.signing.encoding import (
     to_base64,
     to_json,
 )
-from quorate_record.action_types import BEFORE_ANNOUNCEMENT, SealedAction, parse_action
+from quorate_record.action_types import BEFORE_ANNOUNCEMENT, Dispute, SealedAction, parse_action
 from quorate_record.audit.actions import ActionAuditor, ElectionHistory, cluster_row_hash
 from quorate_record.formats import audit_log
 from quorate_record.formats.audit_log import Action
@@ -53,6 +57,8 @@ from quorate_record.formats.signed_messages import Head, read_signatures, signat
 from quorate_record.formats.tally import is_weighted
 from quorate_record.meetings import EntitledSet, VoteDraft
 from quorate_replication.state import limits
+from quorate_replication.state.access import Access
+from quorate_replication.state.audit_log import SHARED
 from quorate_replication.state.ballot_box.sealed import (
     SIGNATURE_BYTES,
     AcceptedBallot,
@@ -63,9 +69,11 @@ from quorate_replication.state.ballot_box.sealed import (
     parse_sealed_definition,
     step_files,
 )
-from quorate_replication.state.commands import meetings
+from quorate_replication.state.commands import electorates, meetings
 from quorate_replication.state.commands.audit_rows import action_row, event_row, log_event
 from quorate_replication.state.election import Election
+from quorate_replication.state.electorates import KINDS
+from quorate_replication.state.meetings.meeting import Meeting
 from quorate_replication.state.outcome import Outcome
 from quorate_replication.state.roll.signed import Freeze, Signers
 from quorate_replication.state.roll.voters import SealedVoter, Voter
@@ -136,7 +144,7 @@ def _audit(state: StateStore, sealed: SealedBox) -> ActionAuditor:
     if audit is None:
         audit = ActionAuditor(sealed.terms, _Officers(state.signed.signers), (), _no_voter)
     audit.steps = sealed.step_hashes()
-    for row in state.audit_log.after(known, len(state.audit_log) - known):
+    for row in state.audit_log.chain_after(sealed.chain, known):
         if _may_be_about(sealed, row):
             _replay(audit, audit_log.read(row))
     state.audits[sealed.e] = (audit, len(state.audit_log))
@@ -161,15 +169,38 @@ def _ballot_of(state: StateStore, sealed: SealedBox, number: int, key: bytes) ->
     """Return the ballot cast with a key: b"" if there is none, None if the key is unknown.
 
     The answer is also None before the close, because a ballot may still arrive, and once the
-    ballots are deleted. A ballot with a bad signature does not count and reaches no board.
+    ballots are deleted. A ballot with a bad signature does not count and reaches no board. In an
+    electorate, an entry's replaced keys are known too.
     """
-    voter, election = state.signed.voters.voter(number), state.sealed(sealed.e)
+    signed, election = state.roll_of(sealed.terms.electorate_id), state.sealed(sealed.e)
+    voter = signed.voters.voter(number)
     if sealed.roll is None or voter is None or election is None or election.deletion is not None:
         return None
-    if _key_of(voter, state.signed.log.rows, sealed.roll.count) != key:
-        return None
+    if _key_of(voter, signed.log.rows, sealed.roll.count) != key:
+        earlier = signed.log.rows[: sealed.roll.count] if sealed.terms.codes else ()
+        return b"" if _has_had(number, key, earlier) else None
     held = election.participation.get(voter.name, b"")
     return held[SIGNATURE_BYTES:] if held and is_signed_by_voter(sealed.e, key, held) else b""
+
+
+def _has_had(number: int, key: bytes, rows: Sequence[bytes]) -> bool:
+    """Return whether some batches give this ballot key to this number."""
+    written = to_base64(key)
+    named = written.encode()
+    found = (cast("dict[str, Any]", from_json(row))["acts"] for row in rows if named in row)
+    return any(
+        (act["number"], act.get("ballot_key")) == (number, written)
+        for acts in found
+        for act in acts
+    )
+
+
+def has_valid_ballot(state: StateStore, election: Election[SealedBox], voter: Voter) -> bool:
+    """Return whether a voter has a ballot that is on the board, or will be."""
+    sealed, rows = election.box, state.roll_of(election.electorate_id).log.rows
+    key = _key_of(voter, rows, len(rows) if sealed.roll is None else sealed.roll.count)
+    held = election.participation.get(voter.name, b"")
+    return bool(held and key) and is_signed_by_voter(sealed.e, key, held)
 
 
 def _key_of(voter: Voter, rows: Sequence[bytes], end: int) -> bytes:
@@ -203,7 +234,9 @@ def apply_sealed_action(
     except ValueError:
         return Outcome.MALFORMED
     if outcome.is_acceptance:
-        state.audit_log.add(row.written, act.id)
+        named = None if act.what in BEFORE_ANNOUNCEMENT else from_base64(row.payload["election"])
+        election = None if named is None else state.sealed(named)
+        state.audit_log.add(row.written, act.id, SHARED if election is None else election.box.chain)
         if act.what in ("confirm", "annul"):
             apply_final_action(state, row.payload)
         elif act.what == "close-early":
@@ -211,13 +244,28 @@ def apply_sealed_action(
     return outcome
 
 
+_REFUSALS = {
+    "resume": "the election is not on hold after a restore",
+    "drop-electorate": "an election or a meeting is announced with this electorate",
+    "disclose": "it is a meeting's vote; make the whole meeting public instead",
+}
+_NO_ELECTORATE = (
+    "a dispute needs an election with its own list of voters, and this one was announced without "
+    "`codes`"
+)
+
+
 def explain_refusal(state: StateStore, act: pb.Act, reading_us: int) -> str:
     """Return the rule that an action breaks, or "". Changes nothing."""
     row = action_row(state, act, reading_us)
     try:
-        if act.what == "resume":
-            return "the election is not on hold after a restore"
-        if not isinstance(parse_action(act.what, act.object), SealedAction):
+        if act.what in _REFUSALS:
+            return _REFUSALS[act.what]
+        action = parse_action(act.what, act.object)
+        plain = state.elections.get(action.name) if isinstance(action, Dispute) else None
+        if plain is not None and not plain.box.is_sealed:
+            return _NO_ELECTORATE
+        if not isinstance(action, SealedAction):
             return "the election is sealed, so an action must name it by its hash, not by its name"
         fields = read_row(row).payload
         if act.what in BEFORE_ANNOUNCEMENT:
@@ -250,7 +298,7 @@ def freeze_roll(state: StateStore, act: pb.Act, row: Action) -> Outcome:
     frozen = members.inner("roll", read_head)
     members.finish()
     log = state.signed.log
-    if frozen != Head(len(log.rows), log.root) or not log.rows:
+    if frozen != log.head or not log.rows:
         return Outcome.ROLL_DIFFERS
     if state.freezes.is_full or freeze_row(state, row.payload["id"]):
         return Outcome.ACT_REFUSED
@@ -300,8 +348,10 @@ def _announcement_error(state: StateStore, attachment: bytes, row: bytes) -> str
         errors.append(f"{lost}, and the definition allows {terms.reissues}")
     if terms.meeting and not _has_meetings_charter(state, terms):
         errors.append("its keys are not those of the meeting's charter")
-    if terms.meeting and state.freezes.is_full:
+    if terms.meeting and not terms.codes and state.freezes.is_full:
         errors.append("the roll is already frozen for the maximum number of elections")
+    if terms.codes and not terms.meeting and (error := _electorate_error(state, terms)):
+        errors.append(error)
     return "; ".join(errors)
 
 
@@ -314,6 +364,10 @@ def announce(state: StateStore, act: pb.Act, row: Action) -> Outcome:
     if from_base64(announcement.act.payload["election"]) != terms.e or not limits.is_name(
         terms.title
     ):
+        return Outcome.MALFORMED
+    has_token = len(act.read_token) == READ_TOKEN_BYTES
+    needs_token = terms.audience and not terms.meeting
+    if needs_token and not (has_token and hash_read_token(act.read_token) == terms.audience):
         return Outcome.MALFORMED
     if (outcome := _check_setting(state, terms)) is not Outcome.ACCEPTED:
         return outcome
@@ -338,11 +392,23 @@ def announce(state: StateStore, act: pb.Act, row: Action) -> Outcome:
     )
     room = state.quotas.check_all(election.text_bytes)
     if room is Outcome.ACCEPTED:
-        if terms.meeting:
-            state.freezes.begin(terms.election_id, Freeze(terms.roll))
-        meetings.attach(state, election)
+        _attach_voters(state, election, act.read_token)
         state.add_election(election)
     return room
+
+
+def _attach_voters(state: StateStore, election: Election[SealedBox], read_token: bytes) -> None:
+    """Give a new election its entitled set or its electorate, or freeze the roll for it."""
+    terms, meeting = election.box.terms, state.meetings.of_vote(election.name)
+    meetings.attach(state, election)
+    if meeting is not None and terms.codes:
+        election.box.meeting_terms = meeting.terms.written
+    elif meeting is not None:
+        state.freezes.begin(terms.election_id, Freeze(terms.roll))
+    elif terms.codes:
+        state.electorates.bind(terms.election_id, election.name)
+        election.electorate_id, election.corrections.may_add = terms.election_id, terms.latecomers
+        election.access = Access(read_token if terms.audience else b"")
 
 
 def _check_setting(state: StateStore, terms: Definition) -> Outcome:
@@ -350,11 +416,26 @@ def _check_setting(state: StateStore, terms: Definition) -> Outcome:
     if terms.meeting:
         return _check_meeting_vote(state, terms, terms.meeting.entitled)
     freeze = state.freezes.get(terms.election_id)
-    if freeze is None or freeze.roll != terms.roll or state.by_id(terms.election_id) is not None:
+    if terms.codes:
+        electorate = electorates.unannounced(state, terms.election_id, terms.roll)
+        is_current = freeze is None and electorate is not None
+    else:
+        is_current = freeze is not None and freeze.roll == terms.roll
+    if not is_current or state.by_id(terms.election_id) is not None:
         return Outcome.ROLL_DIFFERS
-    if freeze.reissued > terms.reissues:
+    if freeze.reissued > terms.reissues if freeze else _electorate_error(state, terms):
         return Outcome.ACT_REFUSED
     return meetings.check_announcement(state, terms.title, None, terms.questions)
+
+
+def _electorate_error(state: StateStore, terms: Definition) -> str:
+    """Return why an election's own electorate would fail the audit, or ""."""
+    electorate = state.electorates.get_or_empty(terms.election_id)
+    if not electorate.is_sorted:
+        return "its electorate must only add members, in ascending order of their numbers"
+    if electorate.roll.groups.weights(KINDS) != {of.weight: of.holders for of in terms.classes}:
+        return "its weight classes are not those of its electorate"
+    return ""
 
 
 def _check_meeting_vote(state: StateStore, terms: Definition, entitled: EntitledSet) -> Outcome:
@@ -367,16 +448,29 @@ def _check_meeting_vote(state: StateStore, terms: Definition, entitled: Entitled
     is_new = state.by_id(terms.election_id) is None and not freeze_row(
         state, to_base64(terms.election_id)
     )
-    if not is_new or state.freezes.is_full or not _has_meetings_charter(state, terms):
+    can_freeze = terms.codes or not state.freezes.is_full
+    if not is_new or not can_freeze or not _has_meetings_charter(state, terms):
         return Outcome.ACT_REFUSED
-    draft, log = VoteDraft.read(vote.draft), state.signed.log
+    draft, log = VoteDraft.read(vote.draft), state.roll_of(meeting.electorate_id).log
     drafted = draft.definition(meeting.terms, 0)
     small = small_in_meeting(drafted, count_every_ballot=draft.count_every_ballot)
     if terms.small != small or not _has_rules_of(terms, drafted, entitled):
         return Outcome.DRAFT_CHANGED
+    if not _has_settings_of(terms, drafted, meeting):
+        return Outcome.DRAFT_CHANGED
+    held = Counter(proxy.holder for proxy in entitled.proxies)
+    if terms.codes and max(held.values(), default=0) > meeting.terms.max_proxies:
+        return Outcome.ATTENDANCE_DIFFERS  # the limit fell since the opening, and audits check it
     now = meetings.entitled_set(state, meeting, draft.excluded, entitled.revision)
-    is_current = terms.roll == Head(len(log.rows), log.root) and now.digest == entitled.digest
+    is_current = terms.roll == log.head and now.digest == entitled.digest
     return Outcome.ACCEPTED if is_current else Outcome.ROLL_DIFFERS
+
+
+def _has_settings_of(terms: Definition, drafted: PlainDefinition, meeting: Meeting) -> bool:
+    """Return whether a vote has the codes and the readers of its meeting."""
+    audience = hash_read_token(meeting.access.read_token) if drafted.audience == MEMBERS else b""
+    expected = drafted.codes, audience, drafted.officers_see_voters
+    return (terms.codes, terms.audience, terms.officers_see_voters) == expected
 
 
 def _has_meetings_charter(state: StateStore, terms: Definition) -> bool:
@@ -447,7 +541,7 @@ def _apply_early_close(state: StateStore, row: Action) -> None:
         election = state.mutable(election)
         election.end_us = row.at_us
         close_sealed(state, election, row.at_us)
-        state.electorates.ended(election.name)
+        state.eligible.ended(election.name)
 
 
 def _is_reason(reason: object) -> bool:
@@ -496,8 +590,10 @@ def cast_sealed(state: StateStore, command: pb.CastSealed, batch: pb.Batch) -> O
 
 def stored_ballot(state: StateStore, e: bytes, number: int) -> AcceptedBallot | None:
     """Return a voter's stored ballot in an election."""
-    election, voter = state.sealed(e), state.signed.voters.sealed_voter(number)
-    if election is None or voter is None or voter.name not in election.participation:
+    if (election := state.sealed(e)) is None:
+        return None
+    voter = state.roll_of(election.electorate_id).voters.sealed_voter(number)
+    if voter is None or voter.name not in election.participation:
         return None
     held = election.participation[voter.name]
     return AcceptedBallot(
@@ -533,7 +629,7 @@ def _cast_by(command: pb.CastSealed) -> AcceptedBallot:
 def may_vote(
     state: StateStore, election: Election[SealedBox], number: int, group: str, on_roll: int
 ) -> bool:
-    """Return whether a voter of the signed roll, with the weight `on_roll`, has a ballot."""
+    """Return whether a voter of the election's roll, with the weight `on_roll`, has a ballot."""
     terms = election.box.terms
     freeze = state.freezes.get(terms.election_id)
     if freeze is not None and number in freeze.added and not terms.late_roll:
@@ -554,7 +650,8 @@ def _find_voter(
         return Outcome.ELECTION_DELETED
     if election.annulled_because:
         return Outcome.ELECTION_ANNULLED
-    terms, voter = election.box.terms, state.signed.voters.sealed_voter(command.number)
+    terms = election.box.terms
+    voter = state.roll_of(election.electorate_id).voters.sealed_voter(command.number)
     if voter is None:
         return Outcome.NUMBER_UNKNOWN
     if voter.ballot_key != command.key:
@@ -621,16 +718,16 @@ def _has_signed_another(sealed: SealedBox, command: pb.Attest) -> bool:
 
 def close_sealed(state: StateStore, election: Election[SealedBox], reading_us: int = 0) -> None:
     """Append the closing row, and record the heads of the roll and the audit log after it."""
-    log_event(state, "close", {"election": to_base64(election.box.e)}, reading_us)
-    sealed, log = state.mutable(election).box, state.signed.log
-    sealed.roll = Head(len(log.rows), log.root)
+    sealed = state.mutable(election).box
+    log_event(state, "close", {"election": to_base64(sealed.e)}, reading_us, chain=sealed.chain)
+    sealed.roll = state.roll_of(election.electorate_id).log.head
     sealed.actions = _audit_head(state, sealed)
 
 
 def _audit_head(state: StateStore, sealed: SealedBox) -> Head:
-    if sealed.restored is not None:
+    if sealed.restored is not None or sealed.chain != SHARED:
         return Head.of(sealed.record_log(state.audit_log.freeze()).rows())
-    return Head(len(state.audit_log), state.audit_log.root)
+    return state.audit_log.shared_head
 
 
 def put_step(state: StateStore, command: pb.PutStep) -> Outcome:
@@ -677,7 +774,7 @@ def put_note(state: StateStore, command: pb.PutNote, reading_us: int) -> Outcome
     row = event_row(state, command.what, command.object, reading_us)
     if check_row(state, sealed, row, command.number):
         return Outcome.ACT_REFUSED
-    state.audit_log.add(row, b"")
+    state.audit_log.add(row, b"", sealed.chain)
     return Outcome.ACCEPTED
 
 

@@ -90,7 +90,7 @@ def cast_ballot(state: StateStore, command: pb.CastBallot, batch: pb.Batch) -> O
         return Outcome.ACCEPTED
     if election is not None and election.deletion is not None:  # it may be a repeat of that kind
         return Outcome.ELECTION_DELETED
-    voter = state.roll.summary(bearer.voter_name, bearer.key_version)
+    voter = _summary(state, bearer)
     if voter is None:
         return Outcome.INVALID_TOKEN
     if election is None:
@@ -99,7 +99,8 @@ def cast_ballot(state: StateStore, command: pb.CastBallot, batch: pb.Batch) -> O
         return Outcome.ELECTION_ANNULLED
     if election.box.is_sealed:  # it takes sealed ballots only
         return Outcome.VOTE_INVALID if command.vote else Outcome.CHOICE_NOT_FOUND
-    if not (weight := _weight_of(election, voter, card)):
+    voter = _acting_in(state, election, bearer, voter)
+    if voter is None or not (weight := _weight_of(election, voter, card)):
         return Outcome.NOT_ENTITLED if election.entitled or card else Outcome.GROUP_NOT_ALLOWED
     if (rejection := _check_timing(state, election, name, request_id, batch)) is not None:
         return rejection
@@ -112,19 +113,36 @@ def rejection_after_deletion(state: StateStore, name: str, bearer: pb.Bearer) ->
 
     The course API has no code for the deletion, and its requests are never repeats.
     """
-    voter = state.roll.summary(bearer.voter_name, bearer.key_version)
+    voter = _summary(state, bearer)
     if voter is None:
         return Outcome.INVALID_TOKEN
     election = state.elections[name]
     is_allowed = election.annulled_because or _weight_of(election, voter, 0)
-    return Outcome.ELECTION_CLOSED if is_allowed else Outcome.GROUP_NOT_ALLOWED
+    is_over = is_allowed or election.electorate_id  # nothing says any more who had an entry
+    return Outcome.ELECTION_CLOSED if is_over else Outcome.GROUP_NOT_ALLOWED
+
+
+def _acting_in(
+    state: StateStore, election: Election, bearer: pb.Bearer, login: VoterSummary
+) -> VoterSummary | None:
+    """Like `StateStore.entry_for`, for a login that is already found."""
+    if bearer.electorate == election.electorate_id:
+        return login
+    entry = state.entry_for(election.electorate_id, bearer)
+    return None if entry is None else VoterSummary(entry.group, entry.weight, entry.number)
+
+
+def _summary(state: StateStore, bearer: pb.Bearer) -> VoterSummary | None:
+    """Like `StateStore.login`, but faster."""
+    return state.roll_of(bearer.electorate).roll.summary(bearer.voter_name, bearer.key_version)
 
 
 def _weight_of(election: Election, voter: VoterSummary, card: int) -> int:
     """Return the weight of the voter's own ballot, or of a card's; 0 if they may not cast it."""
     entitled = election.entitlement
     if entitled is None:
-        is_allowed = voter.group in election.box.groups and not is_card_group(voter.group)
+        is_member = bool(election.electorate_id) or voter.group in election.box.groups
+        is_allowed = is_member and not is_card_group(voter.group)
         return voter.weight if is_allowed and not card else 0
     if not card:
         return entitled.weight_of(voter.number)
@@ -158,10 +176,11 @@ def create_election(state: StateStore, command: pb.CreateElection, batch: pb.Bat
     answer = _repeated_creation(state, command, paper if bounded else None)
     if answer is not None:
         return answer
-    creator = state.roll.bearer(command.bearer.voter_name, command.bearer.key_version)
+    creator = state.login(command.bearer)
     if creator is None:
         return Outcome.INVALID_TOKEN
-    if not state.creators.allows(creator.group) or is_card_group(creator.group):
+    is_on_roll = not command.bearer.electorate and not is_card_group(creator.group)
+    if not is_on_roll or not state.creators.allows(creator.group):
         return Outcome.NOT_A_CREATOR
     error = check_ballot_paper(command.name, groups, choices, bounded=bounded)
     if error is not Outcome.ACCEPTED:

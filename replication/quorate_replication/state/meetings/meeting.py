@@ -15,6 +15,7 @@ from quorate_counting.rules import Presence
 from quorate_proto.internal import snapshot_pb2 as pb
 from quorate_proto.signing.encoding import from_json, to_json
 from quorate_record.meetings import EntitledSet, MeetingTerms, VoteDraft
+from quorate_replication.state.access import PUBLIC, Access
 from quorate_replication.state.collections import SortedMap
 from quorate_replication.state.limits import PARTICIPANTS_PER_RECORD, batched
 from quorate_replication.state.meetings.attendance import Attendance, Event, Kind
@@ -72,6 +73,12 @@ class Meeting:
     attendance: Attendance = field(default_factory=Attendance)
     requests: dict[int, tuple[bytes, ...]] = field(default_factory=dict[int, tuple[bytes, ...]])
     """By member, short hashes of the latest requests that checked them in or out."""
+    access: Access = PUBLIC
+
+    @property
+    def electorate_id(self) -> bytes:
+        """The id of its electorate, or empty if its members are the roll's voters."""
+        return self.terms.meeting_id if self.terms.has_electorate else b""
 
     def copy(self) -> "Meeting":
         """Return an independent copy."""
@@ -111,6 +118,7 @@ class Meeting:
                 stage=self.stage,
                 began_us=self.began_us,
                 ended_us=self.ended_us,
+                access=self.access.save(),
             )
         )
         for part in self._parts():
@@ -207,6 +215,7 @@ class Meetings:
         """Add a meeting from a snapshot. Raises ValueError."""
         terms, stage = MeetingTerms.read(record.terms), Stage(record.stage)
         meeting = Meeting(record.name, terms, stage, record.began_us, record.ended_us)
+        meeting.access = Access.load(record.access)
         self.add(meeting)
         return meeting
 

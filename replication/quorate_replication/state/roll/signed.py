@@ -10,8 +10,8 @@ Rule 2. A voter number is used once. Removal is final.
 Rule 3. No key appears twice, whatever its kind and its previous owner.
 Rule 4. Only the voter can replace keys that they made themselves. A token is not enough.
 
-A sealed election freezes the roll, from an officer's action until the board. This keeps changes of
-the roll from singling out a voter or voiding a ballot:
+A sealed election without an electorate freezes the roll, from an officer's action until the board.
+This keeps changes of the roll from singling out a voter or voiding a ballot:
 
 Rule 5. Late voters may be added. Lost letters may be reissued, as many as the definition allows, to
 voters who have not voted and never made their own keys.
@@ -24,7 +24,7 @@ from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from itertools import islice
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, Protocol
 
 from cryptography.hazmat.primitives.asymmetric.ec import SECP256R1, EllipticCurvePublicKey
 
@@ -119,10 +119,14 @@ class VoterNumbers:
 
 
 class SignedVoters:
-    """The voters of the signed roll by number. It applies changes that are already validated."""
+    """The voters of the signed roll by number. It applies changes that are already validated.
 
-    def __init__(self, roll: Roll) -> None:
+    Voters who are added to `own_keys_group` come with keys of their own.
+    """
+
+    def __init__(self, roll: Roll, own_keys_group: str = "") -> None:
         self.roll = roll
+        self._own_keys_group = own_keys_group
         self.numbers = VoterNumbers()
         self.keys = CompactKeySet()
 
@@ -148,7 +152,8 @@ class SignedVoters:
             self.give_keys(voter, (change.login_key, change.ballot_key), own=False)
         else:
             self.numbers.give(change.number, "")
-            self.roll.put(voter._replace(registered=False, display_name="", code_lookup=b""))
+            gone = voter._replace(registered=False, display_name="", code_lookup=b"", salt=b"")
+            self.roll.put(gone)
 
     def give_keys(self, voter: Voter, keys: Sequence[bytes], *, own: bool) -> None:
         """Replace a voter's login key and ballot key, which revokes their tokens."""
@@ -179,11 +184,20 @@ class SignedVoters:
             number=change.number,
             ballot_key=change.ballot_key,
             pairs=1,
+            own_keys=change.group == self._own_keys_group,
             since=0 if before is None else before.since if stays else version + 1,
         )
         self.roll.put(voter)
         self.keys.add((change.login_key, change.ballot_key))
         self.numbers.give(change.number, name)
+
+
+class ChangeRules(Protocol):
+    """What elections demand of the changes of a signed roll."""
+
+    def check(self, change: Act, voter: Voter | None, reissued: int, /) -> Outcome:
+        """Check a change. `reissued` counts the earlier reissues in its batch."""
+        ...
 
 
 class BatchValidator:
@@ -193,7 +207,7 @@ class BatchValidator:
     matter.
     """
 
-    def __init__(self, voters: SignedVoters, rules: "FreezeRules") -> None:
+    def __init__(self, voters: SignedVoters, rules: ChangeRules) -> None:
         self._voters = voters
         self._rules = rules
         self._reissued = 0
@@ -300,6 +314,16 @@ class RollLog:
         """The Merkle root over all rows."""
         return self._tree.root
 
+    @property
+    def head(self) -> Head:
+        """The number of rows, and the root."""
+        return Head(len(self.rows), self.root)
+
+    @property
+    def size_bytes(self) -> int:
+        """The length of all rows."""
+        return self._bytes
+
     def begin(self, cluster: bytes, seq: int, before: bytes) -> None:
         """Set the head that the next batch must follow."""
         self.cluster, self.seq, self.before = cluster, seq, before
@@ -404,38 +428,38 @@ class Verdict(NamedTuple):
 
     `position` is that of the rejected change, from 1, or 0 if no single change is at fault.
     `message` and `acts` are the signed bytes and the changes to apply; both are empty for a
-    repeated batch.
+    repeated batch. `reason` explains a rejection that has several causes.
     """
 
     outcome: Outcome
     position: int = 0
     message: bytes = b""
     acts: tuple[Act, ...] = ()
+    reason: str = ""
 
 
 class SignedRoll:
-    """The signed roll's log, signers and voters."""
+    """The log, signers and voters of the cluster's signed roll, or of an electorate."""
 
-    def __init__(self, roll: Roll, rules: "FreezeRules") -> None:
+    def __init__(self, roll: Roll, signers: Signers, *, own_keys_group: str = "") -> None:
         self.log = RollLog()
-        self.signers = Signers()
-        self.voters = SignedVoters(roll)
-        self._rules = rules
+        self.signers = signers
+        self.roll = roll
+        self.voters = SignedVoters(roll, own_keys_group)
 
-    def put_batch(self, batch: pb.PutRollBatch) -> Outcome:
-        """Validate and apply a registrar's batch."""
-        verdict = self.check(batch)
-        if not verdict.acts:
-            return verdict.outcome
+    def message(self, cluster: bytes, seq: int, acts: Sequence[bytes]) -> bytes:
+        """Return what a registrar signs for the next batch."""
+        return batch_message(cluster, seq, self.log.before, acts)
+
+    def apply(self, batch: pb.PutRollBatch, verdict: Verdict) -> None:
+        """Apply a new batch that `check` has accepted."""
         names = iter(batch.names)
         for change in verdict.acts:
             self.voters.apply(change, next(names) if isinstance(change, Add) else "")
-            self._rules.record(change)
         self.log.begin(batch.cluster, batch.seq, digest(verdict.message))
         self.log.append(batch_row(batch.acts, batch.by, batch.seq, batch.signature))
-        return Outcome.ACCEPTED
 
-    def check(self, batch: pb.PutRollBatch) -> Verdict:
+    def check(self, batch: pb.PutRollBatch, rules: ChangeRules) -> Verdict:
         """Validate a batch without applying it."""
         if self.log.has_batch(batch.seq, batch.acts):
             return Verdict(Outcome.ACCEPTED)
@@ -445,17 +469,17 @@ class SignedRoll:
             return Verdict(Outcome.CLUSTER_DIFFERS)
         if batch.seq != self.log.seq + 1:
             return Verdict(Outcome.SEQ_TAKEN)
-        message = batch_message(batch.cluster, batch.seq, self.log.before, batch.acts)
+        message = self.message(batch.cluster, batch.seq, batch.acts)
         if not self.signers.signed(batch.by, REGISTRAR, message, batch.signature):
             return Verdict(Outcome.SIGNATURE_INVALID)
         if not self.log.has_room(
             sum(len(change) + 1 for change in batch.acts) + _ROW_OVERHEAD_BYTES
         ):
             return Verdict(Outcome.ROLL_FULL)
-        return self._check_changes(batch, message)
+        return self._check_changes(batch, message, rules)
 
-    def _check_changes(self, batch: pb.PutRollBatch, message: bytes) -> Verdict:
-        check, names = BatchValidator(self.voters, self._rules), iter(batch.names)
+    def _check_changes(self, batch: pb.PutRollBatch, message: bytes, rules: ChangeRules) -> Verdict:
+        check, names = BatchValidator(self.voters, rules), iter(batch.names)
         acts = list[Act]()
         for position, written in enumerate(batch.acts, 1):
             try:
@@ -469,6 +493,27 @@ class SignedRoll:
         if next(names, None) is not None:
             return Verdict(Outcome.MALFORMED)
         return Verdict(Outcome.ACCEPTED, 0, message, tuple(acts))
+
+    def load_row(self, row: bytes) -> None:
+        """Load a row from a snapshot, after its voters. Raises ValueError if it is malformed."""
+        try:
+            fields: dict[str, Any] = json.loads(row)
+            for change in fields.get("acts", (fields,)):
+                self.voters.numbers.retire(change["number"])
+                if "login_key" in change:
+                    keys = from_base64(change["login_key"]), from_base64(change["ballot_key"])
+                    self.voters.keys.add(keys)
+        except (KeyError, TypeError, AttributeError, RecursionError):
+            raise ValueError("not a row of the roll's log") from None
+        self.log.append(row)
+
+
+class ClusterRoll(SignedRoll):
+    """The cluster's signed roll. Only here can voters replace their keys."""
+
+    def __init__(self, roll: Roll, rules: "FreezeRules") -> None:
+        super().__init__(roll, Signers())
+        self.rules = rules
 
     def replace_keys(self, request: pb.ReplaceKeys) -> Outcome:
         """Validate and apply a voter's own key replacement."""
@@ -491,9 +536,9 @@ class SignedRoll:
         if request.version > limits.MAX_KEY_PAIRS:
             return Outcome.TOO_MANY_KEYS
         keys = (request.login_key, request.ballot_key)
-        if self._rules.is_frozen:
+        if self.rules.is_frozen:
             return Outcome.ROLL_FROZEN
-        outcome = BatchValidator(self.voters, self._rules).check_keys(keys)
+        outcome = BatchValidator(self.voters, self.rules).check_keys(keys)
         if outcome is not Outcome.ACCEPTED:
             return outcome
         message = NewKeys(request.number, request.version, *keys).message(self.log.cluster)
@@ -506,19 +551,6 @@ class SignedRoll:
             return Outcome.SIGNATURE_INVALID
         has_room = self.log.has_room(len(_row_of(request)), by_voter=True)
         return Outcome.ACCEPTED if has_room else Outcome.ROLL_FULL
-
-    def load_row(self, row: bytes) -> None:
-        """Load a row from a snapshot, after its voters. Raises ValueError if it is malformed."""
-        try:
-            fields: dict[str, Any] = json.loads(row)
-            for change in fields.get("acts", (fields,)):
-                self.voters.numbers.retire(change["number"])
-                if "login_key" in change:
-                    keys = from_base64(change["login_key"]), from_base64(change["ballot_key"])
-                    self.voters.keys.add(keys)
-        except (KeyError, TypeError, AttributeError, RecursionError):
-            raise ValueError("not a row of the roll's log") from None
-        self.log.append(row)
 
 
 def _has_keys(voter: Voter, request: pb.ReplaceKeys) -> bool:

@@ -68,6 +68,8 @@ class Voter(NamedTuple):
     """The lookup key of the code that derives the current keys, if the registrar has sent it."""
     erased: bool = False
     """Whether `name` is the opaque id of a person who was erased. Nobody can register under it."""
+    salt: bytes = b""
+    """In an electorate: the salt of the name's hash, from which the office derives the code too."""
 
     def answer_to(
         self, request_id: bytes, *, unregistered: bool, content: bytes = b""
@@ -110,6 +112,7 @@ def pack(voter: Voter) -> bytes:
         display_name=voter.display_name,
         code_lookup=voter.code_lookup,
         erased=voter.erased,
+        salt=voter.salt,
     )
     return pb.SnapshotRecord(voter=state).SerializeToString(deterministic=True)
 
@@ -181,6 +184,7 @@ def from_record(record: pb.VoterState) -> Voter:
         record.display_name,
         record.code_lookup,
         record.erased,
+        record.salt,
     )
 
 
@@ -297,11 +301,11 @@ def _checksum_term(voter: Voter | VoterState | None) -> int:
 
 
 class Roll:
-    """All voters by name, each packed."""
+    """All voters by name, each packed. Only with `filters_keys` does `may_have_key` ever say no."""
 
-    def __init__(self) -> None:
+    def __init__(self, *, filters_keys: bool = True) -> None:
         self._voters = SortedMap[bytes]()
-        self._keys = KeyBloomFilter()
+        self._keys = KeyBloomFilter() if filters_keys else None
         # Names by lookup key. Sharded by its first byte: resizing one large table blocks threads.
         self._by_code = defaultdict[bytes, dict[bytes, str]](dict)
         self.groups = GroupCounts()
@@ -336,7 +340,8 @@ class Roll:
             self._by_code[voter.code_lookup[:1]][voter.code_lookup] = voter.name
         self._voters[voter.name] = pack(voter)
         self.checksum += _checksum_term(voter) - _checksum_term(former)
-        self._keys.add(voter.public_key)
+        if self._keys is not None:
+            self._keys.add(voter.public_key)
         if voter.registered:
             self.groups.add(voter.group, voter.weight)
             if voter.number:
@@ -366,7 +371,8 @@ class Roll:
         """Load voters from a snapshot. Their names are sorted and follow all existing ones."""
         self._voters.extend(names, packed)
         self.checksum += sum(map(_checksum_term, voters))
-        self._keys.add(*map(attrgetter("public_key"), voters))
+        if self._keys is not None:
+            self._keys.add(*map(attrgetter("public_key"), voters))
         for name, lookup in zip(names, map(attrgetter("code_lookup"), voters), strict=True):
             if lookup:
                 self._by_code[lookup[:1]][lookup] = name
@@ -409,7 +415,7 @@ class Roll:
 
     def may_have_key(self, public_key: bytes) -> bool:
         """Return whether any voter may have, or have had, this key. False is certain."""
-        return self._keys.may_have(public_key)
+        return self._keys is None or self._keys.may_have(public_key)
 
     def with_key(self, public_key: bytes) -> Iterator[Voter]:
         """Yield the voters with this key, also unregistered ones. It scans the whole roll."""

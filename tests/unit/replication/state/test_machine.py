@@ -438,6 +438,11 @@ def test_the_numbers_of_all_outcomes_are_those_that_old_snapshots_hold() -> None
         "REVISION_DIFFERS": 121,
         "PARTS_MISSING": 122,
         "STORE_FULL": 123,
+        "TOO_MANY_LATECOMERS": 130,
+        "ELECTION_OVER": 131,
+        "TOO_MANY_NOTICES": 132,
+        "HAS_NOT_CAST": 133,
+        "ALREADY_DISPUTED": 134,
     }
     assert {outcome for outcome in Outcome if outcome.is_acceptance} == {1, 2, 3}
 

@@ -66,7 +66,7 @@ def test_the_name_leaves_every_part_of_the_state_and_the_counts_stay(machine):
     assert result_in(machine.state) == result
     assert (machine.election().box.tally, machine.election().voted.voters) == ([1, 1], 2)
     assert machine.election().creator == ""
-    assert machine.state.electorates.size(machine.election("long")).voters == 2
+    assert machine.state.eligible.size(machine.election("long")).voters == 2
     assert machine.do(erase(NAME)) is Outcome.VOTER_NOT_FOUND
 
 
@@ -87,7 +87,7 @@ def test_an_election_that_has_not_opened_is_no_obstacle_and_loses_the_voter(mach
     machine.given(draft(later), announce(later))
     assert machine.do(erase(NAME), at_us=NOON + 60) is Outcome.VOTER_IN_ELECTION
     assert machine.do(erase(NAME)) is Outcome.ACCEPTED
-    assert machine.state.electorates.size(machine.election("board")).voters == 1
+    assert machine.state.eligible.size(machine.election("board")).voters == 1
 
 
 @pytest.mark.parametrize("restarts", [False, True])

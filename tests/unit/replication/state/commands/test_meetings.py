@@ -129,7 +129,7 @@ def test_an_excluded_member_counts_for_the_quorum_and_has_no_part_in_any_ballot(
     for voter, card in ((1, 0), (1, hall.card_of(4)), (2, hall.card_of(5))):
         assert hall.do(ballot(voter, "fee", card=card)) is NOT_ENTITLED
     hall.given(ballot(2, "fee"), ballot(3, "fee"), ballot(2, "fee", card=hall.card_of(6)))
-    assert hall.state.electorates.size(hall.election("fee")) == Headcount(3, 3)
+    assert hall.state.eligible.size(hall.election("fee")) == Headcount(3, 3)
     result = hall.close("fee")
     assert (result["decision"], result["base"], result["quorum"]["met"]) == ("adopted", 5, True)
 
@@ -228,7 +228,7 @@ def test_cards_count_nowhere_else():
     definition = define(MOTION, groups=(group, "staff"))
     hall.given(draft(definition), announce(definition))
     hall.restart()
-    assert hall.state.electorates.size(hall.election("board")) == Headcount(6, 6)
+    assert hall.state.eligible.size(hall.election("board")) == Headcount(6, 6)
     assert hall.do(ballot(card, "board")) is Outcome.GROUP_NOT_ALLOWED
     assert hall.do(ballot(1, "board", card=hall.card_of(2))) is NOT_ENTITLED
     assert hall.do(create(card)) is Outcome.NOT_A_CREATOR

@@ -83,7 +83,10 @@ def test_the_log_holds_the_signed_bytes_and_no_name(admin: Admin) -> None:
 def test_a_batch_is_taken_whole_or_refused_whole(admin: Admin) -> None:
     batch = admin.registrar.batch(add("eve", 9), add("bob", 10), names=("eve", "bob"))
     assert admin.refuses(batch) is Outcome.NAME_TAKEN
-    assert admin.state.signed.check(batch.put_roll_batch)[:2] == (Outcome.NAME_TAKEN, 2)
+    assert admin.state.signed.check(batch.put_roll_batch, admin.state.signed.rules)[:2] == (
+        Outcome.NAME_TAKEN,
+        2,
+    )
     assert admin.put(add("eve", 9), names=("eve",)) is Outcome.ACCEPTED
 
 

@@ -12,7 +12,7 @@ from support.state_commands import END, MEMBERS, Machine, cast, create, register
 
 
 def size(machine, name="budget"):
-    return machine.state.electorates.size(machine.election(name)).voters
+    return machine.state.eligible.size(machine.election(name)).voters
 
 
 def in_format_4(*commands):

@@ -1,0 +1,33 @@
+"""Who may read an election or a meeting. The state only stores it; nodes enforce it."""
+
+from typing import NamedTuple
+
+from quorate_proto.internal import snapshot_pb2 as pb
+
+
+class Access(NamedTuple):
+    """Without a `read_token` it was always public. The token keeps working after a disclosure."""
+
+    read_token: bytes = b""
+    is_disclosed: bool = False
+
+    @property
+    def members_only(self) -> bool:
+        """Whether reading needs the token."""
+        return bool(self.read_token) and not self.is_disclosed
+
+    def disclosed(self) -> "Access":
+        """Return it as public for good."""
+        return Access(self.read_token, is_disclosed=bool(self.read_token))
+
+    def save(self) -> pb.AccessState | None:
+        """Return its part of a snapshot record, if it has one."""
+        return pb.AccessState(**self._asdict()) if self.read_token else None
+
+    @classmethod
+    def load(cls, record: pb.AccessState) -> "Access":
+        """Restore it from a snapshot."""
+        return cls(record.read_token, record.is_disclosed)
+
+
+PUBLIC = Access()

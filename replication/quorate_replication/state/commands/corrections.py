@@ -1,0 +1,154 @@
+"""The signed actions `notice`, `disputed` and `disclose`, and what results state of corrections.
+
+Rule 1: a notice comes before the end, and stays for good.
+Rule 2: a dispute is about an entry that has a ballot. The ballot stays and counts, or the registrar
+could undo anybody's vote.
+"""
+
+from typing import NamedTuple, cast
+
+from quorate_proto.internal import command_pb2 as pb
+from quorate_proto.signing.electorate import MAX_NOTICES
+from quorate_proto.signing.encoding import FieldReader, from_base64
+from quorate_record.action_types import Disclose, Dispute, Notice
+from quorate_record.formats import audit_log
+from quorate_record.formats.audit_log import Action
+from quorate_replication.state.ballot_box.contest import ContestBox
+from quorate_replication.state.ballot_box.sealed import SealedBox
+from quorate_replication.state.commands.audit_rows import action_row
+from quorate_replication.state.commands.sealed import has_valid_ballot, history_of, log_if_allowed
+from quorate_replication.state.commands.voters import is_in_time
+from quorate_replication.state.election import Election, holds
+from quorate_replication.state.outcome import Outcome
+from quorate_replication.state.store import StateStore
+
+
+class Summary(NamedTuple):
+    """What officers have changed since an announcement; see `quorate.v1.Corrections`."""
+
+    added: int
+    may_add: int
+    rekeyed: int
+    disputed: int
+    disputed_weight: int
+    notices: tuple[Action, ...]
+    extensions_us: tuple[int, ...]
+    closed_early: bool
+
+
+def corrections_of(state: StateStore, election: Election) -> Summary:
+    """Return the corrections of an election of any kind, also after its deletion."""
+    counts, extensions, closed_early = election.corrections, (*election.extensions.values(),), False
+    if holds(election, SealedBox):
+        history = history_of(state, election.box)
+        extensions, closed_early = tuple(history.extensions), history.closed_early
+    elif holds(election, ContestBox) and not election.annulled_because:
+        closed_early = election.end_us < max((election.box.terms.ends_us, *extensions))
+    return Summary(
+        added=counts.added,
+        may_add=counts.may_add,
+        rekeyed=counts.rekeyed,
+        disputed=len(counts.disputed),
+        disputed_weight=sum(counts.disputed.values()),
+        notices=tuple(map(audit_log.read, counts.notices)),
+        extensions_us=extensions,
+        closed_early=closed_early,
+    )
+
+
+def post_notice(
+    state: StateStore, election: Election, _: Notice, act: pb.Act, batch: pb.Batch
+) -> Outcome:
+    """Put a notice on the ballot of an unsealed election."""
+    if not is_in_time(state, election, act.id, batch):
+        return Outcome.ELECTION_CLOSED
+    if len(election.corrections.notices) >= MAX_NOTICES:
+        return Outcome.TOO_MANY_NOTICES
+    election = state.mutable(state.elections[election.name])
+    election.corrections.notices += (action_row(state, act, batch.clock_us),)
+    return Outcome.ACCEPTED
+
+
+def post_sealed_notice(state: StateStore, act: pb.Act, row: Action) -> Outcome:
+    """Put a notice on the ballot of a sealed election."""
+    election = state.sealed(from_base64(row.payload["election"]))
+    if election is not None and not election.annulled_because:
+        if not election.accepts_at(state.clock.now_us, row.at_us):
+            return Outcome.ELECTION_CLOSED
+        if len(election.corrections.notices) >= MAX_NOTICES:
+            return Outcome.TOO_MANY_NOTICES
+    outcome = log_if_allowed(state, act, row)
+    if outcome is Outcome.ACCEPTED and election is not None:
+        state.mutable(election).corrections.notices += (row.written,)
+    return outcome
+
+
+def record_dispute(state: StateStore, election: Election, action: Dispute, *_: object) -> Outcome:
+    """Record that a member disowns their entry's ballot in an unsealed election."""
+    outcome = _check_dispute(state, election, action.number)
+    if outcome is Outcome.ACCEPTED:
+        _add_dispute(state, election, action.number)
+    return outcome
+
+
+def record_sealed_dispute(state: StateStore, act: pb.Act, row: Action) -> Outcome:
+    """Record that a member disowns their entry's sealed ballot."""
+    election = state.sealed(from_base64(row.payload["election"]))
+    number = FieldReader(row.payload).integer("number", 1)
+    if election is not None and not election.annulled_because:
+        outcome = _check_dispute(state, election, number)
+        if outcome is not Outcome.ACCEPTED:
+            return outcome
+    outcome = log_if_allowed(state, act, row)
+    if outcome is Outcome.ACCEPTED and election is not None:
+        _add_dispute(state, election, number)
+    return outcome
+
+
+def adopt(state: StateStore, e: bytes, row: Action) -> None:
+    """Count a row of an adopted record if it is a dispute. Nothing else here follows the board."""
+    if row.what == "disputed" and (election := state.sealed(e)) is not None:
+        _add_dispute(state, election, cast("int", row.payload["number"]))
+
+
+def _check_dispute(state: StateStore, election: Election, number: int) -> Outcome:
+    if election.deletion is not None:
+        return Outcome.ELECTION_DELETED
+    if not election.electorate_id:
+        return Outcome.ACT_REFUSED
+    entry = state.roll_of(election.electorate_id).voters.voter(number)
+    if entry is None:
+        return Outcome.VOTER_NOT_FOUND
+    if number in election.corrections.disputed:
+        return Outcome.ALREADY_DISPUTED
+    entitled = election.entitlement  # a login id may have returned to a meeting under a new number
+    has_cast = entry.name in election.participation and (not entitled or number in entitled.voters)
+    if has_cast and holds(election, SealedBox):
+        has_cast = has_valid_ballot(state, election, entry)
+    return Outcome.ACCEPTED if has_cast else Outcome.HAS_NOT_CAST
+
+
+def _add_dispute(state: StateStore, election: Election, number: int) -> None:
+    entry = state.roll_of(election.electorate_id).voters.sealed_voter(number)
+    weight = 1 if entry is None else entry.weight
+    if holds(election, SealedBox):
+        weight = election.box.terms.ballot_weight(number, weight)
+    elif not (holds(election, ContestBox) and election.box.terms.uses_weights):
+        weight = 1
+    elif (entitled := election.entitlement) is not None:
+        weight = entitled.weight_of(number)
+    state.mutable(election).corrections.disputed[number] = weight
+
+
+def disclose(state: StateStore, action: Disclose, *_: object) -> Outcome:
+    """Make an election, or a meeting with its votes, public for good."""
+    if state.meetings.of_vote(action.name) is not None:
+        return Outcome.ACT_REFUSED
+    if (meeting := state.meetings.get(action.name)) is not None:
+        state.meetings.mutable(meeting).access = meeting.access.disclosed()
+    elif (election := state.elections.get(action.name)) is not None:
+        state.mutable(election).access = election.access.disclosed()
+    else:
+        return Outcome.ELECTION_NOT_FOUND
+    state.listing_version = object()
+    return Outcome.ACCEPTED
