@@ -122,6 +122,8 @@ class Settings(BaseModel):
     """
     desk_url: Annotated[str, Field(pattern=_DESK_URL)] = ""
     """A hosted desk on another machine. Those settings are copied from it into `desk_folder`."""
+    portal_url: Annotated[str, Field(pattern=_DESK_URL)] = ""
+    """A hosted desk's `--portal-url`. Pages then offer "Send my link again"."""
     workers: Annotated[int, Field(ge=1, le=64)] = 1
     """How many processes serve the pages. Each uses one core, and has its own `limits`."""
     log_format: LogFormat = "text"
@@ -146,6 +148,11 @@ class Settings(BaseModel):
                     f"{each!a:.80} is not an IP address or network, such as 10.0.0.1 or 10.0.0.0/8"
                 ) from None
         return value
+
+    @field_validator("portal_url")
+    @classmethod
+    def _has_no_slash(cls, value: str) -> str:
+        return value.removesuffix("/")
 
     @field_validator("language")
     @classmethod
