@@ -129,7 +129,10 @@ def test_invitations_reminders_and_the_result(folder, client, server, election):
         paper = {"organisation": "Club", "entrances": SITE, "who": "not-mailed"}
         ready = desk.post("/letters", data=about | paper).text
         letters = desk.get(unescape(re.findall('href="(/letters/print[^"]*)"', ready)[0])).text
-        assert {each.name for each in codes if each.salt in letters} == {"Ben", "Eve"}
+        assert {each.name for each in codes if f"Login name: {each.name}<" in letters} == {
+            "Ben",
+            "Eve",
+        }
         assert desk.get("/letters/print", params={"folder": "cluster/.."}).status_code == 404
 
         desk.post("/mail/resend", data=about | {"name": "Ben"})

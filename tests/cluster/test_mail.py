@@ -410,7 +410,7 @@ def test_the_small_print_that_a_mail_links_to_is_served(officer, server, cluster
     with web_app(Profile.load(cluster.folder)) as site, httpx2.Client(trust_env=False) as browser:
         officer.type("mail", "invite", election, "--url", site, "--yes")
         link = re.search(r"\S+/small-print\S+", text_of(server.to(ADA)[0]))[0]
-        assert "This election is not sealed" in browser.get(link).text
+        assert "This is not a secret ballot" in browser.get(link).text
         for query, status in (("", 200), ("?name=nothing", 404), ("?e=x", 404)):
             general = browser.get(f"{site}/small-print{query}")
             assert general.status_code == status

@@ -98,12 +98,22 @@ _add_sending_command(
 _add_sending_command(
     "remind",
     Kind.REMINDER,
-    f"""Remind those who have not voted. In a sealed election, remind everybody.
+    f"""Remind those who have not voted, or everybody if the election does not tell.
 
     For the registrar. If the last reminder is unfinished or less than {REMINDER_GAP_S // 3600}
     hours old, this continues it and writes to nobody twice.
 
     Example: quorate mail remind board
+    """,
+)
+_add_sending_command(
+    "extension",
+    Kind.EXTENSION,
+    """Tell the voters that there is more time, with their link and code.
+
+    For the registrar, after `quorate election extend`. Each voter gets one mail for each new end.
+
+    Example: quorate mail extension board
     """,
 )
 _add_sending_command(
@@ -121,8 +131,8 @@ _add_sending_command(
     Kind.NOTICE,
     """Announce an election without a code, to find bad addresses early.
 
-    For the registrar. ELECTION may also be a draft or FILE.toml. Send it before you freeze a sealed
-    election, because only a few codes can be replaced afterwards.
+    For the registrar. ELECTION may also be a draft or FILE.toml. Send it before you announce the
+    election, so that no code goes to a wrong address.
 
     Example: quorate mail notice board.toml
     """,
@@ -146,7 +156,7 @@ def resend(  # noqa: PLR0913 - its options
     dry_run: DryRun = False,
     yes: YesOption = False,
 ) -> None:
-    """Send voters their invitation again, with the same code.
+    """Send voters their invitation again, with their current code.
 
     For the registrar.
 

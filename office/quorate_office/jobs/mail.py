@@ -19,17 +19,17 @@ from pathlib import Path
 from threading import Event, RLock
 from typing import NamedTuple, TypeVar
 
-from quorate_client import Client, ElectionState, LocalError, NotDone, QuorateError
+from quorate_client import Client, LocalError, NotDone, QuorateError
 from quorate_common.messages import Message, message_of
 from quorate_office import sharing
 from quorate_office.jobs.runner import Runner, is_in_service
-from quorate_office.letters.mailing import election_or_meeting
+from quorate_office.letters.mailing import election_or_meeting, under_way
 from quorate_office.mail.ledger import LEASE, TRANSIENT, BusyError
 from quorate_office.mail.mailer import Mailer, Request, describe_reason
 from quorate_office.mail.queue import Kind, MailQueue, new_token
 from quorate_office.mail.runs import Note, Runs
 from quorate_office.mail.sending import Ending, Progress
-from quorate_office.roll.cards import unended_meetings
+from quorate_proto.v1.election_pb2 import Election
 
 POLL_S = 30
 BOUNCE_POLL_S = 600
@@ -99,17 +99,32 @@ class BackgroundSender:
             self._unstored_problems.pop((name, kind), None)
             return self._runs.get(noted) or self._begin(Run(request, noted))
 
+    def invite(self, election: str, logins: Collection[str]) -> bool:
+        """Start to send some voters their invitation, with the code that they have then.
+
+        Returns false if the invitations are not out yet, or none of them has an address. A failure
+        is only logged, as in `send_new_codes`.
+        """
+        return self._invite(lambda client: [election_or_meeting(client, election)], logins)
+
     def send_new_codes(self, logins: Collection[str]) -> bool:
         """Start to resend the current invitations that are out. Returns whether there are any.
 
         A failure is only logged: the codes are in force, and the invitations show as unsent.
         """
+        return self._invite(under_way, logins)
+
+    def _invite(self, find: Callable[[Client], list[Election]], logins: Collection[str]) -> bool:
         try:
             with self._connect() as client:
                 requests = [
                     request
-                    for name, groups in _under_way(client)
-                    if (request := self._mailer(groups).new_code_request(client, name, logins))
+                    for each in find(client)
+                    if (
+                        request := self._mailer([*each.groups]).new_code_request(
+                            client, each.name, logins
+                        )
+                    )
                 ]
             for request in requests:
                 self.start(request)
@@ -294,11 +309,3 @@ def _elsewhere(note: Note) -> Run:
     """Return what is known of another desk's run."""
     resume_at = note.resume_at if note.resume_at > time.time() else 0.0
     return Run(Request(note.election, note.kind), note.id, Progress(resume_at=resume_at))
-
-
-def _under_way(client: Client) -> list[tuple[str, list[str]]]:
-    """Return the name and the groups of each election and meeting that has not ended."""
-    listed = client.list_elections(page_size=1000)
-    current = {ElectionState.OPEN, ElectionState.ANNOUNCED}
-    found = [(e.name, list(e.groups)) for e in listed if e.state in current and not e.meeting]
-    return found + [(each.name, list(each.groups)) for each in unended_meetings(client)]

@@ -12,14 +12,22 @@ from quorate_client.errors import local_error
 from quorate_client.files.io import read_file
 from quorate_client.validation import from_microseconds
 from quorate_common.messages import Message
+from quorate_counting.definition import LASTING_CODES, MEMBERS
 from quorate_counting.definition import Definition as PlainDefinition
 from quorate_counting.publishing.markdown import to_text
 from quorate_office.election_toml import read_election_file
 from quorate_office.roll.apply import public_keys_of
+from quorate_office.roll.cards import unended_meetings
 from quorate_office.roll.credentials import Letter
 from quorate_office.roll.links import meeting_link, personal_link
 from quorate_office.sealed.setup_folder import SetupFolder
-from quorate_proto.v1.election_pb2 import ELECTION_STATE_CLOSED, ELECTION_STATE_OPEN, Election
+from quorate_proto.signing.encoding import to_base64
+from quorate_proto.v1.election_pb2 import (
+    ELECTION_STATE_ANNOUNCED,
+    ELECTION_STATE_CLOSED,
+    ELECTION_STATE_OPEN,
+    Election,
+)
 from quorate_proto.v1.roll_pb2 import Voter
 from quorate_record.formats.booth_manifest import PATH
 from quorate_record.formats.charter import Charter
@@ -39,7 +47,8 @@ class LetterElection:
     """The election or meeting that letters are for. Times are Unix times in microseconds.
 
     `opens_us` is 0 if it opens when announced. `sealed` is its definition if it is sealed.
-    `meeting` has the terms of a meeting, whose `ends_us` is 0.
+    `meeting` has the terms of a meeting, whose `ends_us` is 0. `codes` is the kind of codes if it
+    has an electorate, and otherwise empty. `read_token` is for links, if it is for members only.
     """
 
     name: str
@@ -50,24 +59,51 @@ class LetterElection:
     weighted: bool
     sealed: Definition | None = None
     meeting: MeetingTerms | None = None
+    codes: str = ""
+    members_only: bool = False
+    officers_see_voters: bool = False
+    read_token: bytes = field(default=b"", repr=False)
 
     @classmethod
     def of_meeting(cls, name: str, terms: MeetingTerms) -> "LetterElection":
         """Describe a meeting."""
-        return cls(name, terms.title, terms.groups, terms.starts_us, 0, False, meeting=terms)
+        found = cls(name, terms.title, terms.groups, terms.starts_us, 0, False, meeting=terms)
+        return found._with_access(terms, has_electorate=terms.has_electorate)
 
     @classmethod
     def of_sealed(cls, definition: Definition, ends_us: int = 0) -> "LetterElection":
         """Describe a sealed election. `ends_us` overrides its end after an extension."""
         d = definition
-        return cls(d.title, d.title, d.groups, d.opens_us, ends_us or d.ends_us, not d.by_heads, d)
+        return cls(
+            *(d.title, d.title, d.groups, d.opens_us, ends_us or d.ends_us, not d.by_heads, d),
+            codes=d.codes,
+            members_only=bool(d.audience),
+            officers_see_voters=d.officers_see_voters,
+        )
 
     @classmethod
     def of_plain(cls, name: str, definition: PlainDefinition, ends_us: int = 0) -> "LetterElection":
         """Describe a plain election. `ends_us` overrides its end after an extension."""
         d = definition
         weighted = any(map(d.is_weighted, d.questions))
-        return cls(name, d.title, d.groups, d.opens_us, ends_us or d.ends_us, weighted)
+        found = cls(name, d.title, d.groups, d.opens_us, ends_us or d.ends_us, weighted)
+        return found._with_access(d, has_electorate=d.has_electorate(sealed=False))
+
+    def _with_access(
+        self, rules: PlainDefinition | MeetingTerms, *, has_electorate: bool
+    ) -> "LetterElection":
+        return replace(
+            self,
+            codes=(rules.codes or LASTING_CODES) if has_electorate else "",
+            members_only=rules.audience == MEMBERS,
+            officers_see_voters=rules.officers_see_voters,
+        )
+
+    def with_read_token(self, client: Client) -> "LetterElection":
+        """Return it with the token that its links need, if any (any officer)."""
+        if not self.members_only:
+            return self
+        return replace(self, read_token=client.get_read_token(self.name))
 
     @property
     def notes(self) -> str:
@@ -122,10 +158,20 @@ class Mailing:
     def small_print_url(self) -> str:
         """The page of the voting site that states the election's risks and rules."""
         ballot, page = self.ballot, f"{self.sites[0]}{SMALL_PRINT_PATH}"
-        if ballot is None:
+        if ballot is not None and ballot.sealed and not ballot.members_only:
+            return f"{page}?e={ballot.e.replace('-', '')}"
+        return self.page_url(SMALL_PRINT_PATH)
+
+    def page_url(self, path: str) -> str:
+        """Return the link to a page about the election, which opens without a login."""
+        page = f"{self.sites[0]}{path}"
+        if self.ballot is None:
             return page
-        query = {"e": ballot.e.replace("-", "")} if ballot.sealed else {"name": ballot.name}
-        return f"{page}?{urlencode(query, quote_via=quote)}"
+        query, token = (
+            urlencode({"name": self.ballot.name}, quote_via=quote),
+            self.ballot.read_token,
+        )
+        return f"{page}?{query}" + (f"#t={to_base64(token)}" if token else "")
 
     def local(self, moment_us: int) -> datetime:
         """Return a time in the mailing's zone, or in UTC if that would overflow."""
@@ -175,6 +221,7 @@ def parse_root_url(typed: str) -> str:
 
 
 FILES = (".toml", ".json")
+_CURRENT = {ElectionState.ANNOUNCED, ElectionState.OPEN}
 _OVER = {ElectionState.CLOSED, ElectionState.PUBLISHED, ElectionState.ANNULLED}
 
 
@@ -192,7 +239,7 @@ def election_from_cluster(client: Client, name: str) -> tuple[LetterElection, bo
         if meeting.state == MeetingState.ENDED:
             problem = f"{name}: the meeting has ended, so nobody is invited"
             raise local_error(problem, code="meeting-over", name=name) from None
-        return LetterElection.of_meeting(name, meeting.terms), True
+        return LetterElection.of_meeting(name, meeting.terms).with_read_token(client), True
     if now.election.state in _OVER:
         raise local_error(
             f"{name}: the election is over, so no letters are needed",
@@ -201,11 +248,11 @@ def election_from_cluster(client: Client, name: str) -> tuple[LetterElection, bo
         )
     if not now.election.sealed:
         ends_us = now.election.end_time.ToMicroseconds()
-        return LetterElection.of_plain(name, now.definition, ends_us), True
+        return LetterElection.of_plain(name, now.definition, ends_us).with_read_token(client), True
     sealed = client.get_sealed_election(name)
     sealed.check()
     found = LetterElection.of_sealed(sealed.definition, sealed.response.ends_us)
-    return replace(found, name=name), sealed.is_identified
+    return replace(found, name=name).with_read_token(client), sealed.is_identified
 
 
 def election_or_meeting(client: Client, name: str) -> Election:
@@ -228,6 +275,19 @@ def election_or_meeting(client: Client, name: str) -> Election:
     )
 
 
+def under_way(client: Client) -> list[Election]:
+    """Return the elections and meetings that have not ended, without meetings' votes.
+
+    A meeting has only `name`, `meeting`, `groups` and `state`, which is OPEN once it has begun.
+    """
+    listed = client.list_elections(page_size=1000)
+    found = [e for e in listed if e.state in _CURRENT and not e.meeting]
+    for each in unended_meetings(client):
+        state = ELECTION_STATE_OPEN if each.state == MeetingState.OPEN else ELECTION_STATE_ANNOUNCED
+        found.append(Election(name=each.name, meeting=each.name, groups=each.groups, state=state))
+    return found
+
+
 def _meeting_instead(client: Client, name: str, no_election: NotFound) -> Meeting:
     try:
         return client.get_meeting(name)
@@ -238,8 +298,19 @@ def _meeting_instead(client: Client, name: str, no_election: NotFound) -> Meetin
 def election_from_file(file: Path) -> LetterElection:
     """Return the election in an officer's TOML file or a sealed definition.
 
-    Raises LocalError, also for a sealed election that has no fingerprint yet.
+    Raises LocalError, also for a sealed election that has no fingerprint yet, and for one whose
+    codes or links only the cluster has.
     """
+    election = _read_election(file)
+    if election.codes or election.members_only:
+        raise LocalError(
+            f"{file}: this election has its own codes or links. Announce it, and then give "
+            "--election its name instead of the file"
+        )
+    return election
+
+
+def _read_election(file: Path) -> LetterElection:
     if file.suffix == ".json":
         try:
             return LetterElection.of_sealed(Definition.read(read_file(file, limit=MAX_BYTES)))

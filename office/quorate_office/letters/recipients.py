@@ -13,7 +13,7 @@ from quorate_client import Client
 from quorate_office.letters.mailing import LetterElection, Recipients, reasons_for
 from quorate_office.roll.credentials import CodeList, Letter
 from quorate_office.roll.directory import Directory
-from quorate_office.roll.roll_copy import PAGE_SIZE
+from quorate_office.roll.roll_copy import PAGE_SIZE, trait_hashes
 
 # ruff: noqa: S608 - only constants are put into statements
 
@@ -51,6 +51,19 @@ class AddressBook:
     def is_current(self, letter: Letter) -> bool:
         """Return whether a letter has not changed, as far as the store knows."""
         return self.letters([letter.name]) == [letter]
+
+    def addressee(self, letter: Letter) -> str:
+        """Return a name that tells a voter from others with the same address, or "" if none has."""
+        others = [each for each in self.with_address(letter.email) if each[0] != letter.name]
+        if not others:
+            return ""
+        is_unique = all(name != letter.display_name for _, name in others)
+        return letter.display_name if is_unique else letter.name
+
+    def with_address(self, address: str) -> list[tuple[str, str]]:
+        """Return the login ids and names of the present and former members with an address."""
+        sql = "SELECT login, display_name FROM members WHERE email_hash = ? AND +list = ?"
+        return self.store.query(sql, (address_hash(address), self.directory.list))
 
     def excluded(self, only: Only = None) -> frozenset[str]:
         """Return the login ids that the election refuses despite their group."""
@@ -110,6 +123,11 @@ class AddressBook:
 
 _WITHOUT_CODE = f"""FROM members m INDEXED BY members_without_code
     WHERE list = :list AND code_state IN ('unlisted', 'replaced') AND {_IN_GROUPS}"""
+
+
+def address_hash(address: str) -> int | None:
+    """Return the key by which the store's copy of the roll finds an address."""
+    return trait_hashes("", address, "", "")[1]
 
 
 def _rows(only: Only) -> str:

@@ -75,7 +75,6 @@ def _common(mailing: Mailing, wording: Wording) -> dict[str, object]:
         "when": wording.period(mailing),
         "scan": wording("letter.scan" if len(pages) == 1 else "letter.scan_several"),
         "pages": pages,
-        "is_sealed": ballot is not None and ballot.sealed is not None,
         "help": mailing.contact and wording("letter.ask", contact=mailing.contact),
         "small_print": mailing.small_print_url,
     }
@@ -87,8 +86,7 @@ def _personal(mailing: Mailing, wording: Wording, letter: Letter) -> Mapping[str
         "name": letter.display_name,
         "code": letter.code and format_code(letter.code),
         "qr_code": letter.code and qr_svg(mailing.link(letter)),
-        "facts": wording.facts(mailing.ballot, letter),
-        "reference": wording.reference(letter),
+        "reference": wording.reference(mailing.ballot, letter),
     }
 
 

@@ -10,6 +10,7 @@ from typing import NamedTuple
 
 from markupsafe import Markup
 
+from quorate_counting.definition import ELECTION_CODES
 from quorate_counting.display import visible
 from quorate_office.letters.mailing import LetterElection
 from quorate_office.letters.wording import Wording
@@ -29,8 +30,9 @@ def small_print(wording: Wording, ballot: LetterElection | None) -> Iterator[Par
     """Yield the small print of an election, or with None that of a code for all future ones."""
     sealed = None if ballot is None else ballot.sealed
     kind = "ahead" if ballot is None else "plain" if sealed is None else "sealed"
-    own_keys = wording(f"code.{kind}", command=_command("quorate", "key", "replace", "--help"))
-    yield Paragraph(wording("code.title"), wording("code.keep") + " " + own_keys)
+    yield Paragraph(wording("code.title"), Markup(" ").join(_code_notes(wording, ballot, kind)))
+    if ballot is not None:
+        yield from _access(wording, ballot)
     if ballot is not None and ballot.meeting is not None:
         yield from _meeting(wording, ballot.meeting)
         return
@@ -44,6 +46,24 @@ def small_print(wording: Wording, ballot: LetterElection | None) -> Iterator[Par
     typed = wording("typed.text", command=command, code=_command("--code"), key_file=key_file)
     yield Paragraph(wording("typed.title"), typed)
     yield Paragraph(wording("roll.title"), wording("roll.text"))
+
+
+def _code_notes(wording: Wording, ballot: LetterElection | None, kind: str) -> Iterator[Markup]:
+    if ballot is not None and ballot.codes == ELECTION_CODES:
+        yield wording("code.meeting" if ballot.meeting else "code.election")
+    yield wording("code.keep")
+    key = "code.electorate" if ballot is not None and ballot.codes else f"code.{kind}"
+    yield wording(key, command=_command("quorate", "key", "replace", "--help"))
+
+
+def _access(wording: Wording, ballot: LetterElection) -> Iterator[Paragraph]:
+    has = {
+        "audience": ballot.members_only,
+        "voters": ballot.officers_see_voters,
+        "late": ballot.codes and ballot.meeting is None,
+    }
+    for key in filter(has.get, has):
+        yield Paragraph(wording(f"{key}.title"), wording(f"{key}.text"))
 
 
 def _meeting(wording: Wording, terms: MeetingTerms) -> Iterator[Paragraph]:
@@ -73,7 +93,7 @@ def _vote_command(ballot: LetterElection | None) -> list[str]:
 def _sealed(wording: Wording, definition: Definition) -> Iterator[Paragraph]:
     names = [trustee.name for trustee in definition.trustees]
     if definition.key_holder:
-        opened = wording("trustees.officer", names=wording.names(names))
+        opened = wording("trustees.officer")
     elif len(names) == 1:
         opened = wording("trustees.one", names=wording.names(names))
     else:
@@ -85,7 +105,8 @@ def _sealed(wording: Wording, definition: Definition) -> Iterator[Paragraph]:
     yield Paragraph(
         wording("look.title"), Markup(" ").join(_verification_notes(wording, definition))
     )
-    yield Paragraph(wording("weight.title"), _weight(wording, definition))
+    if any(each.weight != 1 for each in definition.classes):
+        yield Paragraph(wording("weight.title"), _weight(wording, definition))
     if definition.min_cast > 1:
         text = wording(f"small.{definition.small}", least=definition.min_cast)
         yield Paragraph(wording("small.title"), text)

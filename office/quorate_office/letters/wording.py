@@ -38,8 +38,8 @@ TEXTS: Mapping[str, str] = {
         "Scan the QR code with your phone. Or open one of these addresses, and enter your code:"
     ),
     "letter.compare": (
-        "The page shows an election fingerprint of 32 characters. Vote only if it matches the one"
-        " here. If it does not, stop and contact us."
+        "To check that the voting page is the right one, compare it with this. If it differs, do "
+        "not vote, and contact us."
     ),
     "letter.own_keys": (
         "You have made keys of your own, so you get no code, and any earlier code is no longer "
@@ -57,7 +57,7 @@ TEXTS: Mapping[str, str] = {
     "letter.small_print": "What you should know",
     "letter.scan_label": "QR code with your voting link",
     "letter.weight": "Your weight",
-    "letter.login": "Login name: {name}",
+    "letter.login": "Login name",
     "meeting.subject": "Invitation: {title}",
     "meeting.text": "You are invited to “{title}”.",
     "meeting.starts": "The meeting begins on {starts}.",
@@ -66,7 +66,6 @@ TEXTS: Mapping[str, str] = {
     ),
     "meeting.open": "Open the meeting",
     "meeting.fingerprint": "Meeting fingerprint",
-    "letter.entry": "Entry on the roll: {number} / {salt}",
     "trustee.button": "Open your trustee page",
     "trustee.keep": (
         "The link is yours alone, and the same in every mail. Do not pass it on. Always use the "
@@ -130,6 +129,13 @@ TEXTS: Mapping[str, str] = {
     "mail.reminder.subject": "Reminder: {title}",
     "mail.reminder.text": "There is still time to vote in “{title}”.",
     "mail.reminder.done": "If you have already voted, thank you. There is nothing more to do.",
+    "mail.extension.subject": "More time to vote: {title}",
+    "mail.extension.text": "Voting in “{title}” now ends later than we first said.",
+    "mail.addressee": "{name} – {subject}",  # noqa: RUF001 - a dash
+    "mail.requested": (
+        "Somebody entered your address to have this link sent again. If that was not you, there "
+        "is nothing to do: only you got this e-mail."
+    ),
     "mail.notice.subject": "Coming up: {title}",
     "mail.notice.text": "You will soon be invited to vote in “{title}”.",
     "mail.notice.next": (
@@ -156,6 +162,13 @@ TEXTS: Mapping[str, str] = {
         "be made before the roll is frozen. It is too late for this election; for the next one: "
         "{command}"
     ),
+    "code.election": "It works for this election only.",
+    "code.meeting": "It works for this meeting only.",
+    "code.electorate": (
+        "We created it, so we know it and could vote before you. The page would then say that you"
+        " have already voted. If so, complain, and not only to us. Keys that only you know must "
+        "be made before an election is announced. For the next one: {command}"
+    ),
     "code.plain": (
         "We created it, so we know it and could vote before you. To prevent that, make your own "
         "keys before you vote: {command}"
@@ -171,12 +184,12 @@ TEXTS: Mapping[str, str] = {
         "The command line does not have this weakness."
     ),
     "page.plain": (
-        "This election is not sealed. Anyone who runs the page or its servers, or has their "
+        "This is not a secret ballot. Anyone who runs the page or its servers, or has their "
         "disks, can find out how you voted, and could change your vote."
     ),
     "page.meeting": (
         "Unless a vote is secret, anyone who runs the page or its servers, or has their disks, "
-        "can find out how you voted, and could change your vote. A secret vote is sealed on your "
+        "can find out how you voted, and could change your vote. A secret vote is encrypted on your "
         "phone, but the page's operator could send you a false page that reads or changes it."
     ),
     "attendance.title": "What is recorded.",
@@ -191,7 +204,7 @@ TEXTS: Mapping[str, str] = {
     "trustees.title": "Who opens the ballots.",
     "trustees.one": "{names}, who could also find out how each of you voted.",
     "trustees.officer": (
-        "The election officer ({names}), who alone holds the key. This officer, whoever controls "
+        "The election officer, who alone holds the key. This officer, whoever controls "
         "the computer with the key, and whoever serves the voting page could find out how you "
         "voted."
     ),
@@ -218,13 +231,13 @@ TEXTS: Mapping[str, str] = {
     "weight.title": "Your weight.",
     "weight.same": "Your ballot counts {times}, as do those of all {holders} voters.",
     "weight.classes": (
-        "Your ballot counts as many times as the weight on your invitation. The weight is "
+        "Your ballot counts once, or as many times as the weight on your invitation. The weight is "
         "published with each vote: the fewer share it, the easier yours is guessed."
     ),
     "weight.class": "Voters with weight {weight}: {holders}.",
     "weight.plain": (
-        "Your ballot counts as many times as the weight on your invitation. If few others of your "
-        "weight vote, the result can reveal how you voted."
+        "Your ballot counts once, or as many times as the weight on your invitation. If few "
+        "others of your weight vote, the result can reveal how you voted."
     ),
     "weight.times": "{count} times",
     "weight.times.one": "once",
@@ -242,10 +255,22 @@ TEXTS: Mapping[str, str] = {
         "The numbers that voted, with their weights, and all votes, shuffled and without numbers."
         " No names, but anyone with the list of voters knows your number."
     ),
-    "roll.title": "Your entry on the roll.",
+    "audience.title": "Who can read it.",
+    "audience.text": (
+        "The questions and the results are for members, for those who count or check the votes, "
+        "and for anyone to whom they pass a link. We can make them public later."
+    ),
+    "voters.title": "Who has voted.",
+    "voters.text": "The election officers can see who has voted, while voting is still open.",
+    "late.title": "Forgotten members.",
+    "late.text": (
+        "Until voting ends, we can add members who were forgotten, and replace a code that has "
+        "not been used. The result says how often we did."
+    ),
+    "roll.title": "Your entry on the list of voters.",
     "roll.text": (
-        "It has your number, and a hash of your login name and a salt. The last line of your "
-        "invitation has the number and then the salt."
+        "It has your number, and your name only in a form that others cannot read. Ask us if you "
+        "want to check it."
     ),
     "typed.title": "Without the page.",
     "typed.text": (
@@ -304,21 +329,18 @@ class Wording:
         starts = self.format_time(mailing.local(starts_us)).unescape()
         return f"{self.plain('meeting.starts', starts=starts)} {how}"
 
-    def facts(self, ballot: LetterElection | None, letter: Letter) -> list[tuple[str, str]]:
-        """Return the labelled values that a voter needs besides the code, without markup."""
-        facts = []
+    def reference(self, ballot: LetterElection | None, letter: Letter) -> list[str]:
+        """Return the lines at an invitation's foot, for voters who check. They have no markup."""
+        advice, facts = [], []
+        if ballot is not None and ballot.e:
+            advice = [self.plain("letter.compare")]
+            facts = [("letter.election" if ballot.sealed else "meeting.fingerprint", ballot.e)]
         if ballot is not None and ballot.sealed is not None:
-            facts = [("letter.election", ballot.e), ("letter.number", str(letter.number))]
-        elif ballot is not None and ballot.e:
-            facts = [("meeting.fingerprint", ballot.e)]
-        if ballot is not None and ballot.weighted:
+            facts.append(("letter.number", str(letter.number)))
+        if ballot is not None and ballot.weighted and letter.weight != 1:
             facts.append(("letter.weight", str(self.number(letter.weight))))
-        return [(self.plain(key), value) for key, value in facts]
-
-    def reference(self, letter: Letter) -> list[str]:
-        """Return the personal facts that the small print refers to, without markup."""
-        entry = self.plain("letter.entry", number=str(letter.number), salt=letter.salt or "-")
-        return [self.plain("letter.login", name=visible(letter.name)), entry]
+        facts.append(("letter.login", visible(letter.name)))
+        return [*advice, *(f"{self.plain(key)}: {value}" for key, value in facts)]
 
     def number(self, amount: int) -> Markup:
         """Format a number with thousands separators."""

@@ -5,9 +5,9 @@ from dataclasses import dataclass, replace
 from hashlib import sha256
 from pathlib import Path
 
-from quorate_client import Client, ElectionState, GetResultsOutcome, NotFound
+from quorate_client import Client, ElectionDetails, ElectionState, GetResultsOutcome, NotFound
 from quorate_client.errors import local_error
-from quorate_counting.definition import Definition
+from quorate_counting.definition import LASTING_CODES, Definition
 from quorate_counting.publishing.publication import Publication
 from quorate_office.election_toml import read_election_file
 from quorate_office.letters.mailing import (
@@ -47,6 +47,11 @@ class Audience:
     is_verified: bool = True
     only: Collection[str] | None = None
 
+    def occasion(self, kind: Kind) -> str:
+        """Return the `identity` of a new batch. Each later end gets a mail of its own."""
+        is_extension = kind == Kind.EXTENSION
+        return f"{self.identity} {self.election.ends_us}" if is_extension else self.identity
+
 
 def identity_of(election: Election) -> str:
     """Return a value that differs between two elections that had the same name."""
@@ -68,7 +73,7 @@ def find_subject(client: Client, name: str, kind: Kind, language: str) -> Audien
         _check_meeting(subject, kind)
         if kind == Kind.RESULTS:
             publication = _publication(client, name, language)
-            election = LetterElection.of_plain(name, client.get_election_details(name).definition)
+            election = _announced(client, client.get_election_details(name))
         else:
             _check_open(subject, kind)
             election, is_verified = election_from_cluster(client, name)
@@ -79,8 +84,8 @@ def who_has_voted(
     book: AddressBook, subject: Audience, kind: Kind, only: Only = None
 ) -> Collection[str] | None:
     """Return the login ids that get no reminder. None if that is unknown, or of no concern."""
-    is_asked = kind == Kind.REMINDER and subject.election.sealed is None
-    return book.voted(only) if is_asked else None
+    is_told = subject.election.sealed is None or subject.election.officers_see_voters
+    return book.voted(only) if kind == Kind.REMINDER and is_told else None
 
 
 def with_voters(
@@ -113,17 +118,26 @@ def _check_open(election: Election, kind: Kind) -> None:
 
 
 def _planned_election(client: Client, name: str) -> LetterElection:
+    """Return a notice's election. Until it is announced, it has no electorate."""
     if name.endswith(".toml"):
         written = read_election_file(Path(name))
-        return LetterElection.of_plain(written.name, written.definition)
+        return replace(LetterElection.of_plain(written.name, written.definition), codes="")
     try:
         details = client.get_election_details(name)
     except NotFound:
         definition = Definition.from_json(from_json(client.get_draft(name).definition))
-        return LetterElection.of_plain(name, definition)
+        return replace(LetterElection.of_plain(name, definition), codes="")
     _check_open(details.election, Kind.NOTICE)
-    ends_us = details.election.end_time.ToMicroseconds()
-    return LetterElection.of_plain(name, details.definition, ends_us)
+    return _announced(client, details)
+
+
+def _announced(client: Client, details: ElectionDetails) -> LetterElection:
+    """Describe an election, plain or sealed, for a mail without a code."""
+    election = details.election
+    ends_us = election.end_time.ToMicroseconds()
+    found = LetterElection.of_plain(election.name, details.definition, ends_us)
+    codes = (found.codes or LASTING_CODES) if election.electorate else ""
+    return replace(found, codes=codes, members_only=election.members_only).with_read_token(client)
 
 
 def _publication(client: Client, name: str, language: str) -> Publication:

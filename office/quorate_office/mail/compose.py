@@ -7,7 +7,6 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from functools import cache
 from importlib import resources
-from urllib.parse import quote, urlencode
 
 import jinja2
 
@@ -87,16 +86,28 @@ class Composer:
             *filter(None, [visible(mailing.ballot.notes, keep="\n\t")]),
         ]
 
-    def compose(self, letter: Letter, address: str) -> Mail:
-        """Return one voter's mail."""
-        say, mailing = self._say, self._mailing
+    def compose(
+        self, letter: Letter, address: str, *, addressee: str = "", is_requested: bool = False
+    ) -> Mail:
+        """Return one voter's mail.
+
+        `addressee` begins the subject, for members who share an address. `is_requested`: somebody
+        has asked for it at the portal.
+        """
+        say, mailing, subject = self._say, self._mailing, one_line(self._subject)
+        if addressee:
+            subject = self._wording.plain(
+                "mail.addressee", name=one_line(addressee), subject=subject
+            )
         greeting = self._wording.plain("mail.greeting", name=one_line(letter.display_name))
         button, link = self._button(letter)
         facts, notes = self._credentials(letter) if self._kind.has_code else ([], [])
+        if is_requested:
+            notes.append(say("mail.requested"))
         if mailing.contact:
             notes.append(say("letter.ask", contact=one_line(mailing.contact)))
         small_print = mailing.small_print_url if self._kind.has_code else ""
-        reference = self._wording.reference(letter) if self._kind.has_code else []
+        reference = self._wording.reference(self._ballot, letter) if self._kind.has_code else []
         organisation = one_line(mailing.organisation)
         blocks = (
             greeting,
@@ -110,7 +121,7 @@ class Composer:
         )
         html = html_template().render(
             language=self.language,
-            subject=one_line(self._subject),
+            subject=subject,
             organisation=organisation,
             logo=self._logo and LOGO_ID,
             title=self._title,
@@ -124,22 +135,21 @@ class Composer:
             small_print_label=say("letter.small_print"),
         )
         text = "\n\n".join(filter(None, blocks))
-        return Mail(address, one_line(self._subject), f"{text}\n", html, self._logo)
+        return Mail(address, subject, f"{text}\n", html, self._logo)
 
     def _period(self) -> list[str]:
         period = self._wording.period(self._mailing)
         after = {Kind.NOTICE: "mail.notice.next", Kind.REMINDER: "mail.reminder.done"}
+        after[Kind.EXTENSION] = after[Kind.REMINDER]
         return [period, *([self._say(after[self._kind])] if self._kind in after else [])]
 
     def _button(self, letter: Letter) -> tuple[str, str]:
         """Return the label and the address of the mail's one link."""
-        site, name = self._mailing.sites[0], self._ballot.name
         if self._kind.has_code:
             label = "meeting.open" if self._ballot.meeting else "mail.vote"
             return self._say(label), self._mailing.link(letter)
         if self._kind == Kind.RESULTS:
-            query = urlencode({"name": name}, quote_via=quote)
-            return self._say("mail.results.open"), f"{site}result?{query}"
+            return self._say("mail.results.open"), self._mailing.page_url("result")
         return "", ""
 
     def _credentials(self, letter: Letter) -> tuple[list[tuple[str, str]], list[str]]:
@@ -148,11 +158,9 @@ class Composer:
         facts = [(say("letter.secret"), format_code(letter.code))] if letter.code else []
         page = self._mailing.pages[0]
         notes = [say("mail.typed", page=page) if letter.code else say("letter.own_keys")]
-        if self._ballot.sealed is not None:
-            notes.append(say("letter.compare"))
         if letter.code:
             notes.append(say("mail.keep"))
-        return facts + self._wording.facts(self._ballot, letter), notes
+        return facts, notes
 
 
 def _outcomes(publication: Publication, language: str) -> Sequence[str]:

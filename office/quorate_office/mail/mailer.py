@@ -255,6 +255,12 @@ class Mailer:
                     return Report(Ending.STOPPED, loop.progress, batch)
                 voters = self._refreshed(client, request, voters)
 
+    def composer(self, subject: Audience, kind: Kind, words: Words) -> Composer:
+        """Return what writes one kind of mail about an election."""
+        language, mailing = self.organisation.language, self.organisation.mailing(subject.election)
+        logo = self.organisation.logo and logo_part(self._folder / self.organisation.logo)
+        return Composer(mailing, kind, words, language, subject.publication, logo=logo)
+
     def check_account(self, plan: Plan) -> None:
         """Raise LocalError if the plan needs a mail account, and none is set up."""
         self._transport(plan.audience.election)
@@ -341,7 +347,7 @@ class Mailer:
             if is_abandoned and State.SENDING in batch.counts:
                 batch.counts[State.UNKNOWN] += batch.counts.pop(State.SENDING)
         if isinstance(election, Election):
-            return [batch for batch in found if batch.identity in {"", identity_of(election)}]
+            return [batch for batch in found if batch.is_about(identity_of(election))]
         return found
 
     def deliveries(self, batch: int) -> list[Delivery]:
@@ -555,10 +561,8 @@ class Mailer:
         deliveries, pending = planner.compare(audience)
         unseen_to_send = 0 if request.resend else sum(unseen[state] for state in PENDING)
         words = request.words or Words(*queue.words(election.name, kind))
-        language, mailing = self.organisation.language, self.organisation.mailing(election)
-        logo = self.organisation.logo and logo_part(self._folder / self.organisation.logo)
-        composer = Composer(mailing, kind, words, language, audience.publication, logo=logo)
-        name = Wording(language).plain("mail.sample_name")
+        composer = self.composer(audience, kind, words)
+        name = Wording(composer.language).plain("mail.sample_name")
         preview = composer.compose(Letter(10**11, name, "", 1, _SAMPLE_CODE, ""), "")
         account, mails = self._account(election), len(pending) + unseen_to_send
         handovers = queue.handovers(now, account.daily_limit or 1) if mails else []
@@ -598,7 +602,8 @@ class Mailer:
             def write(delivery: Delivery) -> tuple[str, bytes] | None:
                 if not book.is_current(letter := letters[delivery.voter]):
                     return None
-                mail = plan.composer.compose(letter, parse_email(delivery.address))
+                address = parse_email(delivery.address)
+                mail = plan.composer.compose(letter, address, addressee=book.addressee(letter))
                 return mail.to, encode(mail, sender, delivery.token, plan.composer.language)
 
             ledger = Ledger(queue, is_shared=is_shared)
@@ -635,7 +640,7 @@ class Mailer:
             plan.deliveries,
             election=name,
             kind=kind,
-            identity=audience.identity,
+            identity=audience.occasion(kind),
             now=now,
             only=audience.only,
             also=begin,
@@ -705,6 +710,11 @@ def describe_reason(reason: str) -> Message:
 
 
 def _checked(client: Client, plan: Plan) -> Plan:
+    if plan.renews_codes and plan.audience.election.codes:
+        raise LocalError(
+            f"{plan.audience.election.name} has its own list of voters, whose codes are replaced "
+            "one at a time; leave --fresh-codes out"
+        )
     if plan.renews_codes:
         check_renewal(client, plan.audience.election.name, plan.audience.election.groups)
     return plan

@@ -65,12 +65,13 @@ class Planner:
     ) -> None:
         self._queue, self._request, self._subject = queue, request, subject
         named = queue.batches(subject.election.name)
-        self.batches = [each for each in named if each.identity in {"", subject.identity}]
+        self.batches = [each for each in named if each.is_about(subject.identity)]
         self.batch, self._is_first_look = batch, batch is None
         own = [each for each in self.batches if each.kind == request.kind]
         if batch is None and own and not request.again:
             last, is_reminder = own[-1], request.kind == Kind.REMINDER
-            if not (is_reminder and is_over(last.counts, queue.last_sent(last.id), time.time())):
+            is_old = is_reminder and is_over(last.counts, queue.last_sent(last.id), time.time())
+            if not is_old and last.identity in {"", subject.occasion(request.kind)}:
                 self.batch = last.id
 
     def compare(self, audience: Audience) -> Comparison:

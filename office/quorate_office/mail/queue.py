@@ -51,17 +51,19 @@ _UPSERT = """
 
 
 class Kind(StrEnum):
-    """What a mail is for. Only invitations and reminders contain a code."""
+    """What a mail is for. Notices and results contain no code."""
 
     NOTICE = "notice"
     INVITATION = "invitation"
     REMINDER = "reminder"
     RESULTS = "results"
+    EXTENSION = "extension"
+    """It says that there is more time to vote."""
 
     @property
     def has_code(self) -> bool:
         """Whether the mail lets its reader vote."""
-        return self in {Kind.INVITATION, Kind.REMINDER}
+        return self in {Kind.INVITATION, Kind.REMINDER, Kind.EXTENSION}
 
 
 class State(StrEnum):
@@ -130,6 +132,10 @@ class Batch(NamedTuple):
     identity: str
     created: float
     counts: Counter[State]
+
+    def is_about(self, identity: str) -> bool:
+        """Return whether it belongs to this election, and not to an earlier one of its name."""
+        return self.identity.partition(" ")[0] in {"", identity}
 
     @property
     def pending(self) -> int:
@@ -293,9 +299,9 @@ class MailQueue:
             execute = database.execute
             if batch is None:
                 execute(
-                    "DELETE FROM mail_batches WHERE election = ?1 AND identity NOT IN ('', ?2) "
-                    "AND ?2 != ''",
-                    (election, identity),
+                    "DELETE FROM mail_batches WHERE election = ?1 AND ?2 != '' "
+                    "AND substr(identity, 1, length(?2)) NOT IN ('', ?2)",
+                    (election, identity.partition(" ")[0]),
                 )
                 execute(
                     "DELETE FROM mail_deliveries WHERE state IN (?, ?) AND batch IN "

@@ -33,7 +33,7 @@ def test_letters_are_written_and_no_code_is_printed(terminal: Terminal, codes: C
     assert written.count('<article class="letter">') == 3
     assert "Ihr Code" in written
     for letter in codes:
-        assert letter.salt in written
+        assert f"Anmeldename: {letter.name}" in written
         assert not letter.code or letter.code[:5] not in out + err
     _, err = terminal.run(*LETTERS, exit_code=6)
     assert "codes: already exists; remove it, or choose another folder" in err

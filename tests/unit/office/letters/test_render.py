@@ -72,17 +72,17 @@ def test_a_letter_has_all_that_voting_takes() -> None:
         "1TCHB-GTBYN-XBF8E-V18KC-MYP96A",
         format_fingerprint(SEALED.e),
         "123456789012",
-        "00ff" * 8,
         "https://one.example/booth/ https://two.example/booth/",
         "Grace, 030 1",
         "(CET, UTC+1)",
         "Hello Ada Lovelace,",
         "Login name: Ada Lovelace",
-        "Your weight3",
+        "Your weight: 3",
         "https://one.example/small-print?e=" + format_fingerprint(SEALED.e).replace("-", ""),
     ):
         assert text in told
     assert len(told.split()) < 170
+    assert ADA.salt not in told
 
 
 def test_own_words_are_printed_as_text_unless_they_need_a_second_sheet() -> None:
@@ -118,7 +118,15 @@ def test_the_small_print_says_what_this_election_is_like() -> None:
     assert "Opening starts as soon as voting ends, without waiting for your check" in told
     assert "tess, who could also find out how each of you voted" in told
     assert "never opened, and do not count" in told
-    assert "Your ballot counts once, as do those of all 1,234 voters." in told
+    assert "Your ballot counts" not in told
+
+
+def test_the_small_print_states_the_rules_of_an_electorate() -> None:
+    own = replace(SEALED, codes="election", audience=bytes(32), officers_see_voters=True)
+    told, usual = (small_print_of(LetterElection.of_sealed(each)) for each in (own, SEALED))
+    for rule in ("this election only", "are for members", "see who has voted", "were forgotten"):
+        assert (rule in told, rule in usual) == (True, False)
+    assert "frozen" not in told
 
 
 def test_a_weight_and_its_risk_are_stated_only_where_it_counts() -> None:
@@ -131,7 +139,7 @@ def test_a_weight_and_its_risk_are_stated_only_where_it_counts() -> None:
 def test_a_plain_election_is_described_as_not_sealed() -> None:
     ballot = LetterElection("board", "Board 2030", ("members",), 0, SEALED.ends_us, weighted=False)
     page = written(ballot)
-    assert "This election is not sealed" in small_print_of(ballot)
+    assert "This is not a secret ballot" in small_print_of(ballot)
     assert "booth" not in page
     assert "election=" not in seen_in(page)
 

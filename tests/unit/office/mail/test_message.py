@@ -51,7 +51,10 @@ def test_a_sealed_invitation_has_what_the_voter_must_compare():
     mail = compose(replace(MAILING, ballot=sealed))
     assert mail.link.startswith("https://vote.example.org/booth/")
     for fact in (f"Fingerprint: {sealed.e}", "Your number: 123456789012", "Your weight: 3"):
-        assert fact in mail.text
+        assert fact in mail.text.split("\n\n")[-1].splitlines()
+    single = compose(replace(MAILING, ballot=sealed), ADA._replace(weight=1, salt="00ff" * 8))
+    assert "weight" not in single.text
+    assert "00ff" not in single.text + single.html
 
 
 def test_a_voter_with_own_keys_gets_no_code():

@@ -35,7 +35,7 @@ from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.i18n.errors import error_text
 from quorate_web.server.request import redirect
 
-KINDS = (Kind.INVITATION, Kind.REMINDER, Kind.RESULTS)
+KINDS = (Kind.INVITATION, Kind.REMINDER, Kind.EXTENSION, Kind.RESULTS)
 MAX_ELECTIONS_SHOWN = 30
 _SETTLE_S = 1.0
 """How long a response waits for a run. Short ones then show no progress bar."""
@@ -119,7 +119,8 @@ async def _show(
     state = await mail_state(ctx, election)
     batch, again = state.latest(kind), kind == Kind.REMINDER and bool(_parameter(ctx, "again"))
     plan, obstacle = (None, None) if active else await _plan(ctx, topic, again=again)
-    is_new = plan is not None and plan.batch is None and (again or batch is None)
+    may_begin = again or batch is None or kind == Kind.EXTENSION
+    is_new = plan is not None and plan.batch is None and may_begin
     editing = editing or bool(ctx.query("edit"))
     variables = {
         "account": mailer.organisation.mail,
