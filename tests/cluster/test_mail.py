@@ -416,7 +416,7 @@ def test_the_small_print_that_a_mail_links_to_is_served(officer, server, cluster
             assert general.status_code == status
             assert "We created it" in general.text
             assert f'href="/small-print?name={election}"' in general.text
-        assert "nicht versiegelt" in browser.get(f"{link}&language=de").text
+        assert "nicht geheim" in browser.get(f"{link}&language=de").text
 
 
 def test_a_practice_keeps_its_mail_and_needs_no_account(officer, server, client):

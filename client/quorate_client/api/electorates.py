@@ -18,12 +18,18 @@ class ElectorateApi(RollApi, DecisionsApi):
     """An electorate is the signed roll of one election or meeting. `change_roll` writes it."""
 
     def list_entries(
-        self, electorate: bytes, *, names: Iterable[str] | None = None, voted_in: str = ""
+        self,
+        electorate: bytes,
+        *,
+        names: Iterable[str] | None = None,
+        numbers: Sequence[int] = (),
+        voted_in: str = "",
     ) -> Listing[Voter]:
         """Return an electorate's entries by login id, without voting cards (any officer).
 
-        With `names`, at most 1,000, return only theirs. With the name of an election as `voted_in`,
-        return only those with a ballot in it, or none if the nodes do not tell (registrar).
+        With `names` or `numbers`, at most 1,000, return only theirs. With the name of an election
+        as `voted_in`, return only those with a ballot in it, or none if the nodes do not tell
+        (registrar).
         """
         wanted = None if names is None else set(names)
 
@@ -33,6 +39,7 @@ class ElectorateApi(RollApi, DecisionsApi):
             request = roll_pb2.ListVotersRequest(
                 electorate=electorate,
                 names=wanted,
+                numbers=numbers,
                 voted_in=voted_in,
                 page_size=1000,
                 page_token=token,

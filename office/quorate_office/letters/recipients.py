@@ -107,6 +107,9 @@ class AddressBook:
         with_email = counts.total - counts.without_email - unserved
         return with_email, counts.total - counts.without_code - with_email
 
+    def catch_up(self) -> None:
+        """Log for `mail.marks` the voters' changes that are not changes of `members`."""
+
     def _numbers(self, only: Only) -> list[int] | None:
         """Return the filter for a call to the cluster. Empty is everybody, and None is nobody."""
         if only is None or len(only) > PAGE_SIZE:

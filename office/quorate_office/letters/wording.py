@@ -189,8 +189,8 @@ TEXTS: Mapping[str, str] = {
     ),
     "page.meeting": (
         "Unless a vote is secret, anyone who runs the page or its servers, or has their disks, "
-        "can find out how you voted, and could change your vote. A secret vote is encrypted on your "
-        "phone, but the page's operator could send you a false page that reads or changes it."
+        "can find out how you voted, and could change your vote. A secret vote is encrypted on "
+        "your phone, but the page's operator could send you a false page that reads or changes it."
     ),
     "attendance.title": "What is recorded.",
     "attendance.text": (

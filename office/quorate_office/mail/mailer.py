@@ -29,6 +29,7 @@ from quorate_office.mail.audience import (
 )
 from quorate_office.mail.bounces import check_imap, read_bounces, unreadable
 from quorate_office.mail.compose import Composer, Words
+from quorate_office.mail.entries import address_book
 from quorate_office.mail.ledger import (
     LEASE,
     TRANSIENT,
@@ -366,10 +367,14 @@ class Mailer:
         """Return the login id of the one listed voter with this login id, name or address."""
         if (codes := self._code_list()).get(typed) is not None:
             return typed
-        members, wanted = Directory(client, codes).search(typed).members, typed.casefold()
+        directory, wanted = Directory(client, codes), typed.casefold()
         found = [
             each.login_id
-            for each in members
+            for each in directory.search(typed).members
+            if wanted in {each.display_name.casefold(), each.email.casefold()}
+        ] or [  # an electorate keeps those who have left
+            each.name
+            for each in directory.former(typed)
             if wanted in {each.display_name.casefold(), each.email.casefold()}
         ]
         if not found:
@@ -517,7 +522,7 @@ class Mailer:
     def _subject(self, client: Client, request: Request) -> _Voters:
         codes = self._code_list()
         subject = find_subject(client, request.election, request.kind, self.organisation.language)
-        return _Voters(subject, AddressBook(client, codes, subject.election))
+        return _Voters(subject, address_book(client, codes, subject.election))
 
     def _voters(self, client: Client, request: Request, *, is_whole: bool = False) -> _Voters:
         """Find the audience. A resend in a batch that has begun looks at nobody else."""

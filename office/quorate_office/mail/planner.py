@@ -97,7 +97,8 @@ class Planner:
         """Return the audience to `compare`, and the states of all other voters."""
         subject, request, queue = self._subject, self._request, self._queue
         excluded, voted = set[str](), who_has_voted(book, subject, request.kind)
-        if subject.election.sealed is not None:
+        book.catch_up()
+        if subject.election.sealed is not None or subject.election.codes:
             key, scope = (
                 (subject.election.name, "late"),
                 f"{subject.identity} {book.directory.list}",
@@ -136,6 +137,7 @@ class Planner:
             logins = {*book.logins(), *self._queue.voters(batch)} if only is None else only
             return chain.from_iterable(map(compare, in_pages(sorted(logins))))
 
+        book.catch_up()
         scope = repr((batch, book.directory.list, book.groups))
         return standing_out(book.store, (self._subject.election.name, kind), scope, find)
 

@@ -19,9 +19,9 @@ from quorate_office.letters.mailing import (
     in_groups,
     parse_root_url,
 )
-from quorate_office.letters.recipients import AddressBook
 from quorate_office.letters.render import fits_letter, write_folder, write_pages, write_table
 from quorate_office.mail.compose import Words
+from quorate_office.mail.entries import address_book
 from quorate_office.mail.mailer import Mailer
 from quorate_office.mail.queue import Kind
 from quorate_office.mail_account import check_line, checking
@@ -90,9 +90,9 @@ class Letters:
     def exceeds_frozen_roll(self) -> bool:
         """Whether there are more letters than a sealed election has voters."""
         sealed = self.mailing.ballot.sealed if self.mailing.ballot else None
-        return sealed is not None and len(self.found.letters) > sum(
-            each.holders for each in sealed.classes
-        )
+        if sealed is None or sealed.codes:
+            return False
+        return len(self.found.letters) > sum(each.holders for each in sealed.classes)
 
     def pages(self, part: Iterable[Letter] | None = None) -> Iterator[str]:
         """Yield all letters, or some of them, as HTML."""
@@ -158,13 +158,13 @@ def prepare_letters(client: Client | None, codes: CodeList, order: Order) -> Let
         found = Recipients(in_groups(listed, ballot.groups if ballot else ()))
         has_voters = bool(found.letters)
     elif order.not_mailed and only is None:
-        book = AddressBook(client, codes, ballot)
+        book = address_book(client, codes, ballot)
         chosen = {*book.without_email(), *(login for login, _ in mailer.missed(name))}
         late = book.excluded()
         letters = [each for each in book.letters(chosen) if each.name not in late]
         found, has_voters = Recipients(letters, book.skipped(late)), any(book.counts())
     else:
-        found = AddressBook(client, codes, ballot).recipients(only)
+        found = address_book(client, codes, ballot).recipients(only)
         has_voters = bool(found.letters)
     if order.not_mailed:
         found = replace(found, letters=mailer.unreachable(name, found.letters))

@@ -83,5 +83,6 @@ TEXTS = {
     "letter-voter-removed": lazy("not on the roll any more"),
     "letter-code-replaced": lazy("has a newer code, which is on another list"),
     "letter-voter-late": lazy("added too late to vote in this election"),
+    "letter-voter-missing": lazy("not among this election's voters; you can add them"),
     "letter-voter-unlisted": lazy("on the roll, and not on this list"),
 }
