@@ -249,7 +249,7 @@ def test_when_an_entrance_dies_the_next_one_takes_the_ballot(
         ({"locale": "en-GB"}, "Friday, 1 January 2027, 23:30 UTC"),
         (
             {"locale": "en-US", "timezone_id": "America/New_York"},
-            "Friday, 1 January 2027, 6:30 PM EST",
+            "Friday, 1 January 2027, 18:30 EST",
         ),
         ({"locale": "de-DE", "timezone_id": "Europe/Berlin"}, "Samstag, 2. Januar 2027, 00:30 MEZ"),
     ],

@@ -122,7 +122,7 @@ def test_three_steps_need_no_download_and_neither_code_nor_seed_is_sent_or_store
     assert "#" not in ada.page.url
     assert (casts(ada), ada.stored()) == (set(), {})
     ada.press("Cast my ballot")
-    ada.sees("3 of 3 servers have signed")
+    ada.sees("safely stored: 3 servers have confirmed it")
     assert downloads == []
     file = BallotFile.read(ada.save_ballot(tmp_path / "ballot").read_bytes())
     assert file.answers == ([1],)
@@ -172,15 +172,15 @@ def test_a_shared_device_or_a_full_storage_keeps_nothing_and_offers_a_file(
     assert BallotFile.read(file.read_bytes()).receipt is not None
 
 
-def test_without_a_link_the_ballot_asks_to_compare_the_election_with_the_letter(
+def test_without_a_link_the_ballot_offers_to_compare_the_election_with_the_letter(
     ada: Visitor,
 ) -> None:
     ada.sees("who are you?")
     ada.page.reload()
     ada.fill(name="ada", code=f" {ADA['code'].lower()} ")
     ada.press("Go to my ballot")
-    notice = ada.page.locator("div.note")
-    expect(notice).to_be_visible()
+    notice = ada.page.locator("details", has_text="Compare this with your e-mail or letter")
+    notice.get_by_text("For careful voters").click()
     expect(notice).to_contain_text(f"{E.replace('-', ' ')} Your number: 5")
     ada.sees("Your ballot counts 3 times, as do those of 2 voters in all.")
 
@@ -191,7 +191,7 @@ def test_the_notices_follow_the_definition(ada: Visitor) -> None:
     assert "Every ballot counts once" in plain
     assert "counts 4 times" not in plain
     assert "2 of them together could see" in plain
-    assert "The election officer (Olga) holds the key" in officer
+    assert "The election officer holds the key" in officer
     assert all("operator of this website could read" in each for each in (plain, officer))
 
 
@@ -265,7 +265,7 @@ def test_a_forged_receipt_is_none(ada: Visitor) -> None:
     ada.sees("0 of the 2 signatures")
     ada.page.unroute("**/sealed/cast")
     ada.press("Send this ballot")
-    ada.sees("3 of 3 servers have signed")
+    ada.sees("safely stored: 3 servers have confirmed it")
 
 
 def test_that_she_has_voted_before_is_believed_with_her_own_signature_only(ada: Visitor) -> None:
@@ -299,13 +299,13 @@ def test_the_same_ballot_is_sent_again_from_its_file_on_another_day(
     later.come_back(tmp_path / "ballot", 5)
     later.sees("Send this ballot?")
     later.press("Send this ballot")
-    later.sees("3 of 3 servers have signed")
+    later.sees("safely stored: 3 servers have confirmed it")
     later.page.context.close()
 
 
 def type_slip(visitor: Visitor, slip: str) -> None:
     """Type what is on paper: in small letters, with blanks, an O for each 0."""
-    visitor.page.locator(".aside summary").click()
+    visitor.page.locator(".aside summary").last.click()
     visitor.press("Use the backup code")
     visitor.fill(backup=f" {slip.lower().replace('0', 'o')} ")
     visitor.press("Go on")
@@ -331,7 +331,7 @@ def test_a_slip_on_paper_sends_the_same_ballot_again_from_another_device(
     later.sees("Send this ballot?")
     later.sees("Red")
     later.press("Send this ballot")
-    later.sees("3 of 3 servers have signed")
+    later.sees("safely stored: 3 servers have confirmed it")
     [again] = casts(later)
     assert parse_qs(again)["ballot"] == parse_qs(first)["ballot"]
     later.page.context.close()
@@ -371,7 +371,7 @@ def test_a_returning_voter_is_told_at_once_with_or_without_the_seed(
 ) -> None:
     publish(nodes, record_pb2.SEALED_STAGE_FINAL)
     ada.follow_personal_link(**LETTER)
-    ada.sees("Your ballot is on the public list")
+    ada.sees("Your ballot is on the list of ballots")
     assert ada.page.evaluate(KEEP, [ADA["code"], her_file(tmp_path).read_bytes().hex()])
     ada.follow_personal_link(**LETTER)
     ada.sees("Your vote was counted")
@@ -393,10 +393,10 @@ def test_a_ballot_that_is_not_in_the_record_gives_evidence_against_those_who_sig
     ada: Visitor, nodes: FakeCluster, tmp_path: Path
 ) -> None:
     vote(ada)  # it isn't the one that the record has
-    ada.sees("3 of 3 servers have signed")
+    ada.sees("safely stored: 3 servers have confirmed it")
     publish(nodes, record_pb2.SEALED_STAGE_OPENING)
     ada.press("Check again")
-    ada.sees("Your ballot is not among the sealed ones that were cast.")
+    ada.sees("Your ballot is not among those that were cast.")
     ada.sees("Their own signatures show that it was n2, n3.")
     evidence = ada.save("Save the evidence", tmp_path / "evidence").read_bytes()
     _, book = audit(archive.read(trust.record()), e=fake_sealed.definition().e)
@@ -510,7 +510,7 @@ def test_a_browser_without_the_curves_votes(ada: Visitor) -> None:
     ada.follow_personal_link(**LETTER)
     ada.choose("Red")
     ada.press("Cast my ballot")
-    ada.sees("3 of 3 servers have signed")
+    ada.sees("safely stored: 3 servers have confirmed it")
 
 
 def test_a_browser_without_abort_signal_timeout_votes(ada: Visitor) -> None:
@@ -554,16 +554,16 @@ def steps(
     visitor.choose("Red")
     yield "review", visitor
     visitor.press("Cast my ballot")
-    visitor.sees("3 of 3 servers have signed")
+    visitor.sees("safely stored: 3 servers have confirmed it")
     yield "cast", visitor
     publish(nodes, record_pb2.SEALED_STAGE_OPENING)
     visitor.press("Check again")
-    visitor.sees("Your ballot is not among the sealed ones that were cast.")
+    visitor.sees("Your ballot is not among those that were cast.")
     yield "not counted", visitor
     visitor.page.context.close()
     publish(nodes, record_pb2.SEALED_STAGE_FINAL)
     later = Visitor(chromium, address, **LETTER)
-    later.press("Open my ballot file")
+    later.press("Use my ballot file")
     yield "file of a ballot", later
     later.page.go_back()
     later.come_back(her_file(folder))

@@ -27,7 +27,7 @@ text = "Who?"
 choices = ["Ann", "Ben"]
 """
 SEALED = 'key_holder = "officer"'
-READABLE = "If nobody else of your weight votes, your vote can be read from the record."
+READABLE = "If nobody else of your weight votes, your vote can be read from the published ballots."
 
 
 @pytest.fixture(scope="module")

@@ -83,7 +83,7 @@ class Visitor:
 
     def come_back(self, file: Path, number: int | None = None) -> None:
         """Open a ballot file. Without a link, the page asks for the number on the letter."""
-        self.press("Open my ballot file")
+        self.press("Use my ballot file")
         self.page.set_input_files("[name=file]", file)
         if number:
             self.fill(**{"own-number": str(number)})

@@ -108,7 +108,9 @@ class StandIn:
     async def get_challenge_by_code(self, *_: object) -> tuple[Challenge, GetChallengeResponse]:
         return Challenge(b"authority", bytes(32)), GetChallengeResponse()
 
-    async def log_in_signed(self, voter: str, given: Challenge, signature: bytes) -> Login:
+    async def log_in_signed(
+        self, voter: str, given: Challenge, signature: bytes, **_: object
+    ) -> Login:
         del voter, given, signature
         raise Unauthenticated("?")
 
@@ -138,7 +140,10 @@ class StandIn:
         told = GetSealedElectionResponse(
             waits_for=self.words, may_open_us=self.opens_us, overdue_us=self.overdue_us
         )
-        return SimpleNamespace(response=told, is_on_hold=False, is_uncountable=False)
+        definition = SimpleNamespace(key_holder="")
+        return SimpleNamespace(
+            definition=definition, response=told, is_on_hold=False, is_uncountable=False
+        )
 
     async def get_attachment(self, digest: str) -> bytes:
         if digest not in self.files:

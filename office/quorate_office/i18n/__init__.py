@@ -4,11 +4,13 @@ A catalogue covers the voters' pages, the desk, the letters and the booth. Engli
 text. `python -m quorate_web.i18n.update` brings the catalogues up to date with the source.
 """
 
+from datetime import datetime
 from functools import cache
 from gettext import NullTranslations
 from io import BytesIO
 from pathlib import Path
 
+from babel.dates import format_date
 from babel.messages.catalog import Catalog
 from babel.messages.mofile import write_mo
 from babel.messages.pofile import read_po
@@ -34,3 +36,16 @@ def translations(language: str) -> NullTranslations:
     write_mo(compiled, read_catalogue(language))
     compiled.seek(0)
     return Translations(compiled)
+
+
+def format_time(at: datetime, language: str, *, brief: bool = False) -> str:
+    """Write a time for people, in its own zone: `Friday, 1 January 2027, 20:00 CET`.
+
+    `brief`, for tables, leaves out the weekday and the zone. `booth/times.js` has the same style.
+    """
+    pattern = translations(language).gettext("EEEE, d MMMM yyyy")
+    if brief:
+        pattern = pattern.replace("EEEE", "").strip(", ")
+    written = f"{format_date(at.date(), pattern, locale=language)}, {at:%H:%M}"
+    zone = at.tzname() or "UTC"  # some have only an offset, such as +03
+    return written if brief else f"{written} {zone if zone[0].isalpha() else 'UTC' + zone}"

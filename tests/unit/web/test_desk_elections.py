@@ -94,7 +94,7 @@ def test_settings_are_remembered_and_used_on_every_page(desk, cluster, tmp_path)
     cluster.elections["lunch"] = LUNCH
     page = desk.get("/election?name=lunch").text
     assert "Hill &lt;Club&gt;" in page
-    assert "2 June 2030, 5:00" in page
+    assert "2 June 2030, 05:00" in page
     assert shown(desk.get("/draft/new").text)["zone"] == ["Asia/Tokyo"]
     desk.post("/settings", data=CLUB | {"remove_logo": "yes"})
     assert desk.get("/looks/logo").status_code == 404

@@ -7,12 +7,13 @@
  * Rule 3. A server's statement is shown only if it has the required signatures.
  */
 
-import { addServers, getJson, watchFailures } from "./api/http.js";
+import { addServers, getSite, watchFailures } from "./api/http.js";
 import { checkBrowser } from "./crypto/onion.js";
 import { errorBox, paragraph, title } from "./ui/components.js";
 import { make, verbatim } from "./ui/dom.js";
 import { LANGUAGES, currentLanguage, errorMessage, loadCatalogues, localized, setLanguage, translate } from "./ui/i18n.js";
 import { retranslateSteps, showStep } from "./ui/navigation.js";
+import { setHelp } from "./ui/notices.js";
 import { startSession } from "./ui/session.js";
 import { openMyElections, showLogin } from "./views/login.js";
 import { showVerification } from "./views/verify.js";
@@ -22,9 +23,10 @@ const element = (/** @type {string} */ id) => /** @type {HTMLElement} */ (docume
 const query = new URLSearchParams(location.search);
 
 // All that the page needs from its own server is fetched now: later, that server may be gone.
-const [site] = await Promise.all([getJson("/sealed/site"), loadCatalogues()]);
+const [site] = await Promise.all([getSite(), loadCatalogues()]);
 setLanguage(site.language);
 addServers(site.entrances);
+setHelp(site);
 let hasFailed = false;
 watchFailures(() => {
   hasFailed = true;
@@ -38,7 +40,7 @@ const letter = startSession(site.voter ?? "");
 try {
   await checkBrowser();
   const verified = query.get("verify");
-  if (verified) showVerification(verified);
+  if (verified) showVerification(verified, /^#t=([\w-]{43})$/.exec(location.hash)?.[1] ?? "");
   else await begin();
 } catch (error) {
   showStep(

@@ -12,7 +12,7 @@
  * @param {string} pattern the language's order of EEEE, d, MMMM and yyyy, with 'quoted' words
  */
 export function formatTime(at, language, pattern) {
-  // The voter's region decides between 20:00 and 8:00 PM, and knows the zone's short name.
+  // The voter's region knows the zone's short name.
   const own = new Intl.DateTimeFormat().resolvedOptions().locale;
   const locale = own.split("-")[0] === language ? own : language;
   const part = (/** @type {Intl.DateTimeFormatOptions} */ options, /** @type {string} */ type) =>
@@ -21,7 +21,7 @@ export function formatTime(at, language, pattern) {
   /** @type {Record<string, string>} */
   const types = { EEEE: "weekday", d: "day", MMMM: "month", yyyy: "year" };
   const date = pattern.replace(/'([^']*)'|EEEE|d|MMMM|yyyy/g, (field, words) => words ?? part(day, types[field]));
-  const time = new Intl.DateTimeFormat(locale, { timeStyle: "short" }).format(at);
+  const time = [at.getHours(), at.getMinutes()].map((each) => String(each).padStart(2, "0")).join(":");
   return `${date}, ${time}\u00a0${part({ timeZoneName: "short" }, "timeZoneName") ?? ""}`.trim();
 }
 

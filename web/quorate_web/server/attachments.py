@@ -3,12 +3,14 @@
 import asyncio
 from collections import OrderedDict
 from collections.abc import Iterable
+from contextlib import suppress
 from weakref import WeakValueDictionary
 
-from quorate_client import AsyncClient, QuorateError
+from quorate_client import AsyncClient, NotFound, QuorateError, reading_with
 from quorate_common.attachments import statement_text
 from quorate_common.logs import once_a_minute
 from quorate_counting.questions import Question
+from quorate_web.server.reader import held_tokens
 
 MAX_CACHED_BYTES = 32 << 20
 MAX_PARALLEL_FETCHES = 8
@@ -17,10 +19,13 @@ STATEMENTS_TIMEOUT_S = 5.0
 
 
 class AttachmentCache:
-    """The most recently used files. A file is fetched once, however many voters wait for it."""
+    """The most recently used files. A file is fetched once, however many voters wait for it.
+
+    Each is kept under its hash and the read token that it needed, which is empty if it is public.
+    """
 
     def __init__(self) -> None:
-        self._files = OrderedDict[str, bytes]()
+        self._files = OrderedDict[tuple[str, bytes], bytes]()
         self._size = 0
         self._fetching = WeakValueDictionary[str, asyncio.Lock]()
         self._slots = asyncio.Semaphore(MAX_PARALLEL_FETCHES)
@@ -28,13 +33,17 @@ class AttachmentCache:
 
     async def get(self, client: AsyncClient, digest: str) -> bytes:
         """Return a file by its hash. Raises what `get_attachment` raises."""
+        keys = [(digest, token) for token in (b"", *held_tokens())]
         async with self._fetching.setdefault(digest, asyncio.Lock()):
-            if digest not in self._files:
+            key = next((each for each in keys if each in self._files), None)
+            if key is None:
                 async with self._slots:
-                    self._files[digest] = await client.get_attachment(digest)
-                self._size += len(self._files[digest])
-            self._files.move_to_end(digest)
-            content = self._files[digest]
+                    token, content = await _fetch(client, digest)
+                key = digest, token
+                self._files[key] = content
+                self._size += len(content)
+            self._files.move_to_end(key)
+            content = self._files[key]
         while self._size > MAX_CACHED_BYTES:
             self._size -= len(self._files.popitem(last=False)[1])
         return content
@@ -55,3 +64,13 @@ class AttachmentCache:
         digests = {each.statement_file for question in questions for each in question.details}
         await asyncio.gather(*map(fetch, digests - {""}))
         return found
+
+
+async def _fetch(client: AsyncClient, digest: str) -> tuple[bytes, bytes]:
+    """Return the token that a file needs, and the file."""
+    if not (held := held_tokens()):
+        return b"", await client.get_attachment(digest)
+    for token in (b"", *held):
+        with suppress(NotFound), reading_with(token):
+            return token, await client.get_attachment(digest)
+    raise NotFound("there is no such attachment")

@@ -23,7 +23,16 @@ from pathlib import Path
 
 from pydantic import BaseModel, field_validator
 
-from quorate_client import AsyncClient, LocalError, NotDone, Profile, QuorateError, VoterKey
+from quorate_client import (
+    AsyncClient,
+    LocalError,
+    NotDone,
+    NotFound,
+    Profile,
+    QuorateError,
+    Unauthenticated,
+    VoterKey,
+)
 from quorate_client.api.elections import ElectionFeedApi
 from quorate_client.api.voting import Login, LoginApi
 from quorate_client.files.io import read_file, write_file
@@ -36,6 +45,7 @@ from quorate_proto.signing.codes import derive_lookup, normalize_name, read_code
 from quorate_proto.signing.login import login_message
 from quorate_proto.v1.roll_pb2 import GetRollHeadResponse
 from quorate_web.server.batch_window import BatchWindow
+from quorate_web.server.reader import current_reader, read_token_for
 from quorate_web.server.settings import Settings
 
 TIMEOUT_S = 20.0
@@ -46,7 +56,10 @@ FEED_RETRY_S = 10.0
 
 
 class ClusterClient(AsyncClient, LoginApi, SealedRelayApi, ElectionFeedApi):
-    """A client that can also relay logins and sealed ballots. Its profile can be replaced."""
+    """A client that can also relay logins and sealed ballots. Its profile can be replaced.
+
+    Without `reads_as_officer` it reads as the current visitor, and keeps no token: see `reader`.
+    """
 
     def __init__(self, profile: Profile, *, timeout_s: float = TIMEOUT_S) -> None:
         super().__init__(profile, timeout_s=timeout_s)
@@ -73,6 +86,21 @@ class ClusterClient(AsyncClient, LoginApi, SealedRelayApi, ElectionFeedApi):
     def attendance_version(self) -> int:
         """A number that grows whenever the feed reports a change of attendance at a meeting."""
         return self._check_ins
+
+    def _read_token(self, subject: str | bytes) -> bytes:
+        return super()._read_token(subject) if self.reads_as_officer else read_token_for(subject)
+
+    async def _learn_read_token(self, subject: str | bytes) -> bool:
+        if self.reads_as_officer:
+            return await super()._learn_read_token(subject)
+        reader = current_reader()
+        if reader is None or not reader.login:
+            return False
+        name, e = (subject, b"") if isinstance(subject, str) else ("", subject)
+        sent = reader.token(subject)
+        with suppress(NotFound, Unauthenticated, LocalError):  # the last if the nodes are too old
+            reader.add(subject, await self.get_read_token(name, e=e, by=reader.login))
+        return reader.token(subject) != sent
 
     async def follow_feed(self) -> None:
         """Keep `feed_version` current, until cancelled."""

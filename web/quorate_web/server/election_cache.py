@@ -13,6 +13,7 @@ Rule 3. It holds open elections only, and not in their last NEAR_END_S. So no vo
 Rule 4. A receipt is kept for the one redirect that follows the log's answer "counted", and only if
         no later ballot can have replaced it.
 Rule 5. It holds at most MAX_ELECTIONS and MAX_RECEIPTS. The oldest entry goes first.
+Rule 6. An election for members only is served only to visitors who hold its token.
 """
 
 import asyncio
@@ -26,6 +27,7 @@ from quorate_client.files.ballot_file import SavedBallot
 from quorate_proto.v1.ballot_pb2 import Receipt
 from quorate_proto.v1.election_pb2 import Election
 from quorate_web.server.cluster import ClusterClient
+from quorate_web.server.reader import holds, read_token_for
 
 NEAR_END_S = 5.0
 MAX_AGE_S = 60.0
@@ -52,6 +54,7 @@ class _Entry(NamedTuple):
     details: ElectionDetails
     read_at: float
     lease: _Lease
+    read_token: bytes
 
 
 class ElectionCache:
@@ -83,7 +86,8 @@ class ElectionCache:
         version, began = client.feed_version, time.monotonic()
         is_first = name not in self._reading
         done = self._reading.setdefault(name, asyncio.Event())
-        self._entries.pop(name, None)
+        if self._entry(client, name) is not None:  # a stranger evicts nothing
+            del self._entries[name]
         try:
             details = await client.get_election_details(name)
         finally:
@@ -92,7 +96,7 @@ class ElectionCache:
                 del self._reading[name]
         lasts_s = min(MAX_AGE_S, _open_s(details) - NEAR_END_S)
         if is_first and version is not None and lasts_s > 0:
-            entry = _Entry(details, began, _Lease(version, began + lasts_s))
+            entry = _Entry(details, began, _Lease(version, began + lasts_s), read_token_for(name))
             _put(self._entries, name, entry, MAX_ELECTIONS)
         return details
 
@@ -110,7 +114,9 @@ class ElectionCache:
 
     def _entry(self, client: ClusterClient, name: str) -> _Entry | None:
         entry = self._entries.get(name)
-        return entry if entry is not None and entry.lease.holds(client) else None
+        if entry is None or not entry.lease.holds(client):
+            return None
+        return entry if not entry.details.election.members_only or holds(entry.read_token) else None
 
 
 def _open_s(details: ElectionDetails) -> float:
@@ -128,6 +134,7 @@ def _terms(election: Election) -> tuple[object, ...]:
 
 
 def _put(entries: dict[K, V], key: K, value: V, limit: int) -> None:
+    entries.pop(key, None)
     entries[key] = value
     if len(entries) > limit:
         del entries[next(iter(entries))]

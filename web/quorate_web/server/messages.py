@@ -8,6 +8,13 @@ from quorate_web.server.i18n import Text, lazy
 MessageTexts = tuple[Text, ...]
 """A title, followed by paragraphs."""
 NOT_YOURS = lazy("You can't vote in this election: it is for others, or there is none of that name")
+EXCLUDED = (
+    lazy("You can't vote in this election"),
+    lazy(
+        "You cannot vote in this election, because you were not on the member list when it was "
+        "announced. If you should have been, contact the election officers."
+    ),
+)
 VOTED = (
     lazy("You have voted"),
     lazy("You can vote only once. Nobody can change your ballot, not even you."),

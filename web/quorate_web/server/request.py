@@ -3,6 +3,7 @@
 import logging
 from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import dataclass, field
+from datetime import UTC, datetime, timedelta
 from functools import lru_cache, wraps
 from typing import NamedTuple, cast
 from urllib.parse import quote, urlencode, urlsplit
@@ -22,6 +23,8 @@ from quorate_web.server.i18n.locales import negotiate_language
 from quorate_web.server.live_meetings import LiveMeetings
 from quorate_web.server.middleware.rate_limit import Rate, RateLimiter
 from quorate_web.server.middleware.security import MAX_BODY_BYTES, cors_headers
+from quorate_web.server.reader import COOKIE as READ_COOKIE
+from quorate_web.server.reader import Reader, reading_as
 from quorate_web.server.rendering import Renderer
 from quorate_web.server.session import (
     LEFT_COOKIE,
@@ -56,16 +59,17 @@ class Site:
 
 log = logging.getLogger(__name__)
 
-_SECRET_FIELDS = {"challenge", "code", "lookup", "session", "signature"}
+_SECRET_FIELDS = {"challenge", "code", "link", "lookup", "session", "signature"}
 _client_network = lru_cache(4096)(client_network)
 _YEAR_S = 31_536_000
+_READ_LINK_LIFETIME = timedelta(hours=1)
 BYTES_PER_TOKEN = 8 << 10
 """Each this many bytes of a form cost one more rate-limit token. Most ballots are shorter."""
 MAX_FIELDS = 20_000  # 100 questions with 200 choices each
 LOGIN_ERRORS = {
     "nameless": lazy(
-        "This code was not found. If you have a newer message or letter, use the code from it. "
-        "An older letter also needs your name, as it is printed there."
+        "This code was not found. It may have been replaced, or be from an earlier election. Use "
+        "your newest e-mail or letter. An older letter also needs your name, as printed there."
     ),
     "often": lazy("Too many tries. Please wait a minute, and try again; nothing is lost."),
     "refused": lazy(
@@ -92,6 +96,14 @@ _OUTDATED = lazy(
     "That page was out of date, so its form was not accepted. Somebody has logged in or out in "
     "this browser since it was opened. To continue, log in with your own code."
 )
+OTHER_CODE = lazy(
+    "The code that you used does not work here. Each election or meeting can have its own: use "
+    "the link or the code in your invitation to this one."
+)
+_OTHER_CODE_KEPT = lazy(
+    "You are logged in with a code that is not for this election. Enter the code in your "
+    "invitation to this one: your ballot is kept."
+)
 _REPEATED = lazy("For your safety a login form works only once. Enter your code again.")
 
 
@@ -105,6 +117,11 @@ class RequestContext:
         self.cookies = Cookies(self.site.settings)
         self.session = self._logged_in = self.site.read_session(request.cookies)
         self.handover = Handover(self.cookies, request.cookies)
+        self.reader = Reader(
+            self.cookies.get_personal(request.cookies, READ_COOKIE),
+            request.headers.get("authorization", ""),
+            self.session.token if self.session else b"",
+        )
         self._query = dict(request.query_params) if request.scope["query_string"] else {}
         self.chosen = self.query("language")[:5]
         chosen = self.chosen or request.cookies.get("language", "")[:5]
@@ -170,6 +187,19 @@ class RequestContext:
         if self._logged_in is None or self._logged_in.voter != session.voter:
             self.handover.record(response, session.voter)
             response.delete_cookie(LEFT_COOKIE, httponly=True, samesite="strict")
+            if self.cookies.full_name(READ_COOKIE) in self.request.cookies:
+                self.cookies.delete(response, READ_COOKIE)
+
+    def read_as(self, session: Session) -> None:
+        """Read with a login that this request has made, and with nothing of the one before."""
+        self.reader.forget()
+        self.reader.login = session.token
+
+    def store_read_tokens(self, response: Response) -> None:
+        """Set the cookie of read tokens, if it lacks one. It ends with the login."""
+        if self.reader.is_changed:
+            until = self.session.ends if self.session else datetime.now(UTC) + _READ_LINK_LIFETIME
+            self.cookies.set_json(response, READ_COOKIE, self.reader.cookie, until=until)
 
     def is_form_of(self, session: Session) -> bool:
         """Return whether the form may be used under this login."""
@@ -245,8 +275,19 @@ class RequestContext:
             name=form_value(self.filled, "name"),
             next=self.query("next") or form_value(self.filled, "next"),
             is_form=bool(self.filled),
+            result=self.query("result") or form_value(self.filled, "result"),
             path=self._path if self.filled else "/",
         )
+
+    def ask_for_own_code(self, *, election: str = "", meeting: str = "") -> Response:
+        """Answer a voter whose code is not for this election or meeting, if it exists at all."""
+        if "election" in self.filled:
+            return self.show_login(403, error=_OTHER_CODE_KEPT)
+        return redirect("/", next=election, meeting=meeting, own="1")
+
+    def show_not_found(self) -> Response:
+        """Answer for an election that does not exist or is for members only, alike."""
+        return self.render("not_found.html", 404, name=self.query("name"))
 
     def require_login(self) -> Response:
         """Ask a voter without a valid session to log in."""
@@ -284,16 +325,19 @@ def page(function: Page) -> Endpoint:
         if not allowed:
             return rate_limited(ctx)
         try:
-            return await function(ctx)
+            with reading_as(ctx.reader):
+                response = await function(ctx)
         except Unauthenticated:
             return ctx.require_login()
         except NotFound:
-            return ctx.show_message(lazy("There is no such election"), status=404)
+            return ctx.show_not_found()
         except InvalidRequest:
             raise HTTPException(400) from None
         except QuorateError as error:
             log.warning("a request to the cluster failed: %s", error)
             return service_unavailable(ctx)
+        ctx.store_read_tokens(response)
+        return response
 
     return endpoint
 

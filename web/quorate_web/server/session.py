@@ -46,11 +46,16 @@ class Session:
     ends: datetime
     shown_as: str = ""
     """The display name, if it differs from the login id. It serves only to greet the voter."""
+    electorate: bytes = b""
+    """Set if the code was for one election or meeting. It only words refusals: the nodes decide."""
 
     @classmethod
-    def of(cls, voter: str, login: Login, display_name: str = "") -> "Session":
+    def of(
+        cls, voter: str, login: Login, display_name: str = "", electorate: bytes = b""
+    ) -> "Session":
         """Return the session for a new login."""
-        return cls(voter, login.token, login.ends, "" if display_name == voter else display_name)
+        shown_as = "" if display_name == voter else display_name
+        return cls(voter, login.token, login.ends, shown_as, electorate)
 
     @property
     def display_name(self) -> str:
@@ -121,12 +126,12 @@ class Cookies:
 def decode_session(value: object) -> Session | None:
     """Return the session in a cookie, or None if it is malformed or expired."""
     match value:
-        case [str() as voter, str() as token, int() as ends]:
-            return decode_session([voter, token, ends, ""])
-        case [str() as voter, str() as token, int() as ends, str() as shown_as]:
+        case [_, _, _] | [_, _, _, _]:
+            return decode_session([*value, ""])
+        case [str() as voter, str() as token, int() as ends, str() as shown_as, str() as scope]:
             try:
                 end = datetime.fromtimestamp(ends, UTC)
-                session = Session(voter, from_base64(token), end, shown_as)
+                session = Session(voter, from_base64(token), end, shown_as, from_base64(scope))
             except (ValueError, OverflowError, OSError):
                 return None
             return session if session.ends > datetime.now(UTC) else None
@@ -137,6 +142,8 @@ def decode_session(value: object) -> Session | None:
 def written(session: Session) -> list[object]:
     """Return a session as the cookie value that `decode_session` reads."""
     value = [session.voter, to_base64(session.token), int(session.ends.timestamp())]
+    if session.electorate:
+        return [*value, session.shown_as, to_base64(session.electorate)]
     return [*value, session.shown_as] if session.shown_as else value
 
 

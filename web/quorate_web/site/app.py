@@ -34,6 +34,7 @@ _ROUTES = [
     Route("/challenge", login.challenge, methods=["POST"]),
     Route("/login", login.log_in, methods=["POST"]),
     Route("/welcome", login.welcome),
+    Route("/read", login.read_link, methods=["POST"]),
     Route("/logout", login.log_out, methods=["POST"]),
     Route("/elections", elections.my_elections),
     Route("/ballot", ballot.ballot, methods=["GET", "POST"]),
@@ -68,6 +69,7 @@ def make_app(
     certificate_names: Callable[[], Collection[str]] = tuple,
 ) -> Starlette:
     """Return the application. `certificate_names` returns the host names of its certificate."""
+    client.reads_as_officer = False
     site_urls = settings.urls
     plain = settings.certificate is None and not settings.behind_proxy
     app = Starlette(

@@ -1,5 +1,5 @@
-// Keeps the time left on a ballot true, and withdraws "Cast my ballot" at the end. The cluster's clock
-// counts, and officers can move the end, so the server is asked again now and then.
+// Keeps the time left and the officers' notices on a ballot true, and withdraws "Cast my ballot" at
+// the end. The cluster's clock counts, and officers can move the end, so the server is asked now and then.
 import { showLocalTimes } from "/booth/times.js";
 import { canFetch, request, servers } from "/looks/servers.js";
 
@@ -9,15 +9,17 @@ const texts = notice.dataset;
 let endsAt = Date.now() + Number(texts.leftMs);
 let askedAt = Date.now();
 let said = null;
+const headers = texts.readToken ? { Authorization: `Bearer ${texts.readToken}` } : {};
 
 async function ask() {
   askedAt = Date.now();
   for (const server of canFetch ? servers : []) {
-    const answer = await request(server, `/time-left?${new URLSearchParams({ name: texts.election })}`);
+    const answer = await request(server, `/time-left?${new URLSearchParams({ name: texts.election })}`, { headers });
     const given = answer?.ok && (await answer.json().catch(() => null));
     if (!given) continue;
     endsAt = given.left_ms > 0 ? Date.now() + given.left_ms : 0;
     showEnd(given);
+    showNotices(given.notices ?? []);
     return show();
   }
 }
@@ -29,6 +31,16 @@ function showEnd({ left_ms, ends, open_until }) {
   if (ends && time) time.dateTime = ends;
   else if (open_until) sentence.textContent = open_until; // from a server of an earlier release
   showLocalTimes();
+}
+
+/** Add the notices that the page lacks. None is ever withdrawn. */
+function showNotices(all) {
+  const box = document.querySelector("#notices section");
+  const added = box ? all.slice(box.querySelectorAll("p").length) : [];
+  if (!added.length) return;
+  box.append(...added.map((textContent) => Object.assign(document.createElement("p"), { dir: "auto", textContent })));
+  box.hidden = false;
+  box.scrollIntoView({ block: "nearest" });
 }
 
 function show() {

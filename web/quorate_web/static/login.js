@@ -74,7 +74,7 @@ async function sign(server, typed, code) {
 /** Open the page that the voter came for. A ballot that was filled in before goes along. */
 function goOn() {
   if (field("election")) return submit(location.origin, "/review", {});
-  const target = field("meeting") ? "meeting" : "next";
+  const target = ["meeting", "result"].find(field) ?? "next";
   location.replace(`/welcome?${new URLSearchParams({ [target]: field(target)?.value ?? "" })}${fingerprint()}`);
 }
 

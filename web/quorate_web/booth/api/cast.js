@@ -6,6 +6,7 @@
  */
 
 import { toBase64 } from "../formats/bytes.js";
+import { readTokenOf } from "../voter/read_token.js";
 import { postForm, serverOrigins } from "./http.js";
 
 /** @typedef {import("../voter/quorum.js").Quorum} Quorum */
@@ -39,12 +40,13 @@ export async function sendBallot(quorum) {
  */
 async function relay(quorum, server) {
   const { definition, number, key, cast, signature } = quorum.ballot;
-  const { answers } = await postForm(server, "/sealed/cast", {
+  const fields = {
     election: toBase64(definition.e),
     number: String(number),
     key: toBase64(key),
     ballot: toBase64(cast),
     signature: toBase64(signature),
-  });
+  };
+  const { answers } = await postForm(server, "/sealed/cast", fields, readTokenOf(fields.election));
   for (const { node, ...answer } of answers) await quorum.add(node, answer);
 }

@@ -5,6 +5,7 @@ import { missingSignatures } from "../formats/announcement.js";
 import { equal, fromBase64, toBase64 } from "../formats/bytes.js";
 import { classOf, readDefinition } from "../formats/definition.js";
 import { ballotWeights } from "../formats/meeting.js";
+import { readTokenOf, useReadToken } from "../voter/read_token.js";
 import { VoterError } from "../voter/voter_error.js";
 import { getJson } from "./http.js";
 
@@ -17,7 +18,7 @@ import { getJson } from "./http.js";
  *
  * @typedef {{annulled_because: string, complaints_until: number, ends: number, may_open: number,
  *   opens: number, record: string, stage: string, time?: number, waits_for: string,
- *   withdrawn?: Record<string, number[]>}} Status
+ *   notices?: string[], withdrawn?: Record<string, number[]>}} Status
  */
 
 /** The names of the elections that were fetched, by their hash. @type {Map<string, string>} */
@@ -29,17 +30,14 @@ const names = new Map();
  * @param {Voter} voter
  * @param {string} name of one that the voter has chosen before; "" for none
  */
-export function electionsOf({ elections, letter: { printed } }, name) {
-  if (!printed) {
-    const named = elections.filter((each) => each.name === name);
-    if (!elections.length) throw new VoterError("elections-none");
-    return named.length ? named : elections;
-  }
-  const found = elections.filter((each) =>
-    equal(fromBase64(each.e).subarray(0, printed.length), printed),
-  );
-  if (!found.length) throw new VoterError("election-other");
-  return found;
+export function electionsOf({ elections, electorate, letter: { printed } }, name) {
+  const wanted = elections.filter((each) => (printed ? equal(fromBase64(each.e).subarray(0, printed.length), printed) : each.name === name));
+  if (!wanted.length && electorate && (printed || name || !elections.length)) throw new VoterError("code-other");
+  if (!wanted.length && printed) throw new VoterError("election-other");
+  if (!elections.length) throw new VoterError("elections-none");
+  const usable = (wanted.length ? wanted : elections).filter((each) => !each.needs_other_code);
+  if (!usable.length) throw new VoterError("code-other");
+  return usable;
 }
 
 /**
@@ -50,12 +48,13 @@ export function electionsOf({ elections, letter: { printed } }, name) {
  * @returns {Promise<Definition>}
  */
 export async function fetchElection(e, voter) {
-  const definition = await fetchDefinition(e);
   const listed = voter.elections.find((each) => each.e === e);
-  if (listed?.excluded) throw new VoterError("election-excluded");
+  const definition = await fetchDefinition(e, listed?.read_token);
+  if (listed?.excluded || (definition.codes && !listed?.entry)) throw new VoterError("election-excluded");
   const isOwn = definition.meeting
     ? ballotWeights(definition.meeting).has(voter.number)
-    : definition.groups.includes(voter.group) && definition.classes.some((of) => of.weight === classOf(definition, voter.weight));
+    : (definition.codes || definition.groups.includes(voter.group)) &&
+      definition.classes.some((of) => of.weight === classOf(definition, voter.weight));
   if (!isOwn) throw new VoterError("election-not-yours");
   names.set(e, listed?.name ?? "");
   return definition;
@@ -65,14 +64,16 @@ export async function fetchElection(e, voter) {
  * Return the definition with a hash, if it has all signatures. Throws CodedError and VoterError.
  *
  * @param {string} e base64url
+ * @param {string} [readToken] base64url, if it is for members only. Later requests for it carry that too.
  * @returns {Promise<Definition>}
  */
-export async function fetchDefinition(e) {
-  const response = await getJson("/sealed/election", { e });
+export async function fetchDefinition(e, readToken = readTokenOf(e)) {
+  const response = await getJson("/sealed/election", { e }, readToken);
   const definition = await readDefinition(fromBase64(response.definition));
   if (toBase64(definition.e) !== e) throw new VoterError("election-other");
   const missing = await missingSignatures(definition, fromBase64(response.announcement));
   if (missing.length) throw new VoterError("election-unsigned", { missing: missing.join(", ") });
+  await useReadToken(definition, readToken);
   return definition;
 }
 
@@ -92,5 +93,8 @@ export const fetchStatus = ({ e }) => getJson("/sealed/now", { e: toBase64(e) })
  */
 export function resultAddress({ e }) {
   const name = names.get(toBase64(e));
-  return name ? `/result?${new URLSearchParams({ name })}` : `/booth/?verify=${toBase64(e)}`;
+  return readLink(name ? `/result?${new URLSearchParams({ name })}` : `/booth/?verify=${toBase64(e)}`);
 }
+
+/** Return an address of the latest election, with its read token if it has one. @param {string} address */
+export const readLink = (address) => (readTokenOf() ? `${address}#t=${readTokenOf()}` : address);

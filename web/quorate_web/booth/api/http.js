@@ -4,7 +4,11 @@
  * depends on a cookie, so any server can take over at any step.
  *
  * No response is trusted here. The callers verify its signatures.
+ *
+ * Requests about an election carry its read token and no cookie, so they do not tell who asks.
  */
+
+import { readTokenOf } from "../voter/read_token.js";
 
 const TIMEOUT_MS = 30_000; // a web server gives up on the nodes after 20 seconds
 const DOWNLOAD_TIMEOUT_MS = 600_000;
@@ -69,8 +73,14 @@ export async function withFailover(task) {
  * @param {string} path
  * @param {Record<string, string>} query
  */
-export const getJson = (path, query = {}) =>
-  withFailover((server) => request(server, `${path}?${new URLSearchParams(query)}`, {}, readJson));
+export const getJson = (path, query, token = readTokenOf(query.e)) =>
+  withFailover((server) => request(server, `${path}?${new URLSearchParams(query)}`, anonymous(token), readJson));
+
+/** Return the site's settings, and who is logged in to its plain pages. Throws Unavailable. */
+export const getSite = () => request(location.origin, "/sealed/site?", {}, readJson);
+
+/** @param {string} token @returns {RequestInit} */
+const anonymous = (token) => ({ credentials: "omit", headers: token ? { Authorization: `Bearer ${token}` } : {} });
 
 /**
  * Return a file. Throws Unavailable.
@@ -82,7 +92,7 @@ export const getJson = (path, query = {}) =>
 export const download = (path, query, isRight = async () => true) =>
   withFailover(async (server) => {
     const address = `${path}?${new URLSearchParams(query)}`;
-    const bytes = await request(server, address, {}, readBytes, DOWNLOAD_TIMEOUT_MS);
+    const bytes = await request(server, address, anonymous(readTokenOf(query.e)), readBytes, DOWNLOAD_TIMEOUT_MS);
     if (await isRight(bytes)) return bytes;
     throw new Unavailable(0);
   });
@@ -94,8 +104,8 @@ export const download = (path, query, isRight = async () => true) =>
  * @param {string} path
  * @param {Record<string, string>} fields
  */
-export const postForm = (server, path, fields) =>
-  request(server, path, { method: "POST", body: new URLSearchParams(fields) }, readJson);
+export const postForm = (server, path, fields, token = "") =>
+  request(server, path, { ...anonymous(token), method: "POST", body: new URLSearchParams(fields) }, readJson);
 
 /** Log in to this server's plain pages. Throws Unavailable. @param {Record<string, string>} fields */
 export const startPlainLogin = (fields) =>

@@ -1,6 +1,6 @@
 // @ts-check
 /**
- * The voter's letter, keys and entry on the roll.
+ * The voter's letter, keys and entry on the roll or in an electorate.
  *
  * The two keys are derived from the code here. Only signatures leave this page.
  */
@@ -15,19 +15,26 @@ import { VoterError } from "../voter/voter_error.js";
 import { postForm, startPlainLogin, withFailover } from "./http.js";
 
 /**
- * `printed`: the first 20 bytes of E, or null. `number`: the voter's number on the roll, or 0. Both
+ * `printed`: the first 20 bytes of E, or null. `number`: the voter's number in that election, or 0. Both
  * are checked if given, and otherwise shown for comparison.
  *
  * @typedef {{name: string, code: string, number: number, printed: Uint8Array | null}} Letter
  */
 
 /**
- * `elections`: the sealed ones of the voter's group. `orderSeed` shuffles their ballots. It
- * comes from the code, so it is the same on every device and no server knows it.
+ * A sealed election in a voter's list. One with an electorate has their `entry` in it, if this code has one.
+ *
+ * @typedef {{e: string, excluded?: boolean, name: string, title: string, voted: boolean, read_token?: string,
+ *   needs_other_code?: boolean, entry?: {key: string, number: number, weight: number} | null}} Listed
+ */
+
+/**
+ * `electorate`: set if the code is for one election. `elections`: the sealed ones of the voter.
+ * `orderSeed` shuffles their ballots. It comes from the code, so it is the same on every device and no server knows it.
  *
  * @typedef {{keys: Awaited<ReturnType<typeof deriveVoterKeys>>, letter: Omit<Letter, "code">, number: number,
  *   code: string, weight: number, group: string, orderSeed: string, displayName: string,
- *   elections: {e: string, excluded?: boolean, name: string, title: string, voted: boolean}[]}} Voter
+ *   electorate: string, elections: Listed[]}} Voter
  */
 
 /**
@@ -60,18 +67,31 @@ export function readNumber(typed) {
 }
 
 /**
- * Log the voter in and fetch their entry on the roll. Throws VoterError and Unavailable.
+ * Log the voter in and fetch their entry. Throws VoterError and Unavailable.
  *
  * @param {Letter} letter
  * @returns {Promise<Voter>}
  */
 export async function logIn({ code, ...letter }) {
-  const { keys, name, displayName, entry } = await withFailover((server) => authenticate(server, letter.name, code));
+  const { keys, name, displayName, electorate, entry } = await withFailover((server) => authenticate(server, letter.name, code));
   const { elections, group, key, number, weight } = entry;
   if (!key || !equal(fromBase64(key), keys.ballot.publicKey)) throw new VoterError("key-other");
-  if (letter.number && letter.number !== number) throw new VoterError("number-other", { number });
   const orderSeed = toHex(await digest(concat(tag("ballot-order"), utf8(code))));
-  return { code, keys, letter: { ...letter, name }, displayName, elections, group, number, orderSeed, weight };
+  return { code, keys, letter: { ...letter, name }, displayName, elections, electorate, group, number, orderSeed, weight };
+}
+
+/**
+ * Return the voter with their number and weight in one election. Throws VoterError.
+ *
+ * @param {Voter} voter
+ * @param {Listed} election
+ * @returns {Voter}
+ */
+export function voterIn(voter, { entry }) {
+  const { number, weight } = entry ?? voter;
+  if (entry && !equal(fromBase64(entry.key), voter.keys.ballot.publicKey)) throw new VoterError("key-other");
+  if (voter.letter.number && voter.letter.number !== number) throw new VoterError("number-other", { number });
+  return { ...voter, number, weight };
 }
 
 /**
@@ -88,8 +108,9 @@ async function authenticate(server, typed, code) {
     const name = given.name ?? spelling;
     if (!name) throw new VoterError("name-missing");
     const keys = await deriveVoterKeys(code, fromBase64(given.cluster), name);
-    const { entry } = await postForm(server, "/sealed/login", await signChallenge(given, name, keys));
-    if (entry) return { keys, name, displayName: given.display_name ?? name, entry };
+    const { electorate = "" } = given;
+    const { entry } = await postForm(server, "/sealed/login", { ...(await signChallenge(given, name, keys)), electorate });
+    if (entry) return { keys, name, displayName: given.display_name ?? name, electorate, entry };
     if (given.name) break;
   }
   throw new VoterError("login-refused");
@@ -100,10 +121,10 @@ async function authenticate(server, typed, code) {
  *
  * @param {Voter} voter
  */
-export async function logInToPlainPages({ code, displayName, keys, letter: { name } }) {
+export async function logInToPlainPages({ code, displayName, electorate, keys, letter: { name } }) {
   const given = await postForm(location.origin, "/sealed/challenge", { name });
   const storageKey = newStorageKey();
-  await startPlainLogin({ ...(await signChallenge(given, name, keys)), display_name: displayName, storage_key: storageKey });
+  await startPlainLogin({ ...(await signChallenge(given, name, keys)), display_name: displayName, electorate, storage_key: storageKey });
   await rememberCode(storageKey, name, code);
 }
 

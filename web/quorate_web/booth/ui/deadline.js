@@ -2,12 +2,13 @@
 /**
  * The time that is left to vote, by the cluster's clock: the voter's own may be wrong.
  *
- * Officers can extend or annul an election, so the page keeps asking while it shows a deadline.
+ * Officers can extend or annul an election, or put a notice on its ballot. So the page keeps asking
+ * while it shows a deadline.
  */
 
 import { fetchStatus } from "../api/election.js";
 import { make } from "./dom.js";
-import { localized } from "./i18n.js";
+import { _, live, localized } from "./i18n.js";
 
 const MINUTE_MS = 60_000;
 const WARNING_MINUTES = 15;
@@ -20,6 +21,7 @@ export class Deadline {
   #now;
   #receivedAt = Date.now();
   #askedAt = Date.now();
+  #timer = 0;
   /** @type {{notice: HTMLElement, update: () => void}[]} */
   #shown = [];
 
@@ -64,9 +66,24 @@ export class Deadline {
       notice.replaceChildren(...sentences.flatMap(([key, values]) => [localized(key, values), " "]));
     };
     update();
-    if (!this.#shown.length) setInterval(() => this.#tick(), TICK_MS);
+    if (!this.#timer) this.#timer = setInterval(() => this.#tick(), TICK_MS);
     this.#shown.push({ notice, update });
     return notice;
+  }
+
+  /** Return the officers' notices, which keep themselves complete. Only the record proves them. */
+  officersNotices() {
+    const box = make("section", { class: "announcement" }, make("h2", {}, live(() => _("Notice from the election officers"))));
+    const update = () => {
+      const all = this.#now.notices ?? [];
+      const added = all.slice(box.childElementCount - 1);
+      box.append(...added.map((text) => make("p", { dir: "auto" }, text)));
+      box.hidden = box.childElementCount === 1;
+      if (added.length && box.isConnected) box.scrollIntoView({ block: "nearest" });
+    };
+    update();
+    this.#shown.push({ notice: box, update });
+    return make("div", { "aria-live": "polite" }, box);
   }
 
   /** @returns {[string, import("./i18n.js").Values][]} */

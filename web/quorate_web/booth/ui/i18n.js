@@ -73,6 +73,14 @@ export const withName = (words, name) =>
     span.replaceChildren(before, verbatim("bdi", name()), after);
   });
 
+/**
+ * Return the key of a text for one election: `KEY.officer`, if there is that and an officer holds the key.
+ *
+ * @param {{key_holder?: string}} definition
+ * @param {string} key
+ */
+export const keyFor = ({ key_holder }, key) => (key_holder && `${key}.officer` in catalogues.en ? `${key}.officer` : key);
+
 /** @param {string} key @param {Values} values */
 function template(key, values) {
   const words = catalogues[language];

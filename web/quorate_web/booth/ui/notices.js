@@ -1,10 +1,10 @@
 // @ts-check
-/** The notices above a ballot: its fingerprint, its weight, and who could read the vote. */
+/** The notices around a ballot: its weight, who could read the vote, what to compare, and help. */
 
 import { needsWeights } from "../formats/questions.js";
-import { paragraph } from "./components.js";
-import { grouped, make } from "./dom.js";
-import { localized } from "./i18n.js";
+import { fold, paragraph } from "./components.js";
+import { grouped, make, verbatim } from "./dom.js";
+import { _, currentLanguage, live, localized, onLanguageChange } from "./i18n.js";
 
 /** @typedef {import("../formats/definition.js").Definition} Definition */
 /** @typedef {import("../api/login.js").Voter} Voter */
@@ -14,20 +14,28 @@ export const fingerprintOf = ({ printed }) =>
   make("p", {}, make("strong", {}, localized("e.label"), ": "), grouped(printed));
 
 /**
- * Ask the voter to compare the values that no link has brought; null if a link brought both.
+ * Return what careful voters compare with their letter, folded.
  *
  * @param {Definition} definition
  * @param {Voter} voter
  */
-export function comparisonNotice(definition, { letter, number }) {
-  if (letter.printed && letter.number) return null;
-  return make(
-    "div",
-    { class: "note" },
-    paragraph("compare.how"),
-    !letter.printed && fingerprintOf(definition),
-    !letter.number && make("p", {}, make("strong", {}, localized("number.label"), ": "), String(number)),
-  );
+export function comparison(definition, { number }) {
+  const own = make("p", {}, make("strong", {}, localized("number.label"), ": "), String(number));
+  return Object.assign(fold("careful", paragraph("compare.how"), fingerprintOf(definition), own), { className: "aside" });
+}
+
+let help = { contact: "", portal: "" };
+
+/** @param {{contact?: string, portal?: string}} site where voters get their link again */
+export const setHelp = ({ contact = "", portal = "" }) => void (help = { contact, portal });
+
+/** Return the way to a new link, for a voter without a working code. */
+export function newLink() {
+  const link = make("a", {}, live(() => _("Send my link again")));
+  const way = help.portal
+    ? [onLanguageChange(link, (each) => (each.href = `${help.portal}/?lang=${currentLanguage()}`))]
+    : [live(() => _("Ask the election officers to send it again.")), " ", verbatim("span", help.contact)];
+  return make("p", { class: "new-link" }, live(() => _("No link or code that works?")), " ", way);
 }
 
 /**
@@ -52,7 +60,7 @@ export function secrecyNotice(definition) {
       isAlone ? item(key_holder ? "about.officer" : "about.trustee", { names }) : item("about.trustees", { names, readers }),
       item("about.server"),
       small === "withhold" && min_cast > 1 && item(classes.length > 1 ? "about.withheld" : "about.withheld-all", { least: min_cast }),
-      !wait_board && !wait_last && item("about.at-once"),
+      !key_holder && !wait_board && !wait_last && item("about.at-once"),
     ),
   );
 }

@@ -32,14 +32,14 @@ let plainVoter = "";
  */
 export function startSession(loggedIn) {
   const letter = letterInAddress();
-  if (location.hash) history.replaceState(null, "", location.pathname + location.search);
+  if (location.hash && !isReadLink()) history.replaceState(null, "", location.pathname + location.search);
   if (Object.keys(letter).length || !isReload()) forgetInTab();
   plainVoter = loggedIn;
   owner = { name: letter.name ?? (letter.code ? "" : loggedIn) };
   if (letter.name) logOutOthers(letter.name);
 
   addEventListener("hashchange", () => {
-    if (Object.keys(letterInAddress()).length) restart();
+    if (Object.keys(letterInAddress()).length || isReadLink()) restart();
   });
   addEventListener("pagehide", closeSteps);
   addEventListener("pageshow", (event) => event.persisted && restart());
@@ -98,6 +98,9 @@ function isReload() {
   const [arrival] = /** @type {PerformanceNavigationTiming[]} */ (performance.getEntriesByType("navigation"));
   return arrival?.type === "reload" || ("wasDiscarded" in document && document.wasDiscarded);
 }
+
+/** Return whether the address has only a read token, which is not personal and may stay. */
+const isReadLink = () => /^#t=[\w-]*$/.test(location.hash);
 
 function restart() {
   forgetInTab();

@@ -6,12 +6,12 @@ import { readVote } from "../form/answers.js";
 import { withdrawnFrom } from "../form/offer.js";
 import { questionFieldset } from "../form/question.js";
 import { ballotWeight } from "../formats/definition.js";
-import { hint, paragraph, stepIndicator } from "../ui/components.js";
+import { hint, stepIndicator } from "../ui/components.js";
 import { make, verbatim } from "../ui/dom.js";
 import { localized } from "../ui/i18n.js";
 import { prose } from "../ui/markdown.js";
 import { showStep, warnOnLeave } from "../ui/navigation.js";
-import { comparisonNotice, fingerprintOf, rareWeightNotice, secrecyNotice, weightNotice } from "../ui/notices.js";
+import { comparison, rareWeightNotice, secrecyNotice, weightNotice } from "../ui/notices.js";
 import { backupOptions } from "./restore.js";
 import { showReview } from "./review.js";
 
@@ -62,13 +62,14 @@ export function showBallot(visit, orders) {
     verbatim("h1", definition.title),
     deadline.notice(form),
     definition.close_by_hand && hint("about.early"),
-    comparisonNotice(definition, voter),
+    deadline.officersNotices(),
     weightNotice(definition, ballotWeight(definition, voter)),
     rareWeightNotice(definition),
     secrecyNotice(definition),
+    definition.officers_see_voters && hint("about.who-voted"),
     definition.description && prose(definition.description),
     form,
-    voter.letter.printed && make("div", { class: "aside" }, fingerprintOf(definition), paragraph("fingerprint.compare")),
+    comparison(definition, voter),
     backupOptions("fill.begun", visit),
   );
 }

@@ -6,6 +6,7 @@ import { Unavailable } from "../api/http.js";
 import { button, buttonRow, paragraph, title } from "../ui/components.js";
 import { saveBallot } from "../ui/downloads.js";
 import { showFinalStep, warnOnLeave } from "../ui/navigation.js";
+import { newLink } from "../ui/notices.js";
 import { OUTCOMES, Quorum } from "../voter/quorum.js";
 import { showDeleted } from "./deleted.js";
 import { showStatus } from "./status.js";
@@ -68,7 +69,7 @@ function showOutcome({ ballot, result, doubt }, failure, store) {
   } else if (result) {
     const [heading, ...keys] = REFUSALS[result.outcome] ?? ["cast.refused", "cast.not-counted"];
     const paragraphs = keys.map((key) => paragraph(key, { reason: result.annulledBecause }));
-    showFinalStep(title(heading), paragraphs, result.outcome !== OUTCOMES.ALREADY_CAST && buttons);
+    showFinalStep(title(heading), paragraphs, heading === "cast.replaced" && newLink(), result.outcome !== OUTCOMES.ALREADY_CAST && buttons);
   } else {
     const isRateLimited = failure instanceof Unavailable && failure.status === 429;
     showFinalStep(

@@ -1,6 +1,7 @@
 // @ts-check
 /** The page of an election whose ballots the servers have deleted. */
 
+import { readLink } from "../api/election.js";
 import { buttonRow, paragraph, title } from "../ui/components.js";
 import { make, verbatim } from "../ui/dom.js";
 import { localized } from "../ui/i18n.js";
@@ -13,6 +14,6 @@ export function showDeleted(name) {
     name && verbatim("p", name, { class: "lead" }),
     paragraph("deleted.why"),
     paragraph("deleted.record"),
-    name && buttonRow(make("a", { class: "button", href: `/result?${new URLSearchParams({ name })}` }, localized("watch.result"))),
+    name && buttonRow(make("a", { class: "button", href: readLink(`/result?${new URLSearchParams({ name })}`) }, localized("watch.result"))),
   );
 }

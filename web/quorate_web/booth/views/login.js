@@ -2,14 +2,14 @@
 /** Logging in, and finding the step at which the voter continues. */
 
 import { electionsOf, fetchElection, fetchStatus } from "../api/election.js";
-import { logIn, logInToPlainPages, readLetter } from "../api/login.js";
+import { logIn, logInToPlainPages, readLetter, voterIn } from "../api/login.js";
 import { ordersOf } from "../form/offer.js";
 import { button, field, fold, hint, paragraph, runBusy, title } from "../ui/components.js";
 import { Deadline } from "../ui/deadline.js";
 import { make, verbatim } from "../ui/dom.js";
 import { _, live, localized } from "../ui/i18n.js";
 import { showStep } from "../ui/navigation.js";
-import { fingerprintOf } from "../ui/notices.js";
+import { comparison, newLink } from "../ui/notices.js";
 import { identify } from "../ui/session.js";
 import { openBallotStore } from "../voter/ballot_store.js";
 import { rememberInTab } from "../voter/remembered_code.js";
@@ -75,6 +75,7 @@ export function showLogin({ name = "", code = "", number = "", e = "" }, chosen,
     title("enter.title"),
     isPersonal && !code && paragraph("enter.link-incomplete"),
     form,
+    newLink(),
     make("p", {}, button("file.open", () => askForFile({ number }), "plain")),
   ];
   if (!code || !(isPersonal || isRemembered)) {
@@ -107,7 +108,7 @@ async function begin(typed, chosen) {
   const elections = electionsOf(voter, chosen);
   const show = elections.length === 1 ? await prepare(elections[0], voter) : () => showElections(elections, voter);
   loggedIn = voter;
-  identify({ name: voter.letter.name, displayName: voter.displayName, number: voter.number });
+  identify({ name: voter.letter.name, displayName: voter.displayName, number: elections[0].entry?.number ?? voter.number });
   await rememberInTab({ ...typed, name: voter.letter.name });
   await show();
 }
@@ -128,22 +129,26 @@ function showElections(elections, voter) {
  * Fetch an election, and return the function that shows the voter's next step in it.
  *
  * @param {Voter["elections"][number]} election
- * @param {Voter} voter
+ * @param {Voter} member
  * @returns {Promise<() => unknown>}
  */
-async function prepare({ e, voted }, voter) {
+async function prepare(election, member) {
+  const { e, voted } = election;
+  const voter = voterIn(member, election);
   const definition = await fetchElection(e, voter);
   const status = await fetchStatus(definition);
   if (status.stage === "DELETED") return () => showDeleted(definition.title);
-  if (status.stage === "ANNOUNCED" || status.stage === "READY") return () => showNotOpen(definition, status);
+  if (status.stage === "ANNOUNCED" || status.stage === "READY") return () => showNotOpen(definition, voter, status);
 
   const deadline = new Deadline(definition, status);
   const store = await openBallotStore(voter.code, definition);
   const visit = { definition, voter, deadline, store };
   const { number } = voter;
   const ballot = await store.load();
+  const isSpent = deadline.isOver && Boolean(voter.electorate);
+  const others = isSpent && make("div", { class: "aside" }, paragraph("code-spent"), newLink());
   if (ballot && (deadline.isOver || ballot.signers.length >= definition.majority)) {
-    return () => showStatus({ definition, ballot, number, store });
+    return () => showStatus({ definition, ballot, number, store }, { extras: [others] });
   }
   if (ballot) {
     return () => {
@@ -161,19 +166,20 @@ async function prepare({ e, voted }, voter) {
     !deadline.isOver && [paragraph("voted.anyway-why"), button("voted.anyway", () => showBallot(visit, orders), "plain")],
   );
   const subject = { definition, ballot: null, number, hasVoted: voted, key: voter.keys.ballot.publicKey };
-  return () => showStatus(subject, { extras: [backupOptions("voted.backup", visit), voted && dispute] });
+  return () => showStatus(subject, { extras: [backupOptions("voted.backup", visit), voted && dispute, others] });
 }
 
 /**
  * @param {Definition} definition
+ * @param {Voter} voter
  * @param {import("../api/election.js").Status} status
  */
-function showNotOpen(definition, { opens }) {
+function showNotOpen(definition, voter, { opens }) {
   showStep(
     title("wait.title"),
     verbatim("p", definition.title, { class: "lead" }),
     opens ? paragraph("wait.opens", { when: new Date(opens) }) : paragraph("wait.signatures"),
     paragraph("wait.known"),
-    fingerprintOf(definition),
+    comparison(definition, voter),
   );
 }

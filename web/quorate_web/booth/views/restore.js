@@ -4,6 +4,7 @@
 import { fetchStatus } from "../api/election.js";
 import { readNumber } from "../api/login.js";
 import { voteSummary } from "../form/summary.js";
+import { toBase64 } from "../formats/bytes.js";
 import { button, buttonRow, field, fold, paragraph, runBusy, title } from "../ui/components.js";
 import { Deadline } from "../ui/deadline.js";
 import { make, verbatim } from "../ui/dom.js";
@@ -11,6 +12,7 @@ import { localized } from "../ui/i18n.js";
 import { showStep, warnOnLeave } from "../ui/navigation.js";
 import { identify } from "../ui/session.js";
 import { ballotFromBackupCode, readBallotFile } from "../voter/ballot_file.js";
+import { useReadToken } from "../voter/read_token.js";
 import { VoterError } from "../voter/voter_error.js";
 import { castBallot } from "./cast.js";
 import { showStatus } from "./status.js";
@@ -46,6 +48,7 @@ export function askForFile({ number: knownNumber, isLoggedIn }) {
     const ballot = await readBallotFile(new Uint8Array(await file.arrayBuffer()));
     // People who share a computer share its downloads: show nothing of another voter's file.
     if (ballot.number !== number) throw new VoterError("file-other-voter");
+    if (ballot.read_token) await useReadToken(ballot.definition, toBase64(ballot.read_token));
     const deadline = new Deadline(ballot.definition, await fetchStatus(ballot.definition));
     if (!isLoggedIn) identify({ number });
     continueWith(ballot, deadline);

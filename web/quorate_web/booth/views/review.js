@@ -32,6 +32,7 @@ export function showReview(visit, vote) {
     title("review.title"),
     verbatim("p", definition.title, { class: "lead" }),
     deadline.notice(cast),
+    deadline.officersNotices(),
     voteSummary(definition.questions, vote, deadline.withdrawn),
     make("label", { class: "tick" }, shared, localized("review.shared")),
     storage,

@@ -15,7 +15,7 @@ import { toBase64 } from "../formats/bytes.js";
 import { button, buttonRow, fold, hint, paragraph, stepIndicator, successBox, title } from "../ui/components.js";
 import { make, verbatim } from "../ui/dom.js";
 import { saveBallot } from "../ui/downloads.js";
-import { localized, translate } from "../ui/i18n.js";
+import { keyFor, localized, translate } from "../ui/i18n.js";
 import { showFinalStep } from "../ui/navigation.js";
 import { writeBallotFile } from "../voter/ballot_file.js";
 import { showDeleted } from "./deleted.js";
@@ -55,7 +55,7 @@ export function showStatus(subject, { isFresh = false, notice, extras = [] } = {
     heading,
     verbatim("p", definition.title, { class: "lead" }),
     notice,
-    isCast && hint("done.signed", { signed: ballot.signers.length, nodes: definition.nodes.length }),
+    isCast && hint("done.signed", { count: ballot.signers.length }),
     hasVoted && hint("voted.once"),
     ballot && isFresh && !store && [paragraph("done.not-kept"), buttonRow(button("done.save", () => saveBallot(ballot)))],
     monitor.element,
@@ -127,7 +127,7 @@ class Monitor {
       if (this.element.isConnected) showDeleted(this.#subject.definition.title);
       return;
     }
-    this.#showStage(`stage.${status.stage}`, {
+    this.#showStage(keyFor(this.#subject.definition, `stage.${status.stage}`), {
       ends: new Date(status.ends),
       who: status.waits_for,
       until: new Date(status.complaints_until),

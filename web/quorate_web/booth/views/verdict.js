@@ -6,7 +6,7 @@ import { toBase64 } from "../formats/bytes.js";
 import { button, fold, paragraph } from "../ui/components.js";
 import { make, saveFile } from "../ui/dom.js";
 import { fileName } from "../ui/downloads.js";
-import { localized } from "../ui/i18n.js";
+import { keyFor, localized } from "../ui/i18n.js";
 
 /** @typedef {import("../audit/record.js").Verdict} Verdict */
 
@@ -38,7 +38,7 @@ export function renderVerdict(subject, verdict) {
       "li",
       { class: state === "missing" ? "flaw" : state === "found" ? "done" : "" },
       make("span", { "aria-hidden": "true" }, `${SIGNS[state]} `),
-      localized(`look.${what.startsWith("layer-") ? "layer" : what}.${state}`, { who }),
+      localized(keyFor(definition, `look.${what.startsWith("layer-") ? "layer" : what}.${state}`), { who }),
     ),
   );
   return make(
@@ -53,7 +53,7 @@ export function renderVerdict(subject, verdict) {
         make("p", { class: "code", translate: "no" }, tracker),
         voteSummary(definition.questions, vote),
       ),
-    renderFindings(definition.title, verdict, isMissing),
+    renderFindings(definition, verdict, isMissing),
   );
 }
 
@@ -75,7 +75,7 @@ function renderWithoutSeed({ definition, hasVoted, key }, verdict) {
     { class: isAlarm ? "problem" : "receipt" },
     make("h3", {}, localized(verdict.findings.length ? "found.doubt" : outcome)),
     isOwn && paragraph("listed.limit"),
-    renderFindings(definition.title, verdict, isAlarm),
+    renderFindings(definition, verdict, isAlarm),
   );
 }
 
@@ -91,11 +91,11 @@ const neverAccepted = (unaccepted) =>
   );
 
 /**
- * @param {string} name
+ * @param {import("../formats/definition.js").Definition} definition
  * @param {Verdict} verdict
  * @param {boolean} isMissing
  */
-function renderFindings(name, { findings, evidence }, isMissing) {
+function renderFindings(definition, { findings, evidence }, isMissing) {
   if (!findings.length && !isMissing) return [];
   const items = findings.map(({ code, who, details }) => {
     const isShown = LOOKED_FOR.has(code);
@@ -107,10 +107,10 @@ function renderFindings(name, { findings, evidence }, isMissing) {
     readers === undefined ? "wrong.no-vote" : readers ? "wrong.readers" : "wrong.shows-vote";
   return [
     make("ul", {}, items),
-    paragraph("wrong.do"),
+    paragraph(keyFor(definition, "wrong.do")),
     evidence && [
       paragraph(secret, { readers: readers ?? "" }),
-      button("wrong.save", () => saveFile(`${fileName(name)}.evidence.json`, evidence)),
+      button("wrong.save", () => saveFile(`${fileName(definition.title)}.evidence.json`, evidence)),
     ],
   ].flat();
 }

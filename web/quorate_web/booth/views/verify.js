@@ -1,5 +1,5 @@
 // @ts-check
-/** "Verify this election": the page on which anybody checks a published result. */
+/** "Verify this election": the page on which any reader of a result checks it. */
 
 import { fetchDefinition } from "../api/election.js";
 import { Unavailable, download } from "../api/http.js";
@@ -9,10 +9,12 @@ import { CodedError } from "../errors.js";
 import { choiceName } from "../form/rules.js";
 import { toBase64 } from "../formats/bytes.js";
 import { button, buttonRow, hint, paragraph, successBox, title } from "../ui/components.js";
-import { grouped, make, verbatim } from "../ui/dom.js";
-import { _, live, localized, translate } from "../ui/i18n.js";
+import { grouped, make, saveFile, verbatim } from "../ui/dom.js";
+import { _, keyFor, live, localized, translate } from "../ui/i18n.js";
 import { showFinalStep, showStep } from "../ui/navigation.js";
 import { fingerprintOf } from "../ui/notices.js";
+import { readTokenOf } from "../voter/read_token.js";
+import { VoterError } from "../voter/voter_error.js";
 import { showDeleted } from "./deleted.js";
 
 /** @typedef {import("../audit/election.js").Report} Report */
@@ -21,8 +23,9 @@ import { showDeleted } from "./deleted.js";
  * Download an election's record, verify it, and show the report.
  *
  * @param {string} e the election's hash, base64url
+ * @param {string} readToken from the link, if the election is for members only
  */
-export function showVerification(e) {
+export function showVerification(e, readToken) {
   const step = make("p", { id: "step", role: "status" });
   const bar = make("progress", { max: 1, "aria-labelledby": "step" });
   const progress = (/** @type {number} */ part, /** @type {string} */ name) => {
@@ -33,11 +36,13 @@ export function showVerification(e) {
     start.hidden = true;
     try {
       progress(0, "download");
+      if (readToken) await fetchDefinition(e, readToken);
       /** @type {Report} */
       const report = await runInWorker({ task: "election", record: await download("/sealed/record", { e }) }, progress);
       if (toBase64(report.definition.e) !== e) throw new CodedError("record-other");
       await showReport(report);
     } catch (error) {
+      if (error instanceof Unavailable && error.status === 404) throw new VoterError("verify.unknown");
       if (!(error instanceof Unavailable && error.isGone)) throw error;
       showDeleted((await fetchDefinition(e).catch(() => null))?.title);
     } finally {
@@ -54,15 +59,14 @@ async function showReport(report) {
   const sections = await Promise.all((results ?? []).map((result, at) => resultSection(definition.questions[at], result, withheld)));
   const isSound = !findings.length;
   const passed = (/** @type {string} */ key, values = {}) =>
-    make("li", {}, make("span", { class: "done", "aria-hidden": "true" }, "✓ "), localized(key, values));
-  const recordAddress = `/sealed/record?e=${toBase64(definition.e)}`;
+    make("li", {}, make("span", { class: "done", "aria-hidden": "true" }, "✓ "), localized(keyFor(definition, key), values));
   showFinalStep(
     headingOf(report),
     verbatim("p", definition.title, { class: "lead" }),
     meeting ? make("p", {}, make("strong", {}, localized("verify.meeting"), ": "), grouped(meeting)) : fingerprintOf(definition),
     hint(meeting ? "verify.compare-meeting" : "verify.compare"),
     isSound && !meeting && closedEarly && paragraph("verify.closed-early", { when: closedEarly }),
-    !isSound && findingsBox(findings),
+    !isSound && findingsBox(definition, findings),
     isSound && results && reached !== "annulled" && [
       make("h2", {}, localized("verify.checked")),
       make(
@@ -79,30 +83,37 @@ async function showReport(report) {
       ...sections,
     ],
     make("h2", {}, localized("verify.left")),
-    paragraph("verify.left-voters"),
+    paragraph(keyFor(definition, "verify.left-voters")),
     paragraph("verify.audit"),
     make("p", { class: "code", translate: "no" }, `quorate audit election.qrecord --fingerprint ${meeting || definition.printed}`),
-    buttonRow(make("a", { class: "button plain", href: recordAddress, download: "election.qrecord" }, localized("verify.record"))),
+    buttonRow(recordButton(toBase64(definition.e))),
   );
 }
 
+/** A link cannot carry a read token. @param {string} e */
+function recordButton(e) {
+  const name = "election.qrecord";
+  if (readTokenOf(e)) return button("verify.record", async () => saveFile(name, await download("/sealed/record", { e })), "plain");
+  return make("a", { class: "button plain", href: `/sealed/record?e=${e}`, download: name }, localized("verify.record"));
+}
+
 /** @param {Report} report */
-function headingOf({ findings, reached, results }) {
+function headingOf({ definition, findings, reached, results }) {
   if (findings.length) return title("verify.failed");
   if (reached === "annulled") return title("cast.annulled");
   if (!results) return title("verify.no-result");
   return successBox(
     title("verify.passed"),
-    paragraph(reached === "final" ? "stage.FINAL" : "verify.provisional"),
+    paragraph(reached === "final" ? "stage.FINAL" : keyFor(definition, "verify.provisional")),
   );
 }
 
-/** @param {Report["findings"]} findings */
-function findingsBox(findings) {
+/** @param {Report["definition"]} definition @param {Report["findings"]} findings */
+function findingsBox(definition, findings) {
   const items = findings.map(({ code, details, who }) =>
     make("li", {}, localized(`error.${code}`, details), " ", who.length > 0 && localized("wrong.who", { who: who.join(", ") })),
   );
-  return make("div", { class: "problem" }, make("ul", {}, items), paragraph("wrong.do"));
+  return make("div", { class: "problem" }, make("ul", {}, items), paragraph(keyFor(definition, "wrong.do")));
 }
 
 /**

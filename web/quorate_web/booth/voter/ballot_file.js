@@ -11,7 +11,7 @@ import { isSigned } from "../crypto/ed25519.js";
 import { digest } from "../crypto/encoding.js";
 import { sealBallot } from "../crypto/onion.js";
 import { CodedError } from "../errors.js";
-import { equal, toBase64 } from "../formats/bytes.js";
+import { equal, fromBase64, toBase64 } from "../formats/bytes.js";
 import { fromJson, toJson } from "../formats/canonical_json.js";
 import { ballotWeight, readDefinition } from "../formats/definition.js";
 import { isAnswer } from "../formats/questions.js";
@@ -19,6 +19,7 @@ import { receiptSchema, signersOf } from "../formats/receipt.js";
 import { anything, data, integer, list, object, oneOf } from "../formats/schema.js";
 import * as messages from "../formats/signed_messages.js";
 import { matchesBackupCode, readBackupCode, writeBackupCode } from "./backup_code.js";
+import { readTokenOf } from "./read_token.js";
 
 const VERSION = 1;
 
@@ -27,11 +28,12 @@ const VERSION = 1;
 
 /**
  * `key`: their public ballot key; `vote`: an answer for each question; `signature`: the voter's, on
- * `cast`; `receipt`: of the nodes `signers`, by their numbers from 1, if any has signed.
+ * `cast`; `receipt`: of the nodes `signers`, by their numbers from 1, if any has signed;
+ * `read_token`: for the record of an election that is for members only.
  *
  * @typedef {import("../crypto/onion.js").Sealed & {definition: Definition, number: number,
  *   weight: number, key: Uint8Array, vote: unknown[], seed: Uint8Array, signature: Uint8Array,
- *   receipt?: import("../formats/receipt.js").Receipt, signers: number[]}} Ballot
+ *   receipt?: import("../formats/receipt.js").Receipt, signers: number[], read_token?: Uint8Array}} Ballot
  */
 
 /**
@@ -55,12 +57,13 @@ export async function makeBallot(of) {
  * @param {Ballot} ballot
  */
 export async function writeBallotFile(ballot) {
-  const { definition, number, receipt, vote, weight } = ballot;
+  const { definition, number, read_token, receipt, vote, weight } = ballot;
   return toJson({
     ballot: toBase64(ballot.cast),
     definition: fromJson(definition.written),
     key: toBase64(ballot.key),
     number,
+    ...(read_token && { read_token: toBase64(read_token) }),
     ...(receipt && { receipt }),
     seed: toBase64(ballot.seed),
     signature: toBase64(ballot.signature),
@@ -82,7 +85,7 @@ const fields = object(
     vote: list(anything),
     weight: integer(1),
   },
-  { receipt: receiptSchema },
+  { read_token: data(32), receipt: receiptSchema },
 );
 
 /**
@@ -142,5 +145,6 @@ async function signed({ definition, number, weight: onRoll, signer, vote }, seed
   const message = messages.ballot(definition.e, key, await digest(sealed.cast));
   const signature = await signer.sign(message);
   const own = { definition, number, weight, key, vote: kept, seed, signature, signers: [] };
-  return Object.freeze({ ...sealed, ...own });
+  const token = readTokenOf(toBase64(definition.e));
+  return Object.freeze({ ...sealed, ...own, ...(token && { read_token: fromBase64(token) }) });
 }

@@ -5,12 +5,11 @@ from datetime import UTC, datetime, tzinfo
 from functools import lru_cache
 
 from babel import Locale
-from babel.dates import format_date, format_datetime, format_time
 from babel.numbers import format_decimal
 from babel.units import format_unit
 
 from quorate_counting.display import isolated
-from quorate_office.i18n import LANGUAGES, translations
+from quorate_office.i18n import LANGUAGES, format_time, translations
 from quorate_web.server.i18n import Text
 from quorate_web.server.settings import Language
 
@@ -53,17 +52,11 @@ class Localizer:
 
     def format_timestamp(self, at: datetime) -> str:
         """Format a time with its weekday and time zone."""
-        zoned = to_zone(at, self._zone)
-        pattern = self.catalogue.gettext("EEEE, d MMMM yyyy")
-        day = format_datetime(zoned, pattern, tzinfo=zoned.tzinfo, locale=self.locale)
-        time = format_time(zoned, "short", tzinfo=zoned.tzinfo, locale=self.locale)
-        return f"{day}, {time} {zoned.tzname()}"
+        return format_time(to_zone(at, self._zone), self.language)
 
     def format_short(self, at: datetime) -> str:
         """Format a time briefly, for a table."""
-        zoned = to_zone(at, self._zone)
-        day = format_date(zoned, "medium", locale=self.locale)
-        return f"{day}, {format_time(zoned, 'short', tzinfo=zoned.tzinfo, locale=self.locale)}"
+        return format_time(to_zone(at, self._zone), self.language, brief=True)
 
     def format_duration(self, seconds: int) -> str:
         """Format a duration in its two largest units: `3 days, 4 hours`."""

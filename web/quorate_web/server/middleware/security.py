@@ -15,7 +15,7 @@ from urllib.parse import urlsplit
 from starlette.datastructures import Headers
 from starlette.exceptions import HTTPException
 from starlette.requests import Request
-from starlette.responses import PlainTextResponse
+from starlette.responses import PlainTextResponse, Response
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
 from quorate_common.address import strip_port
@@ -23,6 +23,7 @@ from quorate_common.address import strip_port
 PERMISSIONS = "camera=(), geolocation=(), microphone=(), payment=(), usb=()"
 _LOCAL = frozenset({"localhost", "127.0.0.1", "[::1]"})
 _SAFE_METHODS = frozenset({"GET", "HEAD"})
+_PREFLIGHT = {"Access-Control-Allow-Headers": "Authorization", "Access-Control-Max-Age": "600"}
 
 
 class CsrfMiddleware:
@@ -58,7 +59,7 @@ class CsrfMiddleware:
             return
         await self._app(scope, receive, send)
 
-    def _refusal(self, scope: Scope) -> PlainTextResponse | None:
+    def _refusal(self, scope: Scope) -> Response | None:
         headers = Headers(scope=scope)
         host = headers.get("host", "").lower()
         if self._names is not None and strip_port(host) not in {
@@ -68,6 +69,9 @@ class CsrfMiddleware:
             return PlainTextResponse("These pages have another address.\n", 421)
         if scope["method"] in _SAFE_METHODS:
             return None
+        is_preflight = scope["method"] == "OPTIONS" and not self._exact  # for a read token
+        if is_preflight and (allowed := cors_headers(Request(scope), self._site_urls)):
+            return Response(status_code=204, headers=allowed | _PREFLIGHT)
         if scope["method"] != "POST":
             return PlainTextResponse("Only GET and POST.\n", 405, {"Allow": "GET, HEAD, POST"})
         origin = headers.get("origin", "")
@@ -80,7 +84,7 @@ class CsrfMiddleware:
         return PlainTextResponse("A form of another site was refused.\n", 403)
 
 
-def cors_headers(request: Request, site_urls: Sequence[str]) -> dict[str, str]:
+def cors_headers(request: Request, site_urls: Collection[str]) -> dict[str, str]:
     """Return the CORS headers that let scripts from the site's other addresses read a response."""
     origin = request.headers.get("origin", "")
     if origin not in site_urls:

@@ -7,6 +7,7 @@ Rule 2. The answers travel in the form. If the session has expired, they go thro
 Rule 3. A ballot with an id may have been cast before, whatever this attempt returns. The voter is
         told that it is not cast only if the cluster says so.
 Rule 4. A receipt shows that a ballot is counted, and nothing of its content.
+Rule 5. A login with the code of another election reaches no ballot. It is asked for the right one.
 """
 
 import re
@@ -22,6 +23,7 @@ from quorate_client import (
     CheckBallotOutcome,
     CheckedBallot,
     ElectionDetails,
+    ElectionState,
     NotDone,
     NotFound,
     Unauthenticated,
@@ -30,8 +32,11 @@ from quorate_client import (
 )
 from quorate_client.files.ballot_file import SavedBallot, encode_ballot
 from quorate_counting.answers import Answer
+from quorate_counting.definition import ELECTION_CODES
 from quorate_counting.paper import complete
 from quorate_proto.signing.confusables import skeleton
+from quorate_proto.signing.encoding import to_base64
+from quorate_proto.v1.election_pb2 import MyElection
 from quorate_web.server import messages
 from quorate_web.server.forms import (
     AnswerError,
@@ -44,11 +49,13 @@ from quorate_web.server.forms import (
 from quorate_web.server.i18n import lazy
 from quorate_web.server.request import Endpoint, RequestContext, cross_origin, page, redirect
 from quorate_web.server.session import Session
-from quorate_web.site.views.elections import PAGE_SIZE, find_my_election
+from quorate_web.site.views.elections import PAGE_SIZE, find_my_election, needs_other_code
 
 _ID = re.compile(r"[0-9a-f]{32,128}")
 _SEPARATORS = re.compile(r"[\s-]+")
 _FOUND = {CheckBallotOutcome.COUNTED, CheckBallotOutcome.REPLACED}
+_NOT_THEIRS = {CastBallotOutcome.GROUP_NOT_ALLOWED, CastBallotOutcome.ELECTION_NOT_FOUND}
+_NOT_OVER = {ElectionState.ANNOUNCED, ElectionState.OPEN}
 MAX_SIMILAR_ELECTIONS = 10
 """Of elections with the same title, only this many of the newest are searched."""
 _RECEIPT_GRACE = timedelta(hours=1)
@@ -222,15 +229,32 @@ async def ballot(ctx: RequestContext) -> Response:
     if ctx.session is None:
         return ctx.require_login()
     mine = await find_my_election(ctx, ctx.session, name)
+    if needs_other_code(ctx.session, mine):
+        return ctx.ask_for_own_code(election=name)
     if mine is None:
         return ctx.show_message(messages.NOT_YOURS, status=403)
     if mine.election.meeting:
         return redirect("/meeting", name=mine.election.meeting)
     if mine.election.sealed:
         return redirect("/booth/", name=name)
-    now = await ctx.site.elections.get(ctx.client, name, mine.election)
+    return await _show_own_ballot(ctx, mine)
+
+
+async def _show_own_ballot(ctx: RequestContext, mine: MyElection) -> Response:
+    if mine.excluded:
+        return ctx.show_message(*messages.EXCLUDED, status=403)
+    now = await ctx.site.elections.get(ctx.client, mine.election.name, mine.election)
     if refusal := messages.why_not_open(now):
-        return ctx.show_message(*refusal, status=409)
+        title, *texts = refusal
+        is_over = ElectionState(now.election.state) not in _NOT_OVER
+        return ctx.render(
+            "message.html",
+            409,
+            title=title,
+            texts=texts,
+            again=None,
+            ended=is_over and now.election,
+        )
     if mine.voted and not now.definition.revote:
         return ctx.show_message(*messages.VOTED, status=409)
     return await _show_ballot(ctx, now, voted=mine.voted)
@@ -251,6 +275,8 @@ async def review(ctx: RequestContext, session: Session) -> Response:
         checked = await ctx.client.check_ballot(name, voter=session.voter, ballot_id=ballot_id)
         if checked.outcome in _FOUND:
             return show_receipt(ctx, session, name, ballot_id)
+    if await _has_other_code(ctx, session, name):
+        return ctx.ask_for_own_code()
     now, answers, errors = await read_answers(ctx, name)
     if refusal := messages.why_not_open(now):
         ctx.session = session
@@ -266,6 +292,7 @@ async def review(ctx: RequestContext, session: Session) -> Response:
         definition=now.definition,
         election=now.election,
         left_ms=messages.time_left_ms(now),
+        read_token=_read_token(ctx, now),
         answers=[
             summarize_answer(question, answer, now.withdrawn.get(question.id, ()))
             for question, answer in zip(now.definition.questions, answers, strict=True)
@@ -273,10 +300,30 @@ async def review(ctx: RequestContext, session: Session) -> Response:
     )
 
 
+async def _has_other_code(ctx: RequestContext, session: Session, name: str) -> bool:
+    """Return whether the login is not for this election: another tab may have replaced it."""
+    try:
+        now = await ctx.site.elections.get(ctx.client, name)
+    except NotFound:
+        if session.electorate:
+            return True
+        raise
+    if session.electorate:
+        return session.electorate != now.election.electorate
+    if now.definition.codes != ELECTION_CODES:
+        return False
+    return needs_other_code(session, await find_my_election(ctx, session, name))
+
+
+def _read_token(ctx: RequestContext, now: ElectionDetails) -> str:
+    """Return the token for a page's script, which outlives the cookie and may ask another host."""
+    return to_base64(ctx.reader.token(now.election.name)) if now.election.members_only else ""
+
+
 @cross_origin
 @page
 async def time_left(ctx: RequestContext) -> Response:
-    """Return how long voting stays open, for an open page. Officers can extend an election."""
+    """Return what officers can change under an open ballot: the time left, and their notices."""
     try:
         now = await ctx.site.elections.get(ctx.client, ctx.query("name"))
     except NotFound:  # withdrawn
@@ -289,6 +336,7 @@ async def time_left(ctx: RequestContext) -> Response:
             "left_ms": messages.time_left_ms(now),
             "ends": ends.isoformat(timespec="seconds"),
             "open_until": localizer.render(until),
+            "notices": [each.text for each in now.election.corrections.notices],
         }
     )
 
@@ -315,11 +363,13 @@ async def cast(ctx: RequestContext) -> Response:
     except (NotDone, Unknown):
         again = carried(ctx.filled)
         return ctx.show_message(*messages.UNKNOWN, status=503, again=again, action="/cast")
-    except Unauthenticated:
-        return ctx.require_login()
+    except NotFound:
+        return await review(ctx, session)
     if result.outcome == CastBallotOutcome.INVALID_TOKEN:
-        return ctx.require_login()
+        raise Unauthenticated("the login has ended")
     if result.outcome != CastBallotOutcome.COUNTED:
+        if result.outcome in _NOT_THEIRS and await _has_other_code(ctx, session, name):
+            return ctx.ask_for_own_code()
         return ctx.show_message(*messages.refusal(result), status=409)
     saved = SavedBallot(name, session.voter, ballot_id)
     ctx.site.elections.keep_receipt(ctx.client, saved, result.receipt)
@@ -356,6 +406,7 @@ async def _show_ballot(  # noqa: PLR0913 - all but two are optional
         now=now,
         left_ms=messages.time_left_ms(now),
         name=now.election.name,
+        read_token=_read_token(ctx, now),
         filled=ctx.filled,
         errors=errors or [],
         asked=lay_out(now.definition, seed, now.withdrawn),

@@ -1,4 +1,4 @@
-"""A voter's list of elections, and the public result as a page, a certificate or a file."""
+"""A voter's list of elections, and a result as a page, a certificate or a file."""
 
 from collections.abc import AsyncIterable
 from contextlib import suppress
@@ -53,7 +53,15 @@ async def my_elections(ctx: RequestContext) -> Response:
     if ctx.session is None:
         return redirect("/")
     token = ctx.session.token
-    listed = [mine async for mine in list_mine(ctx, token)]
+    listed, elsewhere = list[MyElection](), list[ElectionRow]()
+    async for mine in list_mine(ctx, token):
+        if not needs_other_code(ctx.session, mine):
+            listed.append(mine)
+        elif (row := election_row(mine)).state in {
+            "OPEN",
+            "ANNOUNCED",
+        } and not mine.election.meeting:
+            elsewhere.append(row)
     meetings = list[MeetingSummary]()
     for each in await ctx.site.meetings.unfinished(ctx.client):
         with suppress(NotFound):  # just deleted
@@ -69,7 +77,13 @@ async def my_elections(ctx: RequestContext) -> Response:
     over = [each for each in rows if each.state not in {"OPEN", "ANNOUNCED"}]
     over.sort(key=lambda each: each.ends, reverse=True)
     return ctx.render(
-        "elections.html", now=now, coming=coming, over=over, excluded=excluded, meetings=meetings
+        "elections.html",
+        now=now,
+        coming=coming,
+        over=over,
+        excluded=excluded,
+        elsewhere=elsewhere,
+        meetings=meetings,
     )
 
 
@@ -82,8 +96,16 @@ async def find_my_election(ctx: RequestContext, session: Session, name: str) -> 
     """Return an election; None if it is not for this voter."""
     async for mine in list_mine(ctx, session.token):
         if mine.election.name == name:
+            ctx.reader.add(name, mine.read_token)
             return mine
     return None
+
+
+def needs_other_code(session: Session, mine: MyElection | None) -> bool:
+    """Return whether another code might vote in an election where this login cannot."""
+    if mine is None:
+        return bool(session.electorate)
+    return mine.needs_other_code or session.electorate not in {b"", mine.election.electorate}
 
 
 def election_row(mine: MyElection) -> ElectionRow:
@@ -119,12 +141,16 @@ async def result(ctx: RequestContext) -> Response:
     now = await _details(ctx, name, results)
     sealed = await _sealed(ctx, name, now)
     publication = _read(name, results, now, sealed, translate)
+    read_token = ctx.reader.token(name) if now and now.election.members_only else b""
+    if now and sealed:
+        ctx.reader.add(now.election.sealed, read_token)  # for the link to the record
     return ctx.render(
         "result.html",
         it=publication,
         questions=sections(publication, translate),
         e=to_base64(now.election.sealed) if now else "",
         election=now and now.election,
+        read_token=to_base64(read_token),
         restored=sealed and sealed.response.restored,
     )
 
@@ -195,8 +221,7 @@ async def _show_pending(ctx: RequestContext, name: str, results: Results) -> Res
     texts: MessageTexts
     match results.outcome:
         case GetResultsOutcome.ELECTION_OPEN:
-            election = await ctx.client.get_election(name)
-            until = election.end_time.ToDatetime(UTC)
+            until = (await ctx.client.get_election(name)).end_time.ToDatetime(UTC)
             texts = (
                 lazy("This election is still open"),
                 lazy("Nobody knows a result before the end: %(when)s", when=until),
@@ -209,26 +234,28 @@ async def _show_pending(ctx: RequestContext, name: str, results: Results) -> Res
                 lazy("The ballots are counted. An election officer will publish the result."),
             )
         case GetResultsOutcome.BEING_OPENED:
-            texts = (
-                lazy("The ballots are still sealed"),
-                lazy("The trustees open them, one after the other."),
-                await _next_step(ctx, name),
-            )
+            election = await ctx.client.get_sealed_election(name)
+            texts = lazy("The ballots are not counted yet"), *_next_step(election)
         case GetResultsOutcome.ELECTION_ANNULLED:
             texts = annulled(results.annulled_because)
         case _:
-            return ctx.show_message(lazy("There is no such election"), status=404)
+            return ctx.show_not_found()
     return ctx.show_message(*texts)
 
 
-async def _next_step(ctx: RequestContext, name: str) -> Text:
+def _next_step(election: SealedElection) -> MessageTexts:
     """Return what a sealed election waits for."""
-    election = await ctx.client.get_sealed_election(name)
     if election.is_on_hold or election.is_uncountable:
-        return lazy("The count is on hold, because the servers were restored from a backup.")
+        return (lazy("The count is on hold, because the servers were restored from a backup."),)
+    if not election.response.waits_for:
+        return (lazy("The servers are processing them. Check again in a minute."),)
+    if election.definition.key_holder:
+        return (lazy("The election officer will count them and publish the result."),)
+    return lazy("The trustees unlock them, one after the other."), _next_trustee(election)
+
+
+def _next_trustee(election: SealedElection) -> Text:
     response = election.response
-    if not response.waits_for:
-        return lazy("The servers are processing them. Check again in a minute.")
     who = response.waits_for
     begins, until = from_microseconds(response.may_open_us), from_microseconds(response.overdue_us)
     if begins > datetime.now(UTC):

@@ -6,7 +6,7 @@ here, turned into a key, and discarded once the key has signed.
 
 import re
 from contextlib import suppress
-from urllib.parse import urlencode
+from urllib.parse import parse_qs, urlencode
 
 from starlette.responses import JSONResponse, Response
 
@@ -14,23 +14,28 @@ from quorate_client import QuorateError, Unauthenticated
 from quorate_client.api.voting import Challenge
 from quorate_proto.signing.codes import LOOKUP_BYTES, derive_lookup, read_code
 from quorate_proto.signing.confusables import MAX_NAME_BYTES, code_spellings
+from quorate_proto.signing.electorate import ID_BYTES
 from quorate_proto.signing.encoding import from_base64, to_base64
 from quorate_web.server.forms import FormFields, form_value
 from quorate_web.server.i18n import lazy
 from quorate_web.server.middleware.rate_limit import LOGINS_PER_NAME
+from quorate_web.server.reader import COOKIE as READ_COOKIE
+from quorate_web.server.reader import parse_read_token
 from quorate_web.server.request import (
     LOGIN_ERRORS,
+    OTHER_CODE,
     RequestContext,
     cross_origin,
     page,
     rate_limited,
     redirect,
 )
-from quorate_web.server.session import Session
+from quorate_web.server.session import LEFT_COOKIE, Session
 from quorate_web.site.views.ballot import review
 
-_TARGETS = ("next", "meeting")
-"""The fields that name the election or the meeting that a voter came for."""
+_TARGETS = ("next", "meeting", "result")
+"""The fields that name the election, the meeting or the result that a voter came for."""
+_READ_PAGES = ("/result", "/certificate", "/small-print")
 _STORAGE_COOKIE = "storage"
 _STORAGE_KEY = re.compile(r"[A-Za-z0-9_-]{42}[AEIMQUYcgkosw048]")  # 32 bytes in base64url
 _NO_COOKIES = lazy(
@@ -42,7 +47,7 @@ _NO_COOKIES = lazy(
 @page
 async def login_form(ctx: RequestContext) -> Response:
     """Show the login form. A letter's link fills it from the URL fragment, which no server sees."""
-    return ctx.show_login()
+    return ctx.show_login(error=OTHER_CODE if ctx.query("own") else None)
 
 
 @cross_origin
@@ -58,6 +63,8 @@ async def challenge(ctx: RequestContext) -> Response:
     issued, found = await ctx.client.get_challenge_by_code(name, _lookup_key(ctx.filled))
     cluster = found.cluster or (await ctx.client.get_roll_head()).cluster
     names = {"name": found.voter_name, "display_name": found.display_name}
+    if found.electorate:
+        names["electorate"] = to_base64(found.electorate)
     return JSONResponse(
         {
             "authority": to_base64(issued.authority or b""),
@@ -87,6 +94,7 @@ async def log_in(ctx: RequestContext) -> Response:
     if not ctx.is_form_of(session):
         return ctx.refuse_ballot(session)
     if form_value(filled, "election"):
+        ctx.read_as(session)
         return await review(ctx, session)
     response = redirect("/welcome", **{name: form_value(filled, name) for name in _TARGETS})
     ctx.store_session(response, session)
@@ -111,7 +119,9 @@ def extend_login(ctx: RequestContext, response: Response, session: Session) -> N
 @page
 async def welcome(ctx: RequestContext) -> Response:
     """Continue after a login, or report that the browser has not kept the cookie."""
-    following, meeting = map(ctx.query, _TARGETS)
+    following, meeting, result = map(ctx.query, _TARGETS)
+    if ctx.session is not None and result:
+        return redirect("/result", name=result)
     if ctx.session is not None and meeting:
         return redirect("/meeting", name=meeting)
     if ctx.session is not None:
@@ -119,7 +129,8 @@ async def welcome(ctx: RequestContext) -> Response:
     if ctx.query("again"):
         return ctx.show_login(403, error=_NO_COOKIES)
     # After a form from another site, browsers withhold SameSite cookies until a page here asks.
-    again = {"again": "1", "next": following} | ({"meeting": meeting} if meeting else {})
+    again = {"again": "1", "next": following}
+    again |= {name: ctx.query(name) for name in _TARGETS if ctx.query(name)}
     response = ctx.render(
         "message.html", title=lazy("One moment …"), texts=(), again={}, asked_for=again
     )
@@ -151,17 +162,47 @@ async def _login(ctx: RequestContext, name: str, filled: FormFields) -> Session:
     if signature := form_value(filled, "signature"):
         authority = from_base64(form_value(filled, "authority"))
         issued = Challenge(authority or None, from_base64(form_value(filled, "challenge")))
-        login = await ctx.client.log_in_signed(name, issued, from_base64(signature))
-        return Session.of(name, login, form_value(filled, "display_name")[:MAX_NAME_BYTES])
+        electorate = electorate_field(filled)
+        login = await ctx.client.log_in_signed(
+            name, issued, from_base64(signature), electorate=electorate
+        )
+        return Session.of(
+            name, login, form_value(filled, "display_name")[:MAX_NAME_BYTES], electorate
+        )
     key, login = await ctx.client.log_in_by_code(name, form_value(filled, "code") or "-")
-    return Session.of(key.name, login, key.display_name)
+    return Session.of(key.name, login, key.display_name, key.electorate)
+
+
+def electorate_field(filled: FormFields) -> bytes:
+    """Return the electorate that a script has from `challenge`, or b"". Raises ValueError."""
+    electorate = from_base64(form_value(filled, "electorate"))
+    if len(electorate) not in {0, ID_BYTES}:
+        raise ValueError(f"an electorate's id has {ID_BYTES} bytes")
+    return electorate
+
+
+@page
+async def read_link(ctx: RequestContext) -> Response:
+    """Put the token of a link with `#t=` into the cookie, and show the link's page again."""
+    name, path, link = (form_value(ctx.filled, each) for each in ("name", "page", "link"))
+    token = link.strip().rpartition("#")[2]
+    ctx.reader.add(name, parse_read_token(parse_qs(token).get("t", [token])[0]))
+    response = redirect(path if path in _READ_PAGES else "/result", name=name)
+    if LEFT_COOKIE in ctx.request.cookies:  # it would void the token, too
+        _end_login(ctx, response)
+        response.delete_cookie(LEFT_COOKIE, httponly=True, samesite="strict")
+    return response
 
 
 @page
 async def log_out(ctx: RequestContext) -> Response:
     """Delete the session cookie."""
     response = redirect("/")
-    ctx.cookies.delete(response, "quorate")
-    ctx.cookies.delete(response, _STORAGE_COOKIE)
-    ctx.handover.record(response)
+    _end_login(ctx, response)
     return response
+
+
+def _end_login(ctx: RequestContext, response: Response) -> None:
+    for name in ("quorate", _STORAGE_COOKIE, READ_COOKIE):
+        ctx.cookies.delete(response, name)
+    ctx.handover.record(response)

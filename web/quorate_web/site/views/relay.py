@@ -8,6 +8,7 @@ Rule 3. Nothing is kept here. Any web server can answer any call, and every call
 Rule 4. A record is served only if a majority of the nodes has the same, and never from a cache:
         its last rows can forbid an opening. It is not served if a restore forbids one.
 Rule 5. For a meeting's tellers, the election is the secret vote whose ballots are being opened.
+Rule 6. What is for members only is read with the token that the nodes give with the relay.
 """
 
 import asyncio
@@ -35,6 +36,7 @@ from quorate_client import (
     QuorateError,
     SealedElection,
     VoteState,
+    reading_with,
 )
 from quorate_client.sealed.files import read_record
 from quorate_office.sealed.actions import Opening, read_trustee_file
@@ -82,9 +84,7 @@ class _Call(NamedTuple):
         return Definition.read(self.written)
 
 
-async def _call_of(ctx: RequestContext, token: str) -> _Call:
-    """Return the call with this token. Raises NotFound if no relay has it."""
-    relay = await ctx.client.get_relay(token)
+async def _call_of(ctx: RequestContext, token: str, relay: GetRelayResponse) -> _Call:
     meeting = None if relay.definition else await _meeting_of(ctx, Draft.read(relay.draft))
     if meeting is None:
         return _Call(ctx, token, relay, None, relay.definition)
@@ -247,10 +247,12 @@ class RelayMiddleware:
         if (bearer := _BEARER.fullmatch(request.headers.get("authorization", ""))) is None:
             raise HTTPException(401, _UNKNOWN_LINK)
         try:
-            call = await _call_of(ctx, bearer[1])
+            relay = await ctx.client.get_relay(bearer[1])
         except NotFound:
             raise HTTPException(401, _UNKNOWN_LINK) from None
-        if name == "files":
-            return await view(call)
-        async with self._transfers:
-            return await view(call)
+        with reading_with(relay.read_token):
+            call = await _call_of(ctx, bearer[1], relay)
+            if name == "files":
+                return await view(call)
+            async with self._transfers:
+                return await view(call)

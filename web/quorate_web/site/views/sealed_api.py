@@ -11,6 +11,8 @@ Rule 5. The nodes are asked for an election's stage once in CACHE_S, and when th
 Rule 6. The latest record of each election is kept in a temporary folder. The least recently used
         election is evicted first. Requests for elections that do not exist evict nothing.
         A record is also removed, without any request, soon after the nodes have deleted it.
+Rule 7. An election for members only is served to those who send its read token. All members have
+        the same, so it does not tell who asks.
 """
 
 import asyncio
@@ -29,18 +31,27 @@ from starlette.exceptions import HTTPException
 from starlette.responses import FileResponse, JSONResponse, Response
 from starlette.routing import Route
 
-from quorate_client import Envelope, QuorateError, SealedElection, Unauthenticated, Untrusted
+from quorate_client import (
+    Envelope,
+    QuorateError,
+    SealedElection,
+    Unauthenticated,
+    Untrusted,
+    reading_with,
+)
 from quorate_client.api.voting import Challenge
 from quorate_proto.signing.ed25519 import SIGNATURE_BYTES
 from quorate_proto.signing.encoding import from_base64, to_base64
+from quorate_proto.v1.election_pb2 import MyElection
 from quorate_proto.v1.sealed_pb2 import CastSealedBallotResponse
 from quorate_web.server import messages
 from quorate_web.server.cluster import ClusterClient
 from quorate_web.server.forms import form_value
+from quorate_web.server.reader import holds, read_token_for
 from quorate_web.server.request import RequestContext, cross_origin, page, rate_limited, redirect
 from quorate_web.site.views import login as views_login
 from quorate_web.site.views.elections import list_mine
-from quorate_web.site.views.login import allow_login_attempt
+from quorate_web.site.views.login import allow_login_attempt, electorate_field
 
 CACHE_S = 5.0
 MAX_CACHED_ELECTIONS = 20
@@ -70,18 +81,34 @@ class CachedValue(Generic[A]):
 
 
 class CachedElection:
-    """One election's cached state, record digest and record file."""
+    """One election's cached state, notices, record digest and record file."""
 
-    def __init__(self, client: ClusterClient, e: bytes, folder: Callable[[], Path]) -> None:
+    def __init__(
+        self, client: ClusterClient, e: bytes, read_token: bytes, folder: Callable[[], Path]
+    ) -> None:
+        self.read_token = read_token
+        """The token with which it is read. Empty: anybody may read it."""
         self.election: CachedValue[SealedElection] = CachedValue(
-            client, partial(client.get_sealed_election, "", e=e)
+            client, partial(self._read, partial(client.get_sealed_election, "", e=e))
         )
-        self.digest = CachedValue(client, partial(client.get_record_digest, e))
+        self.digest = CachedValue(client, partial(self._read, partial(client.get_record_digest, e)))
+        self.notices = CachedValue(client, partial(self._read, partial(self._notices, client)))
         self._clock_offset = CachedValue(client, partial(_clock_offset, client))
         self._fetch = partial(client.fetch_record, e)
         self._folder = folder
         self._file: Path | None = None
         self._lock = asyncio.Lock()
+
+    async def _read(self, ask: Callable[[], Awaitable[A]]) -> A:
+        with reading_with(self.read_token):
+            return await ask()
+
+    async def _notices(self, client: ClusterClient) -> list[str]:
+        definition = (await self.election.get()).definition
+        if not definition.codes:
+            return []
+        election = await client.get_election(definition.title)
+        return [each.text for each in election.corrections.notices]
 
     async def cluster_time(self) -> float:
         """Return the cluster's time, in seconds since 1970."""
@@ -92,7 +119,7 @@ class CachedElection:
         async with self._lock:
             file = self._folder() / f"{(await self.digest.get()).hex()}.qrecord"
             if file != self._file:
-                await self._fetch(file)
+                await self._read(partial(self._fetch, file))
                 self.delete_record()
                 self._file = file
             return file
@@ -127,19 +154,23 @@ class RecordCache:
     def __init__(self, client: ClusterClient) -> None:
         self._client = client
         self._elections: OrderedDict[bytes, CachedElection] = OrderedDict()
-        self._loading: dict[bytes, CachedElection] = {}  # all phones of a meeting ask at once
+        # By hash and read token: all phones of a meeting ask at once.
+        self._loading: dict[tuple[bytes, bytes], CachedElection] = {}
         self._temp_folder: Path | None = None
 
     async def get(self, e: bytes) -> CachedElection:
         """Return an election by its hash. Raises NotFound, and what the client raises."""
         cached = self._elections.get(e)
-        if cached is None:
-            new = self._loading.setdefault(e, CachedElection(self._client, e, self._folder))
+        if cached is None or (cached.read_token and not holds(cached.read_token)):
+            key = e, read_token_for(e)
+            new = self._loading.setdefault(key, CachedElection(self._client, *key, self._folder))
             try:
-                await new.election.get()
+                election = await new.election.get()
             finally:
-                self._loading.pop(e, None)
+                self._loading.pop(key, None)
             cached = self._elections.setdefault(e, new)
+            if not key[1] or not election.definition.audience:  # it is public, for good
+                cached.read_token = b""
             if len(self._elections) > MAX_CACHED_ELECTIONS:
                 self._elections.popitem(last=False)[1].delete_record()
         if e in self._elections:
@@ -239,6 +270,7 @@ async def site(ctx: RequestContext) -> Response:
             "language": ctx.language,
             "logo": settings.logo is not None,
             "organisation": settings.organisation,
+            "portal": settings.portal_url,
             "storage_key": views_login.storage_key(ctx),
             "time_zone": settings.time_zone,
             "voter": "" if ctx.session is None else ctx.session.voter,
@@ -255,18 +287,10 @@ async def mine(ctx: RequestContext) -> Response:
 
 
 async def roll_entry(ctx: RequestContext, token: bytes) -> dict[str, object]:
-    """Return a voter's roll entry and sealed elections."""
+    """Return a voter's entry and sealed elections. Some have an entry of their own."""
     entry = await ctx.client.get_my_entry(by=token)
     elections = [
-        {
-            "e": to_base64(each.election.sealed),
-            "excluded": each.excluded,
-            "name": each.election.name,
-            "title": each.election.title or each.election.name,
-            "voted": each.voted,
-        }
-        async for each in list_mine(ctx, token)
-        if each.election.sealed
+        _election_json(each) async for each in list_mine(ctx, token) if each.election.sealed
     ]
     return {
         "elections": elections,
@@ -275,6 +299,25 @@ async def roll_entry(ctx: RequestContext, token: bytes) -> dict[str, object]:
         "number": entry.number,
         "weight": entry.weight,
     }
+
+
+def _election_json(mine: MyElection) -> dict[str, object]:
+    election = mine.election
+    fields: dict[str, object] = {
+        "e": to_base64(election.sealed),
+        "excluded": mine.excluded,
+        "name": election.name,
+        "title": election.title or election.name,
+        "voted": mine.voted,
+    }
+    if election.electorate:
+        entry = {"key": to_base64(mine.ballot_key), "number": mine.number, "weight": mine.weight}
+        fields |= {
+            "entry": entry if mine.number else None,
+            "needs_other_code": mine.needs_other_code,
+            "read_token": to_base64(mine.read_token),
+        }
+    return fields
 
 
 @page
@@ -305,7 +348,9 @@ async def log_in(ctx: RequestContext) -> Response:
     )
     signature = decode_field(form_value(filled, "signature"), SIGNATURE_BYTES)
     try:
-        login = await ctx.client.log_in_signed(name, challenge, signature)
+        login = await ctx.client.log_in_signed(
+            name, challenge, signature, electorate=electorate_field(filled)
+        )
     except (Unauthenticated, ValueError):
         return JSONResponse({"entry": None})
     return JSONResponse({"entry": await roll_entry(ctx, login.token)})
@@ -323,6 +368,7 @@ async def now(ctx: RequestContext) -> Response:
             "complaints_until": response.complaints_until_us // 1000,
             "ends": response.ends_us // 1000,
             "may_open": response.may_open_us // 1000,
+            "notices": await cached.notices.get() if election.stage.name == "OPEN" else [],
             "opens": election.definition.opens_us // 1000,
             "record": "" if is_deleted else (await cached.digest.get()).hex(),
             "stage": "DELETED" if is_deleted else election.stage.name,

@@ -36,6 +36,7 @@ async def small_print_page(ctx: RequestContext) -> Response:
     return ctx.render(
         "small_print.html",
         404 if is_unknown else 200,
+        name=name,
         title="" if ballot is None else ballot.title or ballot.name,
         paragraphs=list(small_print(Wording(ctx.language), ballot)),
         is_unknown=is_unknown,
