@@ -11,7 +11,9 @@ from quorate_proto.signing.encoding import to_json
 from quorate_record.audit.audit import audit
 from quorate_record.formats import archive
 from quorate_record.formats.definition import Definition
+from support import second_reader
 from support.booth import Booth
+from support.sealed.electorates import HONEST, WRONG, honest_record
 from support.sealed.insiders import (
     ALLOWED,
     FORGERIES,
@@ -25,6 +27,12 @@ from support.trust.versions import FOLDER, MAKERS
 AUDIT = """
 const { findings, results } = await t.verifyElection(given.record);
 return [findings.map(({ code }) => code), Boolean(results)];
+"""
+CORRECTIONS = """
+const { findings, corrections } = await t.verifyElection(given.record);
+const { disputedWeight, notices = [], ...counts } = corrections ?? {};
+const texts = notices.map(({ text }) => text);
+return [findings, { ...counts, disputed_weight: disputedWeight, notices: texts }];
 """
 HALF = {"more_than": "1/2"}
 FIELDS = {
@@ -65,6 +73,23 @@ def test_both_refuse_a_wrong_record_that_everybody_signed(booth: Booth, name: st
     record = forgery.record()
     assert forgery.finding in str(audit(archive.read(record))[0].findings)
     assert booth.run(AUDIT, record=record) == [[forgery.code], False]
+
+
+@pytest.mark.parametrize("name", HONEST)
+def test_three_readers_accept_an_honest_electorate(booth: Booth, name: str) -> None:
+    record = honest_record(name)
+    report, _ = audit(archive.read(record))
+    assert (report.findings, second_reader.wrong(record)) == ([], "")
+    assert booth.run(CORRECTIONS, record=record) == [[], report.corrections.as_json()]
+
+
+@pytest.mark.parametrize("name", WRONG)
+def test_three_readers_refuse_a_wrong_electorate_that_everybody_signed(booth: Booth, name: str):
+    forgery = WRONG[name]
+    record = forgery.record()
+    assert forgery.finding in str(audit(archive.read(record))[0].findings)
+    assert booth.run(AUDIT, record=record) == [[forgery.code], False]
+    assert second_reader.wrong(record)
 
 
 @pytest.mark.parametrize("how", REVOCATIONS)

@@ -48,9 +48,9 @@ def signed(election: SealedElection, message: bytes, nodes: Sequence[int]) -> tu
 
 def sign_board(election: SealedElection, files: Files, nodes: Sequence[int] = (1, 2)) -> Files:
     """Let nodes sign a board for whatever is there."""
+    voters = archive.roll_name(has_electorate=bool(election.definition.codes))
     rows, roll, actions = (
-        Head.of(files[name].splitlines())
-        for name in (archive.BOARD_ROWS, archive.ROLL, archive.ACTIONS)
+        Head.of(files[name].splitlines()) for name in (archive.BOARD_ROWS, voters, archive.ACTIONS)
     )
     board = Board(actions, rows, roll)
     message = board.message(election.definition.e)

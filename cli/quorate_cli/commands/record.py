@@ -8,9 +8,12 @@ from pathlib import Path
 from typing import Annotated
 
 import typer
+from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 from quorate_cli.commands.election.restored import restore_note
+from quorate_cli.commands.trustee.workdir import SECRET, WordsOption, Workdir
 from quorate_cli.commands.vote_sealed import find
+from quorate_cli.options.access import HINT
 from quorate_cli.options.common import (
     FingerprintOption,
     JsonOption,
@@ -43,12 +46,12 @@ from quorate_record.formats.archive import MAX_BYTES as MAX_RECORD_BYTES
 from quorate_record.formats.archive import SUFFIX
 from quorate_record.formats.definition import HASH_BYTES, parse_fingerprint
 
-app = typer.Typer(help="Download or witness the public record of a sealed election.")
+app = typer.Typer(help="Download or witness the record of a sealed election.")
 
 
 @app.command()
 @with_settings
-def fetch(
+def fetch(  # noqa: PLR0913 - one argument per option
     settings: Settings,
     name: NameArgument,
     *,
@@ -60,13 +63,23 @@ def fetch(
         ),
     ] = None,
     fingerprint: FingerprintOption = None,
+    key: Annotated[
+        Path | None,
+        file_option(
+            "--key", f"If it is for members only: your key as a trustee ({SECRET}) or an auditor."
+        ),
+    ] = None,
+    words_from: WordsOption = None,
 ) -> None:
     """Download a sealed election's record as one file.
 
-    Needs no login. The record is the same on every node, and grows until the election is final.
+    The record is the same on every node, and grows until the election is final. It needs no login,
+    unless the election is for members only: then give --read-with or --key.
 
     Example: quorate record fetch board
     """
+    if key is not None:
+        settings.readers.extend(_signing_keys(key, words_from))
     election = _sealed(settings, name, fingerprint)
     path = target or file_named_after(election.definition, SUFFIX)
     with download_progress(shown=not settings.json) as progress, settings.client() as client:
@@ -111,8 +124,9 @@ def witness(
 
     Example: quorate record witness board --key aude.pem
     """
-    election = _sealed(settings, name, fingerprint)
     keys = list(filter(None, load_private_keys(key)))
+    settings.readers.extend(keys)
+    election = _sealed(settings, name, fingerprint)
     e, named = election.definition.e, {each.key for each in election.definition.auditors}
     own = next((k for k in keys if k.public_key().public_bytes_raw() in named), keys[0])
     with settings.client() as client:
@@ -130,10 +144,17 @@ def witness(
     console.print_result({"e": election.fingerprint, **attestation}, message, as_json=settings.json)
 
 
+def _signing_keys(file: Path, words_from: Path | None) -> list[Ed25519PrivateKey]:
+    """Return the keys in a trustee's or an auditor's file."""
+    if file.suffix == SECRET:
+        return [Workdir.find(file).unlock(words_from).signing]
+    return list(filter(None, load_private_keys(file)))
+
+
 def _sealed(settings: Settings, name: str, fingerprint: str | None) -> SealedElection:
     election = find(settings, name, fingerprint)
     if election is None:
-        raise NotFound(f"{name}: there is no sealed election of that name")
+        raise NotFound(f"{name}: there is no sealed election of that name; {HINT}")
     if election.is_deleted:
         raise Deleted("The nodes no longer have its record: an audit needs a saved copy")
     return election
@@ -169,7 +190,7 @@ CaOption = Annotated[
 RollOption = Annotated[
     list[Path] | None,
     file_option(
-        "--roll", "The registrar's codes file, to compare with the roll. Repeatable.", "CSV"
+        "--roll", "The registrar's list of voters, to compare with the record's. Repeatable.", "CSV"
     ),
 ]
 EvidenceOption = Annotated[

@@ -112,11 +112,16 @@ def terms_problems(definition: Definition, entitled: EntitledSet, written: bytes
     }
     stated = {"codes": LASTING_CODES, **terms}
     for name, value in expected.items():
-        if to_json(stated.get(name)) != to_json(value):
+        if _encoded(stated.get(name)) != _encoded(value):
             yield f"its field {name} does not match the definition"
     for holder, held in Counter(each.holder for each in entitled.proxies).items():
         if held > limit:
             yield f"member {holder} holds {held} proxies, and the terms allow {limit}"
+
+
+def _encoded(value: object) -> bytes:
+    """Return a field's JSON, in which true is not 1; empty if the field is absent."""
+    return b"" if value is None else to_json(value)
 
 
 def are_last_terms(written: bytes, rows: Sequence[SignedRow]) -> bool:

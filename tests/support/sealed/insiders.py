@@ -42,11 +42,16 @@ class Insiders(SealedElection):
     Ada does not vote. The attributes that `__init__` sets say how the later steps are done.
     """
 
+    steps: tuple[str | int, ...] = STEPS
+
     def __init__(self, **changes: Any) -> None:
         super().__init__({**VOTERS, "ivy": 1}, **{"questions": (CHAIR, FEE, LISTS)} | changes)
         self.closes_us, self.confirms_us = ENDS, ENDS + HOUR
         self.outputs: dict[int, Callable[..., LayerOutput]] = {}
         self.substitutes: dict[int, dict[str, Any]] = {}
+        self.prepare()
+
+    def prepare(self) -> None:
         self.enroll()
         self.freeze()
         self.define()
@@ -139,10 +144,15 @@ class Insiders(SealedElection):
 Deviation = Callable[[Insiders], object]
 
 
-def forge(after: dict[str | int, Deviation], until: str = "final", **changes: Any) -> bytes:
+def forge(
+    after: dict[str | int, Deviation],
+    until: str = "final",
+    by: type[Insiders] = Insiders,
+    **changes: Any,
+) -> bytes:
     """Return the record with deviations after some steps. `changes` are the definition's."""
-    insiders = Insiders(**changes)
-    for step in STEPS[: STEPS.index(until) + 1]:
+    insiders = by(**changes)
+    for step in by.steps[: by.steps.index(until) + 1]:
         insiders.take(step)
         if step in after:
             after[step](insiders)
@@ -304,6 +314,10 @@ FORGERIES = {
         "must be signed", "action-wrong", {"announcement": unsigned("withdraw-candidate", **ANN)}),
     "a late withdrawal": Forgery(
         "has ended", "action-wrong", {3: signs("withdraw-candidate", **ANN)}),
+    "a notice without an electorate": Forgery(
+        "no electorate", "action-wrong", {"announcement": signs("notice", text="Hello")}),
+    "a dispute without an electorate": Forgery(
+        "no electorate", "action-wrong", {"announcement": signs("disputed", number=2)}),
     "an unknown action": Forgery("not an action", "action-wrong", {1: signs("dance")}),
     "an earlier end": Forgery(
         "later time", "action-wrong", {"announcement": signs("extend", ends=ENDS - 1)}),

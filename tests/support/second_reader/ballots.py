@@ -48,7 +48,7 @@ class Ballots(Beginning):
         entitled = {
             number: self.weight(who)
             for number, who in self.people.items()
-            if who["group"] in d["groups"] and self.weight(who) in weights
+            if who["group"] in self.groups and self.weight(who) in weights
         }
         entitled = meeting.ballots(d["meeting"]) if "meeting" in d else entitled
         for row in self.ballots:
@@ -57,7 +57,7 @@ class Ballots(Beginning):
             who = self.people[row["number"]]
             must(row["key"] == who["ballot_key"] and not who["gone"], "a voter")
             must(entitled.get(row["number"]) == row["weight"], "may not vote")
-            must(d["late_roll"] or not who["late"], "came too late")
+            must(self.admits_late or not who["late"], "came too late")
             message = tag("ballot") + self.e + raw(row["key"]) + sha(raw(row["ballot"]))
             must(signed(raw(row["key"]), message, raw(row["signature"])), "a ballot's signature")
         cast = Counter(row["weight"] for row in self.ballots)

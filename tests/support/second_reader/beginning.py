@@ -10,7 +10,7 @@ from cryptography.hazmat.primitives.asymmetric.ec import ECDSA
 from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 
-from support.second_reader import meeting
+from support.second_reader import electorate, meeting
 from support.second_reader.basis import (
     SMALL_ED,
     SMALL_X,
@@ -30,7 +30,7 @@ from support.second_reader.basis import (
     u,
 )
 from support.second_reader.rules import is_about_presence, is_new
-from support.second_reader.shapes import DEFINITION
+from support.second_reader.shapes import DEFINITION, WITH_ELECTORATE
 
 
 class Beginning:
@@ -39,7 +39,11 @@ class Beginning:
     def __init__(self, files: dict[str, bytes]) -> None:
         self.files = files
         self.d = d = parse(files["definition.json"])
-        fits(d, DEFINITION, "definition")
+        fits(d, WITH_ELECTORATE if "codes" in d else DEFINITION, "definition")
+        self.groups = electorate.KINDS if "codes" in d else d["groups"]
+        self.admits_late = "codes" in d or d["late_roll"]
+        self.voters_file = "electorate.jsonl" if "codes" in d else "roll.jsonl"
+        self.ballot_keys: set[str] = set()  # all that there ever were
         self.e = sha(tag("election") + files["definition.json"])
         self.cluster, self.id = raw(d["cluster"]), raw(d["election"])
         self.nodes = [raw(node["receipt_key"]) for node in d["nodes"]]
@@ -52,7 +56,7 @@ class Beginning:
         self.steps: list[bytes] = []
         self.final: Any = None
         self.board: Any = parse(files["board.json"]) if "board.json" in files else None
-        self.rolls = self.lines("roll.jsonl")
+        self.rolls = self.lines(self.voters_file)
         self.rows = [parse(row) for row in self.lines("actions.jsonl")]
 
     def lines(self, name: str) -> list[bytes]:
@@ -68,7 +72,11 @@ class Beginning:
         later = [name for name in names if name.startswith(("board", "layer-", "outcome"))]
         must(self.board is not None or not later, "no board, and what comes after it")
         order = ["record.json", "definition.json", "certificates.json", "announcement.json"]
-        order += ["roll.jsonl", "board.jsonl", "board.json"]
+        order += [
+            self.voters_file,
+            *(["terms.json"] if {"codes", "meeting"} <= set(self.d) else []),
+        ]
+        order += ["board.jsonl", "board.json"]
         for j in layered:
             for weight in sorted(weights):
                 order += [f"layer-{j}/weight-{weight}.list", f"layer-{j}/weight-{weight}.json"]
@@ -89,11 +97,13 @@ class Beginning:
         must(d.get("close_by_hand", True), "close_by_hand is false")
         if "key_holder" in d:
             must(d["key_holder"] == "officer" and len(d["trustees"]) == 1, "the key holder")
-        newest = "by_heads" in d or ("meeting" in d and d["small"] == "accept")
+        newest = d.keys() & {"by_heads", "codes"} or ("meeting" in d and d["small"] == "accept")
         version = 4 if newest else 3 if new else 1 + ("other_cas" in d)
         must(d["version"] == version, "another version")
         if "by_heads" in d:
             must(d["by_heads"] and "meeting" not in d and not meeting.uses_weights(d), "by_heads")
+        if "codes" in d:
+            electorate.check_definition(d)
         if "meeting" in d:
             meeting.check_definition(d)
         must("meeting" in d or not any(map(is_about_presence, d["questions"])), "no meeting")
@@ -149,21 +159,26 @@ class Beginning:
     # ------------------------------------------------------------------ the roll
 
     def roll(self) -> None:
-        frozen, d = self.d["roll"]["count"], self.d
-        must(head(self.rolls[:frozen]) == d["roll"], "the roll at the freeze")
+        d, own = self.d, "codes" in self.d
+        first = d["electorate" if own else "roll"]
+        frozen, changes = first["count"], list[tuple[Any, bool]]()
+        must(head(self.rolls[:frozen]) == first, "the roll at the freeze")
+        start = tag("roll") + self.cluster
+        if own:
+            start = tag("electorate") + self.cluster + electorate.id_of(d)
         seq, before, reissued = 0, sha(b""), 0
         for place, row in enumerate(self.rolls):
             if place == frozen:
                 self.classes()
             said = parse(row)
             if "acts" not in said:
-                must(place < frozen, "new keys after the freeze")
+                must(place < frozen and not own, "new keys after the freeze, or in an electorate")
                 self.new_keys(said)
                 continue
             fits(said, {"acts": ["any"], "by": 16, "seq": "p", "signature": "b"}, "batch")
             must(said["seq"] == seq + 1 and said["acts"], "a batch")
             seq += 1
-            message = tag("roll") + self.cluster + u(64, seq) + before
+            message = start + u(64, seq) + before
             message += root([jcs(act) for act in said["acts"]])
             self.officer(said["by"], message, said["signature"], "registrar")
             before = sha(message)
@@ -172,7 +187,10 @@ class Beginning:
                 must(not late or act["act"] in ("add", "reissue"), "an act after the freeze")
                 reissued += late and act["act"] == "reissue"
                 self.act(act, late=late)
-        must(reissued <= d["reissues"], "too many reissued")
+                changes.append((act, late))
+        if own:
+            electorate.check_changes(d, changes)
+        must(own or reissued <= d["reissues"], "too many reissued")
         if len(self.rolls) == frozen:
             self.classes()
         must(self.board is not None or len(self.rolls) == frozen, "a longer roll without a board")
@@ -184,12 +202,12 @@ class Beginning:
     def classes(self) -> None:
         """Count who holds each weight at the freeze."""
         if "meeting" in self.d:
-            meeting.check_roll(self.d, self.people)
+            meeting.check_roll(self.d, self.groups, self.people)
             return
         held = Counter(
             self.weight(who)
             for who in self.people.values()
-            if who["group"] in self.d["groups"] and not who["gone"]
+            if who["group"] in self.groups and not who["gone"]
         )
         must(held == {of["weight"]: of["holders"] for of in self.d["classes"]}, "the classes")
 
@@ -216,6 +234,7 @@ class Beginning:
             who.update({name: value for name, value in act.items() if name != "act"})
         if "ballot_key" in act:
             self.enter(act)
+            self.ballot_keys.add(act["ballot_key"])
 
     def enter(self, act: dict[str, Any]) -> None:
         for key in (act["login_key"], act["ballot_key"]):

@@ -2,7 +2,7 @@
 
 from typing import Any
 
-from support.second_reader import meeting
+from support.second_reader import electorate, meeting
 from support.second_reader.ballots import Ballots
 from support.second_reader.basis import (
     b64,
@@ -35,6 +35,7 @@ class Deeds(Ballots):
         self.questions = {question["id"]: question for question in self.d["questions"]}
         self.withdrawn: dict[str, list[int]] = {name: [] for name in self.questions}
         self.decided: set[str] = set()  # by a casting vote
+        self.notices, self.disputed = 0, set[int]()
         self.days = self.d["opening_days"]
         self.complete = 0  # the last step that is known to be complete
         outcome = self.files.get("outcome.json")
@@ -64,6 +65,8 @@ class Deeds(Ballots):
                 getattr(self, f"on_{row['what'].replace('-', '_')}")(row, row["object"])
                 if "step" in row["object"]:
                     self.complete = max(self.complete, self.steps.index(raw(row["object"]["step"])))
+        if "codes" in self.d:
+            electorate.check_log(self.d, self.e, self.rows, self.files)
         if "meeting" in self.d:
             must("announce" in self.state, "a meeting's vote without its announcement")
             meeting.check_log(self.d, self.rows[: self.rows.index(self.announced)])
@@ -71,7 +74,7 @@ class Deeds(Ballots):
         self.check_losses()
 
     def on_freeze(self, _: Any, said: Any) -> None:
-        must(said["roll"] == self.d["roll"] and "freeze" not in self.state, "a freeze")
+        must(said["roll"] == self.d.get("roll") and "freeze" not in self.state, "a freeze")
         self.state.add("freeze")
 
     def on_thaw(self, _: Any, __: Any) -> None:
@@ -79,7 +82,7 @@ class Deeds(Ballots):
         self.state.discard("freeze")
 
     def on_announce(self, row: Any, _: Any) -> None:
-        is_frozen = "freeze" in self.state or "meeting" in self.d
+        is_frozen = "freeze" in self.state or self.d.keys() & {"codes", "meeting"}
         must(is_frozen and "announce" not in self.state, "an announcement")
         self.state.add("announce")
         self.announced = row
@@ -87,6 +90,18 @@ class Deeds(Ballots):
     def on_extend(self, row: Any, said: Any) -> None:
         must(said["ends"] > self.ends and self.is_voting(row), "an extension")
         self.ends = said["ends"]
+
+    def on_notice(self, row: Any, said: Any) -> None:
+        self.notices += 1
+        must("codes" in self.d and self.is_voting(row) and self.final is None, "a notice")
+        must(self.notices <= 20 and 0 < len(said["text"].encode()) <= 500, "too much of notices")
+
+    def on_disputed(self, _: Any, said: Any) -> None:
+        number = said["number"]
+        must("codes" in self.d and self.final is None and number not in self.disputed, "a dispute")
+        has_ballot = self.board is None or any(row["number"] == number for row in self.ballots)
+        must(has_ballot, "a dispute without a ballot")
+        self.disputed.add(number)
 
     def on_withdraw_candidate(self, row: Any, said: Any) -> None:
         must("announce" in self.state and self.is_voting(row), "a withdrawal")
@@ -135,6 +150,7 @@ class Deeds(Ballots):
     def on_differs(self, _: Any, said: Any) -> None:
         must(self.closed, "differs before the close")
         last = {who["ballot_key"] for who in self.people.values()}
+        last = self.ballot_keys if "codes" in self.d else last
         cast = {(row["key"], row["ballot"]) for row in self.ballots}
         must(said["key"] in last and (said["key"], said["ballot"]) not in cast, "differs")
         c0 = sha(raw(said["ballot"]))

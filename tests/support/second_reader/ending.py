@@ -154,8 +154,8 @@ class Record(Deeds):
         entitled = [
             self.weight(who)
             for who in self.people.values()
-            if who["group"] in self.d["groups"] and self.weight(who) in classes and not who["gone"]
-            if self.d["late_roll"] or not who["late"]
+            if who["group"] in self.groups and self.weight(who) in classes and not who["gone"]
+            if self.admits_late or not who["late"]
         ]
         voted = [row["weight"] for row in self.ballots]
         electorate = self.presence().get("voting", People(len(entitled), sum(entitled)))

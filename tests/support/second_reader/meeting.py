@@ -42,7 +42,7 @@ def check_definition(d: Any) -> None:
     must(held == {of["weight"]: of["holders"] for of in d["classes"]}, "the classes")
     must(not (meeting.get("by_heads") and uses_weights(d)), "weights in a vote by heads")
     must(d["small"] == "withhold" or uses_weights(d), "few ballots opened without weights")
-    must(not d["late_roll"] and d["min_cast"] >= 3, "a meeting's rule")
+    must(not d.get("late_roll") and d["min_cast"] >= 3, "a meeting's rule")
     keys = [trustee["signing_key"] for trustee in d["trustees"]]
     must(len(keys) <= 3 and ("key_holder" in d) == (keys == [meeting["chair"]]), "the tellers")
 
@@ -53,10 +53,10 @@ def check_chair(d: Any) -> None:
     must(signed(raw(unsigned["chair"]), message, raw(d["meeting"]["signature"])), "the chair")
 
 
-def check_roll(d: Any, people: dict[int, Any]) -> None:
+def check_roll(d: Any, groups: list[str], people: dict[int, Any]) -> None:
     entitled = d["meeting"]["entitled"]
     there = {number: who for number, who in people.items() if not who["gone"]}
-    members = {n: who["weight"] for n, who in there.items() if who["group"] in d["groups"]}
+    members = {n: who["weight"] for n, who in there.items() if who["group"] in groups}
     represented = [member for member, _, _ in entitled["proxies"]]
     weights = sorted([n, members[n]] for n in entitled["present"] + represented)
     must(entitled["weights"] == [pair for pair in weights if pair[1] != 1], "the weights")

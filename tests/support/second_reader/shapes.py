@@ -21,6 +21,11 @@ DEFINITION = {
     "key_holder?": "s", "by_heads?": "f",
     "meeting?": {"by_heads?": "f", "chair": 32, "entitled": ENTITLED, "signature": 64},
 }  # fmt: skip
+OF_ROLLS = ("by_heads?", "late_roll", "reissues", "roll")
+WITH_ELECTORATE = {name: kind for name, kind in DEFINITION.items() if name not in OF_ROLLS} | {
+    "audience?": 32, "codes": "s", "electorate": HEAD, "latecomers": "n",
+    "officers_see_voters?": "f",
+}  # fmt: skip
 ACCOUNT = {
     "after": 32, "before": 32, "by": "p", "copies": [{"count": "p", "entry": "b"}],
     "helpers": BY_TRUSTEE, "kept": "n", "layer": "p", "signature": 64, "surplus": "n",
@@ -41,6 +46,7 @@ ACTS = {
     "confirm": {"election": 32, "hash": 32}, "annul": {"election": 32, "reason": "s"},
     "withdraw-candidate": {"election": 32, "question": "s", "withdrawn": "s"},
     "casting-vote": {"election": 32, "question": "s", "vote": "s"},
+    "notice": {"election": 32, "text": "s"}, "disputed": {"election": 32, "number": "p"},
 }  # fmt: skip
 CALLS = {"annul", "creators", "register", "roll", "unregister"}
 CLUSTERS = {"close", "restored", "differs", "seen", "here"}

@@ -11,15 +11,20 @@ from typing import Any
 
 from quorate_counting import Question, QuestionError
 from quorate_counting.registry import METHODS
-from quorate_proto.signing.encoding import from_base64
+from quorate_office.electorate.secret import derive_code
+from quorate_proto.signing.codes import derive_lookup
+from quorate_proto.signing.electorate import electorate_message, read_request_message
+from quorate_proto.signing.encoding import digest, from_base64, to_json
 from quorate_record.audit.audit import audit
 from quorate_record.audit.layers import step_hashes
+from quorate_record.audit.reader import Record
+from quorate_record.audit.report import Report
 from quorate_record.formats import archive
 from quorate_record.formats.charter import Charter
 from quorate_record.formats.definition import PADDED_STEP, WeightClass, max_ballot_bytes
 from support import trust
 from support.forging import record
-from support.sealed import SealedElection
+from support.sealed import SealedElection, electorates
 from support.sealed.memory_cluster import VOTERS
 from support.sealed.secret_vote import honest_record
 
@@ -98,6 +103,8 @@ MAKERS = {
         classes=(WeightClass(1, len(VOTERS)),),
     ),
     "version-4-meeting": lambda: honest_record(weighted=True, count_every_ballot=True),
+    "version-4-electorate": lambda: electorates.honest_record("corrections"),
+    "version-4-electorate-meeting": lambda: electorates.honest_record("corrections in a meeting"),
 }
 
 
@@ -113,6 +120,36 @@ def values_of(written: bytes) -> dict[str, object]:
         "board_message": read.board.message(d.e).hex(),
         "steps": [step.hex() for step in step_hashes(read)],
         "outcome_hash": read.outcome.hash.hex(),
+        **(electorate_values(read, report) if d.codes else {}),
+    }
+
+
+def electorate_values(read: Record, report: Report) -> dict[str, object]:
+    """Return the electorate's messages, and the way from its secret to Bob's two key pairs."""
+    d, messages = read.definition, [b""]
+    for seq, row in enumerate(read.roll, 1):
+        acts = map(to_json, json.loads(row)["acts"])
+        messages.append(
+            electorate_message(d.cluster, d.electorate_id, seq, digest(messages[-1]), acts)
+        )
+    bob, salt = read.people[2], electorates.salt_of("bob")
+    codes = [derive_code(electorates.SECRET, salt, version) for version in (1, 2)]
+    return {
+        "electorate_id": d.electorate_id.hex(),
+        "batch_messages": [each.hex() for each in messages[1:]],
+        "corrections": report.corrections.as_json(),
+        "secret": electorates.SECRET.hex(),
+        "read_token": electorates.READ_TOKEN.hex(),
+        "read_request_message": read_request_message("", d.e).hex(),
+        "entry": {
+            "number": 2,
+            "name": "bob",
+            "salt": salt.hex(),
+            "name_hash": bob.name.hex(),
+            "codes": codes,
+            "lookup_keys": [derive_lookup(code).hex() for code in codes],
+            "ballot_keys": [key.hex() for key in (*bob.former_keys, bob.ballot_key)],
+        },
     }
 
 

@@ -67,10 +67,11 @@ export async function followsTerms(definition, written, rows) {
   const limit = integer(0, MAX_PROXIES_HELD)(terms.max_proxies, "terms.max_proxies");
   const id = toBase64(meeting.entitled.meeting);
   const expected = { audience: audience && "members", charter: fromJson(charterOf(definition)), codes, groups, id, officers_see_voters };
+  const encoded = (/** @type {unknown} */ value) => (value === undefined ? new Uint8Array(0) : toJson(value));
   const held = new Map();
   for (const [, holder] of meeting.entitled.proxies) held.set(holder, (held.get(holder) ?? 0) + 1);
   return (
-    Object.entries(expected).every(([name, value]) => equal(toJson(terms[name] ?? null), toJson(value ?? null))) &&
+    Object.entries(expected).every(([name, value]) => equal(encoded(terms[name]), encoded(value))) &&
     [...held.values()].every((count) => count <= limit)
   );
 }
