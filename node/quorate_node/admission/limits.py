@@ -91,7 +91,7 @@ class MethodLimits:
 
 
 _KINDS = {
-    CostClass.LOGIN: ("Authenticate", "Auth", "ReplaceMyKeys"),
+    CostClass.LOGIN: ("Authenticate", "Auth", "ReplaceMyKeys", "GetReadToken"),
     CostClass.READING: (
         "CheckBallot",
         "GetElection",
@@ -111,6 +111,7 @@ _KINDS = {
     ),
     CostClass.LISTING: (
         "ListElections",
+        "ListElectorates",
         "ListMyElections",
         "ListRollLog",
         "ListActions",
@@ -153,7 +154,7 @@ _RULES["Act"] = MethodLimits(
 )
 for _name in ("PutRollBatch", "PutVoterDetails", "CommitRecords", "PutCommitPart"):
     _RULES[_name] = MethodLimits(CostClass.LARGE_WRITE, MAX_LARGE_MESSAGE_BYTES)
-_RULES["ListVoters"] = MethodLimits(CostClass.LISTING, 6 * MAX_MESSAGE_BYTES)  # 1,000 numbers
+_RULES["ListVoters"] = MethodLimits(CostClass.LISTING, MAX_LARGE_MESSAGE_BYTES)  # 1,000 names
 _RULES["PlanErasure"] = MethodLimits(CostClass.LISTING, 4 * MAX_MESSAGE_BYTES)
 _RULES["PutAttachment"] = MethodLimits(
     CostClass.LARGE_WRITE, MAX_ATTACHMENT_BYTES + MAX_MESSAGE_BYTES

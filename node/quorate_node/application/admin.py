@@ -8,7 +8,7 @@ from typing import Any, NamedTuple, ParamSpec, TypeVar, cast
 from quorate_common.data_format import DataFormat, upgrade_advice
 from quorate_common.messages import Message
 from quorate_counting.decision import needs_meeting
-from quorate_counting.definition import MAX_TITLE_BYTES, Definition, DefinitionError
+from quorate_counting.definition import MAX_TITLE_BYTES, MEMBERS, Definition, DefinitionError
 from quorate_counting.pitfalls import find_pitfalls
 from quorate_node.application import validation
 from quorate_node.application.erasure import erased_among
@@ -16,11 +16,14 @@ from quorate_node.application.queries import ResultQueries, fit_page
 from quorate_node.application.signed_roll import check_officer_name, enter_signer
 from quorate_node.application.validation import ConfusableChecker, NewVoter, find_warnings
 from quorate_node.auth.officers import OfficerKey
-from quorate_node.errors import invalid_field
+from quorate_node.auth.tokens import Bearer
+from quorate_node.errors import invalid, invalid_field
 from quorate_proto.internal import command_pb2 as pb
 from quorate_proto.signing.actions import action_message, row_signer
 from quorate_proto.signing.encoding import MemberError, from_base64
 from quorate_record.action_types import (
+    Announce,
+    AnnounceTo,
     Delete,
     DropElectorate,
     Erase,
@@ -131,6 +134,29 @@ class AdminApplication:
             planned = Definition(draft.title, draft.questions, (), 0)
             await self._confusables.check_definition(action.vote, planned, timeout_s)
 
+    async def check_announcer(self, act: pb.Act) -> None:
+        """Raise Refusal if a rejected action lacks what a client before version 0.4 cannot send."""
+        action = parse_action(act.what, act.object)
+        needs_token = needs_electorate = False
+        if isinstance(action, Announce | AnnounceTo):
+            if draft := await self._replica.read(lambda state: state.drafts.get(action.name)):
+                terms = parse_definition(draft)
+                needs_token = terms.audience == MEMBERS
+                needs_electorate = terms.has_electorate(sealed=False) and not isinstance(
+                    action, AnnounceTo
+                )
+        elif isinstance(action, PutMeeting) and action.terms and not action.replaces:
+            needs_token = MeetingTerms.read(act.attachment).audience == MEMBERS
+        advice = "use Quorate 0.4 or newer"
+        if needs_electorate:
+            raise invalid(
+                f"this election has its own electorate, which `announce` must name; {advice}"
+            )
+        if needs_token and not act.read_token:
+            raise invalid_field(
+                "read_token", f"is needed, since this is for members only; {advice}"
+            )
+
     async def former_signer(self, act: pb.Act) -> OfficerKey | None:
         """Return the former registrar, if their key signed this action on a restored election."""
         try:
@@ -153,7 +179,7 @@ class AdminApplication:
         return await self._replica.read(query)
 
     async def why_refused(self, act: pb.Act) -> str:
-        """Return the rule of sealed elections that an action violates."""
+        """Return the rule of sealed elections or electorates that an action violates."""
         return await self._replica.read(lambda state: explain_refusal(state, act, 0))
 
     async def warnings(self, act: pb.Act) -> list[Message]:
@@ -250,7 +276,7 @@ class AdminApplication:
         officer: str = "",
     ) -> Outcome:
         """Remove a voter from the roll."""
-        if await erased_among(self._replica, [name], timeout_s):
+        if await erased_among(self._replica, [Bearer(name, 0)], timeout_s):
             return Outcome.VOTER_NOT_FOUND
         command = pb.UnregisterVoter(request_id=request_id, name=validation.name(name))
         return await self._propose_as(

@@ -10,6 +10,7 @@ from typing import NamedTuple
 from cryptography import x509
 
 from quorate_common.data_format import DataFormat
+from quorate_node.auth.tokens import Bearer
 from quorate_proto.internal.command_pb2 import Command, RegisterVoter
 from quorate_proto.signing.erasure import MAX_LISTED
 from quorate_proto.signing.name_search import NameSearch
@@ -20,7 +21,7 @@ from quorate_replication.state.ballot_box.contest import ContestBox
 from quorate_replication.state.ballot_box.sealed import SealedBox
 from quorate_replication.state.ballot_box.simple import SimpleBox
 from quorate_replication.state.commands.audit_rows import row_id
-from quorate_replication.state.commands.erasure import is_person, obstacles, opaque_id
+from quorate_replication.state.commands.erasure import find_person, is_person, obstacles, opaque_id
 from quorate_replication.state.election import Election
 from quorate_replication.state.machine import FrozenElections
 from quorate_replication.state.roll.voters import unpack
@@ -28,19 +29,27 @@ from quorate_replication.state.roll.voters import unpack
 Place = pb.Mention.Place
 
 
-async def erased_among(replica: Replica, names: Collection[str], timeout_s: float) -> set[str]:
-    """Return those names in valid tokens that the roll no longer has. Raises NotCommitted.
+async def erased_among(
+    replica: Replica, bearers: Collection[Bearer], timeout_s: float
+) -> set[Bearer]:
+    """Return the bearers of valid tokens whose names are gone. Raises NotCommitted.
 
     A token outlives its voter's erasure, and a command with it would put the name on every disk
-    again. The roll has every other name that ever had a token, but this node may lag.
+    again. The roll has every other name that ever had a token, but this node may lag. So has an
+    electorate, until it is deleted.
     """
-    if replica.peek(lambda state: not state.roll.erased):
+
+    def query(state: Elections) -> set[Bearer]:
+        return {
+            each
+            for each in bearers
+            if (each.electorate or state.roll.erased)
+            and each.voter_name not in state.roll_of(each.electorate).roll.names
+        }
+
+    if replica.peek(lambda state: not query(state)):
         return set()
-    if replica.peek(lambda state: all(name in state.roll.names for name in names)):
-        return set()
-    return await replica.read_latest(
-        lambda state: {name for name in names if name not in state.roll.names}, timeout_s
-    )
+    return await replica.read_latest(query, timeout_s)
 
 
 async def plan_erasure(
@@ -64,8 +73,8 @@ def _plan(
     state: Elections, request: pb.PlanErasureRequest, reading_us: int
 ) -> pb.PlanErasureResponse:
     plan = pb.PlanErasureResponse(done=opaque_id(request.act_id) in state.roll.names)
-    voter = state.roll.get_any(request.name)
-    if voter is None or not is_person(voter):
+    voter = find_person(state, request.name)
+    if voter is None:
         return plan
     plan.known, plan.registered, plan.number = True, voter.registered, voter.number
     plan.display_name, plan.public_key = voter.display_name, voter.public_key
@@ -79,8 +88,10 @@ def _plan(
         plan.ballots += voter.name in election.participation
         plan.created += election.creator == voter.name
     for meeting in state.meetings.by_name.values():
-        journal = meeting.attendance.journal if voter.number else ()
-        plan.meetings += any(voter.number in (each.member, each.holder) for each in journal)
+        entry = state.roll_of(meeting.electorate_id).roll.get_any(voter.name)
+        if entry is not None and entry.number:
+            journal = meeting.attendance.journal
+            plan.meetings += any(entry.number in (each.member, each.holder) for each in journal)
     return plan
 
 
@@ -91,8 +102,9 @@ def _find_mentions(frozen: FrozenElections, search: NameSearch, login: str) -> l
         for place, name, plain, documents in _kept_texts(frozen)
         if search.is_in(*plain) or any(_is_in_json(search, each) for each in documents)
     )
+    voters = _roll_mentions(frozen, search, login)
     try:
-        return list(islice(chain(texts, _roll_mentions(frozen, search, login)), MAX_LISTED))
+        return list(islice(chain(texts, voters), MAX_LISTED))
     finally:
         deque(frozen.dismantle(), maxlen=0)
 
@@ -138,12 +150,15 @@ def _subject(certificate: bytes) -> str:
 
 
 def _roll_mentions(frozen: FrozenElections, search: NameSearch, login: str) -> Iterator[pb.Mention]:
-    groups = set[str]()
-    for name, packed in frozen.voters.in_order():
+    """Yield the other people with that name, on the roll or in an electorate, and the groups."""
+    groups, named = set[str](), {login}
+    rolls = (frozen.voters, *(each.voters for each in frozen.electorates))
+    for name, packed in chain.from_iterable(each.in_order() for each in rolls):
         if not search.may_be_in(packed.decode(errors="replace")):
             continue
         voter = unpack(packed)
-        if name != login and is_person(voter) and search.is_in(name, voter.display_name):
+        if name not in named and is_person(voter) and search.is_in(name, voter.display_name):
+            named.add(name)
             yield pb.Mention(place=Place.PLACE_VOTER, name=name)
         is_kept = (name != login or voter.number) and not is_card_group(voter.group)
         if is_kept and voter.group not in groups and search.is_in(voter.group):

@@ -12,6 +12,8 @@ import grpc
 
 from quorate_common.data_format import DataFormat
 from quorate_counting.rules import Presence
+from quorate_node.application import audience
+from quorate_node.application.audience import INSIDER, Reader, not_found
 from quorate_node.application.erasure import erased_among
 from quorate_node.auth.tokens import Bearer, TokenIssuer
 from quorate_node.errors import Refusal, election_deleted, invalid_token
@@ -27,6 +29,7 @@ from quorate_replication.state.commands.meetings import check_proxy, entitled_se
 from quorate_replication.state.election import Election, holds
 from quorate_replication.state.meetings.attendance import Event
 from quorate_replication.state.meetings.meeting import Meeting, Stage, Vote, parse_entitled
+from quorate_replication.state.roll.signed import SignedVoters
 from quorate_replication.state.roll.voters import Voter
 
 NEEDS_FORMAT_5 = (
@@ -34,6 +37,7 @@ NEEDS_FORMAT_5 = (
     "newer; nothing was done"
 )
 MAX_CACHED_MEETINGS = 16
+UNKNOWN = "meeting of that name"
 
 T = TypeVar("T")
 
@@ -63,10 +67,17 @@ class MeetingApplication:
     async def check_in(self, command: commands.CheckIn, token: bytes, timeout_s: float) -> Outcome:
         """Check the bearer of a token in or out."""
         bearer = self._bearer(token)
-        if bearer is None or await erased_among(self._replica, [bearer.voter_name], timeout_s):
+        if bearer is None or await erased_among(self._replica, [bearer], timeout_s):
             return Outcome.INVALID_TOKEN
-        command.bearer.voter_name, command.bearer.key_version = bearer
-        return await self.propose(command, timeout_s)
+        command.bearer.CopyFrom(bearer.message)
+        outcome = await self.propose(command, timeout_s)
+        if outcome is Outcome.ACCEPTED:
+            return outcome
+        return await self._replica.read(
+            lambda state: audience.disguise(
+                state, command.meeting, bearer, outcome, Outcome.MEETING_NOT_FOUND
+            )
+        )
 
     async def propose(self, command: commands.CheckIn, timeout_s: float) -> Outcome:
         """Check in or out the member that the command names."""
@@ -80,7 +91,13 @@ class MeetingApplication:
         bearer = self._bearer(token)
         if bearer is None:
             raise invalid_token()
-        found = await self._query(name, lambda state, at: _mine(state, at, bearer), timeout_s)
+
+        def query(state: Elections, meeting: Meeting) -> tuple[pb.MyMeeting, Stage] | None:
+            if audience.is_hidden_from(state, name, bearer):
+                raise not_found(UNKNOWN)
+            return _mine(state, meeting, bearer)
+
+        found = await self._query(name, INSIDER, query, timeout_s)
         if found is None:
             raise invalid_token()
         return self._with_token(*found, token)
@@ -91,12 +108,16 @@ class MeetingApplication:
 
         def query(state: Elections) -> tuple[pb.MyMeeting, Stage] | None:
             meeting = state.meetings.get(name)
-            return None if meeting is None or bearer is None else _mine(state, meeting, bearer)
+            if meeting is None or bearer is None or audience.is_hidden_from(state, name, bearer):
+                return None
+            return _mine(state, meeting, bearer)
 
         found = await self._replica.read(query)
         return None if found is None else self._with_token(*found, token)
 
-    async def meeting(self, name: str, timeout_s: float, *, numbers: bool) -> pb.GetMeetingResponse:
+    async def meeting(
+        self, name: str, timeout_s: float, reader: Reader, *, numbers: bool
+    ) -> pb.GetMeetingResponse:
         """Return a meeting."""
 
         def query(state: Elections, meeting: Meeting) -> pb.GetMeetingResponse:
@@ -108,6 +129,7 @@ class MeetingApplication:
                 presence=live.presence,
                 votes=[_vote(state, vote) for vote in meeting.votes],
                 current="" if current is None else current.name,
+                members_only=meeting.access.members_only,
             )
             if meeting.began_us:
                 answer.begin_time.FromMicroseconds(meeting.began_us)
@@ -118,19 +140,33 @@ class MeetingApplication:
                 answer.entitled = b"" if current is None else current.entitled
             return answer
 
-        return await self._query(name, query, timeout_s)
+        return await self._query(name, reader, query, timeout_s)
 
-    async def meetings(self, after: str, size: int, timeout_s: float) -> Page[pb.MeetingSummary]:
-        """Return a page of meetings by name."""
+    async def meetings(
+        self, after: str, size: int, timeout_s: float, reader: Reader, token: bytes
+    ) -> Page[pb.MeetingSummary]:
+        """Return a page of the meetings that a reader may see, or the bearer of a `token`."""
+        bearer = self._bearer(token) if token else None
+
+        def is_shown(state: Elections, meeting: Meeting) -> bool:
+            if bearer is None:
+                return reader.may_read(state, meeting.name)
+            if bearer.electorate:
+                return meeting.electorate_id == bearer.electorate
+            return not audience.is_hidden_from(state, meeting.name, bearer)
 
         def query(state: Elections) -> Page[pb.MeetingSummary]:
-            listed = map(_summary, state.meetings.by_name.after(after))
+            if token and (bearer is None or state.login(bearer.message) is None):
+                raise invalid_token()
+            listed = (
+                _summary(it) for it in state.meetings.by_name.after(after) if is_shown(state, it)
+            )
             return paginate(((each.name, each, each.ByteSize() + 4) for each in listed), size)
 
         return await self._replica.read_latest(query, timeout_s)
 
     async def entitled(
-        self, request: pb.GetEntitledRequest, timeout_s: float
+        self, request: pb.GetEntitledRequest, timeout_s: float, reader: Reader
     ) -> pb.GetEntitledResponse:
         """Return a vote's entitled set, and what else an opening needs."""
 
@@ -146,7 +182,7 @@ class MeetingApplication:
             terms = meeting.terms.written
             return pb.GetEntitledResponse(entitled=entitled, terms=terms, draft=vote.draft)
 
-        answer = await self._query(request.meeting, query, timeout_s)
+        answer = await self._query(request.meeting, reader, query, timeout_s)
         answer.cluster_time.FromMicroseconds(self._clock_us())
         return answer
 
@@ -159,7 +195,7 @@ class MeetingApplication:
             journal, end = meeting.attendance.journal, start + size
             return journal[start:end], end if end < len(journal) else 0
 
-        return await self._query(name, query, timeout_s)
+        return await self._query(name, INSIDER, query, timeout_s)
 
     async def check_proxy(
         self, request: pb.CheckProxyRequest, timeout_s: float
@@ -174,27 +210,29 @@ class MeetingApplication:
             answer = pb.CheckProxyResponse(
                 meeting_id=meeting.terms.meeting_id,
                 weight=member_weight(state, meeting, request.member),
+                electorate=meeting.electorate_id,
             )
-            if (voter := state.signed.voters.voter(holder)) is not None:
+            voters = state.roll_of(meeting.electorate_id).voters
+            if (voter := voters.voter(holder)) is not None:
                 answer.holder_name, answer.holder_key = voter.name, voter.public_key
             given = meeting.attendance.proxies.get(request.member)
             if outcome is Outcome.PROXY_EXISTS and given is not None and given.holder == holder:
                 answer.card = given.card
-                if (card := state.signed.voters.voter(given.card)) is not None:
+                if (card := voters.voter(given.card)) is not None:
                     answer.card_key, answer.card_key_pairs = card.public_key, card.pairs
             return outcome, answer
 
         return await self._replica.read_latest(query, timeout_s)
 
     async def _query(
-        self, name: str, query: Callable[[Elections, Meeting], T], timeout_s: float
+        self, name: str, reader: Reader, query: Callable[[Elections, Meeting], T], timeout_s: float
     ) -> T:
-        """Run a linearizable query on a meeting. Raises Refusal if there is none."""
+        """Run a linearizable query on a meeting. Raises Refusal if it is unknown or hidden."""
 
         def find(state: Elections) -> T:
             meeting = state.meetings.get(name) if limits.is_name(name) else None
-            if meeting is None:
-                raise Refusal(grpc.StatusCode.NOT_FOUND, "there is no meeting of that name")
+            if meeting is None or not reader.may_read(state, name):
+                raise not_found(UNKNOWN)
             return query(state, meeting)
 
         return await self._replica.read_latest(find, timeout_s)
@@ -266,31 +304,34 @@ def _state_of(state: Elections, election: Election) -> pb.VoteState.ValueType:
 
 def _mine(state: Elections, meeting: Meeting, bearer: Bearer) -> tuple[pb.MyMeeting, Stage] | None:
     """Return a voter's part in a meeting and its stage, or None if their token is revoked."""
-    voter = state.roll.bearer(*bearer)
-    if voter is None:
+    if (login := state.login(bearer.message)) is None:
         return None
-    attendance, number = meeting.attendance, voter.number
-    is_member = bool(number) and voter.group in meeting.terms.groups
+    of, attendance = meeting.electorate_id, meeting.attendance
+    signed, voter = state.roll_of(of), state.entry_for(of, bearer.message)
     mine = pb.MyMeeting(
-        number=number,
-        name=voter.name,
-        display_name=voter.display_name or voter.name,
-        is_member=is_member,
-        present=is_member and number in attendance.present,
+        name=login.name,
+        display_name=login.display_name or login.name,
+        read_token=meeting.access.read_token,
     )
+    if voter is None:
+        mine.needs_other_code = signed.roll.get(login.name) is not None
+        return mine, meeting.stage
+    voters, number = signed.voters, voter.number
+    mine.number, mine.is_member = number, bool(member_weight(state, meeting, number))
+    mine.present = mine.is_member and number in attendance.present
     if number in attendance.proxies:
-        mine.represented_by = _display_name(state, attendance.proxies[number].holder)
+        mine.represented_by = _display_name(voters, attendance.proxies[number].holder)
     for member, _, card in attendance.held.get(number, ()):
-        mine.holds.add(member=member, card=card, display_name=_display_name(state, member))
+        mine.holds.add(member=member, card=card, display_name=_display_name(voters, member))
     if (vote := meeting.current) is not None and not vote.is_deleted:
         mine.vote = vote.name
         election = state.elections.get(vote.name)
-        mine.ballots.extend(_ballots(state, voter, parse_entitled(vote.entitled), election))
+        mine.ballots.extend(_ballots(voters, voter, parse_entitled(vote.entitled), election))
     return mine, meeting.stage
 
 
 def _ballots(
-    state: Elections, voter: Voter, entitled: EntitledSet, election: Election | None
+    voters: SignedVoters, voter: Voter, entitled: EntitledSet, election: Election | None
 ) -> list[pb.MyBallot]:
     """Return a voter's ballots in a vote. Somebody who logs in with a card has that card's."""
     own = [voter.number] if voter.number in entitled.voters else []
@@ -301,7 +342,7 @@ def _ballots(
         ballot = pb.MyBallot(
             member=member,
             card=0 if number == member else number,
-            display_name=_display_name(state, member),
+            display_name=_display_name(voters, member),
             weight=entitled.weight_of(number),
             voted=election is not None and name in election.participation,
         )
@@ -309,6 +350,6 @@ def _ballots(
     return ballots
 
 
-def _display_name(state: Elections, number: int) -> str:
-    voter = state.signed.voters.voter(number)
+def _display_name(voters: SignedVoters, number: int) -> str:
+    voter = voters.voter(number)
     return str(number) if voter is None else voter.display_name or voter.name

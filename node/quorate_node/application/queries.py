@@ -19,7 +19,8 @@ from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime, timedelta
 from enum import Enum, auto
-from itertools import islice
+from functools import lru_cache
+from itertools import chain, islice
 from time import monotonic
 from typing import NamedTuple, TypeVar, cast
 
@@ -30,23 +31,28 @@ from quorate_counting.decision import awaits_casting_vote
 from quorate_counting.definition import Definition
 from quorate_counting.questions import Question
 from quorate_counting.rules import Headcount, Presence
+from quorate_node.application.audience import ANYBODY, INSIDER, Reader, is_hidden_from, not_found
+from quorate_node.auth.tokens import Bearer
 from quorate_node.counting.cache import ResultCache
 from quorate_node.counting.child import encode_result, result_of
-from quorate_node.errors import Refusal, election_deleted, invalid_field
+from quorate_node.errors import Refusal, election_deleted, invalid_field, invalid_token
 from quorate_node.sealed.record.sync_task import ElectionProgress, RecordStore
 from quorate_proto.internal.command_pb2 import KeptResult
 from quorate_proto.signing.encoding import from_base64, to_json
 from quorate_proto.v1 import record_pb2 as pb
 from quorate_record.formats.tally import Outcome, results
+from quorate_record.meetings import VoteDraft
 from quorate_replication import Elections, NotCommitted, Replica
 from quorate_replication import Outcome as ActOutcome
 from quorate_replication.state import limits
 from quorate_replication.state.ballot_box import BoxSummary
 from quorate_replication.state.ballot_box.contest import ContestBox, CountFacts
 from quorate_replication.state.ballot_box.sealed import SealedBox
-from quorate_replication.state.collections import Page, SortedView
+from quorate_replication.state.collections import Page, SortedView, paginate
+from quorate_replication.state.commands.corrections import Summary, corrections_of
 from quorate_replication.state.commands.decisions import withdrawn_from
 from quorate_replication.state.commands.deletion import check_deletion, expire_us, finish_us
+from quorate_replication.state.commands.electorates import elections_of
 from quorate_replication.state.commands.erasure import has_erased_ballot
 from quorate_replication.state.commands.sealed import may_vote
 from quorate_replication.state.election import Election, holds
@@ -66,7 +72,7 @@ async def sealed_result(
     record_store: RecordStore, view: "ElectionView", now_us: int, timeout_s: float
 ) -> SealedResult:
     """Return the result of a closed election. Raises NotCommitted."""
-    progress = await record_store.progress(view.box.e, "", timeout_s)
+    progress = await record_store.progress(view.box.e, "", timeout_s, INSIDER)
     if progress is None:
         return SealedResult()
     stage = progress.stage(now_us)
@@ -125,6 +131,17 @@ class ElectionView:
     """Set while it is finished, and has its ballots. The retention period counts from then."""
     expire_us: int | None = None
     deleted_us: int | None = None
+    electorate: bytes = b""
+    members_only: bool = False
+    corrections: Summary | None = None
+    """None in lists."""
+    vote_draft: bytes = b""
+    """Of a meeting's secret vote, whose definition has its name as the title."""
+
+    @property
+    def title(self) -> str:
+        """The heading of the ballot."""
+        return _title_of(self.vote_draft) if self.vote_draft else self.terms.title
 
     @property
     def groups(self) -> Sequence[str]:
@@ -160,12 +177,21 @@ class ElectionView:
             return b""
 
 
+@lru_cache(256)
+def _title_of(vote_draft: bytes) -> str:
+    return VoteDraft.read(vote_draft).title
+
+
 class VotersElection(NamedTuple):
     """An election, and where one voter stands in it."""
 
     view: ElectionView
     voted: bool
     excluded: bool
+    read_token: bytes
+    entry: Voter | None
+    """The one that the login can vote with, if the election has an electorate."""
+    needs_other_code: bool
 
 
 @dataclass(frozen=True, slots=True)
@@ -184,6 +210,7 @@ class BallotView:
 def view_of(state: Elections, election: Election) -> ElectionView:
     """Return the view of an election."""
     meeting = state.meetings.of_vote(election.name)
+    vote = meeting.vote(election.name) if meeting and election.box.is_sealed else None
     is_finished = check_deletion(state, election) is ActOutcome.ACCEPTED
     return ElectionView(
         name=election.name,
@@ -200,12 +227,15 @@ def view_of(state: Elections, election: Election) -> ElectionView:
         finish_us=finish_us(state, election) if is_finished else None,
         expire_us=expire_us(state, election),
         deleted_us=None if election.deletion is None else election.deletion.at_us,
+        electorate=election.electorate_id,
+        members_only=state.access(election.name).members_only,
+        vote_draft=b"" if vote is None else vote.draft,
     )
 
 
-def find(state: Elections, name: str) -> ElectionView | None:
-    """Return the view of the named election, or None."""
-    election = state.elections.get(name)
+def find(state: Elections, name: str, reader: Reader) -> ElectionView | None:
+    """Return the view of the named election, or None if it is unknown or hidden."""
+    election = reader.election(state, name)
     if election is None:
         return None
     view = view_of(state, election)
@@ -215,41 +245,143 @@ def find(state: Elections, name: str) -> ElectionView | None:
         eligible=state.eligible.size(election),
         withdrawn=withdrawn_from(state, election),
         announced_us=state.audit_log.time_of(election.request_id) if is_announced else 0,
+        corrections=corrections_of(state, election),
     )
 
 
-def list_voters(state: Elections, after: str, size: int, numbers: Sequence[int]) -> Page[Voter]:
-    """Return a page of the roll by name. With `numbers`, it has all who have one of them."""
-    if not numbers:
-        return state.roll.page(after, size)
-    found = filter(None, map(state.signed.voters.voter, set(numbers)))
-    return Page(sorted(filter(is_listed, found)), "")
+def _page(
+    state: Elections, after: str, size: int, is_shown: Callable[[Election], bool]
+) -> Page[Election]:
+    """Return a page of elections. The others are left out first, since a page token is a name."""
+    shown = filter(is_shown, state.elections.after(after))
+    return paginate(((each.name, each, each.listed_bytes) for each in shown), size)
+
+
+def list_elections(state: Elections, after: str, size: int, reader: Reader) -> Page[ElectionView]:
+    """Return a page of the elections that a reader may see."""
+    page = _page(state, after, size, lambda each: reader.may_read(state, each.name))
+    return Page([view_of(state, each) for each in page.records], page.next_after)
+
+
+def list_mine(state: Elections, bearer: Bearer, after: str, size: int) -> Page[VotersElection]:
+    """Return a page of the elections of a login's group, or with its entry. Raises Refusal."""
+    if (voter := state.login(bearer.message)) is None:
+        raise invalid_token()
+
+    def is_shown(election: Election) -> bool:
+        if bearer.electorate:
+            return election.electorate_id == bearer.electorate
+        return not is_hidden_from(state, election.name, bearer)
+
+    page, mine = _page(state, after, size, is_shown), list[VotersElection]()
+    for election in page.records:
+        has_entry = _has_entry(state, election, voter.name)
+        if not has_entry and voter.group not in election.box.groups:
+            continue
+        entry = state.entry_for(election.electorate_id, bearer.message) if has_entry else None
+        needs_other_code = has_entry and entry is None
+        found = VotersElection(
+            view_of(state, election),
+            voted=voter.name in election.participation and not needs_other_code,
+            excluded=is_excluded(state, election, voter),
+            read_token=state.access(election.name).read_token,
+            entry=entry,
+            needs_other_code=needs_other_code,
+        )
+        mine.append(found)
+    return Page(mine, page.next_after)
+
+
+def _has_entry(state: Elections, election: Election, name: str) -> bool:
+    of = election.electorate_id
+    return bool(of) and state.roll_of(of).roll.key(name) is not None
+
+
+class VoterSelection(NamedTuple):
+    """A page of the roll or of an `electorate`, or all who have one of `numbers` or `names`."""
+
+    after: str
+    size: int
+    numbers: Sequence[int] = ()
+    names: Sequence[str] = ()
+    electorate: bytes = b""
+
+
+def list_voters(state: Elections, which: VoterSelection) -> Page[Voter]:
+    """Return some voters by name."""
+    signed = state.roll_of(which.electorate)
+    if not (which.numbers or which.names):
+        return signed.roll.page(which.after, which.size)
+    found = chain(map(signed.voters.voter, which.numbers), map(signed.roll.get, which.names))
+    return Page(sorted(filter(is_listed, set(filter(None, found)))), "")
+
+
+def list_participants(state: Elections, name: str, which: VoterSelection) -> Page[Voter] | None:
+    """Like `list_voters`, but only those who have voted. None if officers may not see that."""
+    election = state.elections.get(name)
+    if election is None or election.deletion is not None:
+        return None
+    if holds(election, SealedBox) and not election.box.terms.officers_see_voters:
+        return None
+    if not (which.numbers or which.names):
+        roll = state.roll_of(which.electorate).roll
+        return roll.page_of(election.participation.keys_after(which.after), which.size)
+    voters = list_voters(state, which).records
+    return Page([voter for voter in voters if voter.name in election.participation], "")
+
+
+def list_excluded(state: Elections, name: str, which: VoterSelection) -> Page[Voter]:
+    """Like `list_voters`, but only those whom an election refuses despite their group."""
+    election = state.elections.get(name)
+    if election is None or not (election.box.is_sealed or election.electorate_id):
+        return Page([], "")
+    page = list_voters(state, which)
+    return Page([it for it in page.records if is_excluded(state, election, it)], page.next_after)
+
+
+def disputes_in(state: Elections, electorate_id: bytes) -> dict[int, list[str]]:
+    """Return, by an entry's number, the elections in which its ballot is disputed."""
+    electorate, found = state.electorates.get(electorate_id), dict[int, list[str]]()
+    for election in () if electorate is None else elections_of(state, electorate):
+        for number in election.corrections.disputed:
+            found.setdefault(number, []).append(election.name)
+    return found
 
 
 def is_excluded(state: Elections, election: Election, voter: Voter) -> bool:
-    """Return whether a sealed election that is not over refuses a voter of one of its groups.
+    """Return whether an election that is not over refuses a voter of one of its groups.
 
     A meeting's votes are left out, because the meeting says who may vote in them.
     """
-    if not holds(election, SealedBox) or election.entitled or state.is_closed(election):
+    if election.entitled or state.is_closed(election) or voter.group not in election.box.groups:
         return False
-    return voter.group in election.box.groups and not (
+    if election.electorate_id:
+        return not _has_entry(state, election, voter.name)
+    return holds(election, SealedBox) and not (
         voter.number and may_vote(state, election, voter.number, voter.group, voter.weight)
     )
 
 
-def find_ballot(state: Elections, name: str, voter: str, ballot_id: bytes) -> BallotView | None:
-    """Return the status of a ballot, or None if there is no such election."""
+def find_ballot(
+    state: Elections, name: str, voter: str, ballot_id: bytes, reader: Reader
+) -> BallotView | None:
+    """Return a ballot's status, or None if the election is unknown or hidden.
+
+    The id of an accepted ballot does for a read token.
+    """
     election = state.elections.get(name)
     if election is None:
         return None
     counted = election.participation.get(voter) == ballot_id
     counted = counted or has_erased_ballot(state, election, ballot_id)
+    replaced = not counted and election.has_counted(voter, ballot_id)
+    if not (counted or replaced or reader.may_read(state, name)):
+        return None
     return BallotView(
         counted=counted,
         closed=state.is_closed(election),
         annulled_because=election.annulled_because,
-        replaced=not counted and election.has_counted(voter, ballot_id),
+        replaced=replaced,
         deleted=election.deletion is not None,
     )
 
@@ -294,13 +426,15 @@ class ResultQueries:
         self.record_store: RecordStore | None = None
         """Holds the outcomes of sealed elections; set at startup."""
 
-    async def find(self, name: str, timeout_s: float, *, unpublished: bool = False) -> ResultLookup:
+    async def find(
+        self, name: str, timeout_s: float, reader: Reader = ANYBODY, *, unpublished: bool = False
+    ) -> ResultLookup:
         """Return an election's results. Raises NotCommitted.
 
         Officers may ask for `unpublished` results.
         """
         started = monotonic()
-        view = await self._await_close(name, timeout_s)
+        view = await self._await_close(name, timeout_s, reader)
         if view is None:
             return ResultLookup(Stage.MISSING)
         if view.annulled_because or not view.closed:
@@ -324,11 +458,11 @@ class ResultQueries:
         It is empty unless the election is finished. Raises NotCommitted and OSError.
         """
         started = monotonic()
-        view = await self._await_close(name, timeout_s)
+        view = await self._await_close(name, timeout_s, INSIDER)
         if view is None or view.finish_us is None or view.box.counts:
             return KeptResult()
         if view.box.e and (store := self.record_store) is not None:
-            progress = await store.progress(view.box.e, "", timeout_s)
+            progress = await store.progress(view.box.e, "", timeout_s, INSIDER)
             return KeptResult(**(await store.losses(progress))._asdict() if progress else {})
         result = await self._own_count(name, timeout_s - (monotonic() - started))
         if result is None:  # annulled
@@ -348,7 +482,7 @@ class ResultQueries:
         Raises NotCommitted and StoreError.
         """
         store, e = self.record_store, _election_hash(fields)
-        progress = await store.progress(e, "", timeout_s) if store and e else None
+        progress = await store.progress(e, "", timeout_s, INSIDER) if store and e else None
         if store is None or progress is None:
             return ActOutcome.ELECTION_NOT_FOUND
         if progress.source.annulled_because:
@@ -382,7 +516,9 @@ class ResultQueries:
         stage = Stage.UNPUBLISHED if status.is_counted else Stage.OPENING
         return ResultLookup(stage, view, waits_for=status.waits_for)
 
-    async def _await_close(self, name: str, timeout_s: float) -> ElectionView | None:
+    async def _await_close(
+        self, name: str, timeout_s: float, reader: Reader
+    ) -> ElectionView | None:
         """Return an election, waiting briefly for a close or count that is due.
 
         A closed election changes only by an officer's action, which needs a majority. So without
@@ -390,9 +526,9 @@ class ResultQueries:
         """
         started = monotonic()
         try:
-            view = await self._replica.read_latest(lambda s: find(s, name), timeout_s / 2)
+            view = await self._replica.read_latest(lambda s: find(s, name, reader), timeout_s / 2)
         except NotCommitted:
-            view = await self._replica.read(lambda state: find(state, name))
+            view = await self._replica.read(lambda state: find(state, name, reader))
             if view is None or not view.closed:
                 raise
         left_s = timeout_s - (monotonic() - started)
@@ -402,7 +538,7 @@ class ResultQueries:
                     with suppress(TimeoutError):
                         async with asyncio.timeout(POLL_S):
                             await self._replica.wait_for_change()
-                    view = await self._replica.read(lambda state: find(state, name))
+                    view = await self._replica.read(lambda state: find(state, name, reader))
         return view
 
     def _is_due(self, view: ElectionView) -> bool:
@@ -455,10 +591,18 @@ class _Question(NamedTuple):
 
 
 async def list_answers(  # noqa: PLR0913, PLR0917 - a question and a page
-    replica: Replica, name: str, question_id: str, start: int, size: int, timeout_s: float
+    replica: Replica,
+    name: str,
+    question_id: str,
+    start: int,
+    size: int,
+    timeout_s: float,
+    reader: Reader = ANYBODY,
 ) -> AnswerPage:
     """Return a page of the answers to a question. Raises Refusal and NotCommitted."""
-    found = await replica.read_latest(lambda state: _find(state, name, question_id), timeout_s)
+    found = await replica.read_latest(
+        lambda state: _find(reader.election(state, name), question_id), timeout_s
+    )
     if isinstance(found, Refusal):
         raise found
     answers = (
@@ -484,13 +628,10 @@ def fit_page(items: Iterable[T], max_bytes: int, size_of: Callable[[T], int]) ->
     return page
 
 
-def _find(state: Elections, name: str, question_id: str) -> _Question | Refusal:
+def _find(election: Election | None, question_id: str) -> _Question | Refusal:
     """Return a question with its answers, or the refusal to export them."""
-    election = state.elections.get(name)
     if not holds(election, ContestBox):
-        return Refusal(
-            grpc.StatusCode.NOT_FOUND, "there is no election of that name with a definition"
-        )
+        return not_found("election of that name with a definition")
     if election.deletion is not None:
         return election_deleted()
     contest = election.box

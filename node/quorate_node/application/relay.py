@@ -5,6 +5,7 @@ from collections.abc import Callable
 import grpc
 
 from quorate_common.data_format import DataFormat
+from quorate_node.application.audience import relayed_read_token
 from quorate_node.errors import Refusal, invalid
 from quorate_proto.internal import command_pb2 as pb
 from quorate_record.formats.definition import Definition
@@ -40,6 +41,10 @@ class RelayApplication:
         if found is None:
             raise _unknown_link()
         return found
+
+    async def read_token(self, relay: Relay) -> bytes:
+        """Return the read token of a relay's election or meeting, or b"" if there is none yet."""
+        return await self._replica.read(lambda state: relayed_read_token(state, relay.election_id))
 
     async def put_file(self, token: str, content: bytes, timeout_s: float) -> bool:
         """Store a trustee's file. Returns false if it conflicts with the relay's content."""

@@ -3,7 +3,8 @@
 from collections.abc import Callable
 from typing import NamedTuple
 
-from quorate_common.data_format import DataFormat
+from quorate_common.data_format import NEEDS_FORMAT_6, DataFormat
+from quorate_node.application.audience import is_hidden_from
 from quorate_node.application.erasure import plan_erasure
 from quorate_node.application.queries import fit_page, format_time
 from quorate_node.auth.officers import OfficerKey
@@ -13,11 +14,11 @@ from quorate_proto.internal import command_pb2 as pb
 from quorate_proto.signing.actions import MAX_OFFICER_BYTES
 from quorate_proto.signing.encoding import to_base64
 from quorate_proto.v1.office_pb2 import RollFreeze
-from quorate_proto.v1.roll_pb2 import PlanErasureRequest, PlanErasureResponse
+from quorate_proto.v1.roll_pb2 import ElectorateSummary, PlanErasureRequest, PlanErasureResponse
 from quorate_record.formats.definition import Definition
 from quorate_replication import Elections, NotCommitted, Outcome, Replica
 from quorate_replication.state import limits
-from quorate_replication.state.commands.electorates import check_batch
+from quorate_replication.state.commands.electorates import can_change, check_batch
 from quorate_replication.state.commands.sealed import freeze_row
 from quorate_replication.state.roll.voters import Voter
 
@@ -36,8 +37,16 @@ class RollHead(NamedTuple):
     checksum: int
 
 
+class BatchResult(NamedTuple):
+    """A batch's outcome. A rejection may have the position of its cause, from 1, and a reason."""
+
+    outcome: Outcome
+    position: int = 0
+    reason: str = ""
+
+
 class SignedRollApplication:
-    """Carries out requests about the signed roll.
+    """Carries out requests about the signed roll, or about the `electorate` with an id.
 
     `check_clock` raises NotCommitted if this machine's clock, `clock_us`, cannot be trusted.
     """
@@ -62,36 +71,39 @@ class SignedRollApplication:
             self._first_cluster = await self._replica.read(lambda state: state.signed.log.cluster)
         return self._first_cluster or self._cluster
 
-    async def head(self, timeout_s: float) -> RollHead:
+    async def head(self, timeout_s: float, electorate: bytes = b"") -> RollHead:
         """Return the head of the roll's log. Raises NotCommitted."""
 
         def query(state: Elections) -> RollHead:
-            log = state.signed.log
-            cluster = log.cluster or self._cluster
+            signed, cluster = state.roll_of(electorate), state.signed.log.cluster or self._cluster
+            log = signed.log
             return RollHead(
-                cluster, log.seq, log.before, len(log.rows), log.root, state.roll.checksum
+                cluster, log.seq, log.before, len(log.rows), log.root, signed.roll.checksum
             )
 
         return await self._replica.read_latest(query, timeout_s)
 
     async def put_batch(
         self, batch: pb.PutRollBatch, signer: OfficerKey, timeout_s: float, officer: str = ""
-    ) -> tuple[Outcome, int]:
-        """Apply a registrar's batch. Raises ClusterError.
-
-        Returns the outcome, and the position of the entry that caused a rejection, or 0.
-        """
+    ) -> BatchResult:
+        """Apply a registrar's batch. Raises ClusterError."""
         self._check_writable()
+        if batch.electorate and self.data_format < DataFormat.SEALED_V4:
+            raise NotCommitted(NEEDS_FORMAT_6)
         check_officer_name(self._replica, officer)
         await enter_signer(self._replica, signer, timeout_s)
         if batch.cluster != await self.signing_cluster_id():
-            return Outcome.CLUSTER_DIFFERS, 0
+            return BatchResult(Outcome.CLUSTER_DIFFERS)
         command = pb.Command(put_roll_batch=batch, by=signer.by, officer=officer)
         outcome = await self._replica.propose(command, timeout_s)
         if outcome is Outcome.ACCEPTED:
-            return outcome, 0
-        verdict = await self._replica.read(lambda state: check_batch(state, batch, 0))
-        return outcome, verdict.position if verdict.outcome is outcome else 0
+            return BatchResult(outcome)
+        now_us = self._clock_us()
+        verdict = await self._replica.read(lambda state: check_batch(state, batch, now_us))
+        reason = "" if batch.electorate else await self._why_frozen(outcome)
+        if verdict.outcome is not outcome:  # the state has moved on
+            return BatchResult(outcome, 0, reason)
+        return BatchResult(outcome, verdict.position, verdict.reason or reason)
 
     @property
     def data_format(self) -> int:
@@ -126,7 +138,7 @@ class SignedRollApplication:
             return verdict
         return await self._replica.propose(pb.Command(replace_keys=command), timeout_s)
 
-    async def why_frozen(self, outcome: Outcome) -> str:
+    async def _why_frozen(self, outcome: Outcome) -> str:
         """Return for which elections the roll is frozen and until when, or ""."""
         if outcome not in (Outcome.ROLL_FROZEN, Outcome.HAS_CAST):
             return ""
@@ -138,11 +150,27 @@ class SignedRollApplication:
             lambda state: [_freeze(state, each) for each, _ in state.freezes], timeout_s
         )
 
-    async def rows(self, after: int, timeout_s: float) -> tuple[list[bytes], int]:
+    async def electorates(self, timeout_s: float) -> list[ElectorateSummary]:
+        """Return the electorates that can still change, oldest first."""
+
+        def query(state: Elections) -> list[ElectorateSummary]:
+            return [
+                ElectorateSummary(
+                    id=each.id, name=each.name, is_meeting=each.is_meeting, entries=each.size.voters
+                )
+                for each in state.electorates
+                if can_change(state, each)
+            ]
+
+        return await self._replica.read_latest(query, timeout_s)
+
+    async def rows(
+        self, after: int, timeout_s: float, electorate: bytes = b""
+    ) -> tuple[list[bytes], int]:
         """Return a page of the log, and the start of the next page or 0."""
 
         def query(state: Elections) -> tuple[list[bytes], int]:
-            log = state.signed.log.rows
+            log = state.roll_of(electorate).log.rows
             rows = fit_page(log[after : after + limits.MAX_SCANNED], MAX_PAGE_BYTES, len)
             end = after + len(rows)
             return rows, end if end < len(log) else 0
@@ -155,18 +183,30 @@ class SignedRollApplication:
         """Return what erasing a person would do. Raises NotCommitted."""
         return await plan_erasure(self._replica, request, self._clock_us(), timeout_s)
 
-    async def entry(self, token: bytes, timeout_s: float) -> Voter:
-        """Return the voter that a token belongs to. Raises Refusal and NotCommitted."""
+    async def entry(self, token: bytes, timeout_s: float, name: str = "") -> Voter | None:
+        """Return the voter that a token belongs to. Raises Refusal and NotCommitted.
+
+        If the election or meeting of that `name` has an electorate, a login to the roll gets its
+        entry in that, or None.
+        """
         self._check_clock()
         bearer = self._tokens.bearer(token, self._clock_us())
-        found = None
-        if bearer is not None:
-            found = await self._replica.read_latest(
-                lambda state: state.roll.bearer(bearer.voter_name, bearer.key_version), timeout_s
-            )
-        if found is None:
+        if bearer is None:
             raise invalid_token()
-        return found
+
+        def query(state: Elections) -> Voter | None:
+            if (voter := state.login(bearer.message)) is None:
+                raise invalid_token()
+            owner = (
+                state.elections.get(name)
+                or state.meetings.get(name)
+                or state.meetings.of_vote(name)
+            )
+            if bearer.electorate or owner is None or is_hidden_from(state, name, bearer):
+                return voter
+            return state.entry_for(owner.electorate_id, bearer.message)
+
+        return await self._replica.read_latest(query, timeout_s)
 
     def _check_writable(self) -> None:
         self._check_clock()  # every proposal carries a clock reading

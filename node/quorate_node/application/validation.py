@@ -21,6 +21,7 @@ import grpc
 from quorate_common import sample_members
 from quorate_common.messages import Message
 from quorate_counting.definition import Definition
+from quorate_node.application.audience import INSIDER, Reader
 from quorate_node.errors import FieldViolation, Refusal
 from quorate_proto.signing.confusables import find_confusable_pair, legibility_error, visual_form
 from quorate_proto.signing.ed25519 import is_voter_key
@@ -65,9 +66,14 @@ class ConfusableChecker:
         self._replica = replica
 
     async def check_election(
-        self, name: str, groups: Sequence[str], choices: Sequence[str], timeout_s: float
+        self,
+        name: str,
+        groups: Sequence[str],
+        choices: Sequence[str],
+        timeout_s: float,
+        reader: Reader = INSIDER,
     ) -> None:
-        """Refuse a ballot paper that people would misread."""
+        """Refuse a ballot paper that people would misread. Only names that `reader` sees count."""
         _check_text("name", name)
         for group in groups[: limits.MAX_GROUPS]:
             _check_text("group", group)
@@ -79,8 +85,10 @@ class ConfusableChecker:
         _check_choices(choices[: limits.MAX_CHOICES])
 
         def query(state: Elections) -> str | None:
-            is_new = name not in state.elections
-            return next(find_confusables(name, state.elections), None) if is_new else None
+            if reader.election(state, name) is not None:
+                return None
+            twins = find_confusables(name, state.elections)
+            return next((each for each in twins if reader.may_read(state, each)), None)
 
         other = await self._replica.read_latest(query, timeout_s)
         if other is not None:

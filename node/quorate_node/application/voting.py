@@ -3,14 +3,15 @@
 The native API and the course API both translate to and from `Application`.
 """
 
-from collections.abc import AsyncIterator, Callable, Sequence
+from collections.abc import AsyncIterator, Callable, Mapping, Sequence
 from functools import partial
 from typing import NamedTuple
 
 from quorate_common.messages import Message
 from quorate_counting.questions import Question
-from quorate_node.application import feed, queries, validation
+from quorate_node.application import audience, feed, queries, validation
 from quorate_node.application.admin import AdminApplication, reports_outcome
+from quorate_node.application.audience import INSIDER, Applicant, Reader
 from quorate_node.application.erasure import erased_among
 from quorate_node.application.meetings import MeetingApplication
 from quorate_node.application.office_store import StoreApplication
@@ -19,6 +20,7 @@ from quorate_node.application.queries import (
     BallotView,
     ElectionView,
     ResultQueries,
+    VoterSelection,
     list_answers,
 )
 from quorate_node.application.relay import RelayApplication
@@ -29,7 +31,7 @@ from quorate_node.auth.tokens import Bearer, TokenIssuer
 from quorate_node.errors import invalid_token
 from quorate_proto.internal import command_pb2 as pb
 from quorate_proto.internal.command_pb2 import Command
-from quorate_replication import Elections, NotCommitted, Outcome, Replica
+from quorate_replication import Elections, NotCommitted, Outcome, OutcomeUnknown, Replica
 from quorate_replication.state import limits
 from quorate_replication.state.ballot_box import VoteError, read_vote
 from quorate_replication.state.ballot_box.simple import check_ballot_paper
@@ -89,7 +91,7 @@ class BallotForm(NamedTuple):
         cast.request_id, cast.card = ballot.request_id, ballot.card
         cast.election_name, cast.choice = validation.name(ballot.election), validation.name(choice)
         sender = cast.bearer
-        sender.voter_name, sender.key_version = bearer
+        sender.voter_name, sender.key_version, sender.electorate = bearer
         return command
 
 
@@ -141,6 +143,18 @@ def _outcome_if_erased(ballot: Ballot, state: Elections) -> Outcome:
     return Outcome.ACCEPTED if is_counted else Outcome.INVALID_TOKEN
 
 
+def _as_seen(
+    cast: Sequence[tuple[Ballot, Bearer | None, Outcome]], state: Elections
+) -> list[Outcome]:
+    """Return the outcomes of ballots without what they would reveal of hidden elections."""
+    return [
+        outcome
+        if outcome is Outcome.ACCEPTED or bearer is None
+        else audience.disguise(state, ballot.election, bearer, outcome, Outcome.ELECTION_NOT_FOUND)
+        for ballot, bearer, outcome in cast
+    ]
+
+
 MINUTE_US = 60_000_000
 
 
@@ -173,11 +187,19 @@ class Application(AdminApplication):
 
     # ------------------------------------------------------------------ authentication
 
-    def _bearer(self, token: bytes) -> pb.Bearer | None:
+    def bearer(self, token: bytes) -> Bearer:
+        """Return whom a token names. It may have ended. Raises Refusal and NotCommitted."""
+        self._check_clock()
+        if (bearer := self._tokens.bearer(token, self._clock_us())) is None:
+            raise invalid_token()
+        return bearer
+
+    async def _writer(self, token: bytes, timeout_s: float) -> Bearer | None:
+        """Return a token's bearer, if a command may name them."""
+        self._check_clock()
         bearer = self._tokens.bearer(token, self._clock_us())
-        if bearer is None:
-            return None
-        return pb.Bearer(voter_name=bearer.voter_name, key_version=bearer.key_version)
+        is_gone = bearer is None or await erased_among(self._replica, [bearer], timeout_s)
+        return None if is_gone else bearer
 
     # ------------------------------------------------------------------ writing
 
@@ -194,18 +216,16 @@ class Application(AdminApplication):
 
         With `check_confusables`, names that people would misread are refused.
         """
-        self._check_clock()
-        bearer = self._bearer(token)
-        if bearer is None or await erased_among(self._replica, [bearer.voter_name], timeout_s):
+        if (bearer := await self._writer(token, timeout_s)) is None:
             return Outcome.INVALID_TOKEN
         groups = dict.fromkeys(command.groups)  # drop duplicates
         if check_confusables:
             await self._confusables.check_election(
-                command.name, tuple(groups), command.choices, timeout_s
+                command.name, tuple(groups), command.choices, timeout_s, audience.ANYBODY
             )
         cleaned = pb.CreateElection(
             request_id=command.request_id,
-            bearer=bearer,
+            bearer=bearer.message,
             name=validation.name(command.name),
             groups=validation.names(groups, limits.MAX_GROUPS),
             choices=validation.names(command.choices, limits.MAX_CHOICES),
@@ -220,17 +240,22 @@ class Application(AdminApplication):
     @reports_outcome
     async def extend(self, token: bytes, command: pb.ExtendElection, timeout_s: float) -> Outcome:
         """Extend an election on behalf of a token's bearer. Raises ClusterError."""
-        self._check_clock()
-        bearer = self._bearer(token)
-        if bearer is None or await erased_among(self._replica, [bearer.voter_name], timeout_s):
+        if (bearer := await self._writer(token, timeout_s)) is None:
             return Outcome.INVALID_TOKEN
         cleaned = pb.ExtendElection(
             request_id=command.request_id,
-            bearer=bearer,
+            bearer=bearer.message,
             name=validation.name(command.name),
             end_us=command.end_us,
         )
-        return await self._replica.propose(pb.Command(extend_election=cleaned), timeout_s)
+        outcome = await self._replica.propose(pb.Command(extend_election=cleaned), timeout_s)
+        if outcome is Outcome.ACCEPTED:
+            return outcome
+        return await self._replica.read(
+            lambda state: audience.disguise(
+                state, cleaned.name, bearer, outcome, Outcome.ELECTION_NOT_FOUND
+            )
+        )
 
     async def cast(self, ballots: Sequence[Ballot], timeout_s: float) -> Sequence[Outcome]:
         """Cast a batch of ballots. A ClusterError applies to all of them."""
@@ -238,12 +263,11 @@ class Application(AdminApplication):
         now_us, forms = self._clock_us(), dict[str, BallotForm]()
         commands = list[pb.Command | Outcome]()
         bearers = [self._tokens.bearer(ballot.token, now_us) for ballot in ballots]
-        names = [bearer.voter_name for bearer in bearers if bearer is not None]
-        erased = await erased_among(self._replica, names, timeout_s)
+        erased = await erased_among(self._replica, list(filter(None, bearers)), timeout_s)
         for ballot, bearer in zip(ballots, bearers, strict=True):
             if bearer is None:
                 commands.append(Outcome.INVALID_TOKEN)
-            elif bearer.voter_name in erased:
+            elif bearer in erased:
                 commands.append(await self._replica.read(partial(_outcome_if_erased, ballot)))
             else:
                 if ballot.election not in forms:
@@ -254,11 +278,17 @@ class Application(AdminApplication):
         outcomes = [each if isinstance(each, Outcome) else next(settled) for each in commands]
         for outcome in outcomes:
             self.on_outcome(outcome)
-        return outcomes
+        if all(outcome is Outcome.ACCEPTED for outcome in outcomes):
+            return outcomes
+        cast = list(zip(ballots, bearers, outcomes, strict=True))
+        try:
+            return await self._replica.read(partial(_as_seen, cast))
+        except NotCommitted as error:  # the node is stopping, and the ballots are in the log
+            raise OutcomeUnknown(f"the ballots were cast, but {error}") from error
 
     async def rejection_after_deletion(self, ballot: Ballot) -> Outcome:
         """Return what a new ballot, which got ELECTION_DELETED, would have got before."""
-        bearer = self._bearer(ballot.token) or pb.Bearer()
+        bearer = (self._tokens.bearer(ballot.token, self._clock_us()) or Bearer("", 0)).message
         return await self._replica.read(
             lambda state: rejection_after_deletion(state, ballot.election, bearer)
         )
@@ -279,23 +309,25 @@ class Application(AdminApplication):
 
     # ------------------------------------------------------------------ reading
 
-    async def election(self, name: str, timeout_s: float) -> ElectionView | None:
+    async def election(self, name: str, timeout_s: float, reader: Reader) -> ElectionView | None:
         """Return an election by a linearizable read. Raises NotCommitted."""
-        return await self._replica.read_latest(lambda state: queries.find(state, name), timeout_s)
+        return await self._replica.read_latest(
+            lambda state: queries.find(state, name, reader), timeout_s
+        )
 
     async def closing_warnings(self, e: bytes) -> list[Message]:
         """Return what officers should know before a sealed election ends."""
         return await withholding_warnings(self._replica, e)
 
-    async def local_election(self, name: str) -> ElectionView | None:
+    async def local_election(self, name: str, reader: Reader) -> ElectionView | None:
         """Return an election from the local state, which may be stale."""
-        return await self._replica.read(lambda state: queries.find(state, name))
+        return await self._replica.read(lambda state: queries.find(state, name, reader))
 
-    async def answers(
-        self, name: str, question_id: str, start: int, size: int, timeout_s: float
+    async def answers(  # noqa: PLR0913, PLR0917 - a question and a page
+        self, name: str, question_id: str, start: int, size: int, timeout_s: float, reader: Reader
     ) -> AnswerPage:
         """Return a page of exported answers. Raises Refusal and NotCommitted."""
-        return await list_answers(self._replica, name, question_id, start, size, timeout_s)
+        return await list_answers(self._replica, name, question_id, start, size, timeout_s, reader)
 
     async def vote_problem(self, name: str, vote: bytes) -> str:
         """Return why a vote is invalid, or "". The message reveals no choice."""
@@ -317,40 +349,28 @@ class Application(AdminApplication):
         """
         return self._clock_us()
 
-    async def elections(self, after: str, size: int, timeout_s: float) -> Page[ElectionView]:
+    async def elections(
+        self, after: str, size: int, timeout_s: float, reader: Reader
+    ) -> Page[ElectionView]:
         """Return a page of elections by name. Raises NotCommitted."""
-
-        def query(state: Elections) -> Page[ElectionView]:
-            page = state.page(after, size)
-            return Page([queries.view_of(state, each) for each in page.records], page.next_after)
-
-        return await self._replica.read_latest(query, timeout_s)
+        return await self._replica.read_latest(
+            lambda state: queries.list_elections(state, after, size, reader), timeout_s
+        )
 
     async def elections_of(
         self, token: bytes, after: str, size: int, timeout_s: float
     ) -> Page[queries.VotersElection]:
         """Return a page of a voter's elections, each with whether they voted. Raises Refusal."""
-        self._check_clock()
-        bearer = self._bearer(token) or pb.Bearer()
+        bearer = self.bearer(token)
+        return await self._replica.read_latest(
+            lambda state: queries.list_mine(state, bearer, after, size), timeout_s
+        )
 
-        def query(state: Elections) -> tuple[Voter | None, Page[queries.VotersElection]]:
-            page, name = state.page(after, size), bearer.voter_name
-            voter = state.roll.bearer(name, bearer.key_version)
-            seen = [
-                queries.VotersElection(
-                    queries.view_of(state, each),
-                    name in each.participation,
-                    voter is not None and queries.is_excluded(state, each, voter),
-                )
-                for each in page.records
-            ]
-            return voter, Page(seen, page.next_after)
-
-        voter, page = await self._replica.read_latest(query, timeout_s)
-        if voter is None:
-            raise invalid_token()
-        mine = [each for each in page.records if voter.group in each.view.groups]
-        return Page(mine, page.next_after)
+    async def read_token(self, name: str, e: bytes, by: Applicant, timeout_s: float) -> bytes:
+        """Return the read token of something by name or by hash. Raises Refusal."""
+        return await self._replica.read_latest(
+            lambda state: audience.read_token_for(state, name, e, by), timeout_s
+        )
 
     async def creators(self, timeout_s: float) -> Creators:
         """Return which groups may create elections."""
@@ -362,67 +382,61 @@ class Application(AdminApplication):
 
     async def why_annulled(self, name: str) -> str:
         """Return the reason for an annulment that this node has already applied."""
-        view = await self.local_election(name)
+        view = await self.local_election(name, INSIDER)
         return "" if view is None else view.annulled_because
 
-    async def why_sealed_annulled(self, e: bytes, timeout_s: float) -> str | None:
-        """Return why a sealed election is annulled, "" if it is not, or None if it is unknown."""
-        election = await self._replica.read(lambda state: state.sealed(e))
-        if election is None:  # this node may lag
-            election = await self._replica.read_latest(lambda state: state.sealed(e), timeout_s)
-        return None if election is None else election.annulled_because
+    async def why_sealed_annulled(self, e: bytes, key: bytes, timeout_s: float) -> str | None:
+        """Return why a sealed election is annulled, or "" if it is not.
 
-    async def voters(
-        self, after: str, size: int, timeout_s: float, numbers: Sequence[int] = ()
-    ) -> Page[Voter]:
-        """Return a page of the roll by name, or the voters with `numbers`. Raises NotCommitted."""
+        Returns None if it is unknown, or hidden from whoever has signed a ballot with `key`.
+        """
+
+        def query(state: Elections) -> str | None:
+            election = state.sealed(e)
+            if election is None or audience.is_hidden_from_key(state, election, key):
+                return None
+            return election.annulled_because
+
+        found = await self._replica.read(query)
+        if found is None:  # this node may lag
+            found = await self._replica.read_latest(query, timeout_s)
+        return found
+
+    async def voters(self, which: VoterSelection, timeout_s: float) -> Page[Voter]:
+        """Return some voters by name. Raises NotCommitted."""
         return await self._replica.read_latest(
-            lambda state: queries.list_voters(state, after, size, numbers), timeout_s
+            lambda state: queries.list_voters(state, which), timeout_s
         )
 
     async def participants(
-        self, name: str, after: str, size: int, timeout_s: float, numbers: Sequence[int] = ()
+        self, name: str, which: VoterSelection, timeout_s: float
     ) -> Page[Voter] | None:
-        """Like `voters`, but only those who have voted. None if it is sealed, or deleted."""
+        """Like `voters`, but only those who have voted. None if officers may not see that."""
+        return await self._replica.read_latest(
+            lambda state: queries.list_participants(state, name, which), timeout_s
+        )
 
-        def query(state: Elections) -> Page[Voter] | None:
-            election = state.elections.get(name)
-            if election is None or election.box.is_sealed or election.deletion is not None:
-                return None
-            if not numbers:
-                return state.roll.page_of(election.participation.keys_after(after), size)
-            page = queries.list_voters(state, after, size, numbers)
-            voted = [voter for voter in page.records if voter.name in election.participation]
-            return Page(voted, page.next_after)
-
-        return await self._replica.read_latest(query, timeout_s)
-
-    async def excluded(
-        self, name: str, after: str, size: int, timeout_s: float, numbers: Sequence[int] = ()
-    ) -> Page[Voter]:
+    async def excluded(self, name: str, which: VoterSelection, timeout_s: float) -> Page[Voter]:
         """Like `voters`, but only those whom an election refuses despite their group."""
+        return await self._replica.read_latest(
+            lambda state: queries.list_excluded(state, name, which), timeout_s
+        )
 
-        def query(state: Elections) -> Page[Voter]:
-            election = state.elections.get(name)
-            if election is None or not election.box.is_sealed:
-                return Page([], "")
-            page = queries.list_voters(state, after, size, numbers)
-            found = [each for each in page.records if queries.is_excluded(state, election, each)]
-            return Page(found, page.next_after)
-
-        return await self._replica.read_latest(query, timeout_s)
+    async def disputes(self, electorate: bytes) -> Mapping[int, Sequence[str]]:
+        """Return, by number, the elections in which an entry's ballot is disputed."""
+        return await self._replica.read(lambda state: queries.disputes_in(state, electorate))
 
     async def voter(self, name: str, timeout_s: float) -> Voter | None:
         """Return the registered voter with this name, or None. Raises NotCommitted."""
         return await self._replica.read_latest(lambda state: state.roll.get(name), timeout_s)
 
     async def ballot(
-        self, election: str, voter: str, ballot_id: bytes, timeout_s: float
+        self, election: str, voter: str, ballot_id: bytes, timeout_s: float, reader: Reader
     ) -> BallotView | None:
         """Return a ballot's status, or None if there is no such election. Raises NotCommitted."""
         self._check_clock()
         return await self._replica.read_latest(
-            lambda state: queries.find_ballot(state, election, voter, ballot_id), timeout_s
+            lambda state: queries.find_ballot(state, election, voter, ballot_id, reader), timeout_s
         )
 
     def receipt_us(self) -> int:

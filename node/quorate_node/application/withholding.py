@@ -20,7 +20,11 @@ async def withholding_warnings(replica: Replica, e: bytes) -> list[Message]:
         terms = election.box.terms
         if len(terms.classes) == 1 or terms.small != "withhold":
             return None
-        return terms, election.participation.freeze(), state.roll.freeze()
+        return (
+            terms,
+            election.participation.freeze(),
+            state.roll_of(election.electorate_id).roll.freeze(),
+        )
 
     if (found := await replica.read(query)) is None:
         return []

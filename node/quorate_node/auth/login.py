@@ -6,10 +6,12 @@ Rule 2: a malformed login is refused at once. A wrong signature costs one verifi
 of a read barrier.
 Rule 3: both success and failure follow a read barrier, because this node may lag behind the roll.
 Rule 4: a name is revealed only for the lookup key of that voter's code, which cannot be guessed.
+Rule 5: a code is looked up on the roll, and then in the announced electorates, the newest first.
 """
 
 import asyncio
 from collections.abc import Awaitable, Callable
+from typing import NamedTuple
 
 import grpc
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
@@ -71,6 +73,13 @@ def _answers_to(voter: Voter, typed: str) -> bool:
     return name_key(typed) in {name_key(voter.name), name_key(voter.display_name or voter.name)}
 
 
+class CodeOwner(NamedTuple):
+    """The voter who has a code, and the id of the electorate that has it, unless the roll does."""
+
+    voter: Voter
+    electorate: bytes = b""
+
+
 COURSE_RESPONSE_BYTES = (SIGNATURE_BYTES, SIGNATURE_BYTES + CHALLENGE_BYTES)
 # Stands in for the key of an unknown name. Its private half is discarded.
 DUMMY_KEY = (Ed25519PrivateKey.generate().public_key().public_bytes_raw(), 0)
@@ -104,30 +113,39 @@ class Authenticator:
         self._check_clock()
         return self._tokens.challenge(name, self._clock_us())
 
-    async def find_by_code(self, lookup: bytes, typed: str, timeout_s: float) -> Voter | None:
+    async def find_by_code(self, lookup: bytes, typed: str, timeout_s: float) -> CodeOwner | None:
         """Return the voter whose code has this lookup key. Raises NotCommitted.
 
         A name that was `typed` with it must resemble theirs, so that nobody votes with another
         voter's letter by mistake.
         """
 
-        def query(state: Elections) -> Voter | None:
-            return state.roll.get(state.roll.name_by_code(lookup))
+        def query(state: Elections) -> CodeOwner | None:
+            if (voter := state.roll.get(state.roll.name_by_code(lookup))) is not None:
+                return CodeOwner(voter)
+            found = state.electorates.by_code(lookup)
+            return None if found is None else CodeOwner(found[1], found[0].id)
 
         if len(lookup) != LOOKUP_BYTES:
             return None
-        voter = await self._replica.read(query)
-        if voter is None or not _answers_to(voter, typed):
+        owner = await self._replica.read(query)
+        if owner is None or not _answers_to(owner.voter, typed):
             await self._shared_barrier.wait(timeout_s)
-            voter = await self._replica.read(query)
-        return voter if voter is not None and _answers_to(voter, typed) else None
+            owner = await self._replica.read(query)
+        return owner if owner is not None and _answers_to(owner.voter, typed) else None
 
     async def log_in(
-        self, name: str, challenge: bytes, signature: bytes, timeout_s: float
+        self,
+        name: str,
+        challenge: bytes,
+        signature: bytes,
+        timeout_s: float,
+        electorate: bytes = b"",
     ) -> tuple[bytes, int]:
         """Return a token and its expiry (microseconds) for the right signature.
 
-        The earliest clients send no `challenge`, and sign it bare, as the course's do.
+        The earliest clients send no `challenge`, and sign it bare, as the course's do. With an
+        `electorate`, the key is that of the voter's entry in it.
 
         Raises:
             Refusal: UNAUTHENTICATED.
@@ -140,7 +158,10 @@ class Authenticator:
         if not was_issued or len(signature) != SIGNATURE_BYTES:
             raise login_failed()
         return await self._admit(
-            name, lambda key: self._tokens.verify_login(name, key, challenge, signature), timeout_s
+            name,
+            lambda key: self._tokens.verify_login(name, key, challenge, signature),
+            timeout_s,
+            electorate,
         )
 
     def course_challenge(self, name: str) -> bytes:
@@ -181,12 +202,14 @@ class Authenticator:
         return await self._admit(name, lambda key: signed(name, key, response, now_us), timeout_s)
 
     async def _admit(
-        self, name: str, signed: Callable[[bytes], bool], timeout_s: float
+        self, name: str, signed: Callable[[bytes], bool], timeout_s: float, electorate: bytes = b""
     ) -> tuple[bytes, int]:
-        """Return a token if the signature verifies with the key on the roll."""
+        """Return a token if the signature verifies with the key on the roll or an electorate."""
 
         def query(state: Elections) -> tuple[bytes, int]:
-            return state.roll.key(name) or DUMMY_KEY
+            key, known = state.roll_of(electorate).roll.key(name), state.electorates.get(electorate)
+            is_announced = not electorate or (known is not None and bool(known.name))
+            return key if key is not None and is_announced else DUMMY_KEY
 
         first, _ = await self._replica.read(query)
         is_valid = signed(first)
@@ -199,7 +222,7 @@ class Authenticator:
             is_valid = signed(key)
         if not is_valid or (key, version) == DUMMY_KEY:
             raise login_failed()
-        return self._tokens.token(name, version, self._clock_us())
+        return self._tokens.token(name, version, self._clock_us(), electorate)
 
     def _check_course_login(self) -> None:
         if not self._course_login:

@@ -7,7 +7,8 @@ name. A course client signs its challenge bare. Each kind has its own keys, so a
 is useless for the other. The earliest native clients sign the native challenge bare, and are
 likewise admitted only with `course_login`.
 Rule 3: a token is a name, a key version and an expiry with their MAC. The key version is checked
-against the roll when a command is applied.
+against the roll when a command is applied. A token for one election or meeting also has the id of
+its electorate, and is checked against that.
 Rule 4: during a secret rotation both secrets are known (`secrets`). A challenge expires with
 its time window, and a token with its secret at the latest.
 """
@@ -25,8 +26,10 @@ from cryptography.hazmat.primitives.hmac import HMAC
 from cryptography.hazmat.primitives.kdf.hkdf import HKDF
 
 from quorate_node.auth.secrets import FOREVER_US, ClusterSecret
+from quorate_proto.internal import command_pb2 as pb
 from quorate_proto.signing import x509
 from quorate_proto.signing.ed25519 import is_of_small_order
+from quorate_proto.signing.electorate import ID_BYTES
 from quorate_proto.signing.login import CHALLENGE_BYTES, login_message
 
 KEY_BYTES = 32
@@ -100,7 +103,9 @@ SIGNATURE_BYTES = 64
 MAX_TOKEN_BYTES = 1024
 
 _TOKEN = Struct(">BQQ")  # version, expiry (microseconds since 1970), key version
-_TOKEN_VERSION, _MEETING_TOKEN_VERSION = 1, 2
+_TOKEN_VERSION, _ENTRY_TOKEN_VERSION = 1, 3  # the latter has an electorate's id before the name
+_MEETING_VERSIONS = {_TOKEN_VERSION: 2, _ENTRY_TOKEN_VERSION: 4}  # their forms that last longer
+_ID_BYTES_BY_VERSION = {1: 0, 2: 0, 3: ID_BYTES, 4: ID_BYTES}
 EXPIRED = 0
 _MAC_BYTES = 32
 
@@ -110,6 +115,13 @@ class Bearer(NamedTuple):
 
     voter_name: str
     key_version: int
+    electorate: bytes = b""
+    """The id of the only electorate that the token is good for; empty for a login to the roll."""
+
+    @property
+    def message(self) -> pb.Bearer:
+        """Its form in commands."""
+        return pb.Bearer(**self._asdict())
 
 
 class TokenIssuer:
@@ -206,10 +218,13 @@ class TokenIssuer:
 
     # ------------------------------------------------------------------ tokens
 
-    def token(self, name: str, key_version: int, now_us: int) -> tuple[bytes, int]:
+    def token(
+        self, name: str, key_version: int, now_us: int, electorate: bytes = b""
+    ) -> tuple[bytes, int]:
         """Return a token for a voter's key version, and its expiry in microseconds."""
         expiry_us = now_us + TOKEN_LIFETIME_US
-        body = _TOKEN.pack(_TOKEN_VERSION, expiry_us, key_version) + name.encode()
+        version = _ENTRY_TOKEN_VERSION if electorate else _TOKEN_VERSION
+        body = _TOKEN.pack(version, expiry_us, key_version) + electorate + name.encode()
         return body + mac(self._ring.current(now_us).token, body), expiry_us
 
     def for_meeting(self, token: bytes) -> tuple[bytes, int]:
@@ -220,11 +235,11 @@ class TokenIssuer:
         """
         version, expiry_us, key_version = _TOKEN.unpack_from(token)
         made_with = self._keys_of(token)
-        if version == _MEETING_TOKEN_VERSION or made_with is None:
+        if version not in _MEETING_VERSIONS or made_with is None:
             return token, expiry_us
         expiry_us += MEETING_TOKEN_LIFETIME_US - TOKEN_LIFETIME_US
-        name = token[_TOKEN.size : -_MAC_BYTES]
-        body = _TOKEN.pack(_MEETING_TOKEN_VERSION, expiry_us, key_version) + name
+        holder = token[_TOKEN.size : -_MAC_BYTES]
+        body = _TOKEN.pack(_MEETING_VERSIONS[version], expiry_us, key_version) + holder
         return body + mac(made_with.token, body), min(expiry_us, made_with.until_us)
 
     def _keys_of(self, token: bytes) -> MacKeys | None:
@@ -247,11 +262,12 @@ class TokenIssuer:
         if made_with is None:
             return None
         version, expiry_us, key_version = _TOKEN.unpack_from(body)
-        if version not in (_TOKEN_VERSION, _MEETING_TOKEN_VERSION):
+        if version not in _ID_BYTES_BY_VERSION:
             return None
-        name = body[_TOKEN.size :].decode()
+        name_at = _TOKEN.size + _ID_BYTES_BY_VERSION[version]
+        electorate, name = body[_TOKEN.size : name_at], body[name_at:].decode()
         good = now_us < min(expiry_us, made_with.until_us)
-        return Bearer(name, key_version if good else EXPIRED)
+        return Bearer(name, key_version if good else EXPIRED, electorate)
 
 
 def _window_challenge(key: HMAC, name: str, number: int) -> bytes:

@@ -151,6 +151,8 @@ def _rights(state: Elections) -> bytes:
     for voter in state.roll:
         rights = (voter.name, voter.group, voter.key_version, voter.registered, voter.weight)
         hashed.update(repr(rights).encode())
+    for electorate in state.electorates:
+        hashed.update(electorate.id + electorate.log.root)
     return hashed.digest()
 
 

@@ -55,7 +55,7 @@ async def definition_problem(
         return "it names another cluster, or another authority"
     if Signer(own.name, key) not in definition.nodes:
         return "it lists this node with another name or key"
-    if definition.meeting:  # the state machine has compared its entitled set with the roll
+    if definition.meeting or definition.codes:  # the state machine has compared its voters
         return ""
     holders = {each.weight: each.holders for each in definition.classes}
     if await _holders(definition, replica) != holders:

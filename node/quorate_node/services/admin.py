@@ -23,6 +23,7 @@ from quorate_node.services.common import (
 )
 from quorate_proto.internal import command_pb2 as commands
 from quorate_proto.signing.actions import ID_BYTES
+from quorate_proto.signing.electorate import READ_TOKEN_BYTES
 from quorate_proto.v1 import office_pb2 as pb
 from quorate_proto.v1 import office_pb2_grpc
 from quorate_replication import Outcome
@@ -47,6 +48,8 @@ class OfficeService(office_pb2_grpc.OfficeServiceServicer):
         self._officers.check(context, REGISTRAR)
         if len(request.id) != ID_BYTES:
             raise invalid_field("id", f"must have {ID_BYTES} bytes, not {len(request.id)}")
+        if len(request.read_token) not in (0, READ_TOKEN_BYTES):
+            raise invalid_field("read_token", f"must have {READ_TOKEN_BYTES} bytes, or none")
         act = commands.Act(
             id=request.id,
             what=request.what,
@@ -54,6 +57,7 @@ class OfficeService(office_pb2_grpc.OfficeServiceServicer):
             signature=request.signature,
             attachment=request.attachment,
             officer=request.officer,
+            read_token=request.read_token,
         )
         signer = self._officers.signer(context)
         if signer is None:
@@ -64,6 +68,8 @@ class OfficeService(office_pb2_grpc.OfficeServiceServicer):
         await self._attachments.require(act, call_timeout(context))
         await self._adopter.complete(act)
         outcome = await self._application.act(act, signer, call_timeout(context))
+        if outcome in (Outcome.MALFORMED, Outcome.ROLL_DIFFERS):
+            await self._application.check_announcer(act)
         if outcome not in _ACT:
             check_well_formed(outcome)
         reply = pb.ActResponse(outcome=_ACT[outcome])

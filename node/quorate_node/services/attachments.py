@@ -1,9 +1,8 @@
 """`quorate.v1.AttachmentService`: candidates' photos and long statements."""
 
-import grpc
-
-from quorate_node.auth.officers import OPERATOR, REGISTRAR
-from quorate_node.errors import Refusal, invalid_field
+from quorate_node.application.audience import not_found
+from quorate_node.auth.officers import REGISTRAR
+from quorate_node.errors import invalid_field
 from quorate_node.sealed.record.attachments import AttachmentStore
 from quorate_node.sealed.record.blob_sync import HASH_BYTES
 from quorate_node.services.common import Context, OfficerAuthorizer, call_timeout, unary_rpc
@@ -12,7 +11,7 @@ from quorate_proto.v1 import attachment_pb2_grpc
 
 
 class AttachmentService(attachment_pb2_grpc.AttachmentServiceServicer):
-    """Accepts files from registrars, and serves them to anyone."""
+    """Accepts files from registrars, and serves them to their elections' readers."""
 
     def __init__(self, attachments: AttachmentStore, officers: OfficerAuthorizer) -> None:
         self._attachments = attachments
@@ -34,10 +33,10 @@ class AttachmentService(attachment_pb2_grpc.AttachmentServiceServicer):
         """Return a file by its hash."""
         if len(request.sha256) != HASH_BYTES:
             raise invalid_field("sha256", f"must have {HASH_BYTES} bytes")
-        is_officer = self._officers.has_role(context, REGISTRAR, OPERATOR)
+        reader = self._officers.reader(context, request.read_token)
         content = await self._attachments.get(
-            request.sha256, call_timeout(context), is_officer=is_officer
+            request.sha256, call_timeout(context), reader, lab=self._officers.lab
         )
         if content is None:
-            raise Refusal(grpc.StatusCode.NOT_FOUND, "there is no attachment with this hash")
+            raise not_found("attachment with this hash")
         return pb.GetAttachmentResponse(content=content)

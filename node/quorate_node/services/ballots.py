@@ -4,6 +4,7 @@ Casting a sealed ballot needs no login:
 
 Rule 1: a caller without a validly signed ballot learns nothing about anybody's ballot.
 Rule 2: an invalid signature is refused here and never reaches the log.
+Rule 3: an election for members only is unknown to all but the keys that its electorate ever had.
 """
 
 import asyncio
@@ -15,6 +16,7 @@ from quorate_node.errors import DELETED, Refusal, election_deleted
 from quorate_node.sealed.receipts import ReceiptCollector, has_valid_signature
 from quorate_node.services.common import (
     Context,
+    OfficerAuthorizer,
     call_timeout,
     check_count,
     check_request_id,
@@ -37,8 +39,9 @@ _CAST = outcome_table(pb.CastBallotOutcome, ACCEPTED="COUNTED")
 class BallotService(ballot_pb2_grpc.BallotServiceServicer):
     """Casts and checks unsealed ballots."""
 
-    def __init__(self, application: Application) -> None:
+    def __init__(self, application: Application, officers: OfficerAuthorizer) -> None:
         self._application = application
+        self._officers = officers
 
     @unary_rpc
     async def CastBallot(
@@ -107,8 +110,9 @@ class BallotService(ballot_pb2_grpc.BallotServiceServicer):
         self, request: pb.CheckBallotRequest, context: Context
     ) -> pb.CheckBallotResponse:
         ballot_id = check_request_id(request.ballot_id)
+        reader = self._officers.reader(context, request.read_token)
         view = await self._application.ballot(
-            request.election_name, request.voter_name, ballot_id, call_timeout(context)
+            request.election_name, request.voter_name, ballot_id, call_timeout(context), reader
         )
         if view is None:
             outcome = pb.CHECK_BALLOT_OUTCOME_ELECTION_NOT_FOUND
@@ -244,7 +248,8 @@ class SealedBallotService(sealed_pb2_grpc.SealedBallotServiceServicer):
         self, cast: AcceptedBallot, outcome: Outcome, time_s: float
     ) -> sealed_pb2.CastSealedBallotResponse:
         """Return a rejection. A problem with the election takes precedence over the ballot's."""
-        annulled = await self._application.why_sealed_annulled(cast.election, time_s)
+        key = b"" if outcome is Outcome.SIGNATURE_INVALID else cast.key
+        annulled = await self._application.why_sealed_annulled(cast.election, key, time_s)
         if annulled is None:
             outcome = Outcome.ELECTION_NOT_FOUND
         elif annulled:

@@ -12,7 +12,10 @@ from google.protobuf.timestamp_pb2 import Timestamp
 from quorate_common.messages import Message
 from quorate_node import errors
 from quorate_node.admission.limits import MAX_BATCH_BALLOTS
+from quorate_node.application.audience import Reader
 from quorate_node.auth.officers import (
+    OPERATOR,
+    REGISTRAR,
     Officer,
     OfficerKey,
     calling_officer,
@@ -185,6 +188,14 @@ class OfficerAuthorizer:
             grpc.StatusCode.PERMISSION_DENIED,
             f"this needs the certificate of the {' or the '.join(roles)}, on the officers' port",
         )
+
+    def reader(self, context: Context, read_token: bytes) -> Reader:
+        """Return the caller of a query. In lab mode nobody reads as an officer."""
+        return Reader(read_token, not self.lab and self.has_role(context, REGISTRAR, OPERATOR))
+
+    def lister(self, context: Context, *, include_members_only: bool) -> Reader:
+        """Return the caller of a list, who sees everything only as an officer, and on request."""
+        return Reader(sees_all=include_members_only and self.has_role(context, REGISTRAR, OPERATOR))
 
     def signer(self, context: Context) -> OfficerKey | None:
         """Return the caller's certificate for the audit log, or None in lab mode."""

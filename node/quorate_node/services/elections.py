@@ -5,15 +5,15 @@ from contextlib import suppress
 from hashlib import sha256
 from time import monotonic
 
-import grpc
 from google.protobuf.duration_pb2 import Duration
 
 from quorate_counting.rules import Headcount
 from quorate_node.admission.concurrency import StreamLimiter
-from quorate_node.application.queries import ElectionView, Stage
+from quorate_node.application.audience import Reader, not_found
+from quorate_node.application.queries import ElectionView, Stage, VotersElection
 from quorate_node.application.voting import Application
 from quorate_node.auth.officers import OPERATOR, REGISTRAR
-from quorate_node.errors import Refusal, invalid_field
+from quorate_node.errors import invalid_field
 from quorate_node.services.common import (
     Context,
     OfficerAuthorizer,
@@ -36,12 +36,13 @@ from quorate_proto.v1 import election_pb2 as pb
 from quorate_proto.v1 import election_pb2_grpc
 from quorate_record.formats.definition import needs_weights
 from quorate_replication import Outcome
+from quorate_replication.state.commands.corrections import Summary
 
 MIN_WATCH_INTERVAL_S = 1.0  # so that a watcher cannot time individual ballots
 MAX_WATCH_INTERVAL_S = 5.0  # a heartbeat
 WRITE_TIMEOUT_S = 10.0  # for the client to read one message
 
-NOT_FOUND = "there is no election of that name"
+UNKNOWN = "election of that name"
 NOT_READ = "the client stopped reading the stream"
 
 
@@ -57,9 +58,12 @@ def election_message(view: ElectionView, *, officer: bool = False) -> pb.Electio
         annulled_because=view.annulled_because,
         meeting=view.meeting,
         withdrawn={key: pb.Withdrawn(choices=each) for key, each in view.withdrawn.items()},
+        electorate=view.electorate,
+        members_only=view.members_only,
+        corrections=_corrections(view.corrections),
     )
     if view.box.definition or view.box.e:
-        election.title, election.sealed = view.terms.title, view.box.e
+        election.title, election.sealed = view.title, view.box.e
     if view.box.definition:
         election.definition_hash = sha256(view.box.definition).digest()
     if view.opens_us:
@@ -79,19 +83,52 @@ def election_message(view: ElectionView, *, officer: bool = False) -> pb.Electio
     return election
 
 
+def _corrections(made: Summary | None) -> pb.Corrections | None:
+    if made is None or not any(made):
+        return None
+    return pb.Corrections(
+        added=made.added,
+        may_add=made.may_add,
+        rekeyed=made.rekeyed,
+        disputed=made.disputed,
+        disputed_weight=made.disputed_weight,
+        notices=(
+            pb.Corrections.Notice(
+                text=str(row.payload["text"]), time=timestamp(row.at_us), row=row.written
+            )
+            for row in made.notices
+        ),
+        extensions=map(timestamp, made.extensions_us),
+        closed_early=made.closed_early,
+    )
+
+
+def _mine(found: VotersElection) -> pb.MyElection:
+    mine = pb.MyElection(
+        election=election_message(found.view),
+        voted=found.voted,
+        excluded=found.excluded,
+        read_token=found.read_token,
+        needs_other_code=found.needs_other_code,
+    )
+    if (entry := found.entry) is not None:
+        mine.number, mine.weight, mine.ballot_key = entry.number, entry.weight, entry.ballot_key
+    return mine
+
+
 async def watch_election(
-    application: Application, name: str, context: Context, *, officer: bool
+    application: Application, name: str, reader: Reader, context: Context, *, officer: bool
 ) -> None:
     """Stream an election's status until it is final. Raises Refusal and NotCommitted."""
     sent, sent_at = pb.Election(), 0.0
     while True:
         # A linearizable read, so that an isolated node does not keep sending heartbeats.
         if monotonic() - sent_at >= MAX_WATCH_INTERVAL_S:
-            view = await application.election(name, call_timeout(context))
+            view = await application.election(name, call_timeout(context), reader)
         else:
-            view = await application.local_election(name)
+            view = await application.local_election(name, reader)
         if view is None:
-            raise Refusal(grpc.StatusCode.NOT_FOUND, NOT_FOUND)
+            raise not_found(UNKNOWN)
         election = election_message(view, officer=officer)
         if election != sent or monotonic() - sent_at >= MAX_WATCH_INTERVAL_S:
             now = timestamp(application.now_us())
@@ -190,6 +227,8 @@ class ElectionService(election_pb2_grpc.ElectionServiceServicer):
         timeout_s = call_timeout(context)
         if not self._officers.has_role(context, REGISTRAR, OPERATOR):
             await self._application.signed_roll.entry(request.token, timeout_s)
+            if self._application.bearer(request.token).electorate:  # it creates nothing
+                return pb.FindSlipsResponse()
         warnings = await self._application.planned_warnings(
             request.groups, request.choices, timeout_s
         )
@@ -211,9 +250,10 @@ class ElectionService(election_pb2_grpc.ElectionServiceServicer):
     async def GetElection(
         self, request: pb.GetElectionRequest, context: Context
     ) -> pb.GetElectionResponse:
-        view = await self._application.election(request.name, call_timeout(context))
+        reader = self._officers.reader(context, request.read_token)
+        view = await self._application.election(request.name, call_timeout(context), reader)
         if view is None:
-            raise Refusal(grpc.StatusCode.NOT_FOUND, NOT_FOUND)
+            raise not_found(UNKNOWN)
         officer = self._officers.has_role(context, REGISTRAR, OPERATOR)
         election = election_message(view, officer=officer)
         if not view.closed:
@@ -238,9 +278,9 @@ class ElectionService(election_pb2_grpc.ElectionServiceServicer):
         )
         return pb.ListMyElectionsResponse(
             elections=[
-                pb.MyElection(election=election_message(view), voted=voted, excluded=excluded)
-                for view, voted, excluded in page.records
-                if view.deleted_us is None or request.include_deleted
+                _mine(each)
+                for each in page.records
+                if each.view.deleted_us is None or request.include_deleted
             ],
             next_page_token=page.next_after,
         )
@@ -250,8 +290,9 @@ class ElectionService(election_pb2_grpc.ElectionServiceServicer):
         self, request: pb.WatchElectionRequest, context: Context
     ) -> None:
         officer = self._officers.has_role(context, REGISTRAR, OPERATOR)
+        reader = self._officers.reader(context, request.read_token)
         async with self._watches.slot(context):
-            await watch_election(self._application, request.name, context, officer=officer)
+            await watch_election(self._application, request.name, reader, context, officer=officer)
 
     @unary_rpc
     async def WatchElections(  # type: ignore[override]  # writes its responses itself
@@ -276,7 +317,8 @@ class ElectionService(election_pb2_grpc.ElectionServiceServicer):
         self, request: pb.ListElectionsRequest, context: Context
     ) -> pb.ListElectionsResponse:
         size, after = check_page(request.page_size, request.page_token)
-        page = await self._application.elections(after, size, call_timeout(context))
+        reader = self._officers.lister(context, include_members_only=request.include_members_only)
+        page = await self._application.elections(after, size, call_timeout(context), reader)
         return pb.ListElectionsResponse(
             elections=map(election_message, page.records), next_page_token=page.next_after
         )
@@ -286,8 +328,9 @@ class ElectionService(election_pb2_grpc.ElectionServiceServicer):
         self, request: pb.GetResultsRequest, context: Context
     ) -> pb.GetResultsResponse:
         officer = self._officers.has_role(context, REGISTRAR)
+        reader = self._officers.reader(context, request.read_token)
         found = await self._application.results.find(
-            request.name, call_timeout(context), unpublished=officer
+            request.name, call_timeout(context), reader, unpublished=officer
         )
         reply = pb.GetResultsResponse(outcome=_RESULTS[found.stage], waits_for=found.waits_for)
         if found.view is not None and found.stage is Stage.ANNULLED:
@@ -304,8 +347,9 @@ class ElectionService(election_pb2_grpc.ElectionServiceServicer):
         self, request: pb.ListAnswersRequest, context: Context
     ) -> pb.ListAnswersResponse:
         size, start = check_offset(request.page_size, request.page_token)
+        reader = self._officers.reader(context, request.read_token)
         found = await self._application.answers(
-            request.name, request.question_id, start, size, call_timeout(context)
+            request.name, request.question_id, start, size, call_timeout(context), reader
         )
         return pb.ListAnswersResponse(
             answers=[pb.AnswerCount(answer=answer, count=count) for answer, count in found.entries],

@@ -69,22 +69,31 @@ class MeetingService(meeting_pb2_grpc.MeetingServiceServicer):
     async def GetMeeting(
         self, request: pb.GetMeetingRequest, context: Context
     ) -> pb.GetMeetingResponse:
-        timeout_s = call_timeout(context)
-        return await self._meetings.meeting(request.name, timeout_s, numbers=request.numbers)
+        timeout_s, reader = (
+            call_timeout(context),
+            self._officers.reader(context, request.read_token),
+        )
+        return await self._meetings.meeting(
+            request.name, timeout_s, reader, numbers=request.numbers
+        )
 
     @unary_rpc
     async def ListMeetings(
         self, request: pb.ListMeetingsRequest, context: Context
     ) -> pb.ListMeetingsResponse:
         size, after = check_page(request.page_size, request.page_token)
-        page = await self._meetings.meetings(after, size, call_timeout(context))
+        reader = self._officers.lister(context, include_members_only=request.include_members_only)
+        page = await self._meetings.meetings(
+            after, size, call_timeout(context), reader, request.token
+        )
         return pb.ListMeetingsResponse(meetings=page.records, next_page_token=page.next_after)
 
     @unary_rpc
     async def GetEntitled(
         self, request: pb.GetEntitledRequest, context: Context
     ) -> pb.GetEntitledResponse:
-        return await self._meetings.entitled(request, call_timeout(context))
+        reader = self._officers.reader(context, request.read_token)
+        return await self._meetings.entitled(request, call_timeout(context), reader)
 
     @unary_rpc
     async def ListAttendance(

@@ -4,21 +4,27 @@ Rule 1: a record is downloaded whole, so no request reveals whose ballot is of i
 Rule 2: downloads are limited, and a client that stops reading is cut off. It can resume at any
 node.
 Rule 3: an upload is limited by the size of its input, and verified before it is kept.
+Rule 4: a valid upload needs no read token. Without one, a refusal is that of an unknown election.
 """
 
 import asyncio
 from collections.abc import AsyncIterator, Callable
 from contextlib import closing, suppress
 
-import grpc
-
 from quorate_node.admission.concurrency import StreamLimiter
+from quorate_node.application.audience import not_found
 from quorate_node.errors import Refusal
 from quorate_node.sealed.record.archive import announcement_of
 from quorate_node.sealed.record.blobs import Blob, StoreError
 from quorate_node.sealed.record.sync_task import RecordStore
-from quorate_node.sealed.record.uploads import receive_files
-from quorate_node.services.common import Context, call_timeout, unary_rpc, write_within
+from quorate_node.sealed.record.uploads import UNKNOWN, receive_files
+from quorate_node.services.common import (
+    Context,
+    OfficerAuthorizer,
+    call_timeout,
+    unary_rpc,
+    write_within,
+)
 from quorate_proto.v1 import record_pb2 as pb
 from quorate_proto.v1 import record_pb2_grpc
 from quorate_replication.storage.disk import ReadFile
@@ -28,13 +34,15 @@ WRITE_TIMEOUT_S = 20.0  # for the client to read one chunk
 MAX_DOWNLOADS, MAX_DOWNLOADS_PER_CONNECTION = 50, 2
 MAX_UPLOADS, MAX_UPLOADS_PER_CONNECTION = 4, 1
 MAX_DRAINED_MESSAGES, DRAIN_TIMEOUT_S = 256, 2.0
-NOT_FOUND = "there is no sealed election of that name or hash"
 
 
 class RecordService(record_pb2_grpc.RecordServiceServicer):
     """Serves records, and accepts trustees' openings and auditors' notes."""
 
-    def __init__(self, now_us: Callable[[], int], record_store: RecordStore) -> None:
+    def __init__(
+        self, now_us: Callable[[], int], record_store: RecordStore, officers: OfficerAuthorizer
+    ) -> None:
+        self._officers = officers
         self._now_us = now_us
         self._record_store = record_store
         self._downloads = StreamLimiter(MAX_DOWNLOADS, MAX_DOWNLOADS_PER_CONNECTION)
@@ -45,11 +53,12 @@ class RecordService(record_pb2_grpc.RecordServiceServicer):
         self, request: pb.GetSealedElectionRequest, context: Context
     ) -> pb.GetSealedElectionResponse:
         """Return an election's progress, and the documents that a voter's client verifies."""
+        reader = self._officers.reader(context, request.read_token)
         progress = await self._record_store.progress(
-            request.election, request.name, call_timeout(context)
+            request.election, request.name, call_timeout(context), reader
         )
         if progress is None:
-            raise Refusal(grpc.StatusCode.NOT_FOUND, NOT_FOUND)
+            raise not_found(UNKNOWN)
         source, sealed = progress.source, progress.source.sealed
         since_us = await self._record_store.since_us(progress.last_step)
         lost = await self._record_store.losses(progress)
@@ -85,10 +94,13 @@ class RecordService(record_pb2_grpc.RecordServiceServicer):
         self, request: pb.FetchRecordRequest, context: Context
     ) -> None:
         """Stream the current record, or resume a download of it."""
+        reader = self._officers.reader(context, request.read_token)
         async with self._downloads.slot(context):
-            whole = await self._record_store.records.record(request.election, call_timeout(context))
+            whole = await self._record_store.records.record(
+                request.election, call_timeout(context), reader
+            )
             if whole is None:
-                raise Refusal(grpc.StatusCode.NOT_FOUND, NOT_FOUND)
+                raise not_found(UNKNOWN)
             resumes = request.sha256 == whole.sha256 and 0 <= request.offset <= whole.size
             file = await asyncio.to_thread(self._record_store.store.open, whole.sha256)
             if file is None:
@@ -103,33 +115,40 @@ class RecordService(record_pb2_grpc.RecordServiceServicer):
         """Accept a layer that a trustee has opened."""
         async with self._uploads.slot(context):
             begin = (await anext(request_iterator, pb.PutOpeningRequest())).begin
-            openings, store = self._record_store.openings, self._record_store.store
             try:
-                source = await openings.check_layer(begin.election, begin.layer)
+                return pb.PutOpeningResponse(step=await self._open(begin, request_iterator))
             except Refusal:
-                await _drain(request_iterator)
-                raise
-            files = list[Blob]()
-            try:
-                opened = await receive_files(
-                    request_iterator, store, source.sealed, begin.layer, files
-                )
-                step = await openings.accept(begin.election, begin.layer, opened)
-            except Refusal:
-                digests = [file.sha256 for file in files]
-                await asyncio.to_thread(store.drop, digests, self._record_store.referenced)
-                raise
-            except OSError as error:
-                raise StoreError(
-                    f"this node can't store it ({error.strerror}): ask another"
-                ) from None
-            return pb.PutOpeningResponse(step=step)
+                reader = self._officers.reader(context, begin.read_token)
+                if await self._record_store.openings.is_known(begin.election, reader):
+                    raise
+                raise not_found(UNKNOWN) from None
+
+    async def _open(
+        self, begin: pb.PutOpeningRequest.Begin, upload: AsyncIterator[pb.PutOpeningRequest]
+    ) -> bytes:
+        openings, store = self._record_store.openings, self._record_store.store
+        try:
+            source = await openings.check_layer(begin.election, begin.layer)
+        except Refusal:
+            await _drain(upload)
+            raise
+        files = list[Blob]()
+        try:
+            opened = await receive_files(upload, store, source.sealed, begin.layer, files)
+            return await openings.accept(begin.election, begin.layer, opened)
+        except Refusal:
+            digests = [file.sha256 for file in files]
+            await asyncio.to_thread(store.drop, digests, self._record_store.referenced)
+            raise
+        except OSError as error:
+            raise StoreError(f"this node can't store it ({error.strerror}): ask another") from None
 
     @unary_rpc
     async def PutNote(self, request: pb.PutNoteRequest, context: Context) -> pb.PutNoteResponse:
         """Log that an auditor has seen a step, or that a trustee is still available."""
+        reader = self._officers.reader(context, request.read_token)
         await self._record_store.openings.put_note(
-            request.what, request.object, call_timeout(context)
+            request.what, request.object, call_timeout(context), reader
         )
         return pb.PutNoteResponse()
 

@@ -1,7 +1,10 @@
-"""`quorate.v1.RollService`: the voter roll."""
+"""`quorate.v1.RollService`: the voter roll, and the electorates."""
+
+from collections.abc import Sequence
 
 import grpc
 
+from quorate_node.application.queries import VoterSelection
 from quorate_node.application.validation import NewVoter
 from quorate_node.application.voting import Application
 from quorate_node.auth.officers import OPERATOR, REGISTRAR, officer_key
@@ -18,6 +21,7 @@ from quorate_node.services.common import (
 )
 from quorate_proto.internal import command_pb2 as commands
 from quorate_proto.signing.codes import check_of_lookup
+from quorate_proto.signing.electorate import ID_BYTES
 from quorate_proto.signing.erasure import MAX_SPELLINGS
 from quorate_proto.signing.roll import MAX_LISTED_NUMBERS
 from quorate_proto.v1 import roll_pb2 as pb
@@ -91,19 +95,23 @@ class RollService(roll_pb2_grpc.RollServiceServicer):
     ) -> pb.ListVotersResponse:
         self._officers.check(context, REGISTRAR, OPERATOR)
         size, after = check_page(request.page_size, request.page_token)
-        if len(request.numbers) > MAX_LISTED_NUMBERS:
-            raise invalid_field("numbers", f"may have at most {MAX_LISTED_NUMBERS} entries")
-        voted, excluded, asked = None, None, (after, size, call_timeout(context), request.numbers)
+        for field, given in (("numbers", request.numbers), ("names", request.names)):
+            if len(given) > MAX_LISTED_NUMBERS:
+                raise invalid_field(field, f"may have at most {MAX_LISTED_NUMBERS} entries")
+        electorate = _check_electorate(request.electorate)
+        selection = VoterSelection(after, size, request.numbers, request.names, electorate)
+        voted, excluded, asked = None, None, (selection, call_timeout(context))
         if request.voted_in:
             self._officers.check(context, REGISTRAR)
             voted = await self._application.participants(request.voted_in, *asked)
         elif name := request.excluded_from:
             excluded = await self._application.excluded(name, *asked)
         page = voted or excluded or await self._application.voters(*asked)
+        disputes = await self._application.disputes(electorate) if electorate else {}
         return pb.ListVotersResponse(
             only_excluded=excluded is not None,
             only_voted=voted is not None,
-            voters=map(voter_message, page.records),
+            voters=(voter_message(each, disputes.get(each.number, ())) for each in page.records),
             next_page_token=page.next_after,
         )
 
@@ -112,7 +120,9 @@ class RollService(roll_pb2_grpc.RollServiceServicer):
         self, request: pb.GetRollHeadRequest, context: Context
     ) -> pb.GetRollHeadResponse:
         """Return the head of the signed roll's log. Non-officers get only the cluster id."""
-        head = await self._application.signed_roll.head(call_timeout(context))
+        head = await self._application.signed_roll.head(
+            call_timeout(context), _check_electorate(request.electorate)
+        )
         if not self._officers.has_role(context, REGISTRAR, OPERATOR):
             return pb.GetRollHeadResponse(cluster=head.cluster)
         roll = self._application.signed_roll
@@ -134,14 +144,17 @@ class RollService(roll_pb2_grpc.RollServiceServicer):
             names=request.names,
             by=signer.by,
             signature=request.signature,
+            electorate=_check_electorate(request.electorate),
         )
-        outcome, act = await self._application.signed_roll.put_batch(
+        if batch.electorate:
+            batch.details.extend(_details(each, each.salt) for each in request.details)
+        outcome, act, reason = await self._application.signed_roll.put_batch(
             batch, signer, call_timeout(context), request.officer
         )
         return pb.PutRollBatchResponse(
             outcome=BATCH_OUTCOMES[check_well_formed(outcome)],
             act=act,
-            refused_because=await self._application.signed_roll.why_frozen(outcome),
+            refused_because=reason,
         )
 
     @unary_rpc
@@ -159,7 +172,9 @@ class RollService(roll_pb2_grpc.RollServiceServicer):
         self, request: pb.ListRollLogRequest, context: Context
     ) -> pb.ListRollLogResponse:
         self._officers.check(context, REGISTRAR, OPERATOR)
-        rows, after = await self._application.signed_roll.rows(request.after, call_timeout(context))
+        rows, after = await self._application.signed_roll.rows(
+            request.after, call_timeout(context), _check_electorate(request.electorate)
+        )
         return pb.ListRollLogResponse(rows=rows, next_after=after)
 
     @unary_rpc
@@ -171,23 +186,38 @@ class RollService(roll_pb2_grpc.RollServiceServicer):
             raise invalid_field("spellings", f"may have at most {MAX_SPELLINGS} entries")
         return await self._application.signed_roll.plan_erasure(request, call_timeout(context))
 
+    @unary_rpc
+    async def ListElectorates(
+        self, request: pb.ListElectoratesRequest, context: Context
+    ) -> pb.ListElectoratesResponse:
+        self._officers.check(context, REGISTRAR, OPERATOR)
+        found = await self._application.signed_roll.electorates(call_timeout(context))
+        return pb.ListElectoratesResponse(electorates=found)
+
+
+def _check_electorate(electorate: bytes) -> bytes:
+    """Return an electorate's id, or b"" for the roll. Raises Refusal."""
+    if len(electorate) not in (0, ID_BYTES):
+        raise invalid_field("electorate", f"must have {ID_BYTES} bytes, not {len(electorate)}")
+    return electorate
+
 
 def details_command(request: pb.PutVoterDetailsRequest) -> commands.PutVoterDetails:
     """Convert the API's request to a command."""
-    return commands.PutVoterDetails(
-        voters=(
-            commands.VoterDetails(
-                number=each.number,
-                display_name=each.display_name,
-                code_lookup=each.code_lookup,
-                key_pairs=each.key_pairs,
-            )
-            for each in request.voters
-        )
+    return commands.PutVoterDetails(voters=map(_details, request.voters))
+
+
+def _details(given: pb.VoterDetails, salt: bytes = b"") -> commands.VoterDetails:
+    return commands.VoterDetails(
+        number=given.number,
+        display_name=given.display_name,
+        code_lookup=given.code_lookup,
+        key_pairs=given.key_pairs,
+        salt=salt,
     )
 
 
-def voter_message(voter: Voter) -> pb.Voter:
+def voter_message(voter: Voter, disputed_in: Sequence[str] = ()) -> pb.Voter:
     """Convert a voter to the API's message."""
     return pb.Voter(
         name=voter.name,
@@ -201,4 +231,6 @@ def voter_message(voter: Voter) -> pb.Voter:
         display_name=voter.display_name,
         has_code_lookup=bool(voter.code_lookup),
         code_check=check_of_lookup(voter.code_lookup),
+        salt=voter.salt,
+        disputed_in=disputed_in,
     )

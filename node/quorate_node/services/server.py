@@ -100,10 +100,12 @@ class ServiceSet:
         # These have stream limits, so each listener gets its own instance.
         self._new_elections = partial(ElectionService, application, officers)
         self._elections = WeakSet[ElectionService]()
-        self._new_records = partial(RecordService, application.now_us, sealed.record_store)
+        self._new_records = partial(
+            RecordService, application.now_us, sealed.record_store, officers
+        )
         self._course = CourseService(application, officers)
-        self._auth = AuthService(application)
-        self._ballots = BallotService(application)
+        self._auth = AuthService(application, officers)
+        self._ballots = BallotService(application, officers)
         self._sealed_ballots = SealedBallotService(application, sealed.collector)
         self._office = OfficeService(application, officers, sealed.record_store)
         self._attachments = AttachmentService(sealed.record_store.attachments, officers)

@@ -68,7 +68,7 @@ class GetChallengeRequest(_message.Message):
     `voter_name` is empty or resembles their login id or display name, the challenge is for that voter.
     """
     knows_electorates: _builtins.bool
-    """The caller returns `electorate` to Authenticate. Without it, the code of one election gets FAILED_PRECONDITION."""
+    """The caller returns `electorate` to Authenticate. Without it, the code of one election gets PERMISSION_DENIED."""
     def __init__(
         self,
         *,
@@ -351,7 +351,7 @@ class GetReadTokenResponse(_message.Message):
 
     READ_TOKEN_FIELD_NUMBER: _builtins.int
     read_token: _builtins.bytes
-    """32 bytes, the same for every reader; empty if it was always public"""
+    """32 bytes, the same for every reader; empty if it was always public, or is now and the caller is a stranger"""
     def __init__(
         self,
         *,

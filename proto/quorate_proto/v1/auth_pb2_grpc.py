@@ -98,7 +98,8 @@ class AuthServiceServicer:
     def GetReadToken(self, request, context):
         """Returns the token that reads an election or a meeting which is for members only. Without that token or an
         officer's certificate, every query answers as if it did not exist. So does this one, with NOT_FOUND, unless the
-        caller is an officer, one of its members, or one of its trustees or named auditors. It needs data format 6.
+        caller is an officer, one of its members, or one of its trustees or named auditors. A `token` or a `key` is
+        judged alone, whatever the connection's certificate.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')

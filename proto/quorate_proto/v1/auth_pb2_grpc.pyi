@@ -46,7 +46,8 @@ class AuthServiceStub:
     GetReadToken: _grpc.UnaryUnaryMultiCallable[_auth_pb2.GetReadTokenRequest, _auth_pb2.GetReadTokenResponse]
     """Returns the token that reads an election or a meeting which is for members only. Without that token or an
     officer's certificate, every query answers as if it did not exist. So does this one, with NOT_FOUND, unless the
-    caller is an officer, one of its members, or one of its trustees or named auditors. It needs data format 6.
+    caller is an officer, one of its members, or one of its trustees or named auditors. A `token` or a `key` is
+    judged alone, whatever the connection's certificate.
     """
 
 @_typing.type_check_only
@@ -67,7 +68,8 @@ class AuthServiceAsyncStub(AuthServiceStub):
     GetReadToken: _aio.UnaryUnaryMultiCallable[_auth_pb2.GetReadTokenRequest, _auth_pb2.GetReadTokenResponse]  # type: ignore[assignment]
     """Returns the token that reads an election or a meeting which is for members only. Without that token or an
     officer's certificate, every query answers as if it did not exist. So does this one, with NOT_FOUND, unless the
-    caller is an officer, one of its members, or one of its trustees or named auditors. It needs data format 6.
+    caller is an officer, one of its members, or one of its trustees or named auditors. A `token` or a `key` is
+    judged alone, whatever the connection's certificate.
     """
 
 class AuthServiceServicer(metaclass=_abc_1.ABCMeta):
@@ -115,7 +117,8 @@ class AuthServiceServicer(metaclass=_abc_1.ABCMeta):
     ) -> _typing.Union[_auth_pb2.GetReadTokenResponse, _abc.Awaitable[_auth_pb2.GetReadTokenResponse]]:
         """Returns the token that reads an election or a meeting which is for members only. Without that token or an
         officer's certificate, every query answers as if it did not exist. So does this one, with NOT_FOUND, unless the
-        caller is an officer, one of its members, or one of its trustees or named auditors. It needs data format 6.
+        caller is an officer, one of its members, or one of its trustees or named auditors. A `token` or a `key` is
+        judged alone, whatever the connection's certificate.
         """
 
 def add_AuthServiceServicer_to_server(servicer: AuthServiceServicer, server: _typing.Union[_grpc.Server, _aio.Server]) -> None: ...

@@ -341,18 +341,22 @@ class PutOpeningRequest(_message.Message):
 
         ELECTION_FIELD_NUMBER: _builtins.int
         LAYER_FIELD_NUMBER: _builtins.int
+        READ_TOKEN_FIELD_NUMBER: _builtins.int
         election: _builtins.bytes
         """E"""
         layer: _builtins.int
+        read_token: _builtins.bytes
+        """only a refusal needs it: without it, every refusal is that of an unknown election"""
         def __init__(
             self,
             *,
             election: _builtins.bytes = ...,
             layer: _builtins.int = ...,
+            read_token: _builtins.bytes = ...,
         ) -> None: ...
         _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
         def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-        _ClearFieldArgType: _TypeAlias = _typing.Literal["election", b"election", "layer", b"layer"]  # noqa: Y015
+        _ClearFieldArgType: _TypeAlias = _typing.Literal["election", b"election", "layer", b"layer", "read_token", b"read_token"]  # noqa: Y015
         def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
         def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -436,18 +440,22 @@ class PutNoteRequest(_message.Message):
 
     WHAT_FIELD_NUMBER: _builtins.int
     OBJECT_FIELD_NUMBER: _builtins.int
+    READ_TOKEN_FIELD_NUMBER: _builtins.int
     what: _builtins.str
     object: _builtins.bytes
     """canonical JSON"""
+    read_token: _builtins.bytes
+    """as in PutOpeningRequest"""
     def __init__(
         self,
         *,
         what: _builtins.str = ...,
         object: _builtins.bytes = ...,
+        read_token: _builtins.bytes = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["object", b"object", "what", b"what"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["object", b"object", "read_token", b"read_token", "what", b"what"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

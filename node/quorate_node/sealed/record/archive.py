@@ -16,6 +16,7 @@ from typing import NamedTuple
 
 import grpc
 
+from quorate_node.application.audience import ANYBODY, Reader
 from quorate_node.errors import election_deleted
 from quorate_node.sealed.record.blob_sync import CaArchive
 from quorate_node.sealed.record.blobs import Blob, BlobStore, StoreError
@@ -50,6 +51,7 @@ class RecordSource(NamedTuple):
     sealed: SealedBox
     annulled_because: str
     roll: FrozenRollLog
+    """The log of its electorate, if it has one."""
     acts: FrozenAuditLog
     signers: tuple[Signer, ...]
     deletion: Deletion | None = None
@@ -62,7 +64,11 @@ def record_source(state: Elections, e: bytes) -> RecordSource | None:
     if election is None:
         return None
     box, log = election.box.copy(), state.audit_log.freeze()
-    logs = state.signed.log.freeze(), box.record_log(log), state.signed.signers.freeze()
+    logs = (
+        state.roll_of(election.electorate_id).log.freeze(),
+        box.record_log(log),
+        state.signed.signers.freeze(),
+    )
     return RecordSource(
         box, election.annulled_because, *logs, election.deletion, box.may_be_signed(log)
     )
@@ -96,9 +102,11 @@ class RecordBuilder:
         """The hashes of the cached records."""
         return {file.sha256 for _, file in self._made.values()}
 
-    async def record(self, e: bytes, timeout_s: float) -> Blob | None:
-        """Return the current record, or None if there is no such election. Raises Refusal."""
-        source = await self._replica.read_latest(lambda state: record_source(state, e), timeout_s)
+    async def record(self, e: bytes, timeout_s: float, reader: Reader = ANYBODY) -> Blob | None:
+        """Return the current record, or None if it is unknown or hidden. Raises Refusal."""
+        source = await self._replica.read_latest(
+            lambda state: record_source(state, e) if reader.sealed(state, e) else None, timeout_s
+        )
         if source is None:
             return None
         if source.deletion is not None:
@@ -156,7 +164,10 @@ class RecordBuilder:
         yield _text(archive.CERTIFICATES, self.certificates(source))
         if Attest.KIND_ANNOUNCED in sealed.attested:
             yield _text(archive.ANNOUNCEMENT, announcement_of(sealed))
-        yield ArchiveFile.of(archive.ROLL, lambda: (row + b"\n" for row in _roll(source)))
+        name = archive.roll_name(has_electorate=bool(sealed.terms.codes))
+        yield ArchiveFile.of(name, lambda: (row + b"\n" for row in _roll(source)))
+        if sealed.meeting_terms:
+            yield _text(archive.TERMS, sealed.meeting_terms)
         yield ArchiveFile.of(
             archive.ACTIONS, lambda: (row + b"\n" for row in source.acts.rows(0, end))
         )

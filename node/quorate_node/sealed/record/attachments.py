@@ -2,7 +2,8 @@
 
 Rule 1: a draft or an announcement is proposed only once a majority has every file that it names.
 Rule 2: every node fetches the files that the state names, keeps them and puts them into backups.
-Rule 3: the public gets only those files, never another blob.
+Rule 3: the public gets only those files, never another blob. One that only elections for members
+name needs the read token of one of them, and one of their drafts an officer.
 Rule 4: a sealed election's definition is not in the state until it is announced. So while one is
 being set up, no blob that could be an attachment is collected.
 """
@@ -22,16 +23,18 @@ from quorate_common.attachments import (
     photo_type,
     statement_text,
 )
+from quorate_counting.definition import MEMBERS
 from quorate_counting.display import quoted
 from quorate_counting.questions import Question, attachments_of
+from quorate_node.application.audience import Reader
 from quorate_node.errors import invalid_field
 from quorate_node.sealed.record.blob_sync import BlobSync
 from quorate_node.sealed.record.blobs import BlobStore, StoreError
 from quorate_proto.internal import command_pb2 as pb
 from quorate_proto.signing.encoding import from_json
-from quorate_record.action_types import Announce, PutDraft, parse_action
+from quorate_record.action_types import Announce, AnnounceTo, PutDraft, parse_action
 from quorate_replication import Elections, NotCommitted, Replica
-from quorate_replication.state.ballot_box.contest import ContestBox
+from quorate_replication.state.ballot_box.contest import ContestBox, parse_definition
 from quorate_replication.state.ballot_box.sealed import SealedBox
 
 log = logging.getLogger(__name__)
@@ -41,7 +44,9 @@ class _Definitions(NamedTuple):
     """The definitions of all drafts and elections. They change only with a row of the audit log."""
 
     audit_rows: int
-    written: list[bytes]
+    elections: list[tuple[bytes, bytes]]
+    """Each with the token that reading it needs, or b""."""
+    drafts: list[bytes]
 
 
 class AttachmentStore:
@@ -51,6 +56,9 @@ class AttachmentStore:
         self._replica, self._store, self._blob_sync = replica, store, blob_sync
         self.named = frozenset[bytes]()
         """The hashes that the state named at the last `refresh`."""
+        self._public = frozenset[bytes]()
+        self._drafted = frozenset[bytes]()
+        self._read_tokens = dict[bytes, set[bytes]]()  # by hash
         self._audit_rows = -1
         self._by_definition: dict[bytes, tuple[bytes, ...]] = {}
         self._uploaded = set[bytes]()
@@ -62,7 +70,9 @@ class AttachmentStore:
             found = await self._replica.read(self._changed_definitions)
             if found is None:
                 return
-            self._by_definition = await asyncio.to_thread(self._index, found.written)
+            written = [*(definition for definition, _ in found.elections), *found.drafts]
+            self._by_definition = await asyncio.to_thread(self._index, written)
+            self._note_readers(found)
             named = frozenset[bytes]().union(*self._by_definition.values())
             self._blob_sync.want(await asyncio.to_thread(self._store.missing, named - self.named))
             self.named, self._audit_rows = named, found.audit_rows
@@ -84,12 +94,19 @@ class AttachmentStore:
         await self._replicate([digest], timeout_s)
         return digest
 
-    async def get(self, digest: bytes, timeout_s: float, *, is_officer: bool) -> bytes | None:
-        """Return a verified file, or None if there is none that the caller may have."""
-        if digest not in self.named and not is_officer:
-            await self._replica.barrier(timeout_s)
+    async def get(
+        self, digest: bytes, timeout_s: float, reader: Reader, *, lab: bool
+    ) -> bytes | None:
+        """Return a verified file, or None if there is none that the caller may have.
+
+        In `lab` mode anybody may have any file but those of announced elections for members only.
+        """
+        if not self._may_read(digest, reader):
+            if not lab:
+                await self._replica.barrier(timeout_s)
             await self.refresh()
-            if digest not in self.named:
+            is_free = lab and (digest in self._drafted or digest not in self._read_tokens)
+            if not (is_free or self._may_read(digest, reader)):
                 return None
         content = await self._read(digest)
         if content is None and digest in self.named:
@@ -136,6 +153,26 @@ class AttachmentStore:
         blobs = await asyncio.to_thread(self._store.blobs)
         return {blob.sha256 for blob in blobs if blob.size <= MAX_ATTACHMENT_BYTES}
 
+    def _may_read(self, digest: bytes, reader: Reader) -> bool:
+        tokens = self._read_tokens.get(digest, ())
+        return reader.sees_all or digest in self._public or any(map(reader.has, tokens))
+
+    def _note_readers(self, found: _Definitions) -> None:
+        """Work out who may read each file (rule 3)."""
+        public, drafted, tokens = set[bytes](), set[bytes](), dict[bytes, set[bytes]]()
+        for definition, read_token in found.elections:
+            for digest in self._by_definition[definition]:
+                if read_token:
+                    tokens.setdefault(digest, set()).add(read_token)
+                else:
+                    public.add(digest)
+        for draft in found.drafts:
+            drafted.update(digests := self._by_definition[draft])
+            if digests and parse_definition(draft).audience != MEMBERS:
+                public.update(digests)
+        self._public, self._drafted = frozenset(public), frozenset(drafted)
+        self._read_tokens = tokens
+
     async def _read(self, digest: bytes) -> bytes | None:
         """Return a file from the disk or another member. A corrupt copy is replaced."""
         for _ in range(2):
@@ -167,10 +204,15 @@ class AttachmentStore:
     def _changed_definitions(self, state: Elections) -> _Definitions | None:
         if len(state.audit_log) == self._audit_rows:
             return None
-        boxes = (election.box for election in state.in_order())
-        written = [box.definition for box in boxes if isinstance(box, ContestBox | SealedBox)]
-        written += (draft for _, draft in state.drafts.in_order())
-        return _Definitions(len(state.audit_log), written)
+        elections = list[tuple[bytes, bytes]]()
+        for each in state.in_order():
+            if isinstance(each.box, ContestBox | SealedBox):
+                access = state.access(each.name)
+                elections.append(
+                    (each.box.definition, access.read_token if access.members_only else b"")
+                )
+        drafts = [draft for _, draft in state.drafts.in_order()]
+        return _Definitions(len(state.audit_log), elections, drafts)
 
     def _index(self, definitions: list[bytes]) -> dict[bytes, tuple[bytes, ...]]:
         known = self._by_definition
@@ -199,7 +241,7 @@ def _questions_in(state: Elections, act: pb.Act) -> list[Question]:
     """Return the questions that an action would put into the state, if any has details."""
     with suppress(ValueError):
         action = parse_action(act.what, act.object)
-        if isinstance(action, Announce):
+        if isinstance(action, Announce | AnnounceTo):
             return _detailed_questions(state.drafts.get(action.name) or b"")
         if isinstance(action, PutDraft) or act.what == "announce":
             return _detailed_questions(act.attachment)
@@ -207,4 +249,5 @@ def _questions_in(state: Elections, act: pb.Act) -> list[Question]:
 
 
 def _is_setting_up(state: Elections) -> bool:
-    return any(state.by_id(election_id) is None for election_id, _ in state.freezes)
+    is_frozen = any(state.by_id(election_id) is None for election_id, _ in state.freezes)
+    return is_frozen or any(not each.name for each in state.electorates)

@@ -89,7 +89,7 @@ class StoredBoard(NamedTuple):
 
 
 class _FrozenBallots(NamedTuple):
-    """Frozen copies of a closed election's ballots and of the roll."""
+    """Frozen copies of a closed election's ballots, and of its electorate or the roll."""
 
     ballots: SortedView[bytes]
     voters: SortedView[bytes]
@@ -286,8 +286,10 @@ def _circumstances(state: Elections, e: bytes) -> dict[str, object]:
 
 def _freeze_ballots(state: Elections, e: bytes) -> _FrozenBallots:
     election = state.sealed(e)
-    ballots = SortedView[bytes]() if election is None else election.participation.freeze()
-    return _FrozenBallots(ballots, state.roll.freeze())
+    if election is None:
+        return _FrozenBallots(SortedView[bytes](), SortedView[bytes]())
+    voters = state.roll_of(election.electorate_id).roll.freeze()
+    return _FrozenBallots(election.participation.freeze(), voters)
 
 
 def _rows(definition: Definition, cast: _FrozenBallots) -> Iterator[bytes]:

@@ -21,6 +21,7 @@ from functools import partial
 from pathlib import Path
 from time import monotonic
 
+from quorate_node.application.audience import ANYBODY, Reader
 from quorate_node.cluster.peer_rpc import PeerRpc
 from quorate_node.errors import setup_errors
 from quorate_node.sealed.record.adoption import RecordAdopter
@@ -229,11 +230,14 @@ class RecordStore:
         while (chunk := await asyncio.to_thread(next, chunks, None)) is not None:
             yield chunk
 
-    async def progress(self, e: bytes, name: str, timeout_s: float) -> ElectionProgress | None:
+    async def progress(
+        self, e: bytes, name: str, timeout_s: float, reader: Reader = ANYBODY
+    ) -> ElectionProgress | None:
         """Return an election's progress by hash or else by name, or None. Raises NotCommitted."""
 
         def query(state: Elections) -> ElectionProgress | None:
-            return progress_of(state, e or hash_by_name(state, name))
+            election = reader.sealed(state, e or hash_by_name(state, name))
+            return None if election is None else progress_of(state, election.box.e)
 
         return await self._replica.read_latest(query, timeout_s)
 

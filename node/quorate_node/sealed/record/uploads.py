@@ -13,6 +13,7 @@ from typing import NamedTuple
 
 import grpc
 
+from quorate_node.application.audience import ANYBODY, Reader, names_unknown_election, not_found
 from quorate_node.errors import Refusal, election_deleted, invalid
 from quorate_node.sealed.record.archive import RecordBuilder, RecordSource, record_source
 from quorate_node.sealed.record.blob_sync import BlobSync
@@ -22,7 +23,7 @@ from quorate_proto.internal import command_pb2 as pb
 from quorate_proto.signing.encoding import from_base64, to_base64
 from quorate_proto.v1 import record_pb2 as v1_pb
 from quorate_record.formats import archive
-from quorate_replication import NotCommitted, Outcome, Replica
+from quorate_replication import Elections, NotCommitted, Outcome, Replica
 from quorate_replication.state import limits
 from quorate_replication.state.ballot_box.sealed import SealedBox
 from quorate_replication.state.commands.sealed import HELD, check_note
@@ -30,6 +31,7 @@ from quorate_replication.state.commands.sealed import HELD, check_note
 REPLICATE_TIMEOUT_S = 120.0
 PROPOSE_S = 10.0
 READ_S = 5.0
+UNKNOWN = "sealed election of that name or hash"
 EXTERNAL_NOTES = ("seen", "here")
 """The kinds of notes that auditors and trustees may submit."""
 MAX_REPORTED = 5
@@ -65,11 +67,15 @@ class OpeningReceiver:
         self._records = records
         self._lock = asyncio.Lock()
 
+    async def is_known(self, e: bytes, reader: Reader) -> bool:
+        """Return whether this node has the election, and the reader may see it."""
+        return await self._replica.read(lambda state: reader.sealed(state, e) is not None)
+
     async def check_layer(self, e: bytes, layer: int) -> RecordSource:
         """Return the election if this layer is the next one or already opened."""
         source = await self._replica.read_latest(lambda state: record_source(state, e), READ_S)
         if source is None:
-            raise Refusal(grpc.StatusCode.NOT_FOUND, "there is no sealed election of that hash")
+            raise not_found(UNKNOWN)
         if source.deletion is not None:
             raise election_deleted()
         if source.annulled_because:
@@ -97,12 +103,21 @@ class OpeningReceiver:
                 raise NotCommitted("no majority of the nodes has the files yet: hand them in again")
             return await self._propose(e, layer, opened, step)
 
-    async def put_note(self, what: str, payload: bytes, timeout_s: float) -> None:
+    async def put_note(
+        self, what: str, payload: bytes, timeout_s: float, reader: Reader = ANYBODY
+    ) -> None:
         """Add an auditor's or trustee's signed note to the audit log."""
         note = pb.PutNote(what=what, object=payload)
         if what not in EXTERNAL_NOTES or len(payload) > limits.MAX_OBJECT_BYTES:
             raise invalid(f"notes are {' and '.join(EXTERNAL_NOTES)}")
-        problem = await self._replica.read_latest(lambda state: check_note(state, note), timeout_s)
+
+        def query(state: Elections) -> str:
+            problem = check_note(state, note)
+            if problem and names_unknown_election(state, payload, reader):
+                return "names no sealed election of this cluster, or one for members only"
+            return problem
+
+        problem = await self._replica.read_latest(query, timeout_s)
         if not problem:  # keep an invalid note out of the Raft log
             outcome = await self._replica.propose(pb.Command(put_note=note), timeout_s)
             problem = "" if outcome is Outcome.ACCEPTED else "another note came first"
@@ -127,7 +142,7 @@ class OpeningReceiver:
         needed: dict[str, bytes] = {}
         for member in await self._records.members(source):
             is_list = member.name.endswith(".list")
-            if member.name == archive.ROLL or (
+            if member.name in (archive.ROLL, archive.ELECTORATE) or (
                 is_list and not member.name.startswith(f"layer-{layer - 1}/")
             ):
                 continue

@@ -86,7 +86,7 @@ async def test_a_registrars_certificate_is_added_only_with_the_first_batch(
     admin = Registrar(OWN)
     for number, name in enumerate(("ada", "bob"), 1):
         batch = admin.batch(add(name, number), names=[name]).put_roll_batch
-        assert await session.put_batch(batch, registrar(), 1) == (Outcome.ACCEPTED, 0)
+        assert await session.put_batch(batch, registrar(), 1) == (Outcome.ACCEPTED, 0, "")
         admin.taken()
     assert log.proposed == ["enter_signer", "put_roll_batch", "put_roll_batch"]
     head = await session.head(1)
@@ -98,12 +98,12 @@ async def test_a_registrars_certificate_is_added_only_with_the_first_batch(
 async def test_a_rejection_names_the_failing_entry(session: SignedRollApplication) -> None:
     admin = Registrar(OWN)
     batch = admin.batch(add("ada", 1), add("bob", 1), names=["ada", "bob"]).put_roll_batch
-    assert await session.put_batch(batch, registrar(), 1) == (Outcome.ACT_INVALID, 2)
+    assert await session.put_batch(batch, registrar(), 1) == (Outcome.ACT_INVALID, 2, "")
 
 
 async def test_the_first_batch_is_for_this_cluster(session: SignedRollApplication) -> None:
     batch = Registrar(bytes(16)).batch(add("ada", 1), names=["ada"]).put_roll_batch
-    assert await session.put_batch(batch, registrar(), 1) == (Outcome.CLUSTER_DIFFERS, 0)
+    assert await session.put_batch(batch, registrar(), 1) == (Outcome.CLUSTER_DIFFERS, 0, "")
 
 
 async def test_an_invalid_key_replacement_stays_out_of_the_log(

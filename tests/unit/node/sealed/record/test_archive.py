@@ -8,7 +8,7 @@ from typing import cast
 from quorate_client.profile import Node, Profile
 from quorate_client.sealed import verify_election
 from quorate_node.sealed.record.sync_task import RecordStore
-from quorate_node.services.common import Context
+from quorate_node.services.common import Context, OfficerAuthorizer
 from quorate_node.services.records import RecordService
 from quorate_office.publishing import describe_sealed
 from quorate_proto.v1.record_pb2 import GetSealedElectionRequest
@@ -46,7 +46,9 @@ def test_the_result_reports_unopened_and_duplicate_ballots(tmp_path: Path) -> No
     for reached in replay.stages():
         if reached == "layer 3":
             asyncio.run(node.documents.outcome(replay.e))
-    service = RecordService(lambda: replay.now_us, node)
+    service = RecordService(
+        lambda: replay.now_us, node, OfficerAuthorizer(lab=True, is_revoked=bool)
+    )
     context = cast("Context", SimpleNamespace(time_remaining=lambda: None))
     request = GetSealedElectionRequest(election=replay.e)
     reported = asyncio.run(service.GetSealedElection(request, context))
