@@ -28,7 +28,7 @@ from quorate_counting.definition import Definition
 from quorate_counting.formats import BallotSet, Candidate, write_abif, write_blt
 from quorate_counting.publishing.certificate import MAX_ORGANISATION_LENGTH, certificate
 from quorate_counting.publishing.export import write_certificate_page
-from quorate_counting.publishing.publication import Publication
+from quorate_counting.publishing.publication import Corrections, Publication
 from quorate_counting.publishing.sentences import Translate, capitalized, untranslated
 from quorate_counting.publishing.sentences import outcome as describe_outcome
 from quorate_counting.rules import Headcount
@@ -36,6 +36,7 @@ from quorate_counting.slate import Slate
 from quorate_office.i18n import SOURCE_LANGUAGE, translations
 from quorate_office.letters.wording import Wording
 from quorate_proto.signing.encoding import from_json
+from quorate_proto.v1.election_pb2 import Election
 from quorate_record.audit.audit import audit
 from quorate_record.audit.reader import Record
 from quorate_record.formats import archive, ballots
@@ -65,7 +66,8 @@ def fetch_publication(
     now = client.get_election_details(name)
     sealed = now.election.sealed
     election = client.get_sealed_election(name, e=sealed) if sealed else None
-    about_sealed = describe_sealed(election, translations(language).gettext) if election else ()
+    translate = translations(language).gettext
+    about_sealed = describe_sealed(election, translate, language) if election else ()
     return read_publication(name, results, now, about_sealed, sealed=election)
 
 
@@ -112,6 +114,20 @@ def read_publication(
         about_sealed=tuple(about_sealed),
         opened_us=max(each.ToMicroseconds() for each in starts),
         closed_us=now.election.end_time.ToMicroseconds(),
+        corrections=_read_corrections(now.election),
+    )
+
+
+def _read_corrections(election: Election) -> Corrections:
+    """Return an election's corrections. That the chair closes a meeting's vote is none."""
+    made = election.corrections
+    return Corrections(
+        added=made.added,
+        rekeyed=made.rekeyed,
+        disputed=Headcount(made.disputed, made.disputed_weight),
+        notices=tuple((each.text, each.time.ToMicroseconds()) for each in made.notices),
+        extensions_us=tuple(each.ToMicroseconds() for each in made.extensions),
+        closed_early=made.closed_early and not election.meeting,
     )
 
 
@@ -209,23 +225,31 @@ def _audited_record(client: Client, name: str, e: bytes) -> Record:
     return record
 
 
-def describe_sealed(election: SealedElection, translate: Translate = untranslated) -> Iterator[str]:
+def describe_sealed(
+    election: SealedElection, translate: Translate = untranslated, language: str = SOURCE_LANGUAGE
+) -> Iterator[str]:
     """Yield the sentences below a sealed election's published result. Raises ValueError.
 
-    They name the trustees, any irregularities, and whether the result is final.
+    They are its fingerprint, who held the keys, any irregularities, and whether the result is
+    final. `language` is that of a date.
     """
-    names = [trustee.name for trustee in election.definition.trustees]
-    response = election.response
-    yield translate("Sealed election {}").format(election.fingerprint)
-    yield translate("Trustees: {}.").format(", ".join(names))
+    definition = election.definition
+    if definition.key_holder:
+        yield translate("Secret ballot {}").format(election.fingerprint)
+        yield translate("An election officer held the key to the ballots.")
+    else:
+        yield translate("Sealed election {}").format(election.fingerprint)
+        yield translate("Trustees: {}.").format(", ".join(of.name for of in definition.trustees))
     yield from describe_irregularities(election, translate)
     if election.stage == SealedStage.FINAL:
-        yield translate("Officers have confirmed it: it is final.")
-    else:
-        until = from_microseconds(response.complaints_until_us)
-        yield translate("Provisional: complaints may come until {:%Y-%m-%d %H:%M} UTC.").format(
-            until
-        )
+        confirmed = translate("Officers have confirmed it: it is final.")
+        yield translate("The result is final.") if definition.key_holder else confirmed
+    elif definition.complaints_s:
+        until = from_microseconds(election.response.complaints_until_us)
+        shown = Wording(language).format_time(until).unescape()
+        yield translate("Provisional: complaints may come until {}.").format(shown)
+    elif not definition.key_holder:
+        yield translate("Provisional: an officer has yet to confirm the result.")
 
 
 def describe_irregularities(

@@ -124,6 +124,7 @@ class Invariants:
             return
         now = json.loads(self._world.installation.site.get(f"/result.json?name={election.name}"))
         now.pop("about_sealed", None)  # says whether it is final yet
+        now.pop("corrections", None)  # a dispute may follow, and older nodes state none
         first = election.announced.setdefault("json", now)
         assert now == first, f"the published result of {election} has changed from {first} to {now}"
 

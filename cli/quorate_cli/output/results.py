@@ -14,6 +14,7 @@ from quorate_client import GetResultsOutcome, Results
 from quorate_counting import Question, Result, Round
 from quorate_counting.display import visible
 from quorate_counting.publishing.charts import best_first, marks, totals_chart
+from quorate_counting.publishing.corrections import describe_corrections, describe_dispute
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.sentences import CountWording, counts_label, outcome, round_step
 from quorate_counting.publishing.turnout import describe_turnout
@@ -193,6 +194,8 @@ def result_lines(publication: Publication) -> Iterator[str]:
             yield ""
             yield from f"{number}. {question.text}".splitlines()
         yield brief_verdict(CountWording(question, result, question.choices))
+        if dispute := describe_dispute(publication, question, result):
+            yield dispute
         yield from CountTable(question, result, question.choices).lines()
     yield ""
     if len(counted) == 1:  # the outcome came first; what was asked comes here
@@ -202,6 +205,7 @@ def result_lines(publication: Publication) -> Iterator[str]:
     yield f"{publication.voted} {'ballot' if publication.voted == 1 else 'ballots'}"
     if publication.electorate and publication.electorate.voters:
         yield from describe_turnout(publication)
+    yield from describe_corrections(publication, name=str)
     yield from publication.about_sealed
     if publication.digest:
         yield f"SHA-256 {publication.digest}"

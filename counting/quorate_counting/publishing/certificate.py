@@ -4,6 +4,7 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 
 from quorate_counting.display import isolated
+from quorate_counting.publishing.corrections import describe_corrections
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.sections import Section, sections
 from quorate_counting.publishing.sentences import Translate, join_names, untranslated
@@ -18,7 +19,10 @@ class Certificate:
 
     Attributes:
         facts: labels with their values. An empty value is a line to fill in by hand.
-        hashes: labels with the values by which anybody can check the result.
+        corrections: what officers have changed since the announcement.
+        remarks: on a sealed election's ballots that did not count, and on whether it is final.
+        hashes: labels with the values by which anybody can check the result. They are small print
+            below the signatures, as is `about_sealed`: the fingerprint, and who held the keys.
         signers: the roles of those who sign.
         blanks: what each signer fills in.
     """
@@ -27,6 +31,9 @@ class Certificate:
     title: str
     facts: Sequence[tuple[str, str]]
     sections: Sequence[Section]
+    corrections: Sequence[str]
+    remarks: Sequence[str]
+    small_print: str
     hashes: Sequence[tuple[str, str]]
     about_sealed: Sequence[str]
     declaration: str
@@ -52,7 +59,10 @@ def certificate(
         facts=list(_facts(publication, organisation.strip(), format_time, gettext)),
         sections=sections(publication, gettext),
         hashes=[(label, value) for label, value in hashes if value],
-        about_sealed=publication.about_sealed,
+        corrections=describe_corrections(publication, gettext, format_time),
+        remarks=publication.about_sealed[2:],
+        small_print=gettext("For anybody who wants to check the count"),
+        about_sealed=publication.about_sealed[:2],
         declaration=gettext("We certify that this is the result of the vote."),
         signers=(gettext("Election officer"), gettext("Chair or witness")),
         blanks=(gettext("Name"), gettext("Place and date"), gettext("Signature")),

@@ -23,6 +23,11 @@ from quorate_counting.decision import with_casting_vote
 from quorate_counting.display import visible
 from quorate_counting.publishing.certificate import Certificate
 from quorate_counting.publishing.charts import marks
+from quorate_counting.publishing.corrections import (
+    corrections_json,
+    describe_corrections,
+    describe_dispute,
+)
 from quorate_counting.publishing.markup import FILTERS
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.sections import sections as sections  # noqa: PLC0414
@@ -45,6 +50,8 @@ def write_json(publication: Publication) -> bytes:
 
     A sealed election has `undecided`: the ids of the questions whose outcome withheld ballots could
     change. `outcomes` then says so too, while `result` stays as the nodes signed it.
+
+    `corrections` is present if officers have changed anything since the announcement.
     """
     document: dict[str, object] = {"election": publication.name, "outcome": "AVAILABLE"}
     has_withheld = any(each.withheld for each in publication.results)
@@ -66,6 +73,8 @@ def write_json(publication: Publication) -> bytes:
         "definition": publication.definition.as_json(),
         **_result_json(publication),
     }
+    if publication.corrections:
+        document["corrections"] = corrections_json(publication)
     if publication.about_sealed:
         document["about_sealed"] = list(publication.about_sealed)
     return (json.dumps(document, indent=2) + "\n").encode()
@@ -101,7 +110,10 @@ def write_csv(publication: Publication) -> bytes:
     writer.writerow(COLUMNS)
     for question, result in publication.counted:
         start = (question.id, " ".join(question.text.split()))
-        for *labels, amount, elected in _csv_rows(question, result):
+        rows = list(_csv_rows(question, result))
+        if dispute := describe_dispute(publication, question, result):
+            rows.append(("", f"note: {dispute}", "", "", ""))
+        for *labels, amount, elected in rows:
             writer.writerow(map(_escape_cell, (*start, *labels, amount or "0", elected)))
     for what, amount in _csv_election_rows(publication):
         writer.writerow(map(_escape_cell, ("", publication.title, "", what, "", amount, "")))
@@ -117,7 +129,7 @@ def _csv_election_rows(publication: Publication) -> Iterator[tuple[str, str]]:
             if publication.voted_weight is not None:
                 yield "weight of the ballots", str(publication.voted_weight)
             yield "weight of those entitled", str(electorate.weight)
-    for sentence in publication.about_sealed:
+    for sentence in (*describe_corrections(publication, name=str), *publication.about_sealed):
         yield f"note: {sentence}", "0"
     if publication.digest:
         yield f"SHA-256: {publication.digest}", "0"

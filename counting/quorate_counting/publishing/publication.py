@@ -3,7 +3,7 @@
 import json
 from base64 import urlsafe_b64decode
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from hashlib import sha256
 from typing import Any, cast
 
@@ -17,6 +17,30 @@ from quorate_counting.rules import Headcount
 from quorate_counting.withheld import with_withheld
 
 
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Corrections:
+    """What officers have changed since the announcement. Times are microseconds since 1970 UTC.
+
+    Attributes:
+        added: the members who were added to the electorate.
+        rekeyed: the codes that were replaced.
+        disputed: the ballots that their members disown. They are in the count.
+        notices: each text on the ballot, with its time.
+        extensions_us: each later end that was set.
+        closed_early: an officer ended the voting before the last of those ends.
+    """
+
+    added: int = 0
+    rekeyed: int = 0
+    disputed: Headcount = field(default_factory=Headcount)
+    notices: tuple[tuple[str, int], ...] = ()
+    extensions_us: tuple[int, ...] = ()
+    closed_early: bool = False
+
+    def __bool__(self) -> bool:
+        return self != Corrections()
+
+
 @dataclass(frozen=True, slots=True)
 class Publication:
     """An election's results, one for each question of its definition.
@@ -26,11 +50,13 @@ class Publication:
         content: the result's canonical JSON. Empty if JSON cannot hold the election's end.
         committed: the result's hash is in the replicated log, and a node that counts another result
             stops. This holds for every election that officers announce.
-        about_sealed: for a sealed election, sentences on its trustees and any irregularities.
+        about_sealed: for a sealed election, its fingerprint, who held its keys, and then sentences
+            on any irregularities and on whether it is final.
         electorate: everybody who was entitled at any time while voting was open, if known.
         voted_weight: the sum of the weights of those who voted, if known.
         opened_us: when voting opened, in microseconds since 1970 UTC; 0 if unknown.
         closed_us: when it closed, which officers may have changed; 0 if unknown.
+        corrections: what officers have changed since the announcement.
     """
 
     name: str
@@ -44,6 +70,7 @@ class Publication:
     voted_weight: int | None = None
     opened_us: int = 0
     closed_us: int = 0
+    corrections: Corrections = field(default_factory=Corrections)
 
     @classmethod
     def read(  # noqa: PLR0913 - the optional facts are keywords

@@ -9,6 +9,7 @@ from dataclasses import dataclass
 
 from quorate_counting.display import isolated
 from quorate_counting.publishing.charts import Chart, round_charts, totals_chart
+from quorate_counting.publishing.corrections import describe_corrections, describe_dispute
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.rules import describe_rules
 from quorate_counting.publishing.sentences import (
@@ -40,6 +41,8 @@ class Section:
         rules: the rules as the ballot stated them.
         labels: the headings, by key.
         description: the ballot's text below the question, which may be a motion's wording.
+        dispute: whether disputed ballots could have changed the outcome, if there are any.
+        corrections: the election's corrections, which follow its turnout.
     """
 
     text: str
@@ -56,6 +59,8 @@ class Section:
     rules: Sequence[str]
     labels: dict[str, str]
     description: str = ""
+    dispute: str = ""
+    corrections: Sequence[str] = ()
 
 
 def sections(
@@ -83,6 +88,8 @@ def _section(
         text=question.text,
         description=question.description,
         verdict=verdict(words),
+        dispute=describe_dispute(publication, question, result, gettext),
+        corrections=describe_corrections(publication, gettext, name=name),
         tone=_tone(question, result),
         turnout=describe_turnout(publication, gettext),
         method=f"{title}, {words.seats(question.seats)}" if has_seats else title,
@@ -95,6 +102,7 @@ def _section(
         rules=describe_rules(question, weighted=weighted, gettext=gettext, names=names),
         labels={
             "choice": gettext("Choice"),
+            "corrections": gettext("Changes after the announcement"),
             "gained": gettext("Votes gained"),
             "lost": gettext("Votes passed on"),
             "rounds": gettext("How the count went"),

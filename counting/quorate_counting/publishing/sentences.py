@@ -3,6 +3,7 @@
 The texts are English format strings. For another language, pass a `gettext` function.
 """
 
+import re
 from collections.abc import Callable, Iterable, Sequence
 
 from quorate_counting.questions import (
@@ -36,6 +37,7 @@ _NOTHING_DECIDED = {
     "undecided": _("no decision: withheld ballots could change the outcome"),
 }
 _MAX_TIED_IN_HEADLINE = 3
+_REMARK = re.compile(r"[,(:]| [-\u2013] ")
 _BUILT_IN_NAMES = (_("Yes"), _("No"), _("Abstain"), _("None of the above"))
 """The names that a definition has by default, listed here for the translation catalogues."""
 
@@ -56,6 +58,22 @@ def display_names(question: Question, gettext: Translate) -> list[str]:
     if question.none_of_the_above == NONE_OF_THE_ABOVE:
         built_in = (NONE_OF_THE_ABOVE,)
     return [gettext(name) if name in built_in else name for name in question.choices]
+
+
+def offers_things(question: Question) -> bool:
+    """Return whether half of the choices are plainly not people, such as "The lake" or "14 March".
+
+    No field of a question says so. But a name rarely begins with a digit, or ends with a word
+    in lower case. A remark after a comma, a bracket or a dash does not count.
+    """
+    if question.counting_method.lists:
+        return False
+    names = (_REMARK.split(question.choices[each])[0].split() for each in question.candidates)
+    things = [
+        not words or words[0][0].isdigit() or (words[0][0].isupper() and words[-1][0].islower())
+        for words in names
+    ]
+    return 2 * sum(things) >= len(things) > 0
 
 
 def capitalized(text: str) -> str:
@@ -156,11 +174,14 @@ class CountWording:
 
     def _winners(self) -> tuple[str, Sequence[str]]:
         elected, gettext = self.result.elected, self.gettext
+        are_things = offers_things(self.question)
         if not elected:
-            return gettext("nobody is elected"), ()
+            return gettext("nothing is chosen") if are_things else gettext("nobody is elected"), ()
         if self.question.counting_method.lists:
             won = (f"{self.names[each]} {elected.count(each)}" for each in dict.fromkeys(elected))
             return gettext("seats: {}"), [", ".join(won)]
+        if are_things:
+            return gettext("chosen: {}"), [self.join(elected)]
         one, several = gettext("{} is elected"), gettext("{} are elected")
         return several if elected[1:] else one, [self.join(elected)]
 

@@ -81,7 +81,10 @@ def _quorum(words: CountWording) -> Iterator[str]:
     quorum, check, gettext = words.question.quorum, words.result.quorum, words.gettext
     if quorum is None or check is None:
         return
+    is_one = check.heads is not None and check.heads.needed == 1
     heads = gettext("The quorum was {needed} voters; {voted} voted.")
+    if is_one:
+        heads = gettext("The quorum was 1 voter; {voted} voted.")
     weight = gettext("The quorum was a weight of {needed}, and {voted} was cast.")
     if quorum.threshold.denominator:
         heads = gettext("The quorum was {share} of {of} voters, that is {needed}; {voted} voted.")
@@ -90,7 +93,7 @@ def _quorum(words: CountWording) -> Iterator[str]:
             "{voted} was cast."
         )
     if quorum.counts != "ballots":
-        heads, weight = _attendance_quorum(quorum, gettext)
+        heads, weight = _attendance_quorum(quorum, gettext, is_one=is_one)
     for sentence, attendance in ((heads, check.heads), (weight, check.weight)):
         if attendance:
             voted, needed, of = map(words.figure, attendance)
@@ -98,9 +101,11 @@ def _quorum(words: CountWording) -> Iterator[str]:
             yield sentence.format(share=amount, of=of, needed=needed, voted=voted)
 
 
-def _attendance_quorum(quorum: Quorum, gettext: Translate) -> tuple[str, str]:
+def _attendance_quorum(quorum: Quorum, gettext: Translate, *, is_one: bool) -> tuple[str, str]:
     """Return the sentences on a meeting's quorum, by heads and by weight."""
     heads = gettext("The quorum was {needed} members.")
+    if is_one:
+        heads = gettext("The quorum was 1 member.")
     weight = gettext("The quorum was a weight of {needed}.")
     if quorum.threshold.denominator:
         heads = gettext("The quorum was {share} of {of} members, that is {needed}.")

@@ -1,0 +1,115 @@
+"""The wording of what officers have changed since an announcement."""
+
+from collections.abc import Callable, Iterator
+from itertools import pairwise
+
+from quorate_counting.display import isolated
+from quorate_counting.disputes import Effect, effect_of
+from quorate_counting.publishing.publication import Corrections, Publication
+from quorate_counting.publishing.sentences import Translate, untranslated
+from quorate_counting.questions import Question
+from quorate_counting.result import Result
+
+FormatTime = Callable[[int], str]
+"""Takes microseconds since 1970 UTC."""
+
+
+def describe_corrections(
+    publication: Publication,
+    gettext: Translate = untranslated,
+    format_time: FormatTime | None = None,
+    name: Translate = isolated,
+) -> list[str]:
+    """Return a sentence for each kind of correction, and for each notice; often none.
+
+    Only with `format_time` do they have times. `name` formats a notice's text, as in `sections`.
+    `describe_dispute` compares the disputed ballots with the margin.
+    """
+    made = publication.corrections
+    sentences = list(_counts(made, gettext, weighted=publication.definition.uses_weights))
+    sentences += _times(publication, gettext, format_time)
+    for text, at_us in made.notices:
+        sentence = gettext("Notice on the ballot: “{text}”")
+        if format_time:
+            sentence = gettext("Notice on the ballot since {time}: “{text}”")
+        time = format_time(at_us) if format_time else ""
+        sentences.append(sentence.format(time=time, text=name(" ".join(text.split()))))
+    return sentences
+
+
+def _counts(made: Corrections, gettext: Translate, *, weighted: bool) -> Iterator[str]:
+    if made.added:
+        one = gettext("1 member was added after the announcement.")
+        several = gettext("{} members were added after the announcement.")
+        yield (one if made.added == 1 else several).format(made.added)
+    if made.rekeyed:
+        one = gettext("1 code was replaced before it had been used to vote.")
+        several = gettext("{} codes were replaced before they had been used to vote.")
+        yield (one if made.rekeyed == 1 else several).format(made.rekeyed)
+    if ballots := made.disputed.voters:
+        one = gettext("1 ballot is disputed: the member says that somebody else cast it.")
+        several = gettext("{} ballots are disputed: the members say that somebody else cast them.")
+        yield (one if ballots == 1 else several).format(ballots)
+        if weighted:
+            yield gettext("The disputed weight is {}.").format(made.disputed.weight)
+
+
+def _times(
+    publication: Publication, gettext: Translate, format_time: FormatTime | None
+) -> Iterator[str]:
+    made, announced_us = publication.corrections, publication.definition.ends_us
+    if made.extensions_us and format_time:
+        ends = (announced_us, *made.extensions_us)
+        for before, after in pairwise(map(format_time, ends)):
+            yield gettext("The end of voting was moved from {} to {}.").format(before, after)
+    elif made.extensions_us:
+        yield gettext("Voting was extended.")
+    if made.closed_early and format_time:
+        planned = format_time((announced_us, *made.extensions_us)[-1])
+        yield gettext("An officer ended the voting early. It was to run until {}.").format(planned)
+    elif made.closed_early:
+        yield gettext("An officer ended the voting early.")
+
+
+def describe_dispute(
+    publication: Publication, question: Question, result: Result, gettext: Translate = untranslated
+) -> str:
+    """Return whether disputed ballots could have changed a question's outcome; "" without any."""
+    if not publication.corrections.disputed.voters:
+        return ""
+    could_change, margin = _effect(publication, question, result)
+    if could_change is None:
+        return gettext(
+            "Disputed ballots are in the count. The totals do not show whether they changed the "
+            "outcome."
+        )
+    if could_change:
+        return gettext("Disputed ballots are in the count, and could have changed the outcome.")
+    sentence = gettext("Disputed ballots are in the count, but could not have changed the outcome.")
+    if margin:
+        sentence += " " + gettext("At least {} votes would have had to differ.").format(margin)
+    return sentence
+
+
+def _effect(publication: Publication, question: Question, result: Result) -> Effect:
+    weighted = publication.definition.is_weighted(question)
+    return effect_of(question, result, publication.corrections.disputed, weighted=weighted)
+
+
+def corrections_json(publication: Publication) -> dict[str, object]:
+    """Return the corrections for programs. Times are microseconds since 1970 UTC."""
+    made = publication.corrections
+    effects = {each.id: _effect(publication, each, of) for each, of in publication.counted}
+    return {
+        "added": made.added,
+        "rekeyed": made.rekeyed,
+        "disputed": made.disputed.voters,
+        "disputed_weight": made.disputed.weight,
+        "disputed_could_change": {
+            question_id: effect.could_change if made.disputed.voters else False
+            for question_id, effect in effects.items()
+        },
+        "notices": [{"text": text, "at": at_us} for text, at_us in made.notices],
+        "extensions": list(made.extensions_us),
+        "closed_early": made.closed_early,
+    }
