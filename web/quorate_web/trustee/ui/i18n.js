@@ -1,6 +1,7 @@
 // @ts-check
 /** The page's texts. They are part of the one file, so nothing is fetched. */
 
+import { formatTime } from "../../booth/times.js";
 import { make, verbatim } from "../../booth/ui/dom.js";
 import { EN } from "../locales/en.js";
 import { NAMES, TRANSLATIONS } from "../locales/translations.js";
@@ -31,12 +32,7 @@ export function say(key, values = {}) {
 /** @param {Values[string]} value */
 function format(value) {
   if (typeof value === "number") return value.toLocaleString(language());
-  if (value instanceof Date) {
-    const day = /** @type {const} */ ({ weekday: "long", day: "numeric", month: "long", year: "numeric" });
-    // The reader's region decides between 20:00 and 8:00 PM.
-    const locale = navigator.languages.find((tag) => tag.split("-")[0] === language()) ?? language();
-    return value.toLocaleString(locale, { ...day, hour: "numeric", minute: "2-digit", timeZoneName: "short" });
-  }
+  if (value instanceof Date) return formatTime(value, language(), plain("date-pattern"));
   return verbatim("bdi", Array.isArray(value) ? new Intl.ListFormat(language()).format(value) : value);
 }
 
