@@ -33,7 +33,7 @@ export const setHelp = ({ contact = "", portal = "" }) => void (help = { contact
 export function newLink() {
   const link = make("a", {}, live(() => _("Send my link again")));
   const way = help.portal
-    ? [onLanguageChange(link, (each) => (each.href = `${help.portal}/?lang=${currentLanguage()}`))]
+    ? [onLanguageChange(link, (each) => (each.href = `${help.portal}/?language=${currentLanguage()}`))]
     : [live(() => _("Ask the election officers to send it again.")), " ", verbatim("span", help.contact)];
   return make("p", { class: "new-link" }, live(() => _("No link or code that works?")), " ", way);
 }

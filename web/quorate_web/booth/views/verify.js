@@ -55,7 +55,7 @@ export function showVerification(e, readToken) {
 
 /** @param {Report} report */
 async function showReport(report) {
-  const { ballots, closedEarly, definition, findings, meeting, reached, results, withheld } = report;
+  const { ballots, closedEarly, corrections, definition, findings, meeting, reached, results, withheld } = report;
   const sections = await Promise.all((results ?? []).map((result, at) => resultSection(definition.questions[at], result, withheld)));
   const isSound = !findings.length;
   const passed = (/** @type {string} */ key, values = {}) =>
@@ -66,6 +66,7 @@ async function showReport(report) {
     meeting ? make("p", {}, make("strong", {}, localized("verify.meeting"), ": "), grouped(meeting)) : fingerprintOf(definition),
     hint(meeting ? "verify.compare-meeting" : "verify.compare"),
     isSound && !meeting && closedEarly && paragraph("verify.closed-early", { when: closedEarly }),
+    isSound && corrections && correctionLines(corrections),
     !isSound && findingsBox(definition, findings),
     isSound && results && reached !== "annulled" && [
       make("h2", {}, localized("verify.checked")),
@@ -88,6 +89,17 @@ async function showReport(report) {
     make("p", { class: "code", translate: "no" }, `quorate audit election.qrecord --fingerprint ${meeting || definition.printed}`),
     buttonRow(recordButton(toBase64(definition.e))),
   );
+}
+
+/** Return what the officers have changed since the announcement. @param {NonNullable<Report["corrections"]>} corrections */
+function correctionLines({ added, rekeyed, disputed, disputedWeight, notices }) {
+  const lines = [
+    added && localized("verify.added", { count: added }),
+    rekeyed && localized("verify.rekeyed", { count: rekeyed }),
+    disputed && localized("verify.disputed", { count: disputed, weight: disputedWeight }),
+    ...notices.map(({ at, text }) => localized("verify.notice", { when: new Date(at / 1000), text })),
+  ].filter(Boolean);
+  return lines.length > 0 && [make("h2", {}, localized("verify.corrections")), make("ul", {}, lines.map((line) => make("li", {}, line)))];
 }
 
 /** A link cannot carry a read token. @param {string} e */
