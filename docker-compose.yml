@@ -60,18 +60,29 @@ x-health-check: &health-check
   start_period: 5m  # on a busy machine, a shorter one would make `up` fail while the desk starts
   retries: 3
 
+# The portal, where members ask for their link again, is off unless one of these is set.
+x-portal: &portal
+  QUORATE_PORTAL_DOMAIN: ${QUORATE_PORTAL_DOMAIN:-}
+  QUORATE_PORTAL_PORT: ${QUORATE_PORTAL_PORT:-}
+
 x-web: &web
   <<: *server
-  entrypoint: ["quorate-web"]
+  entrypoint:
+    - sh
+    - -ec
+    - . /web/addresses.env; exec quorate-web $${PORTAL_URL:+--portal-url "$$PORTAL_URL"} "$$@"
+    - quorate-web
+  environment: *portal
   command: ["--config", "/web/cluster/web.toml", "--desk-folder", "/organisation"]
   healthcheck: *health-check
   networks: [cluster, proxy]
   volumes: ["web:/web:ro", "organisation:/organisation:ro"]
   tmpfs: ["/tmp:size=256m"]  # records of sealed elections: see docs/operations/web-server.md
 
-# `init` checks these, and writes SITE_URL and DESK_URL into /web/addresses.env. The services that
+# `init` checks these, and writes the addresses into /web/addresses.env. The services that
 # read that file get them too, so that Compose restarts those services after a change.
 x-settings: &settings
+  <<: *portal
   QUORATE_DOMAIN: ${QUORATE_DOMAIN:-}
   QUORATE_DESK_DOMAIN: ${QUORATE_DESK_DOMAIN:-}
   QUORATE_DESK_PORT: ${QUORATE_DESK_PORT:-7800}
@@ -157,7 +168,7 @@ services:
         . /web/addresses.env;
         echo "For a link to the desk, run: docker compose run --rm link";
         exec quorate desk --folder /home/quorate --public-url "$$DESK_URL" --site "$$SITE_URL"
-        --listen 0.0.0.0:7800
+        --listen 0.0.0.0:7800 $${PORTAL_URL:+--portal-url "$$PORTAL_URL" --portal-listen 0.0.0.0:7810}
         --trusted-proxy 10.0.0.0/8 --trusted-proxy 172.16.0.0/12 --trusted-proxy 192.168.0.0/16
     command: []
     environment:
@@ -178,6 +189,7 @@ services:
     tmpfs: ["/tmp:size=256m"]
     ports:
       - "127.0.0.1:${QUORATE_DESK_PORT:-7800}:7800"
+      - "127.0.0.1:${QUORATE_PORTAL_PORT:-}:7810"  # unset: any free port, so it is in nobody's way
 
   # Prints a one-time link to the desk, until an officer has a passkey.
   # `docker compose run --rm link NAME` invites an officer at any time.

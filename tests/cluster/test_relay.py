@@ -272,6 +272,7 @@ def test_the_desk_moves_on_by_itself_and_asks_only_for_the_officers_yes(cluster,
         club.make_key(name)
     shows(desk, "Next, freeze the roll")
     yes = {"file": "e.toml", "sure": "yes"}
+    eventually(lambda: club.subjects("Votes") or None, "the officer is told")
     desk.post("/sealed/go-on", data=yes | {"step": "FREEZE"})
     eventually(lambda: club.subjects("Cyn")[1:] or None, "all are asked to accept")
     assert club.officer("page", "trustee").strip() in shows(desk, "compare this fingerprint")
@@ -281,6 +282,8 @@ def test_the_desk_moves_on_by_itself_and_asks_only_for_the_officers_yes(cluster,
     for name in (*NAMES, *NAMES):
         club.next(name, "--yes")
     shows(desk, "The election can be announced")
+    eventually(lambda: club.subjects("Votes")[1:] or None, "the officer is told again")
+    assert club.subjects("Votes") == ["The trustees are waiting for you"] * 2
     desk.post("/sealed/go-on", data=yes | {"step": "ANNOUNCE"})
 
     with Client(cluster.folder) as client:

@@ -29,7 +29,7 @@ LABEL = "com.docker.compose"
 WEB = ("w1", "w2", "w3")
 # A node's check starts a Python, which costs more than an idle node. `link` waits for the desk's.
 HEALTH_INTERVAL, DESK_HEALTH_INTERVAL = "30s", "15s"
-SETTINGS = ("DOMAIN", "DESK_DOMAIN", "ACME_DIRECTORY", "ACME_ROOT")
+SETTINGS = ("DOMAIN", "DESK_DOMAIN", "PORTAL_DOMAIN", "PORTAL_PORT", "ACME_DIRECTORY", "ACME_ROOT")
 CALL_S = 2.0
 TIMEOUT_S = 180.0  # for a cluster of containers on a busy machine; never a measurement
 

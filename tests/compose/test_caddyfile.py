@@ -11,6 +11,7 @@ from threading import Event, Thread
 import pytest
 
 from compose.engine import ROOT
+from quorate_operations.compose.addresses import Addresses
 from support.cluster import eventually, free_ports
 
 CADDY = shutil.which("caddy")
@@ -54,8 +55,10 @@ def port(log):
     text = text.replace("health_uri /alive", f"health_uri /alive\nhealth_port {site + 2}")
     for offset, name in enumerate(("w1", "w2", "w3", "desk"), 1):
         text = text.replace(f"{name}:7800", f"127.0.0.1:{site + offset}")
+    text = text.replace("desk:7810", f"127.0.0.1:{site + 2}")
     (log.parent / "Caddyfile").write_text(text)
     variables = {"SITE_URL": f"http://127.0.0.1:{site}", "DESK_URL": f"http://desk.test:{site}"}
+    variables |= {"PORTAL_URL": f"http://members.test:{site}", "HAS_PORTAL": "yes"}
     variables["HOME"] = str(log.parent)
     with (
         ThreadingHTTPServer(("127.0.0.1", site + 2), WebServer) as server,
@@ -87,6 +90,22 @@ def test_a_form_passes_dead_servers_and_arrives_with_the_true_address(voter):
     for _ in range(5):
         voter.request("POST", "/cast", "q0=1", {"X-Forwarded-For": "192.0.2.1"})
         assert voter.getresponse().read() == f"{VOTER} q0=1".encode()
+
+
+def test_the_portal_gets_the_true_address(voter):
+    voter.request("POST", "/", "email=a", {"Host": "members.test", "X-Forwarded-For": "192.0.2.1"})
+    assert voter.getresponse().read() == f"{VOTER} email=a".encode()
+
+
+@pytest.mark.parametrize("portal", ["", "https://members.test"])
+def test_the_portal_is_served_only_if_it_has_a_name(portal, tmp_path):
+    addresses = Addresses("https://vote.test", "https://desk.test", portal)
+    variables = dict(line.split("=") for line in addresses.as_env_file().decode().split())
+    variables |= {"HOME": str(tmp_path), "QUORATE_ACME_DIRECTORY": "https://ca.test/directory"}
+    command = [CADDY, "adapt", "--config", ROOT / "deploy/caddy/Caddyfile"]
+    adapted = subprocess.run(command, env=variables, capture_output=True, text=True, check=True)
+    assert "desk:7800" in adapted.stdout
+    assert ("desk:7810" in adapted.stdout) == bool(portal)
 
 
 def test_an_event_arrives_while_its_stream_is_open(voter):

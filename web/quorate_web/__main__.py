@@ -43,7 +43,12 @@ def main(arguments: list[str] | None = None) -> int:
     args = _parser().parse_args(arguments)
     report: Callable[..., None] = _print_error
     try:
-        settings = load_settings(args.config, listen=args.listen, desk_folder=args.desk_folder)
+        settings = load_settings(
+            args.config,
+            listen=args.listen,
+            desk_folder=args.desk_folder,
+            portal_url=args.portal_url,
+        )
         if args.check:
             load_certificate(settings)
             Profile.load(settings.cluster)
@@ -81,6 +86,9 @@ def _parser() -> argparse.ArgumentParser:
         type=Path,
         metavar="DIR",
         help="show the organisation that this desk has set",
+    )
+    parser.add_argument(
+        "--portal-url", default="", metavar="URL", help="link to this portal of a hosted desk"
     )
     check_help = "check the settings, the cluster's file and the certificate, and exit"
     parser.add_argument("--check", action="store_true", help=check_help)

@@ -34,6 +34,7 @@ if TYPE_CHECKING:
     from quorate_office.sharing import Status
 
 DEFAULT_LISTEN = "127.0.0.1:7850"
+DEFAULT_PORTAL_LISTEN = "127.0.0.1:7851"
 _PORTS = 65_535
 _MAX_KEY_BYTES = 64 << 10
 _POWERS = "Each machine with this file and a registrar's certificate holds the registrar's powers."
@@ -117,6 +118,20 @@ def desk(  # noqa: PLR0913  one argument per option
     site: Annotated[
         str | None, _hosted_option("--site", "URL", "The address of the voting site.")
     ] = None,
+    portal_url: Annotated[
+        str | None,
+        _hosted_option(
+            "--portal-url", "URL", 'Also serve members the form "Send my link again", there.'
+        ),
+    ] = None,
+    portal_listen: Annotated[
+        str | None,
+        _hosted_option(
+            "--portal-listen",
+            "HOST:PORT",
+            f"Where the proxy reaches that form. Default: {DEFAULT_PORTAL_LISTEN}.",
+        ),
+    ] = None,
     trusted_proxy: Annotated[
         list[str] | None,
         _hosted_option(
@@ -137,7 +152,7 @@ def desk(  # noqa: PLR0913  one argument per option
     Example: quorate desk
     """
     if public_url is None:
-        if listen or folder or site or trusted_proxy:
+        if listen or folder or site or trusted_proxy or portal_url or portal_listen:
             raise typer.BadParameter("the options of a hosted desk need --public-url")
         command = desk_command(
             _cluster_folder(settings), port, browser=browser, as_json=settings.json
@@ -152,6 +167,8 @@ def desk(  # noqa: PLR0913  one argument per option
             ("--listen", listen or DEFAULT_LISTEN),
             ("--folder", folder or Path.cwd()),
             ("--site", site),
+            ("--portal-url", portal_url),
+            ("--portal-listen", portal_url and (portal_listen or DEFAULT_PORTAL_LISTEN)),
             *(("--trusted-proxy", each) for each in trusted_proxy or ()),
         ]
         command = hosted_desk_command(options, as_json=settings.json)

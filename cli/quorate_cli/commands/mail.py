@@ -25,6 +25,7 @@ from quorate_cli.output.times import format_iso, format_time
 from quorate_client import LocalError, NotDone, Unknown
 from quorate_client.validation import parse_time
 from quorate_office.mail import Ending, Kind, Mailer, Plan, Report, Request, Search, State, Words
+from quorate_office.mail.link_requests import COUNTED_DAYS, usage
 from quorate_office.mail.planning import REMINDER_GAP_S
 
 _FAILURES = Search(category="failed", limit=10)
@@ -233,11 +234,18 @@ def status(
     if failure := mailer.mailbox_failure():
         console.warn(f"{failure.problem} (last tried {format_time(failure.at)})")
     batches = [(batch, mailer.deliveries(batch.id)) for batch in mailer.batches(election)]
+    asked = usage(mailer.codes.parent)
     if settings.json:
         mails = [mail.batch_json(*each) for each in batches]
         failed = failure and {"at": format_iso(failure.at), "message": failure.problem}
-        console.print_json({"mails": mails, "mailbox_failure": failed})
+        portal = {"link_requests": asked._asdict()} if asked.requests else {}
+        console.print_json({"mails": mails, "mailbox_failure": failed, **portal})
         return
+    if asked.requests:
+        console.print_line(
+            f"links asked for at the portal in {COUNTED_DAYS} days: {asked.requests:,}; "
+            f"{mail.count_of(asked.sent, 'mail')} sent, {asked.waiting:,} waiting"
+        )
     if not batches:
         console.print_line(f"no mail has been sent with {options.codes_file}")
     for batch, deliveries in batches:

@@ -52,6 +52,21 @@ def check_apart(desk: str, site: str) -> None:
         )
 
 
+def parse_portal_url(url: str, *, desk: str, site: str) -> str:
+    """Return the portal's origin, if it is private enough and its own. Raises UsageError."""
+    origin = parse_origin(url, "--portal-url")
+    host, is_local = host_of(origin), is_local_url(origin)
+    if origin.startswith("http:") and not is_local:
+        raise UsageError(f"--portal-url: members' addresses need HTTPS; write https://{host}")
+    if host == host_of(desk) or origin == site or (host == host_of(site) and not is_local):
+        raise UsageError(
+            f"--portal-url: {host} is the desk's or the voting site's name, whose cookies the "
+            "portal would get; give it one of its own, such as https://members.example.org, or "
+            "http://127.0.0.1:PORT on this machine"
+        )
+    return origin
+
+
 def host_of(origin: str) -> str:
     """Return the host name, which WebAuthn calls the relying party's id."""
     return urlsplit(origin).hostname or ""

@@ -25,6 +25,7 @@ from quorate_office import sharing
 from quorate_office.jobs.runner import Runner, is_in_service
 from quorate_office.letters.mailing import election_or_meeting, under_way
 from quorate_office.mail.ledger import LEASE, TRANSIENT, BusyError
+from quorate_office.mail.link_requests import send_requested
 from quorate_office.mail.mailer import Mailer, Request, describe_reason
 from quorate_office.mail.queue import Kind, MailQueue, new_token
 from quorate_office.mail.runs import Note, Runs
@@ -32,6 +33,7 @@ from quorate_office.mail.sending import Ending, Progress
 from quorate_proto.v1.election_pb2 import Election
 
 POLL_S = 30
+REQUESTS_POLL_S = 3
 BOUNCE_POLL_S = 600
 BOUNCE_WINDOW_S = 7 * 86_400
 """Bounces are looked for this long after a batch began."""
@@ -163,13 +165,15 @@ class BackgroundSender:
         return own
 
     def schedule(self) -> None:
-        """Start the jobs that continue noted runs, begin reminders and read bounces.
+        """Start the jobs that continue noted runs, and those that the lease "jobs" guards.
 
-        The last two need `Runner.compete`.
+        These begin reminders, read bounces and send requested links. They need `Runner.compete`.
         """
         self._jobs.every("noted mail", WATCH_S, self._watch)
         self._jobs.every("reminders", POLL_S, self._remind, exclusive=True)
         self._jobs.every("bounces", BOUNCE_POLL_S, self._read_bounces, exclusive=True)
+        requested = partial(send_requested, self._folder, self._connect, lambda: self._mailer([]))
+        self._jobs.every("requested links", REQUESTS_POLL_S, requested, exclusive=True)
 
     def _watch(self) -> None:
         """Stop the runs that another desk has paused, and continue those that nobody works on."""

@@ -54,16 +54,17 @@ class AddressBook:
 
     def addressee(self, letter: Letter) -> str:
         """Return a name that tells a voter from others with the same address, or "" if none has."""
-        others = [each for each in self.with_address(letter.email) if each[0] != letter.name]
+        sharing = self.with_address(address_hash(letter.email))
+        others = [each for each in sharing if each[0] != letter.name]
         if not others:
             return ""
         is_unique = all(name != letter.display_name for _, name in others)
         return letter.display_name if is_unique else letter.name
 
-    def with_address(self, address: str) -> list[tuple[str, str]]:
-        """Return the login ids and names of the present and former members with an address."""
+    def with_address(self, hashed: int | None) -> list[tuple[str, str]]:
+        """Return the login ids and names of the present and former members, by `address_hash`."""
         sql = "SELECT login, display_name FROM members WHERE email_hash = ? AND +list = ?"
-        return self.store.query(sql, (address_hash(address), self.directory.list))
+        return self.store.query(sql, (hashed, self.directory.list))
 
     def excluded(self, only: Only = None) -> frozenset[str]:
         """Return the login ids that the election refuses despite their group."""

@@ -5,14 +5,13 @@ Rule 1. Every inserted value is escaped and isolated with `<bdi>`, so that a rig
 Rule 2. No text is assembled from parts of sentences, because languages order them differently.
 
 In `TEXTS`, braces are placeholders. A key that ends in `.one` is the form for a count of 1.
-`locale` and `date` are the Babel locale and date pattern, which each language sets like any other
-text. Translations are in `quorate_office.i18n`.
+`locale` is the Babel locale, which each language sets like any other text.
+Translations are in `quorate_office.i18n`.
 """
 
 from collections.abc import Mapping, Sequence
-from datetime import datetime, timedelta
+from datetime import datetime
 
-from babel.dates import format_datetime
 from babel.lists import format_list
 from babel.numbers import format_decimal
 from babel.units import format_unit
@@ -20,13 +19,12 @@ from markupsafe import Markup, escape
 
 from quorate_counting.display import visible
 from quorate_counting.publishing import markup
-from quorate_office.i18n import LANGUAGES, translations
+from quorate_office.i18n import LANGUAGES, format_time, translations
 from quorate_office.letters.mailing import LetterElection, Mailing
 from quorate_office.roll.credentials import Letter
 
 TEXTS: Mapping[str, str] = {
     "locale": "en_GB",
-    "date": "EEEE, d MMMM y, HH:mm",
     "letter.invitation": "Your voting code",
     "letter.period": "You can vote from {opens} until {ends}.",
     "letter.until": "You can vote until {ends}.",
@@ -122,6 +120,28 @@ TEXTS: Mapping[str, str] = {
     "trustee.destroy.text": (
         "“{title}” is over, and your key is no longer needed. Please destroy it and its backup, "
         "so that the votes stay secret for good. Thank you for your help."
+    ),
+    "officer.subject": "The trustees are waiting for you: {title}",
+    "officer.button": "Open the desk",
+    "officer.freeze": (
+        "All trustees of “{title}” have made their keys. They can go on once you have taken the "
+        "next step, on the election's page at the desk."
+    ),
+    "officer.announce": (
+        "All trustees have checked “{title}”. Members can vote once you have announced it, on the "
+        "election's page at the desk."
+    ),
+    "officer.late": (
+        "The end of “{title}” has passed, and it was never announced. Set a new end at the desk, "
+        "or give it up."
+    ),
+    "officer.lost": (
+        "{name} reports that their key for “{title}” is lost. Ask them in person or by phone, and "
+        "then confirm it at the desk. Until then, the votes cannot be counted."
+    ),
+    "officer.offer": (
+        "A trustee offers to stand in for a lost key of “{title}”. The count goes on once you have "
+        "confirmed that at the desk."
     ),
     "mail.greeting": "Hello {name},",
     "mail.invitation.subject": "Please vote: {title}",
@@ -289,7 +309,7 @@ class Wording:
     def __init__(self, language: str) -> None:
         if language not in LANGUAGES:
             raise ValueError(f"no language is called {language!a}")
-        self._translations = translations(language)
+        self._language, self._translations = language, translations(language)
         self._locale = self._text("locale")
 
     def _text(self, key: str) -> str:
@@ -317,9 +337,7 @@ class Wording:
         until = self.format_time(ends).unescape()
         if not ballot.opens_us:
             return self.plain("letter.until", ends=until)
-        opens = mailing.local(ballot.opens_us)
-        moved = opens.utcoffset() != ends.utcoffset()  # daylight saving time changes in between
-        start = self.format_time(opens, with_zone=moved).unescape()
+        start = self.format_time(mailing.local(ballot.opens_us)).unescape()
         return self.plain("letter.period", opens=start, ends=until)
 
     def _meeting_time(self, mailing: Mailing, starts_us: int) -> str:
@@ -350,11 +368,9 @@ class Wording:
         """Format a list of names, such as `Ann, Ben and Cyn`."""
         return Markup(format_list([_isolate(name) for name in names], locale=self._locale))  # noqa: S704 - of escaped names
 
-    def format_time(self, at: datetime, *, with_zone: bool = True) -> Markup:
-        """Return a time: Thursday, 31 January 2030, 20:00 (CET, UTC+1)."""
-        pattern = self._text("date")
-        date = format_datetime(at.replace(tzinfo=None), pattern, locale=self._locale)
-        return escape(f"{date} ({_zone(at)})" if with_zone else date)
+    def format_time(self, at: datetime) -> Markup:
+        """Return a time: Thursday, 31 January 2030, 20:00 CET."""
+        return escape(format_time(at, self._language))
 
     def format_duration(self, seconds: int) -> Markup:
         """Format a duration in the largest unit that divides it, such as `36 hours`."""
@@ -365,14 +381,3 @@ class Wording:
 def _isolate(value: object) -> Markup:
     """Escape a user's text, and isolate its writing direction."""
     return markup.name(value) if type(value) is str else escape(value)
-
-
-def _zone(at: datetime) -> str:
-    """Format a time's zone: its name, if any, and its offset from UTC."""
-    offset, name = at.utcoffset() or timedelta(), at.tzname() or ""
-    if not offset:
-        return "UTC"
-    hours, minutes = divmod(abs(offset) // timedelta(minutes=1), 60)
-    sign, rest = "-" if offset < timedelta() else "+", f":{minutes:02}" if minutes else ""
-    written = f"UTC{sign}{hours}{rest}"
-    return f"{name}, {written}" if name.isalpha() else written

@@ -12,6 +12,7 @@ import jinja2
 
 from quorate_common.messages import Message
 from quorate_counting.display import visible
+from quorate_counting.publishing.corrections import describe_corrections, describe_dispute
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.sentences import CountWording, display_names
 from quorate_counting.publishing.verdict import announcement
@@ -26,6 +27,7 @@ from quorate_proto.signing.codes import format_code
 
 MAX_SUBJECT_CHARS = 200
 MAX_TEXT_CHARS = 5000
+_SMALL_LINES = 2  # of `Publication.about_sealed`: the fingerprint, and who held the keys
 
 
 @dataclass(frozen=True, slots=True)
@@ -80,6 +82,9 @@ class Composer:
         about = "meeting" if mailing.ballot.meeting else f"mail.{kind}"
         self._subject = words.subject.strip() or self._say(f"{about}.subject", title=self._title)
         own = [each.strip("\n") for each in words.text.split("\n\n") if each.strip()]
+        self._foot = (
+            [*map(one_line, publication.about_sealed[:_SMALL_LINES])] if publication else []
+        )
         self._opening = [
             *(own or [self._say(f"{about}.text", title=self._title)]),
             *(self._period() if publication is None else _outcomes(publication, language)),
@@ -107,7 +112,9 @@ class Composer:
         if mailing.contact:
             notes.append(say("letter.ask", contact=one_line(mailing.contact)))
         small_print = mailing.small_print_url if self._kind.has_code else ""
-        reference = self._wording.reference(self._ballot, letter) if self._kind.has_code else []
+        reference = (
+            self._wording.reference(self._ballot, letter) if self._kind.has_code else self._foot
+        )
         organisation = one_line(mailing.organisation)
         blocks = (
             greeting,
@@ -172,10 +179,12 @@ def _outcomes(publication: Publication, language: str) -> Sequence[str]:
             names = [one_line(name) for name in display_names(question, gettext)]
             said = announcement(CountWording(question, result, names, gettext=gettext))
             asked = "\n".join(map(one_line, question.text.splitlines()))
-            yield f"{asked}\n{said}".strip()
+            disputed = describe_dispute(publication, question, result, gettext)
+            yield f"{asked}\n{said}\n{disputed}".strip()
 
-    about_sealed = "\n".join(map(one_line, publication.about_sealed))
-    return [*questions(), *([about_sealed] if about_sealed else [])]
+    corrections = describe_corrections(publication, gettext, name=str)
+    notes = "\n".join(map(one_line, (*publication.about_sealed[_SMALL_LINES:], *corrections)))
+    return [*questions(), *([notes] if notes else [])]
 
 
 @cache

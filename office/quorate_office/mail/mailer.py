@@ -2,7 +2,7 @@
 
 import time
 from collections import Counter
-from collections.abc import Callable, Collection, Generator, Iterable, Sequence
+from collections.abc import Callable, Collection, Generator, Iterable, Iterator, Sequence
 from contextlib import closing, contextmanager, suppress
 from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
@@ -305,6 +305,20 @@ class Mailer:
         letters = self._subject(client, Request(name)).book.recipients(logins).letters
         due = tuple(each.name for each in letters if each.email)
         return Request(name, resend=due) if due else None
+
+    def requested_invitations(
+        self, client: Client, name: str, logins: Collection[str]
+    ) -> Iterator[tuple[str, Mail]]:
+        """Yield each voter's invitation for `send_one`, as asked for at the portal."""
+        subject, book = self._subject(client, Request(name))
+        composer = self.composer(subject, Kind.INVITATION, self.words(name, Kind.INVITATION))
+        for letter in book.recipients(logins).letters:
+            if letter.email and book.is_current(letter):
+                to = book.addressee(letter)
+                yield (
+                    letter.name,
+                    composer.compose(letter, letter.email, addressee=to, is_requested=True),
+                )
 
     def send_test(self, address: str = "", plan: Plan | None = None) -> str:
         """Send a plan's preview, or else a mail that tests the account. Returns the address.

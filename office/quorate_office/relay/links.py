@@ -34,13 +34,16 @@ class Contact:
 class Contacts:
     """The trustees of the draft with `election_id` (hexadecimal), in its order.
 
-    `finished` means that the election is over, and everybody has been told.
+    `finished` means that the election is over, and everybody has been told. `officer_mailed` has
+    the officer's own turns that a mail was sent for.
     """
 
     site: str = ""
     election_id: str = ""
     trustees: dict[str, Contact] = field(default_factory=dict[str, Contact])
     finished: bool = False
+    officer_mailed: list[str] = field(default_factory=list[str])
+    officer_retry_at: float = 0.0
 
     @classmethod
     def read(cls, content: bytes | None, file: Path) -> Self:
@@ -57,7 +60,11 @@ class Contacts:
     @property
     def written(self) -> bytes:
         """The stored form."""
-        return dumps(asdict(self), indent=1).encode()
+        stored = asdict(self)
+        for name in ("officer_mailed", "officer_retry_at"):
+            if not stored[name]:
+                del stored[name]  # earlier versions refuse a field that they do not know
+        return dumps(stored, indent=1).encode()
 
     @property
     def tokens(self) -> list[str]:

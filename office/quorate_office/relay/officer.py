@@ -26,12 +26,13 @@ from quorate_client import (
 )
 from quorate_client.errors import local_error
 from quorate_client.files.io import read_file
+from quorate_office.accounts.store import AccountStore
 from quorate_office.letters.mailing import parse_root_url
 from quorate_office.mail import Mailer
 from quorate_office.mail.ledger import TRANSIENT
 from quorate_office.mail_account import parse_email
 from quorate_office.relay.links import Contact, Contacts
-from quorate_office.relay.turn_mail import compose_turn
+from quorate_office.relay.turn_mail import compose_officer_turn, compose_turn
 from quorate_office.relay.turns import OpeningState, Task, Turn, read_losses, setup_turns
 from quorate_office.sealed import actions, setups
 from quorate_office.sealed.setup_folder import SetupFolder, Step, delete_document, setup_status
@@ -45,6 +46,7 @@ RETRY_S = 300
 POLL_S = 3
 """The pause between two calls of `advance` by a program that keeps running."""
 _COPIED = (PublicKeys.NAME, Accepted.NAME, Checked.NAME, DEPOSIT)
+_OFFICER_STEPS = {Step.FREEZE: "freeze", Step.ANNOUNCE: "announce", Step.THAW: "late"}
 _OVER = {SealedStage.FINAL, SealedStage.ANNULLED}
 
 
@@ -77,6 +79,16 @@ class Progress:
         """The trustees whose layers are not opened yet, once voting has ended."""
         layer = 0 if self.election is None else self.election.response.layer
         return list(self.contacts.trustees)[layer - 1 :] if layer else []
+
+    @property
+    def officer_turns(self) -> list[tuple[str, str]]:
+        """What the trustees wait for the officer to do, each with a trustee's name or ""."""
+        step = _OFFICER_STEPS.get(self.step) if self.step else None
+        return [
+            *([(step, "")] if step else []),
+            *(("lost", name) for name in self.reported_lost),
+            *([("offer", "")] if self.offers else []),
+        ]
 
     def is_mailed(self, name: str) -> bool:
         """Return whether it is a trustee's turn, and the mail that says so has been sent."""
@@ -166,7 +178,8 @@ class TrusteeRelay:
     ) -> Progress:
         """Exchange files with the cluster, and mail the trustees whose turn has come.
 
-        With `polling`, a mail that has failed is tried again only after RETRY_S.
+        With `polling`, a mail that has failed is tried again only after RETRY_S, and the officer
+        gets a mail when the trustees wait for them.
         """
         with self._locked() as contacts:
             if not contacts.site:
@@ -186,6 +199,8 @@ class TrusteeRelay:
             progress = self._progress(client, contacts, election, files)
             if mailer is not None:
                 self._mail(mailer, draft, progress, polling=polling)
+            if mailer is not None and polling:  # otherwise the officer is looking at it
+                self._mail_officer(mailer, draft, progress)
             with_address = (name for name, each in contacts.trustees.items() if each.email)
             contacts.finished = is_over and all(map(progress.is_mailed, with_address))
             return progress
@@ -234,6 +249,7 @@ class TrusteeRelay:
             for name in contacts.trustees:
                 self._replace_link(contacts, name)
             contacts.election_id, contacts.finished = election_id, False
+            contacts.officer_mailed.clear()
         if draft is not None:
             known = contacts.trustees
             contacts.trustees = {name: known.get(name) or Contact() for name in draft.trustees}
@@ -343,6 +359,26 @@ class TrusteeRelay:
                     contact.problem = ""
                     contact.mailed.append(key)
                 self._save(contacts)
+
+    def _mail_officer(self, mailer: Mailer, draft: Draft, progress: Progress) -> None:
+        """Mail each of the officer's turns once, to the address that the account sends from."""
+        contacts = progress.contacts
+        turns = {" ".join(turn): turn for turn in progress.officer_turns}
+        contacts.officer_mailed[:] = [key for key in contacts.officer_mailed if key in turns]
+        for key, (task, trustee) in turns.items():
+            if key in contacts.officer_mailed or time.time() < contacts.officer_retry_at:
+                continue
+            desk = AccountStore(self.setup.file.parent).current().public_url
+            mail = compose_officer_turn(mailer.organisation, draft.title, task, trustee, desk)
+            try:
+                mailer.send_one(mail)
+            except (*TRANSIENT, LeaseLostError):
+                raise
+            except LocalError:
+                contacts.officer_retry_at = time.time() + RETRY_S
+            else:
+                contacts.officer_mailed.append(key)
+            self._save(contacts)
 
 
 def _fetch(client: Client, contacts: Contacts) -> GetRelayResponse:

@@ -1,7 +1,9 @@
-"""The mail that tells a trustee that it is their turn.
+"""The mails that tell a trustee, or the officer, that it is their turn.
 
-It never has the election's fingerprint, which trustees must compare by another channel.
+They never have the election's fingerprint, which trustees must compare by another channel.
 """
+
+from collections.abc import Sequence
 
 from quorate_office.letters.wording import Wording
 from quorate_office.mail.compose import html_template
@@ -14,20 +16,39 @@ def compose_turn(
     organisation: Organisation, title: str, turn: Turn, address: str, link: str
 ) -> Mail:
     """Return the mail for one turn."""
-    say, title, sender = (
-        Wording(organisation.language).plain,
-        one_line(title),
-        one_line(organisation.name),
-    )
-    subject = say(f"trustee.{turn.task}.subject", title=title)
+    say, title = Wording(organisation.language).plain, one_line(title)
     paragraphs = [
         say("mail.greeting", name=one_line(turn.trustee)),
         *([say("trustee.lost", name=one_line(turn.owner))] if turn.owner else []),
         say(f"trustee.{turn.task}.text", title=title),
     ]
-    button, notes = say("trustee.button"), [say("trustee.keep"), say("trustee.saved")]
+    notes = [say("trustee.keep"), say("trustee.saved")]
     if organisation.contact:
         notes.append(say("letter.ask", contact=one_line(organisation.contact)))
+    subject = say(f"trustee.{turn.task}.subject", title=title)
+    button = say("trustee.button"), link
+    return _mail(organisation, subject, title, paragraphs, button, notes)._replace(to=address)
+
+
+def compose_officer_turn(
+    organisation: Organisation, title: str, task: str, trustee: str, desk: str
+) -> Mail:
+    """Return the mail for one of `Progress.officer_turns`. `desk` is a hosted one's address."""
+    say, title = Wording(organisation.language).plain, one_line(title)
+    paragraphs = [say(f"officer.{task}", title=title, name=one_line(trustee))]
+    subject = say("officer.subject", title=title)
+    return _mail(organisation, subject, title, paragraphs, (say("officer.button"), desk), ())
+
+
+def _mail(  # noqa: PLR0913, PLR0917 - all that it is made of
+    organisation: Organisation,
+    subject: str,
+    title: str,
+    paragraphs: Sequence[str],
+    button: tuple[str, str],
+    notes: Sequence[str],
+) -> Mail:
+    sender, (label, link) = one_line(organisation.name), button
     html = html_template().render(
         language=organisation.language,
         subject=subject,
@@ -35,12 +56,12 @@ def compose_turn(
         logo="",
         title=title,
         paragraphs=paragraphs,
-        button=button,
+        button=label,
         link=link,
         facts=(),
         notes=notes,
         reference=(),
         small_print="",
     )
-    text = "\n\n".join(filter(None, (*paragraphs, f"{button}:\n{link}", *notes, sender)))
-    return Mail(address, subject, f"{text}\n", html)
+    text = "\n\n".join(filter(None, (*paragraphs, link and f"{label}:\n{link}", *notes, sender)))
+    return Mail("", subject, f"{text}\n", html)

@@ -1,7 +1,7 @@
-"""The addresses of the voting site and the desk, from the variables in `.env`.
+"""The addresses of the voting site, the desk and its portal, from the variables in `.env`.
 
 Compose 1.29 cannot derive one setting from another. So the init service checks the variables, and
-writes the addresses into a file that Caddy and the desk read at their start.
+writes the addresses into a file that Caddy, the desk and the web servers read at their start.
 """
 
 from collections.abc import Mapping
@@ -18,33 +18,41 @@ from quorate_operations.provision.plan import MAX_PORT
 
 ADDRESSES = "addresses.env"
 DOMAIN, DESK_DOMAIN = "QUORATE_DOMAIN", "QUORATE_DESK_DOMAIN"
+PORTAL_DOMAIN, PORTAL_PORT = "QUORATE_PORTAL_DOMAIN", "QUORATE_PORTAL_PORT"
 ACME_DIRECTORY, ACME_ROOT = "QUORATE_ACME_DIRECTORY", "QUORATE_ACME_ROOT"
 MOUNTED_ACME_ROOT = Path("/etc/acme-root.pem")
 
 
 @dataclass(frozen=True, slots=True)
 class Addresses:
-    """The origins at which browsers reach the voting site and the desk."""
+    """The origins at which browsers reach the voting site, the desk, and its portal if any."""
 
     site: str
     desk: str
+    portal: str = ""
 
     @classmethod
     def from_environment(cls, variables: Mapping[str, str]) -> Self:
         """Return the addresses that `variables` set. Raises LocalError for a bad setting."""
         desk_port = _port(variables, "QUORATE_DESK_PORT", 7800)
         site_port = _port(variables, "QUORATE_W1_PORT", 7801)
+        portal_port = _port(variables, PORTAL_PORT, 0)
         domain, desk_domain = variables.get(DOMAIN), variables.get(DESK_DOMAIN)
         if not domain:
-            if desk_domain:
-                raise _bad_setting(DESK_DOMAIN, desk_domain, f"needs {DOMAIN} as well")
-            return cls(f"http://{LOOPBACK}:{site_port}", f"http://localhost:{desk_port}")
+            for name in (DESK_DOMAIN, PORTAL_DOMAIN):
+                if variables.get(name):
+                    raise _bad_setting(name, variables[name], f"needs {DOMAIN} as well")
+            portal = f"http://{LOOPBACK}:{portal_port}" if portal_port else ""
+            return cls(f"http://{LOOPBACK}:{site_port}", f"http://localhost:{desk_port}", portal)
         site = _domain(DOMAIN, domain)
         desk = _domain(DESK_DOMAIN, desk_domain or f"desk.{site}")
         if desk == site:
             raise _bad_setting(DESK_DOMAIN, desk, f"must differ from {DOMAIN}")
+        portal = variables.get(PORTAL_DOMAIN, "")
+        if portal and (portal := _domain(PORTAL_DOMAIN, portal)) in {site, desk}:
+            raise _bad_setting(PORTAL_DOMAIN, portal, "must differ from the site's and the desk's")
         _check_acme(variables)
-        return cls(f"https://{site}", f"https://{desk}")
+        return cls(f"https://{site}", f"https://{desk}", portal and f"https://{portal}")
 
     @property
     def is_public(self) -> bool:
@@ -53,7 +61,8 @@ class Addresses:
 
     def as_env_file(self) -> bytes:
         """Return the addresses as assignments that a shell and Caddy can read."""
-        return f"SITE_URL={self.site}\nDESK_URL={self.desk}\n".encode()
+        portal = self.portal and f"PORTAL_URL={self.portal}\nHAS_PORTAL=yes\n"
+        return f"SITE_URL={self.site}\nDESK_URL={self.desk}\n{portal}".encode()
 
 
 def _domain(variable: str, text: str) -> str:

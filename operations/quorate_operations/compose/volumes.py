@@ -217,6 +217,7 @@ class Volumes:
             messages.append("the site is public, so the nodes have course_login = false")
         if self.web and _update([NewContent(self.web / ADDRESSES, addresses.as_env_file())]):
             messages.append(f"the voting site is at {addresses.site}, the desk at {addresses.desk}")
+            messages += [f"the portal is at {addresses.portal}"] if addresses.portal else []
         return messages
 
     def _restore_receipt_key(self, name: str, backup_key: Path | None) -> list[str]:

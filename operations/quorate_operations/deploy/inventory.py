@@ -25,7 +25,7 @@ def check_domains(domains: Sequence[str]) -> None:
         if domain != (plain := validate_host(domain).lower()):
             raise LocalError(f"write the name {domain!r} as {plain}")
     if len(set(domains)) < len(domains):
-        raise LocalError("the desk and the voting site need different names")
+        raise LocalError("the portal, the desk and the voting site need different names")
 
 
 def check_machines(

@@ -397,6 +397,16 @@ def test_the_addresses_follow_from_the_settings(settings, site: str, desk: str) 
     assert Addresses.from_environment(variables) == Addresses(site, desk)
 
 
+def test_the_portal_has_an_address_only_if_it_is_set() -> None:
+    def written(**settings: str) -> list[str]:
+        variables = {f"QUORATE_{name}": value for name, value in settings.items()}
+        return Addresses.from_environment(variables).as_env_file().decode().split()[2:]
+
+    assert written() == written(DOMAIN="a.org", PORTAL_DOMAIN="", PORTAL_PORT="83") == []
+    assert written(PORTAL_PORT="83") == ["PORTAL_URL=http://127.0.0.1:83", "HAS_PORTAL=yes"]
+    assert written(DOMAIN="a.org", PORTAL_DOMAIN="M.a.org")[0] == "PORTAL_URL=https://m.a.org"
+
+
 @pytest.mark.parametrize(
     ("name", "value", "problem"),
     [
@@ -409,6 +419,7 @@ def test_the_addresses_follow_from_the_settings(settings, site: str, desk: str) 
         ("DOMAIN", "[2001:db8::1]", "is an IP address"),
         ("DOMAIN", "wähle.example.org", "xn--"),
         ("DESK_DOMAIN", "VOTE.example.org", "must differ"),
+        ("PORTAL_DOMAIN", "desk.vote.example.org", "must differ"),
         ("DESK_PORT", "desk", "not a port"),
         ("ACME_DIRECTORY", "ca.example.org", "not an https:// address"),
         ("ACME_ROOT", "./missing.pem", "not a file of PEM certificates"),

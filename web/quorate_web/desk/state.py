@@ -93,6 +93,8 @@ class DeskSite(Site):
     """The address of the voting site that `quorate start` runs beside this desk, if any."""
     hosted: bool = False
     """Whether the desk runs on a server, so that its officers have nothing but a browser."""
+    portal_url: str = ""
+    """The address of a hosted desk's public pages for members, if it has them."""
     state: DeskState = field(default_factory=DeskState)
     organisation: Organisation = field(default_factory=Organisation)
 

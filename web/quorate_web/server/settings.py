@@ -246,7 +246,7 @@ class Settings(BaseModel):
 
 
 def load_settings(
-    path: Path, *, listen: str | None = None, desk_folder: Path | None = None
+    path: Path, *, listen: str | None = None, desk_folder: Path | None = None, portal_url: str = ""
 ) -> Settings:
     """Read `web.toml`. Raises LocalError."""
     table = read_toml(path)
@@ -254,6 +254,8 @@ def load_settings(
         table["listen"] = listen
     if desk_folder is not None:
         table["desk_folder"] = desk_folder
+    if portal_url:
+        table["portal_url"] = portal_url
     for name in ("cluster", "certificate", "key", "logo", "desk_folder"):
         if isinstance(table.get(name), str):
             table[name] = path.parent / cast("str", table[name])

@@ -12,6 +12,7 @@ from quorate_office.store.schema import (
     mail,
     meetings,
     members,
+    portal,
     repairs,
     replica,
 )
@@ -24,6 +25,7 @@ TABLES = (
     *electorates.TABLES,
     *mail.TABLES,
     *meetings.TABLES,
+    *portal.TABLES,
     *repairs.TABLES,
     *replica.TABLES,
 )

@@ -74,7 +74,7 @@ def test_a_letter_has_all_that_voting_takes() -> None:
         "123456789012",
         "https://one.example/booth/ https://two.example/booth/",
         "Grace, 030 1",
-        "(CET, UTC+1)",
+        " CET.",
         "Hello Ada Lovelace,",
         "Login name: Ada Lovelace",
         "Your weight: 3",

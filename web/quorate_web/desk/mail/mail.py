@@ -14,6 +14,7 @@ from quorate_client import ElectionState, LocalError
 from quorate_office import practice
 from quorate_office.jobs.mail import Run
 from quorate_office.mail import Kind, Mailer, Plan, Request, Search, Words
+from quorate_office.mail.link_requests import usage
 from quorate_office.mail.queue import by_category
 from quorate_office.mail_account import SettingError
 from quorate_proto.v1.election_pb2 import Election
@@ -100,6 +101,8 @@ async def mail(ctx: DeskContext) -> Response:
     return ctx.render_desk(
         "mail/overview.html",
         account=ctx.desk.organisation.mail,
+        portal_url=ctx.desk.portal_url,
+        usage=await asyncio.to_thread(usage, ctx.desk.folder),
         mailbox=await asyncio.to_thread(mailbox_failure, mailer_for(ctx.desk)),
         elections=[
             (each, each.state in CURRENT, await mail_state(ctx, each))

@@ -30,6 +30,8 @@ is_by_hand() { [ -e /opt/quorate/bin/pip ]; }
 
 can_share() { ls /opt/quorate/lib/*/site-packages/quorate_office/sharing.py >/dev/null 2>&1; }
 
+has_portal() { ls -d /opt/quorate/lib/*/site-packages/quorate_web/desk/portal >/dev/null 2>&1; }
+
 lacks_tools() { ! { command -v caddy && command -v curl; } >/dev/null; }
 
 checksums() {
@@ -53,6 +55,7 @@ cat <<END
   "cluster_id": "$(sed -n 's/^cluster_id *= *.\([0-9a-f]*\).*/\1/p' "/var/lib/quorate/$node/node.toml" 2>/dev/null)",
   "checksums": "$(checksums)",
   "can_share": $(flag can_share),
+  "has_portal": $(flag has_portal),
   "by_hand": $(flag is_by_hand),
   "own_web_settings": $(flag is_foreign /var/lib/quorate-web/web.toml),
   "own_caddyfile": $(flag has_own_caddyfile),

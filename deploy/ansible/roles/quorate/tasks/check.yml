@@ -22,6 +22,9 @@
     - about: quorate_desk_node and quorate_desk_nodes
       ok: "{{ not (quorate_desk_node and quorate_desk_nodes) }}"
       problem: "quorate_desk_nodes replaces quorate_desk_node: remove that one."
+    - about: quorate_portal_domain
+      ok: "{{ quorate_portal_domain is string and (quorate_portal_domain == '' or quorate_desk_domain != '') }}"
+      problem: "quorate_portal_domain must be a name such as members.vote.example.org, and needs quorate_desk_domain."
     - about: quorate_web
       ok: "{{ quorate_web is mapping }}"
       problem: "quorate_web must map settings of web.toml to their values."
@@ -73,6 +76,11 @@
     msg: "Several desks need a newer Quorate than this machine's {{ machine.version }}. Run upgrade.yml first."
   when: several_desks and not (upgrading | default(false)) and machine.version != '' and not machine.can_share
 
+- name: Require a version that has the portal
+  ansible.builtin.fail:
+    msg: "quorate_portal_domain needs a newer Quorate than this machine's {{ machine.version }}. Run upgrade.yml first."
+  when: quorate_portal_domain != '' and not (upgrading | default(false)) and machine.version != '' and not machine.has_portal
+
 - name: Check the package
   when: upgrading | default(false) or not machine.version
   block:
@@ -109,6 +117,7 @@
       {%- endfor -%}
       {{ argv + ['--domain=' ~ quorate_domain]
               + (['--domain=' ~ quorate_desk_domain] if quorate_desk_domain else [])
+              + (['--domain=' ~ quorate_portal_domain] if quorate_portal_domain else [])
               + (['--replace=' ~ replaced] if replaced is defined else []) }}
   changed_when: false
   check_mode: false

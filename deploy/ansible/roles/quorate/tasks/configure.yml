@@ -72,7 +72,7 @@
 
 - name: Get the certificates and wait for HTTPS
   ansible.builtin.script:
-    cmd: services.sh publish {{ quorate_wait_seconds | int }} {{ quorate_domain }} {{ quorate_desk_domain if serves_desk else '' }}
+    cmd: services.sh publish {{ quorate_wait_seconds | int }} {{ quorate_domain }} {{ quorate_desk_domain ~ ' ' ~ quorate_portal_domain if serves_desk else '' }}
     executable: /bin/sh
   register: published
   changed_when: published.stdout != ""
@@ -99,4 +99,5 @@
            'It runs on ' ~ desk_nodes | join(' and ') ~ ' (quorate_desk_nodes).'
            ~ " The administrator of each desk's server holds the registrar's powers.",
            'Point ' ~ quorate_desk_domain ~ ' at all servers, so that officers go on when one fails.' if several_desks
-           else 'Officers cannot work while that server is down. For a second desk, name two nodes.']) }}
+           else 'Officers cannot work while that server is down. For a second desk, name two nodes.'])
+         + (['Members ask for a lost link at https://' ~ quorate_portal_domain] if quorate_portal_domain else []) }}
