@@ -14,7 +14,15 @@ from pathlib import Path
 from quorate_client import Client, LocalError, PutRollBatchOutcome, QuorateError
 from quorate_client.errors import local_error
 from quorate_common.messages import Message, message_of
+from quorate_counting.definition import ELECTION_CODES
 from quorate_office import sharing
+from quorate_office.electorate import open_electorates
+from quorate_office.electorate.secret import require_secret, stored_ids
+from quorate_office.electorate.upkeep import (
+    delete_spent_secrets,
+    drop_unannounced,
+    spent_electorates,
+)
 from quorate_office.mail.mailer import QUEUE_FOLDER
 from quorate_office.mail.queue import sender_lock
 from quorate_office.roll import intents
@@ -88,6 +96,8 @@ def check_folder(
             for path in lists:
                 with intents.changing(client, letters := open_codes(path)):
                     Directory(client, letters).rebuild()
+                    drop_unannounced(client, letters)
+                    delete_spent_secrets(client, letters)
         found, lists = _examine(folder, connect)
     new_codes = len(found.without_code) if new_codes_for == found.consent else 0
     if new_codes:
@@ -153,6 +163,8 @@ def _compare(found: Checkup, lists: list[CodeList], connect: Callable[[], Client
     try:
         with connect() as client:
             compared = {each.path: _compare_list(found, client, each) for each in lists}
+            if own_list := next((it for it in lists if compared[it.path] is not None), None):
+                _check_electorates(found, client, own_list)
     except QuorateError as error:
         found.unchecked = message_of(error)
         return []
@@ -189,6 +201,30 @@ def _compare_list(found: Checkup, client: Client, letters: CodeList) -> dict[str
     for (login,) in unfinished:  # finishing it may bring the code
         lacking.pop(login, None)
     return lacking
+
+
+def _check_electorates(found: Checkup, client: Client, letters: CodeList) -> None:
+    stored, listed = stored_ids(letters), client.list_electorates()
+    for each in listed:
+        if not each.name and stored.get(each.id):
+            name = stored[each.id]
+            text = f"the announcement of {name} was interrupted, and has left a list of voters"
+            found.repairable.append(Message(text, code="check-unannounced", name=name))
+        elif not each.name and each.id not in stored:
+            text = (
+                "a list of voters waits for an announcement from another folder; if that was "
+                f"given up: quorate election thaw --id {each.id.hex()}"
+            )
+            found.notes.append(Message(text, code="check-other-electorate", id=each.id.hex()))
+    for electorate in open_electorates(client, letters):
+        if electorate.kind == ELECTION_CODES:
+            try:
+                require_secret(letters, electorate.id, electorate.name)
+            except LocalError as error:
+                found.problems.append(message_of(error))
+    if stored and stored.keys() & spent_electorates(client):
+        text = "this folder still has the codes of elections whose ballots are deleted"
+        found.repairable.append(Message(text, code="check-spent-codes"))
 
 
 def _is_foreign(directory: Directory) -> bool:
@@ -268,6 +304,11 @@ _LOST = {
             "new codes where an unfinished import has changed an address",
             code="lost-imports",
         ),
+    ),
+    "electorates": Message(
+        "the codes of some elections or meetings could not be read; those that members have still "
+        "work, but sending or replacing one needs a backup of this folder",
+        code="lost-electorates",
     ),
     "mail_password": Message(
         "the mail password could not be read; enter it again", code="lost-password"

@@ -13,7 +13,7 @@ from datetime import datetime
 from quorate_client import LocalError, SealedElection, SealedTerms, WrittenElection, validation
 from quorate_client.errors import local_error
 from quorate_counting.decision import runoff_candidates, runoff_question, with_candidates
-from quorate_counting.definition import Definition, DefinitionError
+from quorate_counting.definition import MEMBERS, PUBLIC, Definition, DefinitionError
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.questions import Question
 from quorate_office.weighting import with_one_vote_each
@@ -75,6 +75,14 @@ def plan_runoff(
         definition = with_one_vote_each(definition)
     if sealed is not None:
         definition = replace(definition, title=name, turnout="everyone")  # as in its file
+    if sealed is not None and (former := sealed.definition).codes:
+        definition = replace(
+            definition,
+            audience=MEMBERS if former.audience else PUBLIC,
+            codes=former.codes,
+            latecomers=former.latecomers,
+            officers_see_voters=former.officers_see_voters,
+        )
     try:
         Definition.from_json(definition.as_json())
     except DefinitionError as error:

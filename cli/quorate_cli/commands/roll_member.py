@@ -11,8 +11,14 @@ from quorate_cli.options.actions import interrupt_hint
 from quorate_cli.options.common import Settings, file_option, name_option, with_settings
 from quorate_cli.output import console
 from quorate_cli.output.outcomes import Rejected, outcome_message
-from quorate_cli.output.roll import exposed_codes_warning, group_change_warning, latecomers_warning
+from quorate_cli.output.roll import (
+    exposed_codes_warning,
+    group_change_warning,
+    latecomers_warning,
+    renewal_note,
+)
 from quorate_client import LocalError
+from quorate_office.electorate import Renewal
 from quorate_office.roll import members
 from quorate_office.roll.credentials import CodeList, open_codes
 from quorate_office.roll.directory import Directory
@@ -54,7 +60,7 @@ def add(  # noqa: PLR0913 - a member has that many properties
 
     Example: quorate roll add "Ada Lovelace" --email ada@example.org --codes letters.csv
     """
-    with settings.client() as client, _changing(settings):
+    with settings.client() as client, changing_roll(settings):
         member = members.add_member(
             client,
             open_codes(codes),
@@ -86,18 +92,22 @@ def edit(  # noqa: PLR0913 - a member has that many properties
     member_number: MemberNumberOption = None,
     group: GroupOption = None,
     weight: WeightOption = None,
+    keep_codes: Annotated[
+        bool, typer.Option("--keep-codes", help="Replace no code because of a new address.")
+    ] = False,
 ) -> None:
-    """Change one member. They keep their login id and their code.
+    """Change one member. They keep their login id.
 
     For the registrar. An empty address or member number deletes it. While a sealed election has
-    frozen the roll, only the group and the weight cannot change.
+    frozen the roll, only the group and the weight cannot change. A new address replaces the
+    member's codes in the elections and meetings under way that have `codes`.
 
     Example: quorate roll edit "Ada Lovelace" --name "Ada King" --codes letters.csv
     """
     if all(value is None for value in (name, email, member_number, group, weight)):
         raise typer.BadParameter("give --name, --email, --member-number, --group or --weight")
-    with settings.client() as client, _changing(settings):
-        member, is_exposed, elections = members.correct_member(
+    with settings.client() as client, changing_roll(settings):
+        edited = members.correct_member(
             client,
             existing_codes(codes),
             login,
@@ -106,10 +116,18 @@ def edit(  # noqa: PLR0913 - a member has that many properties
             member_number=member_number,
             group=group,
             weight=weight,
+            keeps_codes=keep_codes,
         )
-        if is_exposed:
+        member = edited.member
+        for election, outcome in edited.replaced.items():
+            console.print_note(renewal_note(Renewal(election, member.login_id, outcome)))
+        for election, problem in edited.unreplaced.items():
+            console.print_note(renewal_note(Renewal(election, member.login_id, None, problem)))
+        for late in find_latecomers(client, [member.login_id] * (group is not None)):
+            console.print_note(latecomers_warning(late))
+        if edited.is_code_exposed:
             console.print_note(exposed_codes_warning([client.get_voter(login)]))
-        for election in elections:
+        for election in edited.elections:
             console.print_note(group_change_warning(election))
     console.print_result(member._asdict(), f"saved: {_describe(member)}", as_json=settings.json)
 
@@ -159,7 +177,7 @@ def _describe(member: members.Member) -> str:
 
 
 @contextmanager
-def _changing(settings: Settings) -> Generator[None]:
+def changing_roll(settings: Settings) -> Generator[None]:
     """Report a refusal as a rejection, and say how to check the outcome after Ctrl-C."""
     try:
         with interrupt_hint(["roll", "list", *settings.flags()]):

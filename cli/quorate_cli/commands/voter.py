@@ -17,7 +17,7 @@ from quorate_cli.options.common import (
 )
 from quorate_cli.output import console
 from quorate_cli.output.outcomes import Rejected, outcome_message, require_outcome
-from quorate_cli.output.roll import group_change_warning
+from quorate_cli.output.roll import group_change_warning, renewal_note
 from quorate_client import (
     Client,
     NotFound,
@@ -26,6 +26,7 @@ from quorate_client import (
     UnregisterVoterOutcome,
 )
 from quorate_client.keys import PUBLIC_SUFFIX, read_public_keys
+from quorate_office.electorate import Renewal, Replaced, follow_roll
 from quorate_office.roll.apply import RollUpdater, open_elections
 from quorate_office.roll.credentials import open_codes
 from quorate_proto.signing.confusables import spellings
@@ -188,6 +189,9 @@ def reissue(
         letters, name = open_codes(codes), client.get_voter(name).name
         with interrupt_hint(["roll", "export", *settings.flags()]):
             result = RollUpdater(client, letters, lambda _: None).reissue(name)
+        is_done = result.outcome == PutRollBatchOutcome.DONE
+        for election in follow_roll(client, letters, [name]) if is_done else ():
+            console.print_note(renewal_note(Renewal(election, name, Replaced.HAS_VOTED)))
     require_outcome(result.outcome, PutRollBatchOutcome.DONE, reason=result.refused_because)
     letter = letters.get(name)
     number = letter.number if letter else 0

@@ -11,14 +11,14 @@ from quorate_cli.output.questions import detail_lines, prose_lines, yes_no_words
 from quorate_cli.output.times import format_iso, format_time
 from quorate_client import ElectionDetails, ElectionState, SealedTerms
 from quorate_client.validation import from_microseconds
-from quorate_counting.definition import Definition
+from quorate_counting.definition import ELECTION_CODES, LASTING_CODES, MEMBERS, Definition
 from quorate_counting.details import ChoiceDetails
 from quorate_counting.publishing.rules import describe_rules, describe_tie_rule
 from quorate_counting.questions import Question
 from quorate_counting.registry import PLURALITY
 from quorate_counting.result import QuorumCheck
 from quorate_counting.rules import Headcount
-from quorate_proto.v1.election_pb2 import Election, Turnout
+from quorate_proto.v1.election_pb2 import Corrections, Election, Turnout
 from quorate_record.formats.definition import Definition as SealedDefinition
 from quorate_record.formats.definition import format_fingerprint
 
@@ -28,6 +28,10 @@ _RULES = {
     "revote": "voters may vote again, and their last ballot counts",
     "weighted": "a ballot counts as often as its voter's weight says",
     "export": "the ballots may be published, without names",
+}
+_CODES = {
+    ELECTION_CODES: "it has its own list of voters, who get codes for this election alone",
+    LASTING_CODES: "it has its own list of voters, who use their lasting codes",
 }
 
 
@@ -45,11 +49,27 @@ def definition_lines(definition: Definition) -> Iterator[str]:
     yield from ballot_lines(definition)
 
 
-def rule_lines(definition: Definition) -> Iterator[str]:
-    """Yield the rules that differ from the defaults."""
+def rule_lines(definition: Definition, *, is_public: bool = False) -> Iterator[str]:
+    """Yield the rules that differ from the defaults. `is_public`: whatever its audience was."""
     yield from (words for term, words in _RULES.items() if getattr(definition, term))
     if definition.turnout == "officers":
         yield "only officers see how many have voted while it is open"
+    yield from _access_lines(
+        definition, members_only=definition.audience == MEMBERS and not is_public
+    )
+
+
+def _access_lines(
+    definition: Definition | SealedDefinition, *, members_only: bool
+) -> Iterator[str]:
+    if definition.codes:
+        yield _CODES[definition.codes]
+    if definition.latecomers:
+        yield f"up to {definition.latecomers:,} forgotten members may be added"
+    if members_only:
+        yield "only members, trustees and invited auditors can read it"
+    if definition.officers_see_voters:
+        yield "officers see who has voted"
 
 
 def ballot_lines(
@@ -141,7 +161,9 @@ def sealed_definition_lines(definition: SealedDefinition, *, frozen: bool = True
     yield from _small(d.small, d.min_cast)
     if d.page:
         yield f"  page     {d.page.hex()}"
-    yield f"  letters  {d.reissues} lost ones may be replaced"
+    yield from (f"  note     {each}" for each in _access_lines(d, members_only=bool(d.audience)))
+    replaced = "any that has not voted" if d.codes else f"{d.reissues} lost ones"
+    yield f"  letters  {replaced} may be replaced"
     voters = sum(each.holders for each in d.classes)
     weight = sum(each.holders * each.weight for each in d.classes)
     yield from ballot_lines(d, Headcount(voters, weight))
@@ -263,6 +285,8 @@ def election_json(now: ElectionDetails) -> dict[str, object]:
         "definition": definition.as_json(),
         "definition_hash": election.definition_hash.hex() or None,
         "sealed": format_fingerprint(election.sealed) if election.sealed else None,
+        "members_only": election.members_only,
+        "corrections": _corrections_json(election.corrections),
     }
 
 
@@ -310,8 +334,38 @@ def election_rows(now: ElectionDetails) -> Iterator[tuple[str, str]]:
     if election.creator:
         yield "creator", election.creator
     yield from (("group", group) for group in election.groups)
-    yield from (("note", words) for words in rule_lines(definition))
+    yield from _correction_rows(election)
+    rules = rule_lines(definition, is_public=not election.members_only)
+    yield from (("note", words) for words in rules)
     yield from (("note", warning) for warning in election.warnings)
+
+
+def _correction_rows(election: Election) -> Iterator[tuple[str, str]]:
+    made = election.corrections
+    if made.added:
+        yield "added", f"{made.added:,} of at most {made.may_add:,} forgotten members"
+    if made.rekeyed:
+        yield "replaced", f"codes: {made.rekeyed:,}"
+    if made.disputed:
+        weight = f", weight: {made.disputed_weight:,}" * (made.disputed_weight > made.disputed)
+        yield "disputed", f"ballots: {made.disputed:,}{weight}; they still count"
+    for end in made.extensions:
+        yield "extended", f"to {format_time(end.ToDatetime(UTC))}"
+    if made.closed_early:
+        yield "closed", "early, by an officer"
+    for each in made.notices:
+        yield "notice", f"{format_time(each.time.ToDatetime(UTC))}: {each.text}"
+
+
+def _corrections_json(made: Corrections) -> dict[str, object]:
+    counts = ("added", "may_add", "rekeyed", "disputed", "disputed_weight", "closed_early")
+    return {name: getattr(made, name) for name in counts} | {
+        "extensions": [format_iso(end.ToDatetime(UTC)) for end in made.extensions],
+        "notices": [
+            {"text": each.text, "time": format_iso(each.time.ToDatetime(UTC))}
+            for each in made.notices
+        ],
+    }
 
 
 _QUORUM_UNITS = {

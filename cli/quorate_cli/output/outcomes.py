@@ -146,6 +146,11 @@ MESSAGES = {
     "NOT_ENTITLED": "only members who were present when the vote opened can cast a ballot in it",
     "ROLL_FROZEN": "the roll is frozen for a sealed election (see `quorate election freezes`)",
     "HAS_CAST": "the voter has voted in a sealed election, and keeps their keys until it is over",
+    "TOO_MANY_NOTICES": "the ballot has 20 notices, and no more are allowed",
+    "HAS_NOT_CAST": "nobody has voted with this code; see `quorate election replace-code`",
+    "ALREADY_DISPUTED": "this ballot is disputed already",
+    "TOO_MANY_LATECOMERS": "the election allows no more members to be added",
+    "ELECTION_OVER": "voting has ended, so its voters cannot change",
     "VOTER_NOT_FOUND": "there is no such voter on the roll; see `quorate voter list`",
 }
 

@@ -2,7 +2,7 @@
 
 import sys
 from collections.abc import Callable, Generator
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 
 from rich.console import Console
 from rich.progress import (
@@ -27,6 +27,20 @@ def count_progress(what: str, total: int, *, shown: bool) -> Generator[Callable[
     with Progress(*columns, console=Console(stderr=True), transient=True) as progress:
         task = progress.add_task("", total=total)
         yield lambda done: progress.update(task, completed=done)
+
+
+@contextmanager
+def electorate_progress(*, shown: bool) -> Generator[Callable[[int, int], None]]:
+    """Yield a callback that takes the entries written and their total. The first shows the bar."""
+    with ExitStack() as stack:
+        bars = list[Callable[[int], None]]()
+
+        def step(done: int, total: int) -> None:
+            if not bars:
+                bars.append(stack.enter_context(count_progress("voters", total, shown=shown)))
+            bars[0](done)
+
+        yield step
 
 
 @contextmanager

@@ -3,10 +3,12 @@
 from collections.abc import Iterator, Mapping, Sequence
 
 from quorate_cli.output import console
+from quorate_cli.output.console import command_line, with_names
 from quorate_client import PutRollBatchOutcome
 from quorate_common.system import quote_word
 from quorate_counting.display import quoted
 from quorate_counting.formats.model import listing
+from quorate_office.electorate import Renewal, Replaced
 from quorate_office.roll.findings import summarize
 from quorate_office.roll.import_settings import Remembered
 from quorate_office.roll.importing import Imported, Preview
@@ -80,6 +82,8 @@ def print_afterwards(imported: Imported, recoded: Sequence[Voter]) -> None:
             f"warning: the list is imported, but not all codes are replaced "
             f"({_voter_names(recoded)}); try each with `quorate code reissue`"
         )
+    for renewal in imported.renewed:
+        console.print_note(renewal_note(renewal))
     for late in imported.latecomers:
         console.print_note(latecomers_warning(late))
 
@@ -178,11 +182,34 @@ def group_change_warning(election: str) -> str:
 
 
 def latecomers_warning(late: Latecomers) -> str:
-    """Warn that new members cannot vote in a secret ballot that is under way."""
+    """Warn that new members cannot vote in an election that is under way."""
+    if late.election.electorate:
+        one = late.logins[0] if len(late.logins) == 1 else "NAME"
+        admit = command_line(
+            "quorate", "election", "admit", *with_names([], late.election.name, one)
+        )
+        return (
+            f"warning: not among the voters of {quoted(late.election.name)}, which is under way: "
+            f"{_first_names(late.logins)}; to let them vote: {admit}"
+        )
     return (
         f"warning: {listing(late.logins)} cannot vote in {quoted(late.election.name)}: its roll "
         "was frozen before they were added"
     )
+
+
+def renewal_note(renewal: Renewal) -> str:
+    """Say what became of a member's code in one election."""
+    name, login, outcome, problem = renewal
+    whose = f"the code of {login} for {quoted(name)}"
+    if outcome is None:
+        again = command_line("quorate", "election", "replace-code", *with_names([], name, login))
+        return f"warning: {whose} still works: {problem}. To try again: {again}"
+    if outcome == Replaced.HAS_VOTED:
+        dispute = command_line("quorate", "election", "dispute", *with_names([], name, login))
+        return f"warning: {whose} has voted, and that ballot stays. If they did not: {dispute}"
+    invite = command_line("quorate", "mail", "invite", *with_names([], name))
+    return f"note: {whose} is replaced; to send the new one: {invite}"
 
 
 def left_out_warning(voters: Sequence[Voter]) -> str:

@@ -71,6 +71,7 @@ class SealedAdminApi(AuditLogApi, RollApi, ElectionQueries, AdminApi):
         trustees: Mapping[str, Trustee],
         *,
         voters: VoterCounts | None = None,
+        read_token: bytes = b"",
     ) -> Definition:
         """Build the definition of a sealed election from the current roll (registrar).
 
@@ -79,7 +80,12 @@ class SealedAdminApi(AuditLogApi, RollApi, ElectionQueries, AdminApi):
         receipt key.
 
         For a preview, give the numbers of `voters` by group and weight. The roll is then not read.
+        An election with an electorate always needs them, and its `read_token` if it is for members
+        only. Afterwards replace `roll` by the electorate's head.
         """
+        has_electorate = written.definition.has_electorate(sealed=True)
+        if has_electorate and voters is None:
+            raise ValueError("an election with an electorate needs the numbers of its voters")
         rows = await self.get_roll_log() if voters is None else []
         if rows and (frozen := await self._frozen_head(election_id)) is not None:
             rows = rows[: frozen.count]
@@ -87,12 +93,14 @@ class SealedAdminApi(AuditLogApi, RollApi, ElectionQueries, AdminApi):
         cluster = head.cluster
         summary = None if voters is None else (Head(head.rows, head.root), voters)
         ca = ca_fingerprint(self._authority())
-        await self._check_audit_log(cluster)
+        if not has_electorate:  # its record has only its own actions
+            await self._check_audit_log(cluster)
         now_us = await self._now_us()
         nodes = await self._signers()
-        facts = ClusterFacts(cluster, ca, nodes, rows, now_us, self._other_cas(ca), summary)
+        others = self._other_cas(ca)
+        facts = ClusterFacts(cluster, ca, nodes, rows, now_us, others, summary, read_token)
         definition = build_definition(written, election_id, trustees, facts)
-        if definition.by_heads:  # refused before the roll is frozen, and trustees sign
+        if definition.by_heads or has_electorate:  # refused before trustees sign
             await self._check_format(DataFormat.SEALED_V4)
         return definition
 
@@ -209,10 +217,16 @@ class SealedAdminApi(AuditLogApi, RollApi, ElectionQueries, AdminApi):
         return await self._submit(call, "resume", fields)
 
     async def announce_sealed(
-        self, definition: Definition, accepts: Sequence[Accept], checked: Sequence[Signed]
+        self,
+        definition: Definition,
+        accepts: Sequence[Accept],
+        checked: Sequence[Signed],
+        *,
+        read_token: bytes = b"",
     ) -> ActionResult:
         """Announce a sealed election, with every trustee's acceptance and check.
 
+        One that is for members only needs its `read_token`, unless it is a meeting's vote.
         Raises LocalError if the definition predates the CA of this officer's certificate.
         """
         if not self._profile.lab and not names_authority(self._authority(), definition):
@@ -228,7 +242,9 @@ class SealedAdminApi(AuditLogApi, RollApi, ElectionQueries, AdminApi):
         }
         fields = {"election": to_base64(definition.e)}
         async with self._needing_format_5(needs=definition.version >= RULES_VERSION):
-            return await self.submit_action_once("announce", fields, attachment=to_json(attachment))
+            return await self.submit_action_once(
+                "announce", fields, attachment=to_json(attachment), read_token=read_token
+            )
 
     async def close_election(self, name: str, *, act_id: bytes | None = None) -> ActionResult:
         """Close an election now, if its definition has `close_by_hand`.
@@ -241,11 +257,18 @@ class SealedAdminApi(AuditLogApi, RollApi, ElectionQueries, AdminApi):
         return await self.submit_action("close", {"name": name}, act_id=act_id)
 
     async def submit_action_once(
-        self, what: str, act_object: Mapping[str, object], *, attachment: bytes = b""
+        self,
+        what: str,
+        act_object: Mapping[str, object],
+        *,
+        attachment: bytes = b"",
+        read_token: bytes = b"",
     ) -> ActionResult:
         """Submit an action whose id is derived from its content, so that repeating it is safe."""
         act_id = sha256(what.encode() + b"\0" + to_json(act_object)).digest()[:ID_BYTES]
-        return await self.submit_action(what, act_object, attachment=attachment, act_id=act_id)
+        return await self.submit_action(
+            what, act_object, attachment=attachment, act_id=act_id, read_token=read_token
+        )
 
     async def _frozen_head(self, election_id: bytes) -> Head | None:
         """Return the head at which the roll is frozen for an election, if it is."""

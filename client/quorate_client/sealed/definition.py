@@ -5,6 +5,8 @@ Rule 1. The roll is replayed from its log, up to the head that the definition na
 Rule 2. An election that would reveal how somebody voted, such as by a rare weight, is refused,
         unless its officer has chosen to count every ballot.
 Rule 3. Ballots are mixed apart by weight only if a question uses the weights.
+Rule 4. With an electorate, the numbers are those of the voters who get an entry. Its head replaces
+        the roll's once it is written.
 """
 
 from collections import Counter
@@ -18,8 +20,10 @@ from cryptography.hazmat.primitives.serialization import Encoding
 
 from quorate_client.errors import LocalError, local_error
 from quorate_client.models import SealedTerms, WrittenElection
+from quorate_counting.definition import LASTING_CODES, MEMBERS, default_latecomers
 from quorate_counting.definition import Definition as PlainDefinition
 from quorate_counting.questions import Question
+from quorate_proto.signing.electorate import hash_read_token
 from quorate_proto.signing.encoding import FieldReader, from_json, to_json
 from quorate_proto.signing.roll import Act, Add, Change, Remove, parse_change
 from quorate_proto.signing.x509 import ca_fingerprint
@@ -67,6 +71,7 @@ class ClusterFacts:
     now_us: int
     other_cas: tuple[bytes, ...] = ()
     summary: tuple[Head, VoterCounts] | None = None
+    read_token: bytes = b""
 
 
 def build_definition(
@@ -122,9 +127,11 @@ def build_definition(
     )
     classes = weights_in(voters, plain.groups)
     is_stated = plain.states_weighting or plain.weighted or written.ignores_weights
-    if not plain.weighted and set(classes) != {1}:  # in a sealed election weights are the default
+    has_electorate = plain.has_electorate(sealed=True)  # a latecomer may have any weight
+    if not plain.weighted and (has_electorate or set(classes) != {1}):  # weights are the default
         questions = tuple(replace(each, weighted=plain.is_weighted(each)) for each in questions)
-    by_heads = is_stated and len(classes) > 1 and not needs_weights(questions)
+    has_several = len(classes) > 1 or (has_electorate and bool(classes))
+    by_heads = is_stated and has_several and not needs_weights(questions)
     if by_heads:
         classes = Counter({1: classes.total()})
     _check_weights(classes, terms, weighted=is_stated)
@@ -135,6 +142,17 @@ def build_definition(
         questions=questions,
         reissues=_reissues(sum(voters.values())) if terms.reissues is None else terms.reissues,
     )
+    if has_electorate:
+        latecomers = plain.latecomers
+        definition = replace(
+            definition,
+            audience=hash_read_token(facts.read_token) if plain.audience == MEMBERS else b"",
+            by_heads=False,
+            codes=plain.codes or LASTING_CODES,
+            latecomers=default_latecomers(classes.total()) if latecomers is None else latecomers,
+            officers_see_voters=plain.officers_see_voters,
+            reissues=0,
+        )
     try:
         return Definition.read(definition.written)
     except ValueError as error:

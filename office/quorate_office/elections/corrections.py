@@ -6,9 +6,10 @@ caller offers the mail that should follow: an invitation, or the news of more ti
 
 from typing import NamedTuple
 
-from quorate_client import ActionOutcome, ActionResult, Client, ElectionState, UsageError
+from quorate_client import ActionOutcome, ActionResult, Client, ElectionState, NotFound, UsageError
 from quorate_client.errors import local_error
 from quorate_common.messages import Message
+from quorate_counting.display import quoted
 from quorate_office.elections.manage import extend as extend  # noqa: PLC0414
 from quorate_office.electorate import Electorate, Replaced
 from quorate_office.electorate.writing import no_more_latecomers, voting_is_over
@@ -17,11 +18,12 @@ from quorate_office.roll.cards import unended_meetings
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.csv_import import MAX_WEIGHT
 from quorate_office.roll.directory import Directory, Member
-from quorate_proto.signing.confusables import name_key
+from quorate_proto.signing.confusables import name_key, tidy
 from quorate_proto.signing.electorate import MAX_NOTICE_BYTES
 from quorate_proto.v1.roll_pb2 import Voter
 
 _DONE = ActionResult(ActionOutcome.DONE)
+_MAX_SUGGESTED = 5
 
 
 class NewMember(NamedTuple):
@@ -57,6 +59,27 @@ def require_electorate(client: Client, codes: CodeList, name: str) -> Electorate
         code="no-electorate",
         name=name,
     )
+
+
+def find_login(electorate: Electorate, text: str) -> str:
+    """Return the login id of the person with this login id, name, member number or address.
+
+    A part of a name is not enough, since no correction can be undone.
+    """
+    directory, typed = Directory(electorate.client, electorate.codes), tidy(text)
+    if directory.get(typed) or any(electorate.entries([typed])):
+        return typed
+    people = directory.similar(typed, typed, typed)
+    entered = {each.name for each in electorate.entries(it.login_id for it in people)}
+    found = [each.login_id for each in people if each.voter or each.login_id in entered]
+    if len(found) == 1:
+        return found[0]
+    if found:
+        logins = ", ".join(map(quoted, found[:_MAX_SUGGESTED]))
+        raise UsageError(f"{quoted(text)} fits several members; give a login id: {logins}")
+    similar = directory.search(typed, limit=_MAX_SUGGESTED).members
+    perhaps = " or ".join(quoted(each.login_id) for each in similar)
+    raise NotFound(f"the member list has no {quoted(text)}{perhaps and f' (perhaps {perhaps})'}")
 
 
 def admit(

@@ -10,6 +10,8 @@ from quorate_common.messages import Message
 from quorate_counting.questions import attachments_of
 from quorate_office.election_toml.details import delete_attachments
 from quorate_office.elections.refusals import Refused
+from quorate_office.electorate.upkeep import delete_spent_secrets
+from quorate_office.roll.credentials import codes_in
 from quorate_proto.v1.election_pb2 import Election
 
 _RUNNING = {ElectionState.ANNOUNCED, ElectionState.OPEN}
@@ -52,7 +54,7 @@ def plan_deletion(client: Client, name: str) -> Deletion:
 def delete(
     client: Client, folder: Path, name: str, *, act_id: bytes | None = None
 ) -> tuple[ActionResult, bool]:
-    """Delete a finished election's ballots, and the copies of its attachments in `folder`.
+    """Delete a finished election's ballots, and its attachments and codes in `folder`.
 
     Also returns whether the ballots were deleted before. Raises Refused while it is running.
     """
@@ -61,8 +63,11 @@ def delete(
         plan_deletion(client, name)
     if act.outcome not in {ActionOutcome.DONE, ActionOutcome.ELECTION_DELETED}:
         return act, False
-    questions = client.get_election_details(name).definition.questions
+    details = client.get_election_details(name)
+    questions = details.definition.questions
     delete_attachments(folder, attachments_of(questions))  # the cluster keeps them
+    if details.election.electorate:
+        delete_spent_secrets(client, codes_in(folder))
     return ActionResult(ActionOutcome.DONE), act.outcome == ActionOutcome.ELECTION_DELETED
 
 

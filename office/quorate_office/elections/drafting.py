@@ -1,19 +1,33 @@
 """From a written election to an announced one. Every step is safe to repeat."""
 
 from pathlib import Path
+from secrets import token_bytes
 from typing import NamedTuple
 
-from quorate_client import ActionOutcome, ActionResult, Client, NotFound, WrittenElection
+from quorate_client import (
+    ActionOutcome,
+    ActionResult,
+    Client,
+    LocalError,
+    NotFound,
+    WrittenElection,
+)
 from quorate_client.validation import from_microseconds
 from quorate_common.messages import Message
 from quorate_common.sample_members import GROUP
-from quorate_counting.definition import Definition
+from quorate_counting.definition import LASTING_CODES, Definition
 from quorate_counting.questions import attachments_of
 from quorate_office.election_toml import Table, read_attachment, write_attachments
 from quorate_office.elections.refusals import EndPassedError, Refused
+from quorate_office.electorate import writing
+from quorate_office.electorate.secret import make_secret, note_announced, stored_ids
+from quorate_office.electorate.upkeep import drop_unannounced
+from quorate_office.roll import intents
+from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory
 from quorate_office.sealed.election_files import save_election
 from quorate_office.weighting import count_weights, state_weighting
+from quorate_proto.signing.electorate import ID_BYTES
 from quorate_proto.signing.encoding import digest, from_json, to_json
 from quorate_proto.v1.election_pb2 import Election
 from quorate_proto.v1.office_pb2 import Draft
@@ -114,13 +128,81 @@ def save_sealed(
     return save_election(folder, written.name, table, file=file)
 
 
-def announce(
-    client: Client, name: str, seen: bytes, *, act_id: bytes | None = None
+def announce(  # noqa: PLR0913 - a draft, and what its electorate needs
+    client: Client,
+    name: str,
+    seen: bytes,
+    *,
+    act_id: bytes | None = None,
+    codes: CodeList | None = None,
+    progress: writing.Progress | None = None,
 ) -> ActionResult:
-    """Announce the draft whose hash the officer has seen, unless somebody has just done that."""
-    act = client.announce_election(name, seen, act_id=act_id)
+    """Announce the draft whose hash the officer has seen, unless somebody has just done that.
+
+    A draft with an electorate needs `codes`, whose store gets the secret. Raises LocalError.
+    """
+    if codes is not None and _has_electorate(client, name, seen):
+        with intents.changing(client, codes):
+            drop_unannounced(client, codes)
+            if (draft := draft_or_empty(client, name)).definition_hash == seen:
+                act = _announce_with_electorate(client, codes, draft, act_id, progress)
+            elif draft.name:
+                act = ActionResult(ActionOutcome.DRAFT_CHANGED)
+            else:
+                act = ActionResult(ActionOutcome.DRAFT_NOT_FOUND)
+    else:
+        act = client.announce_election(name, seen, act_id=act_id)
     is_gone = act.outcome in {ActionOutcome.DRAFT_NOT_FOUND, ActionOutcome.NAME_TAKEN}
     return _DONE if is_gone and election_or_empty(client, name).definition_hash == seen else act
+
+
+def _has_electorate(client: Client, name: str, seen: bytes) -> bool:
+    if (draft := draft_or_empty(client, name)).name:
+        return draft.definition_hash == seen and definition_of(draft).has_electorate(sealed=False)
+    return bool(election_or_empty(client, name).electorate)
+
+
+def _announce_with_electorate(
+    client: Client,
+    codes: CodeList,
+    draft: Draft,
+    act_id: bytes | None,
+    progress: writing.Progress | None,
+) -> ActionResult:
+    """Write a new electorate, and announce with it. After a kill, the next attempt drops it."""
+    definition, electorate_id = definition_of(draft), token_bytes(ID_BYTES)
+    require_future_end(client, definition)
+    make_secret(codes, electorate_id, draft=draft.name)
+    groups, kind = definition.groups, definition.codes or LASTING_CODES
+    try:
+        head = writing.create(client, codes, electorate_id, groups, kind, progress=progress)
+    except LocalError:
+        drop_unannounced(client, codes)
+        raise
+    act = client.announce_election(
+        draft.name, draft.definition_hash, act_id=act_id, electorate=(electorate_id, head)
+    )
+    if act.outcome == ActionOutcome.DONE:
+        note_announced(codes, electorate_id)
+    else:
+        drop_unannounced(client, codes)
+    return act
+
+
+def discard(
+    client: Client,
+    codes: CodeList | None,
+    name: str,
+    replaces: bytes,
+    *,
+    act_id: bytes | None = None,
+) -> ActionResult:
+    """Delete the draft with the hash `replaces`, and what an interrupted announcement has left."""
+    act = client.drop_draft(name, replaces=replaces, act_id=act_id)
+    if codes is not None and name in stored_ids(codes).values():
+        with codes.locked():
+            drop_unannounced(client, codes)
+    return act
 
 
 class Progress(NamedTuple):
@@ -142,7 +224,9 @@ def progress(client: Client, written: WrittenElection) -> Progress:
     return Progress(is_drafted=drafted == mine, is_blocked=drafted not in {b"", mine})
 
 
-def create(client: Client, written: WrittenElection) -> ActionResult:
+def create(
+    client: Client, written: WrittenElection, *, codes: CodeList | None = None
+) -> ActionResult:
     """Draft and announce a plain election without attachments, or finish doing so.
 
     The outcome is DRAFT_CHANGED if a different draft has the name. The result has the draft's
@@ -158,5 +242,5 @@ def create(client: Client, written: WrittenElection) -> ActionResult:
     raced = {ActionOutcome.DRAFT_CHANGED, ActionOutcome.NAME_TAKEN}  # it may be the same one
     if put.outcome not in {ActionOutcome.DONE, *raced}:
         return put
-    act = announce(client, written.name, hash_of(written.definition))
+    act = announce(client, written.name, hash_of(written.definition), codes=codes)
     return ActionResult(act.outcome, warnings=put.warnings)

@@ -21,7 +21,9 @@ from quorate_counting.decision import awaits_casting_vote
 from quorate_office.elections.closing import objection_to_closing
 from quorate_office.elections.drafting import election_or_empty
 from quorate_office.elections.refusals import Refused
+from quorate_office.electorate.secret import delete_secrets
 from quorate_office.publishing import find_publication
+from quorate_office.roll.credentials import codes_in
 from quorate_office.sealed import actions
 from quorate_office.sealed.election_key import retire_key
 from quorate_office.sealed.key_holder import check_and_publish
@@ -97,7 +99,11 @@ def annul(
     """
     check_reason(reason)
     if (sealed := _find_sealed(client, name)) is None:
-        return Ended(client.annul_election(name, reason=reason, act_id=act_id))
+        before = election_or_empty(client, name)
+        act = client.annul_election(name, reason=reason, act_id=act_id)
+        if before.electorate and not before.meeting and not election_or_empty(client, name).name:
+            delete_secrets(codes_in(folder), [before.electorate])
+        return Ended(act)
     if sealed.stage == SealedStage.FINAL:
         problem = "its outcome was confirmed, which cannot be undone"
         raise Refused("ACT_REFUSED", Message(problem, code="already-confirmed"))

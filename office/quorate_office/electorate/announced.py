@@ -21,7 +21,12 @@ from quorate_client import (
 from quorate_client.errors import local_error
 from quorate_counting.definition import ELECTION_CODES, LASTING_CODES
 from quorate_counting.display import quoted
-from quorate_office.electorate.secret import derive_code, require_secret
+from quorate_office.electorate.secret import (
+    append_secret,
+    current_code,
+    derive_code,
+    require_secret,
+)
 from quorate_office.electorate.writing import Candidate, EntryChange, Rules, refusal
 from quorate_office.roll.apply import RollUpdater
 from quorate_office.roll.cards import end_proxies_in
@@ -166,7 +171,7 @@ class Electorate:
             if entry.group == OWN_KEYS:
                 code = ""
             elif self.kind == ELECTION_CODES:
-                code = derive_code(secret, entry.salt, entry.key_pairs)
+                code = current_code(secret, entry)
             else:
                 code = letter.code if _is_code_of(entry, letter, cluster) else ""
             salt, weight = entry.salt.hex(), entry.weight or 1
@@ -256,18 +261,26 @@ class Electorate:
         if replaces not in {0, entry.key_pairs}:
             return Replaced.REPLACED
         if self.kind == ELECTION_CODES:
-            code = derive_code(self._secret(), entry.salt, entry.key_pairs + 1)
-            keys = VoterKey.from_code(login, code, self.client.get_roll_head().cluster)
-            return self._rekey(entry, keys.public_pair, code)
+            return self._next_code(entry, self._secret(), self.client.get_roll_head().cluster)
         result = RollUpdater(self.client, self.codes).reissue(login)
         if result.outcome == PutRollBatchOutcome.HAS_OWN_KEYS:
             return Replaced.OWN_KEYS
         if result.outcome != _DONE:
             raise refusal(result)
-        for other in open_electorates(self.client, self.codes):
-            if other.id != self.id:
-                other.follow_keys([login])
         return Replaced.HAS_VOTED if self.follow_keys([login]) else Replaced.REPLACED
+
+    def replace_unused_codes(self) -> list[str]:
+        """Give those who have not voted election codes from a new secret. Returns who got one."""
+        self._secret()
+        append_secret(self.codes, self.id)
+        secret, cluster = self._secret(), self.client.get_roll_head().cluster
+        voted = (not self.is_meeting and self.voted()) or ()
+        return [
+            entry.name
+            for entry in list(self.entries())
+            if entry.group != OWN_KEYS and entry.salt and entry.name not in voted
+            if self._next_code(entry, secret, cluster) == Replaced.REPLACED
+        ]
 
     def follow_keys(self, only: Iterable[str] | None = None) -> list[str]:
         """Give entries with lasting codes the keys that the roll has now.
@@ -353,6 +366,10 @@ class Electorate:
         cluster = self.client.get_roll_head().cluster
         additions = self.rules.additions(candidates, self._secret(), cluster)
         return self.client.change_electorate(self.id, additions)
+
+    def _next_code(self, entry: Voter, secret: bytes, cluster: bytes) -> Replaced:
+        code = derive_code(secret, entry.salt, entry.key_pairs + 1)
+        return self._rekey(entry, VoterKey.from_code(entry.name, code, cluster).public_pair, code)
 
     def _rekey(self, entry: Voter, keys: tuple[bytes, bytes], code: str) -> Replaced:
         version, lookup = entry.key_pairs + 1, derive_lookup(code) if code else b""

@@ -3,6 +3,7 @@
 Rule 1. The secret is stored before anything derived from it is sent, and is never replaced.
 Rule 2. A code also depends on its entry's salt and key version, which only the cluster has. So a
         refused or killed replacement loses no code, and erasing the salt ends the derivation.
+Rule 3. To shut out a former officer, another secret is appended. New codes come from the last one.
 """
 
 from collections.abc import Iterable
@@ -14,9 +15,10 @@ from cryptography.hazmat.primitives.kdf.hkdf import HKDF
 from quorate_client.errors import local_error
 from quorate_office.roll.credentials import CodeList
 from quorate_office.store.locks import retrying
-from quorate_proto.signing.codes import RANDOM_BYTES, make_code
+from quorate_proto.signing.codes import RANDOM_BYTES, check_of_lookup, derive_lookup, make_code
 from quorate_proto.signing.electorate import READ_TOKEN_BYTES
 from quorate_proto.signing.encoding import tag, u64
+from quorate_proto.v1.roll_pb2 import Voter
 
 SECRET_BYTES = 32
 _CODE, _READ_TOKEN = tag("election-code"), tag("election-read-token")
@@ -57,6 +59,18 @@ def require_secret(codes: CodeList, electorate_id: bytes, name: str = "this elec
     return secret
 
 
+def append_secret(codes: CodeList, electorate_id: bytes) -> None:
+    """Apply rule 3."""
+
+    def append() -> None:
+        with codes.store.transaction() as database:
+            secret = require_secret(codes, electorate_id) + token_bytes(SECRET_BYTES)
+            sql = "UPDATE electorates SET secret = ? WHERE id = ?"
+            database.execute(sql, (secret, electorate_id))
+
+    retrying(append)
+
+
 def stored_ids(codes: CodeList) -> dict[bytes, str]:
     """Return the ids of this folder's electorates, each with the name of its draft, if any."""
     return dict(codes.store.query("SELECT id, draft FROM electorates ORDER BY rowid"))
@@ -81,13 +95,23 @@ def delete_secrets(codes: CodeList, ids: Iterable[bytes]) -> None:
 
 
 def derive_code(secret: bytes, salt: bytes, version: int) -> str:
-    """Return the code of an entry's key pair. The first has the `version` 1."""
-    return make_code(_derive(secret, _CODE + salt + u64(version), RANDOM_BYTES))
+    """Return a new code for an entry's key pair. The first has the `version` 1."""
+    return make_code(_derive(secret[-SECRET_BYTES:], _CODE + salt + u64(version), RANDOM_BYTES))
+
+
+def current_code(secret: bytes, entry: Voter) -> str:
+    """Return an entry's code, or "" if it comes from a secret that this folder lacks."""
+    for end in range(len(secret), 0, -SECRET_BYTES):
+        code = derive_code(secret[:end], entry.salt, entry.key_pairs)
+        if entry.code_check in {b"", check_of_lookup(derive_lookup(code))}:
+            return code
+    return ""
 
 
 def read_token_of(codes: CodeList, electorate_id: bytes) -> bytes:
     """Return the read token whose hash a sealed definition has, if it is for members only."""
-    return _derive(require_secret(codes, electorate_id), _READ_TOKEN, READ_TOKEN_BYTES)
+    first = require_secret(codes, electorate_id)[:SECRET_BYTES]
+    return _derive(first, _READ_TOKEN, READ_TOKEN_BYTES)
 
 
 def _derive(secret: bytes, info: bytes, length: int) -> bytes:

@@ -18,12 +18,14 @@ from quorate_client import (
     ActionOutcome,
     Client,
     LocalError,
+    NotDone,
     PutRollBatchOutcome,
     RollChange,
     RollChanged,
     VoterKey,
 )
 from quorate_client.errors import local_error
+from quorate_common.data_format import NEEDS_FORMAT_6, DataFormat
 from quorate_counting.definition import ELECTION_CODES
 from quorate_office.electorate.secret import delete_secrets, derive_code, make_secret
 from quorate_office.roll.credentials import END_OF_NUMBERS, FIRST_NUMBER, CodeList, Letter
@@ -147,6 +149,8 @@ def write(  # noqa: PLR0913, PLR0917 - as `create`
             "nobody on the member list is in the election's groups; see `quorate roll import`",
             code="electorate-empty",
         )
+    if not _has_electorates(client):
+        raise NotDone(NEEDS_FORMAT_6)
     head = client.get_roll_head(electorate=electorate_id)
     if not head.rows or client.drop_electorate(electorate_id).outcome == ActionOutcome.DONE:
         report = progress or (lambda _done, _total: None)
@@ -164,12 +168,21 @@ def write(  # noqa: PLR0913, PLR0917 - as `create`
 
 def abandon(client: Client, codes: CodeList, electorate_id: bytes) -> bool:
     """Drop an electorate and its secret. Returns False, and keeps both, if it is announced."""
-    if client.get_roll_head(electorate=electorate_id).rows:
+    if is_written(client, electorate_id):
         client.drop_electorate(electorate_id)
-        if client.get_roll_head(electorate=electorate_id).rows:
+        if is_written(client, electorate_id):
             return False
     delete_secrets(codes, [electorate_id])
     return True
+
+
+def is_written(client: Client, electorate_id: bytes) -> bool:
+    """Return whether the cluster has an electorate with this id."""
+    return _has_electorates(client) and client.get_roll_head(electorate=electorate_id).rows > 0
+
+
+def _has_electorates(client: Client) -> bool:
+    return client.get_roll_head().data_format >= DataFormat.SEALED_V4
 
 
 def refusal(result: RollChanged) -> LocalError:

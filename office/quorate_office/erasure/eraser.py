@@ -31,6 +31,7 @@ from quorate_counting.display import quoted
 from quorate_office.erasure.other_files import Finding, read_heads, search_files
 from quorate_office.erasure.own_files import OwnFiles, Traces, read_people
 from quorate_office.mail.ledger import only_sender
+from quorate_office.roll.cards import leave_meetings
 from quorate_office.roll.credentials import lock_code_list, open_codes
 from quorate_office.roll.members import remove_member
 from quorate_office.store.locks import is_shared
@@ -210,6 +211,7 @@ class Eraser:
             if nodes.registered and nodes.number:
                 remove_member(self._client, login)
                 _require_no_obstacles(self._client.plan_erasure(login))
+            leave_meetings(self._client, [login])  # if their removal could not
             own.erase()
             if nodes.known:
                 self._erase_on_nodes(login)

@@ -23,7 +23,7 @@ from quorate_client import (
 from quorate_client.api.roll import MAX_BATCH_CHANGES
 from quorate_common import sample_members
 from quorate_office.roll import intents
-from quorate_office.roll.cards import end_proxies
+from quorate_office.roll.cards import end_proxies, leave_meetings
 from quorate_office.roll.credentials import CodeList, Letter
 from quorate_office.roll.csv_import import Entry
 from quorate_office.roll.plan import Plan
@@ -98,8 +98,9 @@ class RollUpdater:
 
     def _change(self, changes: Sequence[RollChange]) -> RollChanged:
         result = self.client.change_roll(changes, progress=self.progress)
-        applied = (change.act for change in changes[: result.done])
-        end_proxies(self.client, (act.number for act in applied if isinstance(act, Remove)))
+        removed = [each for each in changes[: result.done] if isinstance(each.act, Remove)]
+        end_proxies(self.client, (each.act.number for each in removed))
+        leave_meetings(self.client, [each.name for each in removed])
         return result
 
     def reissue(self, name: str, *, replaces: int = 0) -> RollChanged:
@@ -308,10 +309,11 @@ def public_keys_of(letter: Letter, cluster: bytes) -> tuple[bytes, bytes]:
 def open_elections(client: Client, moved: AbstractSet[str]) -> Iterator[str]:
     """Yield the open elections of the groups that voters leave or join.
 
-    A voter who changes group now may gain or lose a vote in them.
+    A voter who changes group now may gain or lose a vote in them, unless they have an electorate.
     """
     for election in client.list_elections(page_size=1000) if moved else ():
-        if election.state == ElectionState.OPEN and moved & set(election.groups):
+        follows_roll = election.state == ElectionState.OPEN and not election.electorate
+        if follows_roll and moved & set(election.groups):
             yield election.name
 
 

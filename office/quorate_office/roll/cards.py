@@ -1,10 +1,12 @@
-"""Keeps meetings' proxies in step with the roll, after a new code or a removal."""
+"""Keeps meetings' proxies and members in step with the roll, after a new code or a removal."""
 
 import logging
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 
-from quorate_client import Client, MeetingState, MeetingSummary, QuorateError
+from quorate_client import Client, MeetingState, MeetingSummary, QuorateError, RollChange
 from quorate_office.roll.credentials import Letter
+from quorate_office.roll.roll_copy import in_pages
+from quorate_proto.signing.roll import Remove
 
 log = logging.getLogger(__name__)
 
@@ -50,3 +52,17 @@ def end_proxies_in(client: Client, meeting: str, numbers: set[int]) -> None:
     for proxy in client.get_meeting(meeting, numbers=True).proxies:
         if numbers & {proxy.member, proxy.holder}:
             client.revoke_proxy(meeting, proxy.member)
+
+
+def leave_meetings(client: Client, logins: Collection[str]) -> None:
+    """Take removed voters out of meetings' electorates. After a failure, the next sync does it."""
+    try:
+        for each in client.list_electorates() if logins else ():
+            for names in in_pages(logins) if each.is_meeting else ():
+                entries = sorted(
+                    (it.number, it.name) for it in client.list_entries(each.id, names=names)
+                )
+                removals = [(RollChange(Remove(number), name), None) for number, name in entries]
+                client.change_electorate(each.id, removals)
+    except QuorateError as error:
+        log.warning("a removed voter may stay in a meeting until its next vote opens: %s", error)

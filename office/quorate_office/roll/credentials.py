@@ -332,6 +332,15 @@ def open_codes(path: Path, *, background: bool = False) -> CodeList:
     return CodeList(path, live=True, background=background, store=store)
 
 
+def codes_in(folder: Path) -> CodeList:
+    """Return a folder's live list: `letters.csv`, or else another one that its store has."""
+    if (own := open_codes(folder / CODES_FILE)).exists:
+        return own
+    names = own.store.query("SELECT list FROM code_lists ORDER BY rowid")
+    others = (open_codes(folder / name) for (name,) in names)
+    return next((each for each in others if each.exists), own)
+
+
 def _is_stream(path: Path) -> bool:
     try:
         return is_stream(path)

@@ -89,7 +89,7 @@ class Directory:
         total, no_email, no_code, weighted = (sum(row[at] for row in rows) for at in range(1, 5))
         return Counts(total, {row[0]: row[1] for row in rows}, no_email, no_code, weighted > 0)
 
-    def count_signed(self) -> Counter[tuple[str, int]]:
+    def count_signed(self, *, unsigned_too: bool = False) -> Counter[tuple[str, int]]:
         """Count the voters of the signed roll, by group and weight."""
         sql = """SELECT group_name, max(weight, 1), count(*) FROM members {}
             AND +list = ? AND voter IS NOT NULL GROUP BY 1, 2"""
@@ -99,8 +99,10 @@ class Directory:
             return Counter({(group, weight): members for group, weight, members in found})
 
         if (counts := self.counts()).is_weighted:
-            return count("WHERE +number > 0")
+            return count("WHERE true" if unsigned_too else "WHERE +number > 0")
         everybody = Counter({(group, 1): members for group, members in counts.by_group.items()})
+        if unsigned_too:
+            return everybody
         return everybody - count("INDEXED BY members_number WHERE number = 0")
 
     def search(  # noqa: PLR0913 - filters

@@ -15,6 +15,7 @@ from quorate_client import Client, LocalError, PutRollBatchOutcome, RollChanged
 from quorate_client.errors import local_error
 from quorate_common import sample_members
 from quorate_counting.formats.model import listing
+from quorate_office.electorate import Renewal, follow_roll, replace_codes
 from quorate_office.roll import intents
 from quorate_office.roll.apply import RollUpdater, open_elections, risks_second_ballot
 from quorate_office.roll.corrections import Replaced, end_corrections, replaced_values
@@ -28,7 +29,7 @@ from quorate_office.roll.import_settings import (
 )
 from quorate_office.roll.inspection import inspect_member_list
 from quorate_office.roll.latecomers import Latecomers, find_latecomers
-from quorate_office.roll.plan import Plan, compare, find_respelled
+from quorate_office.roll.plan import Plan, compare, find_respelled, leaves_address
 from quorate_proto.v1.roll_pb2 import Voter
 
 _PAGE_SIZE = 1000
@@ -124,14 +125,16 @@ class Imported(NamedTuple):
     Attributes:
         changes: of the signed roll. Corrected names and addresses apply even if it refuses.
         new_codes: the replacement of the codes that the officer chose.
-        latecomers: new members who cannot vote in a secret ballot that is under way.
+        latecomers: new and moved members who cannot vote in an election that is under way.
         needs_sync: the nodes are too old to take display names, and codes without a name.
+        renewed: what became of the election codes of those whose address has changed.
     """
 
     changes: RollChanged
     new_codes: RollChanged
     latecomers: Sequence[Latecomers]
     needs_sync: bool
+    renewed: Sequence[Renewal] = ()
 
 
 def unused_settings(letters: CodeList | None, file: MemberList) -> Remembered:
@@ -216,12 +219,21 @@ def apply_import(  # noqa: PLR0913 - the officer's answers
             new_codes = RollUpdater(client, letters).replace_after(plan, recoded)
         if letters is not None and plan.ended_corrections:
             end_corrections(letters, plan.ended_corrections)
+        renewed = [] if letters is None else _follow(client, letters, plan)
     return Imported(
         changes,
         new_codes,
-        find_latecomers(client, (entry.name for entry in plan.new)),
+        find_latecomers(client, (it.name for it in (*plan.new, *(e for _, e in plan.changed)))),
         bool(plan.new or plan.renamed) and not client.get_roll_head().takes_details,
+        renewed,
     )
+
+
+def _follow(client: Client, letters: CodeList, plan: Plan) -> list[Renewal]:
+    """Update the open electorates. Lasting codes are replaced only if the officer chooses that."""
+    follow_roll(client, letters, [entry.name for entry in plan.new])
+    moved = [new.name for old, new in plan.readdressed if leaves_address(old, new.email)]
+    return replace_codes(client, letters, moved, lasting_too=False)
 
 
 def _without_reread_names(plan: Plan) -> Plan:

@@ -1,4 +1,4 @@
-"""Members who were added too late for a secret ballot that is under way."""
+"""Members who were added too late for an election that has fixed its voters."""
 
 from collections.abc import Iterable
 from contextlib import suppress
@@ -25,7 +25,7 @@ def find_latecomers(client: Client, logins: Iterable[str]) -> list[Latecomers]:
     asked, found = set(logins), list[Latecomers]()
     with suppress(NotDone, NotFound):
         for election in client.list_elections(page_size=1000) if asked else ():
-            if not election.sealed or election.state not in _CURRENT:
+            if not (election.sealed or election.electorate) or election.state not in _CURRENT:
                 continue
             one = client.get_voter(*asked).number if len(asked) == 1 else 0
             excluded = client.who_is_excluded(election.name, numbers=[one] if one else ())

@@ -6,7 +6,7 @@ refuses. Nothing is changed then.
 """
 
 from collections import Counter
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from typing import NamedTuple, TypedDict, Unpack
 
 from quorate_client import (
@@ -21,6 +21,7 @@ from quorate_client import (
 from quorate_common import sample_members
 from quorate_common.messages import Message
 from quorate_counting.display import quoted
+from quorate_office.electorate import Replaced, follow_roll, replace_codes
 from quorate_office.roll import intents
 from quorate_office.roll.apply import RollUpdater, open_elections
 from quorate_office.roll.corrections import record_corrections
@@ -60,11 +61,15 @@ class Edited(NamedTuple):
         member: as they are now.
         is_code_exposed: their code may have gone to an address that is no longer theirs.
         elections: the open ones in which their new group gives or takes a vote.
+        replaced: by open election or meeting, what became of their code after a new address.
+        unreplaced: those in which that failed, each with the reason.
     """
 
     member: Member
     is_code_exposed: bool
     elections: list[str]
+    replaced: Mapping[str, Replaced] = {}
+    unreplaced: Mapping[str, str] = {}
 
 
 class MemberError(LocalError):
@@ -147,6 +152,7 @@ def add_member(  # noqa: PLR0913 - a member has that many properties
         login = former.login_id if former else directory.unused_login_id(name)
         entry = entry.with_login_id(login)
         _require_done(RollUpdater(client, letters).apply(Plan(new=[entry])))
+        follow_roll(client, letters, [login])
     return get_member(client, letters, login)
 
 
@@ -205,18 +211,37 @@ def edit_member(  # noqa: PLR0913 - a member has that many properties
         letters.restore(edited)
         RollUpdater(client, letters).publish([voter], names={voter.name: name})
         intents.forget(letters, edited)
+        if (group, weight) != (before.group, before.weight):
+            follow_roll(client, letters, ())
     return get_member(client, letters, voter.name)
 
 
 def correct_member(
-    client: Client, letters: CodeList, login: str, **changes: Unpack[Changes]
+    client: Client,
+    letters: CodeList,
+    login: str,
+    *,
+    keeps_codes: bool = False,
+    **changes: Unpack[Changes],
 ) -> Edited:
-    """Like `edit_member`, with its warnings."""
+    """Like `edit_member`, with its warnings.
+
+    Unless it `keeps_codes`, a corrected address replaces the member's codes in open electorates.
+    """
     with intents.changing(client, letters):
         before = get_member(client, letters, login)
         member = edit_member(client, letters, login, **changes)
-    is_exposed = before.has_code and leaves_address(before.email, member.email)
-    return Edited(member, is_exposed, [*open_elections(client, {before.group} ^ {member.group})])
+        has_left = leaves_address(before.email, member.email)
+        renewed = replace_codes(client, letters, [member.login_id] * (has_left and not keeps_codes))
+        if renewed:
+            member = get_member(client, letters, member.login_id)
+    return Edited(
+        member,
+        before.has_code and has_left and member.key_pairs == before.key_pairs,
+        [*open_elections(client, {before.group} ^ {member.group})],
+        {each.name: each.outcome for each in renewed if each.outcome},
+        {each.name: each.problem for each in renewed if not each.outcome},
+    )
 
 
 def remove_member(client: Client, login: str) -> None:
@@ -243,6 +268,7 @@ def reissue_code(client: Client, letters: CodeList, login: str, *, replaces: int
     """Give a member a new code, and return their letter. The old code stops working.
 
     With `replaces`, the member's `key_pairs` as last seen, a repeated call makes no third code.
+    Open electorates with lasting codes follow; `follow_roll` says where the member had voted.
     """
     name = client.get_voter(login).name
     _require_done(RollUpdater(client, letters).reissue(name, replaces=replaces))

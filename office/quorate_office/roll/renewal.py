@@ -3,11 +3,16 @@
 After an interruption the list has the codes that the roll accepts, old or new.
 """
 
+import os
 from collections.abc import Callable, Collection
+from pathlib import Path
 
 from quorate_client import Client, ElectionState, LocalError, MeetingState, PutRollBatchOutcome
 from quorate_client.errors import local_error
 from quorate_common.sample_members import is_practice
+from quorate_counting.definition import ELECTION_CODES
+from quorate_office.electorate import Electorate, open_electorates
+from quorate_office.electorate.secret import find_secret
 from quorate_office.roll.apply import RollUpdater
 from quorate_office.roll.cards import unended_meetings
 from quorate_office.roll.credentials import CodeList
@@ -19,21 +24,30 @@ _PAGE_SIZE = 1000
 
 def check_renewal(client: Client, election: str, groups: Collection[str]) -> None:
     """Raise LocalError if new codes for `groups` would disturb any election or meeting."""
+    unaffected = {each.name for each in _with_election_codes(client, CodeList(Path(os.devnull)))}
     for meeting in unended_meetings(client):
-        if meeting.name != election and not set(meeting.groups).isdisjoint(groups):
+        if meeting.name not in {election, *unaffected} and set(meeting.groups) & set(groups):
             raise _in_the_way(meeting.name)
     for other in client.list_elections(page_size=_PAGE_SIZE):
         is_current = other.state in {ElectionState.ANNOUNCED, ElectionState.OPEN}
-        if not is_current or set(other.groups).isdisjoint(groups):
+        if (
+            not is_current
+            or set(other.groups).isdisjoint(groups)
+            or {other.name, other.meeting} & unaffected
+        ):
             continue
         if other.name != election:
             raise _in_the_way(other.name)
-        if other.sealed:
+        if other.sealed and not other.electorate:
             raise local_error(
                 f"{election}: the roll is frozen; next time, run `quorate mail notice FILE.toml "
                 "--fresh-codes` before the freeze",
                 code="renewal-frozen",
             )
+
+
+def _with_election_codes(client: Client, letters: CodeList) -> list[Electorate]:
+    return [each for each in open_electorates(client, letters) if each.kind == ELECTION_CODES]
 
 
 def _in_the_way(name: str) -> LocalError:
@@ -54,14 +68,17 @@ def replace_unused_codes(client: Client, letters: CodeList) -> list[str]:
     """Give every listed voter a new code, and return their login ids. Raises LocalError.
 
     Those who have voted in all their current elections keep theirs, to check their ballots.
+    Election codes are replaced too.
     """
     for meeting in unended_meetings(client):
         if meeting.state == MeetingState.OPEN:
             raise _in_the_way(meeting.name)
+    electorates = _with_election_codes(client, letters)
     current = list[tuple[Collection[str], Collection[str]]]()
     for each in client.list_elections(page_size=_PAGE_SIZE):
-        if each.state in {ElectionState.ANNOUNCED, ElectionState.OPEN}:
-            if each.sealed:
+        is_current = each.state in {ElectionState.ANNOUNCED, ElectionState.OPEN}
+        if is_current and all(it.id != each.electorate for it in electorates):
+            if each.sealed and not each.electorate:
                 problem = f"{each.name}: the roll is frozen; replace the codes when it has ended"
                 raise local_error(problem, code="renewal-sealed", name=each.name)
             current.append((each.groups, client.who_has_voted(each.name) or ()))
@@ -70,7 +87,11 @@ def replace_unused_codes(client: Client, letters: CodeList) -> list[str]:
         has_voted = [voter.name in voted for groups, voted in current if voter.group in groups]
         return not is_practice([voter.group]) and not (has_voted and all(has_voted))
 
-    return [voter.name for voter in _replace(client, letters, is_unused)]
+    logins = [voter.name for voter in _replace(client, letters, is_unused)]
+    for electorate in electorates:
+        if find_secret(letters, electorate.id):  # otherwise its codes were never in this folder
+            logins += electorate.replace_unused_codes()
+    return list(dict.fromkeys(logins))
 
 
 def _replace(client: Client, letters: CodeList, is_due: Callable[[Voter], bool]) -> list[Voter]:

@@ -2,12 +2,14 @@
 
 An officer who holds the key does both with `announce`. With trustees, `freeze` comes first, and
 they sign in between. Each has a `review` that returns what the officer should see before.
+An election with an electorate writes that in place of the freeze, and the roll stays free.
 
 The rules of `setups` apply. Every step first looks at what is done, so it can be repeated after a
 kill at any point. Everything here raises LocalError, and what the client raises.
 """
 
 from collections.abc import Sequence
+from contextlib import suppress
 from dataclasses import replace
 from typing import NamedTuple
 
@@ -21,7 +23,12 @@ from quorate_client import (
     WrittenElection,
 )
 from quorate_client.errors import local_error
-from quorate_client.sealed.definition import ClusterFacts, build_definition
+from quorate_client.sealed.definition import ClusterFacts, VoterCounts, build_definition
+from quorate_counting.definition import ELECTION_CODES, LASTING_CODES
+from quorate_office.electorate import Progress, follow_roll, read_token_of, writing
+from quorate_office.electorate.secret import make_secret, require_secret
+from quorate_office.roll import intents
+from quorate_office.roll.directory import Directory
 from quorate_office.sealed import setups
 from quorate_office.sealed.actions import MAX_ATTEMPTS, await_signatures
 from quorate_office.sealed.election_key import ElectionKey, unlock_file
@@ -31,7 +38,7 @@ from quorate_office.sealed.signers import receipt_key_warnings
 from quorate_office.weighting import count_voters
 from quorate_proto.signing.encoding import digest
 from quorate_record.crypto.trustee_keys import derive_keys
-from quorate_record.formats.definition import ID_BYTES, Definition
+from quorate_record.formats.definition import ID_BYTES, Definition, needs_weights
 from quorate_record.formats.setup import Accept
 from quorate_record.formats.signed_messages import Signed
 from quorate_record.trustees import session
@@ -59,13 +66,14 @@ class Announcement(NamedTuple):
     stage: SealedStage = SealedStage.ANNOUNCED
 
 
-def announce(
+def announce(  # noqa: PLR0913 - the officer's answers
     client: Client,
     setup: SetupFolder,
     passphrase: str = "",
     *,
     seen: str | None = None,
     makes_key: bool = False,
+    progress: Progress | None = None,
 ) -> Announcement:
     """Announce an election, and wait briefly for the nodes' signatures.
 
@@ -75,8 +83,9 @@ def announce(
     """
     with setup.locked():
         definition, held = _check(client, setup)
+        was_begun = setup.definition() is not None
         if held is None:
-            act = client.announce_sealed(definition, *_trustees_signatures(setup, definition))
+            act = _submit(client, setup, definition, *_trustees_signatures(setup, definition))
         elif setups.is_announced(client, definition):
             act = setups.DONE
         elif seen not in {None, setup.file_hash()}:
@@ -84,12 +93,34 @@ def announce(
         else:
             key = _make_key(client, setup, held, passphrase) if makes_key else _saved_key(setup)
             with key.unlock(passphrase) as officer:
-                definition, act = _freeze(client, setup, held, officer)
+                definition, act = _freeze(client, setup, held, officer, progress)
                 if act.outcome == ActionOutcome.DONE:
-                    act = client.announce_sealed(definition, *_sign(officer, definition))
+                    act = _submit(client, setup, definition, *_sign(officer, definition))
     if act.outcome != ActionOutcome.DONE:
         return Announcement(act, definition)
+    if was_begun and definition.codes == LASTING_CODES:  # some may have been replaced meanwhile
+        follow_roll(client, setup.codes())
     return Announcement(act, definition, await_signatures(client, definition))
+
+
+def _submit(
+    client: Client,
+    setup: SetupFolder,
+    definition: Definition,
+    accepts: Sequence[Accept],
+    checked: Sequence[Signed],
+) -> ActionResult:
+    if not definition.codes:
+        return client.announce_sealed(definition, accepts, checked)
+    if setups.is_announced(client, definition):
+        return setups.DONE
+    codes = setup.codes()
+    require_secret(codes, definition.election_id, definition.title)
+    with suppress(LocalError):  # the trustees have signed it, whatever the file says now
+        for content in setup.election()[0].attachments.values():  # no freeze has kept them
+            client.put_attachment(content)
+    token = read_token_of(codes, definition.election_id) if definition.audience else b""
+    return client.announce_sealed(definition, accepts, checked, read_token=token)
 
 
 def review(client: Client, setup: SetupFolder) -> Review:
@@ -118,7 +149,9 @@ def make_key(client: Client, setup: SetupFolder, passphrase: str) -> KeyFile:
     return backup
 
 
-def freeze(client: Client, setup: SetupFolder, *, seen: str | None = None) -> ActionResult:
+def freeze(
+    client: Client, setup: SetupFolder, *, seen: str | None = None, progress: Progress | None = None
+) -> ActionResult:
     """Freeze the roll, and write the definition for the trustees. Raises NotDone without keys."""
     with setup.locked():
         if (written := _check_freeze(client, setup)) is None:
@@ -127,7 +160,7 @@ def freeze(client: Client, setup: SetupFolder, *, seen: str | None = None) -> Ac
             return ActionResult(ActionOutcome.DRAFT_CHANGED)
         if setups.is_taken(client, written.name):
             return ActionResult(ActionOutcome.NAME_TAKEN)
-        return _freeze(client, setup, written)[1]
+        return _freeze(client, setup, written, progress=progress)[1]
 
 
 def review_freeze(client: Client, setup: SetupFolder) -> Review:
@@ -178,11 +211,7 @@ def _check(client: Client, setup: SetupFolder) -> tuple[Definition, WrittenElect
     elif begun is not None and _describes(client, begun, written):
         return begun, written
     elif begun is not None and not setups.is_announced(client, begun):
-        raise local_error(
-            f"{setup.file}: was changed after the roll was frozen for it; "
-            f"first: {setups.command('thaw', setup)}",
-            code="changed-after-freeze",
-        )
+        raise _changed_after_freeze(setup)
     setups.require_future_end(client, setup, written)
     if setups.is_taken(client, written.name):
         raise local_error(
@@ -191,8 +220,16 @@ def _check(client: Client, setup: SetupFolder) -> tuple[Definition, WrittenElect
         )
     election_id, name = bytes(ID_BYTES), client.officer_name()
     placeholder = derive_keys(digest(b""), election_id).public(name)
-    voters = count_voters(client, setup.file.parent)
+    voters = _count(client, setup, written)
     return client.define_sealed(written, election_id, {name: placeholder}, voters=voters), written
+
+
+def _changed_after_freeze(setup: SetupFolder) -> LocalError:
+    return local_error(
+        f"{setup.file}: was changed after the roll was frozen for it; "
+        f"first: {setups.command('thaw', setup)}",
+        code="changed-after-freeze",
+    )
 
 
 def _check_freeze(client: Client, setup: SetupFolder) -> WrittenElection | None:
@@ -230,12 +267,17 @@ def _is_of_another_election(client: Client, begun: Definition, written: WrittenE
 
 def _describes(client: Client, begun: Definition, written: WrittenElection) -> bool:
     """Return whether the file still gives this definition."""
-    roll = client.get_roll_log()[: begun.roll.count]
-    facts = ClusterFacts(
-        begun.cluster, begun.ca, begun.nodes, roll, begun.opens_us, begun.other_cas
-    )
+    facts = ClusterFacts(begun.cluster, begun.ca, begun.nodes, (), begun.opens_us, begun.other_cas)
+    if begun.codes:
+        group = written.definition.groups[0]
+        voters = {(group, each.weight): each.holders for each in begun.classes}
+        facts = replace(facts, summary=(begun.roll, voters))
+    else:
+        facts = replace(facts, roll=client.get_roll_log()[: begun.roll.count])
     trustees = {each.name: each for each in begun.trustees}
     again = build_definition(written, begun.election_id, trustees, facts)
+    if again.audience and begun.audience:
+        again = replace(again, audience=begun.audience)
     return replace(again, salt=begun.salt) == begun
 
 
@@ -276,6 +318,7 @@ def _freeze(
     setup: SetupFolder,
     written: WrittenElection,
     officer: session.TrusteeSession | None = None,
+    progress: Progress | None = None,
 ) -> tuple[Definition, ActionResult]:
     """Freeze the roll and write the definition, unless that is done."""
     if (definition := setup.definition()) is not None:
@@ -285,9 +328,17 @@ def _freeze(
         setup.write_draft(written.name, (name,))
         public = PublicKeys(officer.election_id, officer.keys.public(name))
         setup.put(setup.own_keys_file, public.written)
-    definition = _define(client, setup, written)
+    has_electorate = written.definition.has_electorate(sealed=True)
+    if has_electorate:
+        definition = _write_electorate(client, setup, written, progress)
+    else:
+        definition = _define(client, setup, written)
+        setups.drop_electorate(client, setup, definition.election_id)  # the file had one before
     for content in written.attachments.values():  # the nodes keep them while the roll is frozen
         client.put_attachment(content)
+    if has_electorate:
+        setup.put(setup.definition_file, definition.written)
+        return definition, setups.DONE
     act = client.freeze_roll(definition)
     for _ in range(MAX_ATTEMPTS - 1):
         if act.outcome != ActionOutcome.ROLL_DIFFERS:
@@ -298,6 +349,40 @@ def _freeze(
     return definition, act
 
 
+def _write_electorate(
+    client: Client, setup: SetupFolder, written: WrittenElection, progress: Progress | None
+) -> Definition:
+    """Write the electorate from the member list as it is now, and return the definition."""
+    draft, codes, rules = _current_draft(setup), setup.codes(), _rules(written)
+    if any(each.election_id == draft.election_id for each in client.list_freezes()):
+        raise _changed_after_freeze(setup)  # by a run that was killed, without an electorate
+    with intents.changing(client, codes):
+        candidates = rules.candidates(client, codes)
+        make_secret(codes, draft.election_id)
+        definition = client.define_sealed(
+            written,
+            draft.election_id,
+            setup.keys(draft),
+            voters=writing.count(candidates),
+            read_token=read_token_of(codes, draft.election_id),
+        )
+        rules = replace(rules, by_heads=not needs_weights(definition.questions))
+        head = writing.write(client, codes, draft.election_id, rules, candidates, progress)
+    return replace(definition, roll=head)
+
+
+def _rules(written: WrittenElection) -> writing.Rules:
+    plain = written.definition
+    return writing.Rules(groups=plain.groups, kind=plain.codes or LASTING_CODES, is_sealed=True)
+
+
+def _count(client: Client, setup: SetupFolder, written: WrittenElection) -> VoterCounts:
+    """Count the voters for a preview. Election codes are for those off the signed roll too."""
+    if written.definition.codes == ELECTION_CODES:
+        return Directory(client, setup.codes()).count_signed(unsigned_too=True)
+    return count_voters(client, setup.file.parent)
+
+
 def _define(client: Client, setup: SetupFolder, written: WrittenElection) -> Definition:
     """Build the definition from the roll as it is now, or as it was frozen for this setup."""
     draft = _current_draft(setup)
@@ -306,7 +391,7 @@ def _define(client: Client, setup: SetupFolder, written: WrittenElection) -> Def
 
 def _preview(client: Client, setup: SetupFolder, written: WrittenElection) -> Definition:
     """Like `_define`, without reading the roll."""
-    draft, voters = _current_draft(setup), count_voters(client, setup.file.parent)
+    draft, voters = _current_draft(setup), _count(client, setup, written)
     return client.define_sealed(written, draft.election_id, setup.keys(draft), voters=voters)
 
 

@@ -9,7 +9,7 @@ import tomli_w
 from quorate_client import LocalError, WrittenElection
 from quorate_client.errors import local_error
 from quorate_client.files.io import read_file, read_toml
-from quorate_office.election_toml import SEALED_FIELDS, Table, read_election_file
+from quorate_office.election_toml import ACCESS_FIELDS, SEALED_FIELDS, Table, read_election_file
 from quorate_office.sealed.setup_folder import SetupFolder, put_document
 from quorate_proto.signing.encoding import digest
 from quorate_record.trustees.files import MAX_BYTES, Accepted, Checked, PublicKeys
@@ -51,6 +51,8 @@ def _unasked(setup: SetupFolder, table: Table) -> Table:
     unasked = _ONLY_IN_FILES - {"small"} if former.definition.uses_weights else _ONLY_IN_FILES
     if "key_holder" in before and "key_holder" in table:
         unasked = unasked | _WAITS
+    if table.keys() & ACCESS_FIELDS:
+        unasked = unasked - {"late_roll", "reissues"}  # they are for a frozen roll
     return {term: before[term] for term in unasked if term in before}
 
 

@@ -8,6 +8,7 @@ from pathlib import Path
 from quorate_client import ActionOutcome, ActionResult, Client, ElectionState, LocalError
 from quorate_client.validation import from_microseconds
 from quorate_common.data_format import DataFormat
+from quorate_office.electorate.writing import is_written
 from quorate_office.sealed.election_files import unannounced_elections
 from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_proto.v1.office_pb2 import RollFreeze
@@ -19,7 +20,8 @@ _CURRENT = {ElectionState.OPEN, ElectionState.ANNOUNCED}
 def frozen_until(client: Client, folder: Path) -> datetime | None:
     """Return the end of the last sealed election that freezes the roll, announced or not."""
     elections = list(client.list_elections())
-    ends = [e.end_time.ToDatetime(UTC) for e in elections if e.sealed and e.state in _CURRENT]
+    freezing = (each for each in elections if each.sealed and not each.electorate)
+    ends = [each.end_time.ToDatetime(UTC) for each in freezing if each.state in _CURRENT]
     if planned := planned_ends(folder, {each.name for each in elections}):
         now = client.cluster_clock()
         ends += [end for end in planned if end > now]
@@ -28,7 +30,11 @@ def frozen_until(client: Client, folder: Path) -> datetime | None:
 
 def planned_ends(folder: Path, announced: Collection[str]) -> list[datetime]:
     """Return the ends of the elections that have frozen the roll, and are not announced yet."""
-    return [from_microseconds(each.ends_us) for each in _definitions(folder, announced)]
+    return [
+        from_microseconds(each.ends_us)
+        for each in _definitions(folder, announced)
+        if not each.codes
+    ]
 
 
 def orphaned_freezes(client: Client, folder: Path) -> list[RollFreeze]:
@@ -41,8 +47,11 @@ def orphaned_freezes(client: Client, folder: Path) -> list[RollFreeze]:
 
 
 def abandon_freeze(client: Client, election_id: bytes) -> ActionResult:
-    """End the freeze of a setup whose files are lost, and its trustees' links."""
-    result = client.unfreeze_roll(election_id)
+    """End the freeze or the electorate of a setup whose files are lost, and its trustees' links."""
+    if is_written(client, election_id):
+        result = client.drop_electorate(election_id)
+    else:
+        result = client.unfreeze_roll(election_id)
     if result.outcome == ActionOutcome.DONE:
         client.put_relay(election_id, ())
     return result

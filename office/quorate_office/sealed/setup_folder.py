@@ -26,6 +26,7 @@ from quorate_client.files.io import read_file, write_error, write_file, writing
 from quorate_common.files.locking import lock_file
 from quorate_common.files.writing import PRIVATE, PUBLIC
 from quorate_office.election_toml import read_election_file
+from quorate_office.roll.credentials import CodeList, codes_in, open_codes
 from quorate_office.store.database import Store
 from quorate_office.store.locks import is_shared, lease
 from quorate_office.store.released import Documents
@@ -56,9 +57,17 @@ Read = TypeVar("Read")
 
 @dataclass(frozen=True, slots=True)
 class SetupFolder:
-    """The setup folder that contains the election's TOML `file`."""
+    """The setup folder that contains the election's TOML `file`.
+
+    An electorate's secret is kept with the code list `codes_file`, by default that of the folder.
+    """
 
     file: Path
+    codes_file: Path | None = None
+
+    def codes(self) -> CodeList:
+        """Open the code list."""
+        return open_codes(self.codes_file) if self.codes_file else codes_in(self.file.parent)
 
     @property
     def draft_file(self) -> Path:

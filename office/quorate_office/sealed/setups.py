@@ -11,12 +11,14 @@ Everything here raises LocalError, and what the client raises.
 
 import shlex
 from collections.abc import Sequence
+from contextlib import suppress
 from typing import NamedTuple
 
 from quorate_client import (
     ActionOutcome,
     ActionResult,
     Client,
+    LocalError,
     NotDone,
     NotFound,
     SealedElection,
@@ -26,6 +28,8 @@ from quorate_client.errors import local_error
 from quorate_client.validation import from_microseconds
 from quorate_common.messages import Message
 from quorate_counting.pitfalls import find_pitfalls
+from quorate_office.electorate.secret import stored_ids
+from quorate_office.electorate.writing import abandon, is_written
 from quorate_office.sealed.election_key import Backup, ElectionKey, WantedKey
 from quorate_office.sealed.key_records import record_abandoned
 from quorate_office.sealed.passphrase import forget_passphrases
@@ -83,39 +87,75 @@ def collect(setup: SetupFolder) -> bool:
 
 
 def thaw(client: Client, setup: SetupFolder, *, discard: bool = False) -> ActionResult:
-    """Give up a setup: unfreeze the roll, end the trustees' links, and delete the officer's key.
+    """Give up a setup: end its freeze or electorate and its links, and delete the officer's key.
 
     The election's file stays for another attempt, unless it is to be `discard`ed too.
     """
     with setup.locked():
-        if (election_id := setup.election_id()) is not None:
-            act, begun = client.unfreeze_roll(election_id), setup.definition()
-            if act.outcome == ActionOutcome.DONE:
-                _clear(client, setup, election_id)
-            elif act.outcome != ActionOutcome.ACT_REFUSED or _is_logged(client, "freeze", setup):
-                return act  # frozen, and yet refused: it is announced
-            elif begun is None and (discard or setup.is_held):
-                _clear(client, setup, election_id)
-            elif begun and (discard or begun.cluster == client.get_roll_head().cluster):
-                setup.clear()  # frozen on another cluster, or before a restore: rule 4
-            else:
-                return act
-        if discard:
+        election_id, begun = setup.election_id(), setup.definition()
+        if election_id is None:
+            act = DONE
+        elif (begun and begun.codes) or is_written(client, election_id):
+            act = _give_up_electorate(client, setup, election_id)
+        else:
+            act = _unfreeze(client, setup, election_id, discard=discard)
+        if discard and act.outcome == ActionOutcome.DONE:
             forget_passphrases(setup.file.parent, setup.file.name)
             setup.delete()
+    return act
+
+
+def _unfreeze(
+    client: Client, setup: SetupFolder, election_id: bytes, *, discard: bool
+) -> ActionResult:
+    act, begun = client.unfreeze_roll(election_id), setup.definition()
+    if act.outcome == ActionOutcome.DONE:
+        _clear(client, setup, election_id)
+    elif act.outcome != ActionOutcome.ACT_REFUSED or _is_logged(client, "freeze", setup):
+        return act  # frozen, and yet refused: it is announced
+    elif begun is None and (discard or setup.is_held):
+        _clear(client, setup, election_id)
+    elif begun and (discard or begun.cluster == client.get_roll_head().cluster):
+        setup.clear()  # frozen on another cluster, or before a restore: rule 4
+    else:
+        return act
+    return DONE
+
+
+def _give_up_electorate(client: Client, setup: SetupFolder, election_id: bytes) -> ActionResult:
+    if is_announced(client, setup.definition()):
+        return ActionResult(ActionOutcome.ACT_REFUSED, refused_because="it is announced")
+    if is_written(client, election_id):
+        if (act := client.drop_electorate(election_id)).outcome == ActionOutcome.DONE:
+            _clear(client, setup, election_id)
+        return act
+    clear_if_thawed(client, setup)
+    setup.clear()  # if it was written on another cluster, or before a restore: rule 4
     return DONE
 
 
 def clear_if_thawed(client: Client, setup: SetupFolder) -> None:
     """Finish a `thaw` that was killed, or that was done by the election's id. Hold the lock."""
-    election_id = setup.election_id()
-    if election_id is not None and _is_logged(client, "thaw", setup):
+    election_id, begun = setup.election_id(), setup.definition()
+    if begun is not None and begun.codes:
+        is_gone = not is_written(client, begun.election_id) and not is_announced(client, begun)
+        if is_gone and _is_logged(client, "drop-electorate", setup):
+            _clear(client, setup, begun.election_id)
+    elif election_id is not None and _is_logged(client, "thaw", setup):
         _clear(client, setup, election_id)
+
+
+def drop_electorate(client: Client, setup: SetupFolder, election_id: bytes) -> None:
+    """Drop a setup's unannounced electorate and its secret, if it has them."""
+    with suppress(LocalError):  # a damaged code list is no reason to hold up an election
+        if election_id in stored_ids(codes := setup.codes()):
+            abandon(client, codes, election_id)
 
 
 def _clear(client: Client, setup: SetupFolder, election_id: bytes) -> None:
     if setup.links() is not None:
         client.put_relay(election_id, ())
+    drop_electorate(client, setup, election_id)
     record_abandoned(setup.file.parent, election_id)
     ElectionKey.at(setup.file.parent, election_id).delete()
     setup.clear()

@@ -4,9 +4,11 @@ import typer
 
 from quorate_cli.commands.election import (
     certificate,
+    corrections,
     create,
     decisions,
     deleting,
+    electorate,
     key_holder,
     manage,
     restored,
@@ -17,6 +19,7 @@ from quorate_cli.commands.election import (
 )
 
 SEALED = "Sealed elections, for officers"
+VOTERS = "Voters, readers and corrections, for officers"
 app = typer.Typer(help="Create and manage elections, and see their results.")
 app.command("list")(show.list_)
 for command in (
@@ -42,6 +45,18 @@ for command in (
     create.creators,
 ):
     app.command()(command)
+for command in (
+    corrections.admit,
+    corrections.replace_code,
+    corrections.dispute,
+    corrections.notice,
+    electorate.voters,
+):
+    app.command(rich_help_panel=VOTERS)(command)
+app.command("codes", rich_help_panel=VOTERS)(electorate.codes_)
+app.command("electorate", rich_help_panel=VOTERS)(electorate.electorate_)
+for command in (electorate.link, electorate.disclose):
+    app.command(rich_help_panel=VOTERS)(command)
 app.command("open", rich_help_panel=SEALED)(key_holder.open_)
 for command in (
     trustees.trustees,

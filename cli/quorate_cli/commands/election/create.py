@@ -19,6 +19,7 @@ from quorate_cli.options.actions import (
     require_done,
     retry_hint,
 )
+from quorate_cli.options.codes import CodesOption, load_codes, setup_of, warn_if_empty
 from quorate_cli.options.common import (
     EndOption,
     ForOption,
@@ -50,6 +51,7 @@ from quorate_cli.output.outcomes import (
     rejected,
     require_outcome,
 )
+from quorate_cli.output.progress import electorate_progress
 from quorate_cli.output.results import counts_of, show_counts
 from quorate_cli.output.times import format_iso
 from quorate_client import (
@@ -60,7 +62,7 @@ from quorate_client import (
     WrittenElection,
     validation,
 )
-from quorate_counting.definition import Definition
+from quorate_counting.definition import ELECTION_CODES, Definition
 from quorate_counting.pitfalls import find_pitfalls
 from quorate_counting.questions import Question
 from quorate_office.election_toml import example as written_example
@@ -68,6 +70,8 @@ from quorate_office.election_toml import format_election_file, read_election_fil
 from quorate_office.elections import drafting
 from quorate_office.elections.drafting import definition_of, draft_or_empty
 from quorate_office.elections.refusals import EndPassedError
+from quorate_office.roll.credentials import CodeList
+from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_proto.signing.encoding import to_base64
 from quorate_proto.v1.office_pb2 import Draft
 
@@ -160,7 +164,8 @@ def drafts(
         found = client.get_draft(name)
         if discard:
             with interrupt_hint(["election", "drafts", *settings.flags()]):
-                outcome = require_done(client.drop_draft(name, replaces=found.definition_hash))
+                act = drafting.discard(client, _codes_for(found, None), name, found.definition_hash)
+            outcome = require_done(act)
             console.print_result(
                 {"election": name, "outcome": outcome},
                 f"discarded: the draft {name}",
@@ -172,6 +177,12 @@ def drafts(
         console.print_json(_document(found) | {"definition": definition.as_json()})
     else:
         console.print_text(format_election_file(name, definition))
+
+
+def _codes_for(found: Draft, given: Path | None) -> CodeList | None:
+    """Return the code list, unless a draft has no electorate and so needs none."""
+    is_needed = not found.name or definition_of(found).has_electorate(sealed=False)
+    return load_codes(given) if is_needed else None
 
 
 def _list(settings: Settings) -> None:
@@ -192,20 +203,21 @@ def announce(  # noqa: PLR0913 - one argument per option
     request_id_hex: RequestIdOption = None,
     words_from: PassphraseOption = None,
     sheet: SheetOption = None,
+    codes: CodesOption = None,
 ) -> None:
     """Announce a draft, which makes it an election.
 
     For the registrar. Shows the election and asks you to confirm. Afterwards nothing can be
     changed, except that the end can be postponed. For a sealed election, give its file instead of
-    its name. With key_holder = "officer" that is the whole setup: it makes your key and freezes the
-    roll, and is safe to interrupt and repeat.
+    its name. With key_holder = "officer" that is the whole setup: it makes your key and fixes who
+    may vote. Safe to interrupt and repeat.
 
     Example: quorate election announce board
 
     Example: quorate election announce board.toml
     """
     if name.endswith(".toml"):
-        _announce_file(settings, file_name(name), words_from, sheet, yes=yes)
+        _announce_file(settings, setup_of(file_name(name), codes), words_from, sheet, yes=yes)
         return
     if sheet is not None:
         raise typer.BadParameter("--sheet needs the election's file, such as board.toml")
@@ -215,12 +227,21 @@ def announce(  # noqa: PLR0913 - one argument per option
         seen = found.definition_hash or drafting.election_or_empty(client, name).definition_hash
         if not seen:
             raise rejected("DRAFT_NOT_FOUND", name)
+        letters = _codes_for(found, codes)
         if found.name:
             show_preview(settings, definition_of(found), found.warnings)
+            if letters is not None and definition_of(found).codes == ELECTION_CODES:
+                warn_if_empty(letters)
             confirm(f"Announce {name}? It can't be changed afterwards.", yes=yes)
         if found.name or repeated is not None:
-            with interrupt_hint(settings.election_command("show", name)):
-                outcome = require_done(drafting.announce(client, name, seen, act_id=repeated))
+            with (
+                interrupt_hint(settings.election_command("show", name)),
+                electorate_progress(shown=not settings.json) as step,
+            ):
+                act = drafting.announce(
+                    client, name, seen, act_id=repeated, codes=letters, progress=step
+                )
+            outcome = require_done(act)
         election = client.get_election_details(name, as_officer=True).election
     ends = election.end_time.ToDatetime(UTC)
     document = {
@@ -235,16 +256,21 @@ def announce(  # noqa: PLR0913 - one argument per option
 
 
 def _announce_file(
-    settings: Settings, file: Path, words_from: Path | None, sheet: Path | None, *, yes: bool
+    settings: Settings,
+    setup: SetupFolder,
+    words_from: Path | None,
+    sheet: Path | None,
+    *,
+    yes: bool,
 ) -> None:
     """Announce a sealed election. Raises LocalError for the file of any other."""
-    written = None
+    file, written = setup.file, None
     with suppress(LocalError):  # trustees may have accepted its definition, whatever it says now
         written = read_election_file(file)
     if written is not None and written.sealed is None:
         by_name = command_line("quorate", *settings.election_command("announce", written.name))
         raise LocalError(f"{file} names no trustees, so its draft is announced by name: {by_name}")
-    announce_file(settings, file, words_from, sheet, yes=yes)
+    announce_file(settings, setup, words_from, sheet, yes=yes)
 
 
 def _document(found: Draft) -> dict[str, object]:

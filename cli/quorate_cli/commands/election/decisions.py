@@ -16,6 +16,7 @@ from quorate_cli.options.actions import (
     require_done,
     retry_hint,
 )
+from quorate_cli.options.codes import CodesOption, load_codes
 from quorate_cli.options.common import (
     EndOption,
     ForOption,
@@ -39,6 +40,7 @@ from quorate_client.validation import from_microseconds
 from quorate_counting.publishing.rules import describe_withdrawal
 from quorate_office.election_toml import read_election_file
 from quorate_office.elections import decisions, drafting
+from quorate_office.roll.credentials import CodeList
 from quorate_proto.signing.encoding import to_base64
 
 QuestionOption = Annotated[
@@ -164,6 +166,7 @@ def runoff(  # noqa: PLR0913 - an election has that many properties
         ),
     ] = None,
     yes: YesOption = False,
+    codes: CodesOption = None,
 ) -> None:
     """Hold the run-off of an election in which candidates missed the majority, or are tied.
 
@@ -180,7 +183,8 @@ def runoff(  # noqa: PLR0913 - an election has that many properties
             client, name, ends=ends, name=new_name or "", title=title or ""
         )
         if planned.sealed is None and output is None:
-            _announce(settings, client, name, planned, yes=yes)
+            letters = load_codes(codes) if planned.definition.has_electorate(sealed=False) else None
+            _announce(settings, client, name, planned, letters, yes=yes)
             return
         if planned.sealed is not None and title:
             raise typer.BadParameter("a sealed election's title is its name; use --name")
@@ -194,8 +198,14 @@ def runoff(  # noqa: PLR0913 - an election has that many properties
             draft_sealed(settings, client, file, read_election_file(file))
 
 
-def _announce(
-    settings: Settings, client: Client, first: str, planned: WrittenElection, *, yes: bool
+def _announce(  # noqa: PLR0913 - a run-off, and where its codes go
+    settings: Settings,
+    client: Client,
+    first: str,
+    planned: WrittenElection,
+    codes: CodeList | None,
+    *,
+    yes: bool,
 ) -> None:
     name, definition = planned.name, planned.definition
     ends = format_iso(from_microseconds(definition.ends_us))
@@ -203,9 +213,10 @@ def _announce(
         show_preview(settings, definition)
         confirm(f"Announce {name}? It can't be changed afterwards.", yes=yes)
         options = ["--end", ends, f"--name={name}", f"--title={definition.title}", "--yes"]
+        options += ["--codes", str(codes.path)] if codes is not None else []
         again = with_names(options, first)
         with retry_hint(settings, ["election", "list"], "election", "runoff", *again):
-            act = drafting.create(client, planned)
+            act = drafting.create(client, planned, codes=codes)
         require_done(act)
         print_warnings(act.warnings)
     document = {

@@ -9,15 +9,18 @@ import typer
 from quorate_cli.commands.election.sealed_setup import relay_files
 from quorate_cli.options import prompts
 from quorate_cli.options.actions import interrupt_hint, require_done
+from quorate_cli.options.codes import warn_if_empty
 from quorate_cli.options.common import NameArgument, Settings, file_option, with_settings
 from quorate_cli.options.prompts import YesOption, confirm
 from quorate_cli.output import console
 from quorate_cli.output.console import command_line
 from quorate_cli.output.elections import sealed_definition_lines
 from quorate_cli.output.outcomes import Rejected
+from quorate_cli.output.progress import electorate_progress
 from quorate_cli.output.times import format_time
 from quorate_client import LocalError, SealedStage
 from quorate_client.files.io import write_file
+from quorate_counting.definition import ELECTION_CODES
 from quorate_office.organisation import Organisation
 from quorate_office.sealed import announcing, key_holder, setups
 from quorate_office.sealed.announcing import Announcement
@@ -61,10 +64,15 @@ SheetOption = Annotated[
 
 
 def announce_file(
-    settings: Settings, file: Path, words_from: Path | None, sheet: Path | None, *, yes: bool
+    settings: Settings,
+    setup: SetupFolder,
+    words_from: Path | None,
+    sheet: Path | None,
+    *,
+    yes: bool,
 ) -> None:
     """Announce a sealed election, or finish what an earlier run began."""
-    setup, passphrase = SetupFolder(file), ""
+    file, passphrase = setup.file, ""
     if sheet is not None and sheet.exists():
         raise LocalError(f"{sheet}: already exists; choose another name")
     relay_files(settings, file)
@@ -74,17 +82,24 @@ def announce_file(
         if sheet is not None and not is_held:
             raise typer.BadParameter('--sheet needs key_holder = "officer"')
         if is_new := not (is_held and is_done):
-            if is_held:
+            if is_held and not shown.codes:
                 warnings = [*warnings, ROLL_FROZEN_LATE if shown.late_roll else ROLL_FROZEN]
             lines = sealed_definition_lines(shown, frozen=not is_held)
             console.print_preview(*lines, as_json=settings.json)
             console.warn(*warnings)
+            if is_held and shown.codes == ELECTION_CODES:
+                warn_if_empty(setup.codes())
             confirm(f"Announce {shown.title}? It can't be changed afterwards.", yes=yes)
             passphrase = _read_passphrase(words_from)
             if not passphrase and (key := setups.key_of(setup)):
                 passphrase = _ask_passphrase(key.read())
-        with interrupt_hint(["election", "list", *settings.flags()]):
-            done = announcing.announce(client, setup, passphrase, seen=seen, makes_key=True)
+        with (
+            interrupt_hint(["election", "list", *settings.flags()]),
+            electorate_progress(shown=not settings.json) as step,
+        ):
+            done = announcing.announce(
+                client, setup, passphrase, seen=seen, makes_key=True, progress=step
+            )
     require_done(done.act)
     printed = dict[str, str]()
     if sheet is not None:

@@ -14,6 +14,7 @@ import typer
 from quorate_cli.commands.election.restored import restore_note
 from quorate_cli.commands.page import HashOption, read_hash
 from quorate_cli.options.actions import interrupt_hint, print_warnings, require_done
+from quorate_cli.options.codes import CodesOption, setup_of, warn_if_empty
 from quorate_cli.options.common import (
     NameArgument,
     Settings,
@@ -31,6 +32,7 @@ from quorate_cli.output.elections import (
     sealed_definition_lines,
     sealed_terms_lines,
 )
+from quorate_cli.output.progress import electorate_progress
 from quorate_cli.output.times import format_iso, format_time
 from quorate_client import (
     Client,
@@ -40,6 +42,7 @@ from quorate_client import (
     WrittenElection,
 )
 from quorate_client.validation import from_microseconds
+from quorate_counting.definition import ELECTION_CODES
 from quorate_office.page_check import installed_manifest
 from quorate_office.relay.officer import TrusteeRelay
 from quorate_office.sealed import announcing, setups
@@ -105,16 +108,18 @@ def draft_sealed(settings: Settings, client: Client, file: Path, written: Writte
 
 
 @with_settings
-def freeze(settings: Settings, file: FileArgument, yes: YesOption = False) -> None:
+def freeze(
+    settings: Settings, file: FileArgument, yes: YesOption = False, codes: CodesOption = None
+) -> None:
     """Freeze the roll for a sealed election, and write its definition.
 
     For the registrar, once all trustees have sent their keys. Shows what the trustees will accept,
     and asks you to confirm. Until the election ends, you can only replace lost letters and add late
-    voters.
+    voters. An election with `codes` gets its own list of voters instead, and the roll stays free.
 
     Example: quorate election freeze board.toml
     """
-    setup = SetupFolder(file)
+    setup = setup_of(file, codes)
     relay_files(settings, file)
     with settings.client() as client:
         shown, is_done, warnings, seen = announcing.review_freeze(client, setup)
@@ -122,9 +127,15 @@ def freeze(settings: Settings, file: FileArgument, yes: YesOption = False) -> No
             lines = sealed_definition_lines(shown, frozen=False)
             console.print_preview(*lines, as_json=settings.json)
             print_warnings(warnings)
-            confirm("Freeze the roll until this election is over?", yes=yes)
-            with interrupt_hint(["log", *settings.flags()]):
-                require_done(announcing.freeze(client, setup, seen=seen))
+            if shown.codes == ELECTION_CODES:
+                warn_if_empty(setup.codes())
+            question = "Freeze the roll until this election is over?"
+            confirm("Fix this election's list of voters?" if shown.codes else question, yes=yes)
+            with (
+                interrupt_hint(["log", *settings.flags()]),
+                electorate_progress(shown=not settings.json) as step,
+            ):
+                require_done(announcing.freeze(client, setup, seen=seen, progress=step))
     definition = setups.require_definition(setup)
     names = join_names([trustee.name for trustee in definition.trustees])
     document = {
@@ -140,9 +151,10 @@ def freeze(settings: Settings, file: FileArgument, yes: YesOption = False) -> No
     ]
     if relay_files(settings, file, mail=True):
         then = [f"{names} can now accept it. Next: {next_step('trustees', file)} --watch"]
+    done = "written" if definition.codes else "frozen"
     console.print_result(
         document,
-        f"{'frozen' if is_new else 'already frozen'}: {setup.definition_file}",
+        f"{'already ' * (not is_new)}{done}: {setup.definition_file}",
         f"  fingerprint  {format_fingerprint(definition.e)}",
         *then,
         as_json=settings.json,
@@ -153,12 +165,13 @@ def freeze(settings: Settings, file: FileArgument, yes: YesOption = False) -> No
 def freezes(settings: Settings) -> None:
     """List the sealed elections that keep the roll frozen.
 
-    For any officer. It needs none of the elections' files.
+    For any officer. It needs none of the elections' files. It also shows the lists of voters that
+    wait for an announcement.
 
     Example: quorate election freezes
     """
     with settings.client() as client:
-        found = client.list_freezes()
+        found, waiting = client.list_freezes(), _unannounced_electorates(client)
     rows, lines = list[dict[str, object]](), list[str]()
     for each in found:
         since, hex_id = from_microseconds(each.since_us), each.election_id.hex()
@@ -177,7 +190,15 @@ def freezes(settings: Settings) -> None:
             lines.append(f"{each.name or 'an election'}: in setup since {format_time(since)}")
             lines.append(f"  to abandon it: {end}")
     lines = lines or ["the roll is not frozen"]
-    console.print_result({"freezes": rows}, *lines, as_json=settings.json)
+    for hex_id, entries in waiting.items():
+        end = command_line("quorate", "election", "thaw", *settings.flags(), "--id", hex_id)
+        lines += [
+            f"a list of {entries:,} voters waits for its announcement",
+            f"  to abandon it: {end}",
+        ]
+    document: dict[str, object] = {"freezes": rows}
+    document |= {"electorates": list(waiting)} if waiting else {}
+    console.print_result(document, *lines, as_json=settings.json)
 
 
 @with_settings
@@ -194,11 +215,12 @@ def thaw(
             "--id", metavar="ID", help="If the files are lost: from `quorate election freezes`."
         ),
     ] = None,
+    codes: CodesOption = None,
 ) -> None:
     """Unfreeze the roll, and abandon an election that is not announced yet.
 
     For the registrar. Use it to change the roll or the election after `freeze`. All trustees must
-    then make new keys. If you hold the key, it is deleted.
+    then make new keys. If you hold the key, it is deleted. So is the election's own list of voters.
 
     Example: quorate election thaw board.toml
     """
@@ -207,28 +229,38 @@ def thaw(
         return
     if file is None or hex_id is not None:
         raise typer.BadParameter("give the election's file, or an --id from `election freezes`")
-    setup = SetupFolder(file)
+    setup = setup_of(file, codes)
     if (draft := setup.draft() or setup.definition()) is None:
         raise LocalError(f"{setup.draft_file}: is missing; see `quorate election freezes`")
-    confirm("Unfreeze the roll? All trustees will have to make new keys.", yes=yes)
+    question, done = "Unfreeze the roll?", "the roll is unfrozen"
+    if (begun := setup.definition()) is not None and begun.codes:
+        question, done = "Drop this election's list of voters?", "its list of voters is dropped"
+    confirm(f"{question} All trustees will have to make new keys.", yes=yes)
     with settings.client() as client, interrupt_hint(["log", *settings.flags()]):
         outcome = require_done(setups.thaw(client, setup))
     document = {"election": draft.title, "outcome": outcome}
-    message = f"the roll is unfrozen; to start again: {next_step('draft', file)}"
+    message = f"{done}; to start again: {next_step('draft', file)}"
     console.print_result(document, message, as_json=settings.json)
 
 
 def _thaw_by_id(settings: Settings, hex_id: str, *, yes: bool) -> None:
     with settings.client() as client:
-        found = {each.election_id.hex(): each for each in client.list_freezes()}
-        if (chosen := found.pop(hex_id.lower(), None)) is None:
+        found = {each.election_id.hex(): each.name for each in client.list_freezes()}
+        name = found.pop(hex_id := hex_id.lower(), None)
+        if name is None and hex_id not in _unannounced_electorates(client):
             raise LocalError("no freeze has this id; see `quorate election freezes`")
         confirm("Abandon this election? It can then never be announced.", yes=yes)
         with interrupt_hint(["election", "freezes", *settings.flags()]):
-            outcome = require_done(abandon_freeze(client, chosen.election_id))
+            outcome = require_done(abandon_freeze(client, bytes.fromhex(hex_id)))
     message = "abandoned; other elections keep the roll frozen" if found else "the roll is unfrozen"
-    document = {"election": chosen.name or None, "outcome": outcome}
+    message = "its list of voters is dropped" if name is None else message
+    document = {"election": name or None, "outcome": outcome}
     console.print_result(document, message, as_json=settings.json)
+
+
+def _unannounced_electorates(client: Client) -> dict[str, int]:
+    """Return the sizes of the electorates that wait for an announcement, by hexadecimal id."""
+    return {each.id.hex(): each.entries for each in client.list_electorates() if not each.name}
 
 
 def _key_instructions(setup: SetupFolder, missing: Sequence[str]) -> Iterator[str]:
@@ -322,6 +354,8 @@ def status(
     if setup.is_held and following != next_step("thaw", setup.file):
         step, missing, following = "not announced yet", [], next_step("announce", setup.file)
     lines = [f"{name}: {_STAGE_TEXTS.get(step, step)}"]
+    if step == _FROZEN and definition is not None and definition.codes:
+        lines = [f"{name}: waits for the trustees to accept"]
     if missing:
         lines.append(f"missing: {join_names(missing)}")
     lines.append(f"next: {following}")
@@ -364,6 +398,7 @@ def _show_announced(settings: Settings, name: str) -> None:
     with settings.client() as client:
         election = find_sealed(client, name)
         now = client.cluster_clock()
+        added = client.get_election(name).corrections.added if election.definition.codes else 0
     response = election.response
     document = {
         "election": name,
@@ -386,11 +421,13 @@ def _show_announced(settings: Settings, name: str) -> None:
     if settings.json:
         console.print_json(document)
     else:
-        console.print_table(("", ""), list(_rows(settings, name, election, now)), header=False)
+        console.print_table(
+            ("", ""), list(_rows(settings, name, election, now, added)), header=False
+        )
 
 
 def _rows(
-    settings: Settings, name: str, election: SealedElection, now: datetime
+    settings: Settings, name: str, election: SealedElection, now: datetime, added: int
 ) -> Iterator[tuple[str, str]]:
     response, stage, d = election.response, election.stage, election.definition
     yield "election", name
@@ -399,7 +436,7 @@ def _rows(
     yield "end", format_time(election.ends)
     yield "trustees", ", ".join(trustee.name for trustee in d.trustees)
     if response.voted:
-        yield "voted", f"{response.voted:,} of {sum(each.holders for each in d.classes):,}"
+        yield "voted", f"{response.voted:,} of {sum(each.holders for each in d.classes) + added:,}"
     if response.annulled_because:
         yield "reason", response.annulled_because
     if note := restore_note(election):

@@ -81,7 +81,7 @@ async def save(ctx: DeskContext) -> Response:
     """Add a member, or edit the one whose login id is `name`."""
     login = form_value(ctx.filled, "name")
     try:
-        member, is_exposed, affected = await _with_codes(
+        member, is_exposed, affected, *_ = await _with_codes(
             ctx, lambda client, letters: _save(ctx, client, letters)
         )
     except RollRefused as refusal:

@@ -12,6 +12,7 @@ from quorate_proto.v1.office_pb2 import Draft
 from quorate_web.server.i18n import Text
 from quorate_web.server.i18n.errors import (
     elections,
+    electorates,
     mail,
     meetings,
     members,
@@ -22,6 +23,7 @@ from quorate_web.server.i18n.errors import (
 
 ERROR_TEXTS: Mapping[str, Text] = {
     **elections.TEXTS,
+    **electorates.TEXTS,
     **mail.TEXTS,
     **meetings.TEXTS,
     **members.TEXTS,

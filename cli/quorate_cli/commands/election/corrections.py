@@ -1,0 +1,187 @@
+"""Curing mistakes: `quorate election admit`, `replace-code`, `dispute` and `notice`."""
+
+from typing import Annotated
+
+import typer
+
+from quorate_cli.commands.roll_member import (
+    EmailOption,
+    GroupOption,
+    MemberNumberOption,
+    WeightOption,
+    changing_roll,
+)
+from quorate_cli.options.actions import action_id, interrupt_hint, require_done
+from quorate_cli.options.codes import CodesOption, load_codes
+from quorate_cli.options.common import RequestIdOption, Settings, name_argument, with_settings
+from quorate_cli.options.prompts import YesOption, confirm
+from quorate_cli.output import console
+from quorate_cli.output.console import command_line, with_names
+from quorate_cli.output.outcomes import Rejected, rejected
+from quorate_client import NotFound
+from quorate_counting.definition import LASTING_CODES
+from quorate_office.elections import corrections
+from quorate_office.electorate import Replaced
+from quorate_office.roll.credentials import CODES_FILE, CodeList
+
+ElectionArgument = Annotated[str, name_argument("ELECTION", "The election's or meeting's name.")]
+MemberArgument = Annotated[
+    str, name_argument("NAME", "The member's name, login id, member number or e-mail address.")
+]
+
+
+@with_settings
+def admit(  # noqa: PLR0913 - a new member has that many properties
+    settings: Settings,
+    election: ElectionArgument,
+    name: MemberArgument,
+    *,
+    yes: YesOption = False,
+    codes: CodesOption = None,
+    new: Annotated[
+        bool,
+        typer.Option("--new", help="First put them on the member list, with the options below."),
+    ] = False,
+    email: EmailOption = None,
+    group: GroupOption = None,
+    weight: WeightOption = None,
+    member_number: MemberNumberOption = None,
+    namesake: Annotated[
+        bool, typer.Option("--namesake", help="Confirm that a similar member is another person.")
+    ] = False,
+) -> None:
+    """Let a forgotten member vote in an election that is under way.
+
+    For the registrar, in an election that has `codes` or `latecomers`. The result states how many
+    were added. Safe to repeat.
+
+    Example: quorate election admit board "Ada Lovelace" --yes
+
+    Example: quorate election admit board "Ben Bold" --new --email ben@example.org
+    """
+    if not new and (namesake or {email, group, weight, member_number} != {None}):
+        raise typer.BadParameter("details need --new; `quorate roll edit` changes a member")
+    weight = 1 if weight is None else weight
+    details = corrections.NewMember(email or "", group or "", weight, member_number or "", namesake)
+    letters = load_codes(codes)
+    with settings.client() as client:
+        electorate = corrections.require_electorate(client, letters, election)
+        try:
+            login = name if new else corrections.find_login(electorate, name)
+        except NotFound as error:
+            hint = "for somebody who is not on it yet, add --new --email ADDRESS"
+            raise NotFound(f"{error}; {hint}") from None
+        if new or not any(electorate.entries([login])):
+            confirm(f"Let {login} vote in {election}? This cannot be undone.", yes=yes)
+        with changing_roll(settings):
+            member, is_new = corrections.admit(
+                client, letters, election, login, new=details if new else None
+            )
+    outcome, shown = "DONE" if is_new else "UNCHANGED", member.display_name
+    console.print_result(
+        {"election": election, "outcome": outcome, "voter": member.login_id},
+        f"admitted: {shown} can vote in {election}"
+        if is_new
+        else f"unchanged: {shown} is among the voters of {election} already",
+        _how_to_invite(settings, letters, election, member.login_id),
+        as_json=settings.json,
+    )
+
+
+def _how_to_invite(settings: Settings, codes: CodeList, election: str, login: str) -> str:
+    flags = [*settings.flags(), *["--codes", str(codes.path)] * (str(codes.path) != CODES_FILE)]
+    if (letter := codes.get(login)) is not None and letter.email:
+        words = ["mail", "invite", *with_names(flags, election)]
+        return f"To send the invitation: {command_line('quorate', *words)}"
+    words = ["letters", str(codes.path), *settings.flags(), f"--election={election}"]
+    words += [f"--only={login}", "--output", "late-letter"]
+    return f"They have no e-mail address. To print a letter: {command_line('quorate', *words)}"
+
+
+@with_settings
+def replace_code(
+    settings: Settings, election: ElectionArgument, name: MemberArgument, codes: CodesOption = None
+) -> None:
+    """Give a member a new code for one election or meeting. The old code stops working.
+
+    For the registrar, if a code went to the wrong person. A lost one is just sent again, with
+    `quorate mail resend`. The result states how many were replaced. A lasting code is replaced for
+    all elections.
+
+    Example: quorate election replace-code board "Ada Lovelace"
+    """
+    letters = load_codes(codes)
+    with settings.client() as client:
+        electorate = corrections.require_electorate(client, letters, election)
+        login = corrections.find_login(electorate, name)
+        with interrupt_hint(settings.election_command("show", election)):
+            replaced = electorate.replace_code(login)
+    if replaced == Replaced.OWN_KEYS:
+        raise rejected("KEYS_ARE_HERS")
+    if replaced == Replaced.HAS_VOTED:
+        words = ["election", "dispute", *with_names(settings.flags(), election, login)]
+        later = "; they have a new code for later elections" * (electorate.kind == LASTING_CODES)
+        raise Rejected(
+            "HAS_CAST",
+            f"the code of {login} has voted, and that ballot stays{later}. If they did not cast "
+            f"it: {command_line('quorate', *words)}",
+        )
+    console.print_result(
+        {"election": election, "outcome": "DONE", "voter": login},
+        f"replaced: the code of {login} for {election}",
+        _how_to_invite(settings, letters, electorate.name, login),
+        as_json=settings.json,
+    )
+
+
+@with_settings
+def dispute(
+    settings: Settings,
+    election: Annotated[str, name_argument("ELECTION", "The election, or a meeting's vote.")],
+    name: MemberArgument,
+    yes: YesOption = False,
+    codes: CodesOption = None,
+) -> None:
+    """Record that somebody else has voted with a member's code.
+
+    For the registrar. The ballot still counts. The result states how many ballots are disputed, so
+    that anybody can compare them with the margin. Safe to repeat.
+
+    Example: quorate election dispute board "Ada Lovelace" --yes
+    """
+    letters = load_codes(codes)
+    with settings.client() as client:
+        electorate = corrections.require_electorate(client, letters, election)
+        login = corrections.find_login(electorate, name)
+        confirm(f"Record that {login} disputes their ballot? This cannot be undone.", yes=yes)
+        with interrupt_hint(settings.election_command("show", election)):
+            outcome = require_done(corrections.record_dispute(client, letters, election, login))
+    console.print_result(
+        {"election": election, "outcome": outcome, "voter": login},
+        f"recorded: the ballot of {login} in {election} is disputed; it still counts",
+        as_json=settings.json,
+    )
+
+
+@with_settings
+def notice(
+    settings: Settings,
+    election: Annotated[str, name_argument("ELECTION", "The election's name.")],
+    text: Annotated[str, typer.Argument(metavar="TEXT", help="The notice, of up to 500 bytes.")],
+    yes: YesOption = False,
+    request_id_hex: RequestIdOption = None,
+) -> None:
+    """Put a signed notice on the ballot, such as the right spelling of a name.
+
+    For the registrar, until voting ends. Voters see it above the questions, and the result repeats
+    it. It cannot be changed or removed.
+
+    Example: quorate election notice board "Ben Bold's name is spelt Ben Boldt." --yes
+    """
+    repeated = action_id(request_id_hex)
+    with settings.client() as client:
+        confirm(f"Put this notice on the ballot of {election}? It cannot be removed.", yes=yes)
+        with interrupt_hint(settings.election_command("show", election)):
+            outcome = require_done(corrections.post_notice(client, election, text, act_id=repeated))
+    document = {"election": election, "outcome": outcome}
+    console.print_result(document, f"posted: the notice on {election}", as_json=settings.json)

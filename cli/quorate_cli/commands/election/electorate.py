@@ -1,0 +1,142 @@
+"""Who votes and who reads: `quorate election voters`, `codes`, `electorate`, `link`, `disclose`."""
+
+from pathlib import Path
+from typing import Annotated
+
+from quorate_cli.commands.election.corrections import ElectionArgument
+from quorate_cli.options.actions import action_id, interrupt_hint, require_done
+from quorate_cli.options.codes import CodesOption, load_codes
+from quorate_cli.options.common import RequestIdOption, Settings, file_option, with_settings
+from quorate_cli.options.mail_account import UrlOption, as_option_error
+from quorate_cli.options.prompts import YesOption, confirm
+from quorate_cli.output import console
+from quorate_client import LocalError
+from quorate_client.files.io import write_file
+from quorate_office.elections import corrections
+from quorate_office.electorate import export
+from quorate_office.letters.mailing import parse_root_url
+from quorate_office.organisation import Organisation
+
+OutputOption = Annotated[Path, file_option("--output", "The file to write.", "FILE.csv")]
+
+
+@with_settings
+def voters(settings: Settings, election: ElectionArgument, codes: CodesOption = None) -> None:
+    """List an election's voters, who of them has voted, and the members who are not among them.
+
+    For the registrar, in an election that has `codes` or `latecomers`. A secret ballot shows who
+    has voted only with `officers_see_voters = true`.
+
+    Example: quorate election voters board
+    """
+    with settings.client() as client:
+        electorate = corrections.require_electorate(client, load_codes(codes), election)
+        is_meeting = electorate.is_meeting and electorate.name == election
+        voted = None if is_meeting else electorate.voted(election)
+        entries, missing = list(electorate.entries()), electorate.missing()
+    rows = [
+        {
+            "login_id": each.name,
+            "display_name": each.display_name or each.name,
+            "weight": each.weight or 1,
+            "voted": None if voted is None else each.name in voted,
+            "disputed": election in each.disputed_in,
+        }
+        for each in entries
+    ]
+    if settings.json:
+        console.print_json({"voters": rows, "missing": [each.login_id for each in missing]})
+        return
+    words: dict[object, str] = {True: "yes", False: "no", None: ""}
+    table = [
+        (
+            *(str(row[key]) for key in ("display_name", "login_id", "weight")),
+            "disputed" if row["disputed"] else words[row["voted"]],
+        )
+        for row in rows
+    ]
+    table += [(each.display_name, each.login_id, "", "not admitted") for each in missing]
+    console.print_table(("name", "login id", "weight", "voted"), table)
+    if voted is not None:
+        console.print_line(f"{len(voted):,} of {len(entries):,} have voted")
+    elif not is_meeting:
+        console.print_note("note: in this secret ballot, officers do not see who has voted")
+
+
+@with_settings
+def codes_(
+    settings: Settings, election: ElectionArgument, output: OutputOption, codes: CodesOption = None
+) -> None:
+    """Write the members' codes for one election or meeting, for a mail merge or a script.
+
+    For the registrar. Whoever has the file can vote for everybody, so delete it after use.
+    `quorate mail` and `quorate letters` do not need it.
+
+    Example: quorate election codes board --output board-codes.csv
+    """
+    with settings.client() as client:
+        letters = corrections.require_electorate(client, load_codes(codes), election).letters()
+    write_file(output, export.format_codes(letters), replace=False)
+    _print_written(settings, election, output, len(letters))
+
+
+@with_settings
+def electorate_(settings: Settings, election: ElectionArgument, output: OutputOption) -> None:
+    """Write the list of an election's voters for an auditor: `quorate audit --roll` takes it.
+
+    For any officer. It has names, and no codes. With the record it shows who has voted.
+
+    Example: quorate election electorate board --output board-voters.csv
+    """
+    with settings.client() as client:
+        entries = list(corrections.require_electorate(client, load_codes(None), election).entries())
+    write_file(output, export.format_for_auditors(entries), replace=False)
+    _print_written(settings, election, output, len(entries))
+
+
+def _print_written(settings: Settings, election: str, output: Path, count: int) -> None:
+    document = {"election": election, "file": str(output), "voters": count}
+    console.print_result(document, f"written: {output}, voters: {count:,}", as_json=settings.json)
+
+
+@with_settings
+def link(settings: Settings, election: ElectionArgument, url: UrlOption = None) -> None:
+    """Print the link with which an auditor reads an election that is for members only.
+
+    For any officer. It leads to the result, the certificate and the record, and casts no vote.
+    Everybody gets the same link, and it cannot be revoked. Commands take it with --read-with.
+
+    Example: quorate election link board > auditor-link.txt
+    """
+    with as_option_error():
+        site = url or Organisation.load(Path()).with_hosted_site(Path()).site
+    if not site:
+        raise LocalError("the address of the voting site is not set; give it with --url")
+    with settings.client() as client:
+        found = export.read_link(parse_root_url(site), election, client.get_read_token(election))
+    if settings.json:
+        console.print_json({"election": election, "link": found})
+    else:
+        console.print_text(f"{found}\n")
+
+
+@with_settings
+def disclose(
+    settings: Settings,
+    election: ElectionArgument,
+    yes: YesOption = False,
+    request_id_hex: RequestIdOption = None,
+) -> None:
+    """Make an election, or a meeting with all its votes, public for good.
+
+    For the registrar. Anybody can then read its questions, its result and its record.
+
+    Example: quorate election disclose board --yes
+    """
+    repeated = action_id(request_id_hex)
+    with settings.client() as client:
+        confirm(f"Let anybody read {election}? This cannot be undone.", yes=yes)
+        with interrupt_hint(["log", *settings.flags()]):
+            outcome = require_done(corrections.disclose(client, election, act_id=repeated))
+    document = {"election": election, "outcome": outcome}
+    console.print_result(document, f"public: {election}", as_json=settings.json)

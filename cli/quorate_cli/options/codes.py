@@ -1,0 +1,43 @@
+"""The code list beside which an electorate's secret is kept."""
+
+from contextlib import suppress
+from pathlib import Path
+from typing import Annotated
+
+from quorate_cli.options.common import file_option
+from quorate_cli.output import console
+from quorate_client import LocalError
+from quorate_office.roll.credentials import CODES_FILE, CodeList, codes_in, open_codes
+from quorate_office.sealed.setup_folder import SetupFolder
+
+CodesOption = Annotated[
+    Path | None,
+    file_option(
+        "--codes",
+        "The codes file from `quorate roll import`. An election's own codes are kept in its "
+        f"folder. Default: {CODES_FILE}.",
+        "FILE.csv",
+    ),
+]
+
+
+def load_codes(given: Path | None) -> CodeList:
+    """Return the code list that was named, or else that of the current folder."""
+    return codes_in(Path()) if given is None else open_codes(given)
+
+
+def setup_of(file: Path, given: Path | None) -> SetupFolder:
+    """Return an election's setup. Its code list is beside its file, or else in this folder."""
+    with suppress(LocalError):  # an election that needs the list reports it
+        if given is None and file.parent != Path() and not codes_in(file.parent).exists:
+            given = here.path if (here := load_codes(None)).exists else None
+    return SetupFolder(file, given)
+
+
+def warn_if_empty(codes: CodeList) -> None:
+    """Warn before an election's codes are put into a folder that has no members' addresses."""
+    if not codes.exists:
+        console.warn(
+            f"{codes.path} does not exist, and only its folder will have this election's codes; to "
+            "mail or print them, name the codes file of `quorate roll import` with --codes"
+        )

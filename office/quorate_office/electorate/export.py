@@ -1,0 +1,49 @@
+"""What officers hand on: an electorate's codes, its list for auditors, and the link to read it."""
+
+import csv
+import io
+from collections.abc import Iterable, Sequence
+from urllib.parse import quote
+
+from quorate_office.roll.credentials import Letter
+from quorate_office.roll.csv_table import escape_formulas, format_roll_number
+from quorate_proto.signing.codes import format_code
+from quorate_proto.signing.encoding import to_base64
+from quorate_proto.v1.roll_pb2 import Voter
+
+
+def format_codes(letters: Iterable[Letter]) -> bytes:
+    """Return a CSV file for a mail merge. Its columns differ from a code list's on purpose."""
+    rows = (
+        (
+            each.name,
+            each.display_name,
+            each.email,
+            format_roll_number(each.number),
+            str(each.weight),
+            each.code and format_code(each.code),
+        )
+        for each in letters
+    )
+    return _format(("name", "display_name", "email", "number", "weight", "code"), rows)
+
+
+def format_for_auditors(entries: Iterable[Voter]) -> bytes:
+    """Return the CSV file that `quorate audit --roll` compares with a record's electorate."""
+    rows = (
+        (format_roll_number(each.number), each.name, each.salt.hex(), str(each.weight or 1))
+        for each in entries
+    )
+    return _format(("number", "name", "salt", "weight"), rows)
+
+
+def read_link(site: str, name: str, read_token: bytes) -> str:
+    """Return the link to a result. Browsers do not send the fragment, which has the token."""
+    fragment = f"#t={to_base64(read_token)}" if read_token else ""
+    return f"{site.rstrip('/')}/result?name={quote(name, safe='')}{fragment}"
+
+
+def _format(header: Sequence[str], rows: Iterable[Sequence[str]]) -> bytes:
+    content = io.StringIO()
+    csv.writer(content).writerows([header, *(escape_formulas([*row]) for row in rows)])
+    return content.getvalue().encode("utf-8-sig")  # Excel looks for the byte order mark
