@@ -1,30 +1,25 @@
 """A sealed election's setup is killed after each call and write, and run by several at once."""
 
-import inspect
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import suppress
 from datetime import UTC, datetime, timedelta
 from itertools import count
-from pathlib import Path
 from threading import Barrier
 
 import pytest
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 from quorate_client import ActionOutcome, Client, LocalError, VoterKey
-from quorate_client.files import io
 from quorate_office.relay.officer import TrusteeRelay
 from quorate_office.roll.credentials import CODES_FILE, open_codes
 from quorate_office.roll.members import add_member
 from quorate_office.sealed import actions, announcing, setup_folder, setups
 from quorate_office.sealed.freezes import abandon_freeze
 from quorate_office.sealed.setup_folder import SetupFolder
-from quorate_office.store.released import Documents
 from quorate_record.crypto.trustee_keys import derive_keys
 from quorate_record.trustees import keystore
 from quorate_record.trustees.files import PublicKeys
-from quorate_record.trustees.session import SigningLog
 from support.cluster import LocalCluster
+from support.killing import is_killed
 from support.sealed.on_nodes import enroll
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
@@ -42,10 +37,6 @@ choices = ["Ann", "Ben"]
 """
 WORDS = "acid acorn acre acts afar affix"
 NUMBERS = count()
-
-
-class Killed(BaseException):
-    pass
 
 
 @pytest.fixture(scope="module")
@@ -77,30 +68,6 @@ def write(parent, who=HELD):
         FILE.format(name=name, who=who, ends=ends.isoformat())
     )
     return SetupFolder(file)
-
-
-def is_killed(after, step, *arguments, **options):
-    """Run a step, and kill it once it has made `after` calls and writes."""
-    calls = [name for name, _ in inspect.getmembers(Client, inspect.isfunction) if name[0] != "_"]
-    writes = [(io, "atomic_write"), (Path, "unlink"), (SigningLog, "record_once")]
-    writes += [(Documents, "put"), (Documents, "delete")]
-    done = count(1)
-
-    def counted(original):
-        def run(*arguments, **options):
-            result = original(*arguments, **options)
-            if next(done) == after:
-                raise Killed
-            return result
-
-        return run
-
-    with pytest.MonkeyPatch.context() as patch, suppress(Killed):
-        for owner, name in (*((Client, name) for name in calls), *writes):
-            patch.setattr(owner, name, counted(getattr(owner, name)))
-        step(*arguments, **options)
-        return False
-    return True
 
 
 def keys(setup):

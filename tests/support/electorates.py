@@ -20,6 +20,7 @@ PLAIN, HELD = "sealed = false", 'key_holder = "officer"'
 USUAL = 'codes = "election"\naudience = "members"'
 _FILE = """\
 name = "{name}"
+title = "{name}"
 groups = ["{group}"]
 close_by_hand = true
 ends = {ends}

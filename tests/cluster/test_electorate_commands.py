@@ -1,0 +1,288 @@
+"""An officer's commands and workflows for elections with an electorate, on a real node."""
+
+import csv
+from itertools import count
+from pathlib import Path
+
+import pytest
+from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
+
+from quorate_client import ActionOutcome, Client, SealedStage, Unauthenticated, VoterKey
+from quorate_office import checkup, folder_backup
+from quorate_office.election_toml import read_election_file
+from quorate_office.elections import drafting
+from quorate_office.electorate import Electorate, create
+from quorate_office.electorate.secret import stored_ids
+from quorate_office.roll import members
+from quorate_office.roll.credentials import codes_in
+from quorate_office.roll.renewal import replace_unused_codes
+from quorate_office.sealed import actions, announcing, setups
+from quorate_office.sealed.setup_folder import SetupFolder
+from quorate_record.crypto.trustee_keys import derive_keys
+from quorate_record.meetings import MeetingTerms
+from quorate_record.trustees import keystore
+from quorate_record.trustees.files import PublicKeys
+from support.cli_user import Desk
+from support.cluster import LocalCluster
+from support.electorates import (
+    HELD,
+    PLAIN,
+    USUAL,
+    announce,
+    codes_of,
+    import_members,
+    write_election,
+)
+from support.killing import is_killed
+from support.sealed.on_nodes import set_peers
+
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
+
+HERE = Path()
+CODES = ("--codes", "letters.csv")
+NUMBERS = count()
+
+
+@pytest.fixture(scope="module")
+def cluster(tmp_path_factory):
+    with LocalCluster(tmp_path_factory.mktemp("electorates") / "cluster", nodes=1) as cluster:
+        yield cluster
+
+
+@pytest.fixture
+def client(cluster, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("QUORATE_CLUSTER", str(cluster.folder))
+    monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path / "state"))
+    monkeypatch.setattr(keystore, "SCRYPT_COST", 2)
+    with Client(cluster.folder) as client:
+        yield client
+
+
+@pytest.fixture
+def officer(capsys):
+    return Desk(capsys)
+
+
+def club(client, group):
+    """Import five members of a new group, and return their login ids."""
+    names = [f"{first} {group}" for first in ("Ada", "Ben", "Cyn", "Dee", "Eli")]
+    import_members(client, HERE, names, group)
+    return names
+
+
+def vote(client, name, code):
+    voter = client.voter_by_code(code=code)
+    if e := client.get_election(name).sealed:
+        file = Path(f"{next(NUMBERS)}.ballot")
+        client.seal_vote(client.get_sealed_election(name, e=e), [[0]], file, by=voter)
+        return client.cast_sealed(file).is_cast
+    return bool(client.cast_vote(name, [[0]], by=voter))
+
+
+def rows(file):
+    return list(csv.DictReader(Path(file).read_text("utf-8-sig").splitlines()))
+
+
+def waiting(client):
+    return [each.id for each in client.list_electorates() if not each.name]
+
+
+@pytest.mark.parametrize("kind", ["plain", "held"])
+def test_each_mishap_has_a_cure_that_the_election_states(client, officer, kind):  # noqa: PLR0915
+    ada, ben, cyn, dee, eli = club(client, kind)
+    client.register_voter(
+        f"Unsigned {kind}", group=kind, key=Ed25519PrivateKey.generate().public_key()
+    )
+    settings = f"{USUAL}\nlatecomers = 2\nofficers_see_voters = true"
+    file = write_election(HERE, kind, HELD if kind == "held" else PLAIN, settings, kind)
+    officer.type("election", "draft", str(file))
+    told = officer.type("election", "announce", str(file) if kind == "held" else kind, "--yes")
+    assert "codes for this election alone" in told
+    assert "frozen" not in told
+    if kind == "held":
+        set_peers(client, kind, SealedStage.OPEN)
+    officer.type("election", "codes", kind, "--output", "codes.csv")
+    first = {row["name"]: row["code"] for row in rows("codes.csv")}
+    assert list(first) == [ada, ben, cyn, dee, eli, f"Unsigned {kind}"]
+    assert vote(client, kind, first[ada])
+    assert vote(client, kind, first[f"Unsigned {kind}"])
+
+    Path("late.csv").write_text(f"name,email,group\nFay {kind},fay@{kind}.example,{kind}\n")
+    told = officer.type("roll", "import", "late.csv", *CODES, "--yes", "--new-people")
+    assert f"quorate election admit {kind} 'Fay {kind}'" in told
+    assert officer.ask("election", "voters", kind)["missing"] == [f"Fay {kind}"]
+    admit = ("election", "admit", kind)
+    assert "quorate mail invite" in officer.type(*admit, f"fay@{kind}.example", "--yes")
+    assert officer.ask(*admit, f"fay {kind}", "--yes")["outcome"] == "UNCHANGED"
+    assert "--new" in officer.type(*admit, f"Gus {kind}", "--yes", exit_code=3)
+    assert officer.ask(*admit, f"Gus {kind}", "--new", "--yes")["outcome"] == "DONE"
+    assert officer.ask(*admit, f"Gus {kind}", "--new", "--yes")["outcome"] == "UNCHANGED"
+    assert "no more members" in officer.type(*admit, "Hal", "--new", "--yes", exit_code=1)
+    assert not officer.ask("roll", "list", "Hal")["members"]
+
+    assert "is replaced" in officer.type("roll", "edit", ben, "--email", "b@x.example", *CODES)
+    assert "has voted" in officer.type("roll", "edit", ada, "--email", "a@x.example", *CODES)
+    officer.type("election", "replace-code", kind, cyn)
+    assert "dispute" in officer.type("election", "replace-code", kind, ada, exit_code=3)
+    assert "replace-code" in officer.type("election", "dispute", kind, ben, "--yes", exit_code=3)
+    for _ in range(2):
+        officer.type("election", "dispute", kind, ada, "--yes")
+        officer.type("election", "notice", kind, "Ben is spelt Benn.", "--yes")
+    officer.type("roll", "remove", dee, eli)
+    officer.type("roll", "add", dee, "--group", kind, "--email", f"dee.{kind}@example.org", *CODES)
+    assert officer.ask(*admit, dee, "--yes")["outcome"] == "UNCHANGED"
+
+    with pytest.raises(Unauthenticated):
+        client.voter_by_code(code=first[ben])
+    now = codes_of(client, HERE, kind)
+    assert all(vote(client, kind, now[each]) for each in (ben, f"Gus {kind}"))
+    assert vote(client, kind, first[eli]), "a member who leaves keeps this vote"
+    voters = officer.ask("election", "voters", kind)["voters"]
+    assert [each["login_id"] for each in voters if not each["voted"]] == [cyn, dee, f"Fay {kind}"]
+    made = officer.ask("election", "show", kind)["corrections"]
+    assert [made[key] for key in ("added", "rekeyed", "disputed")] == [2, 2, 1]
+    assert [each["text"] for each in made["notices"]] == ["Ben is spelt Benn."]
+
+    link = officer.type("election", "link", kind, "--url", "https://vote.example").strip()
+    assert link.startswith(f"https://vote.example/result?name={kind}#t=")
+    officer.type("election", "electorate", kind, "--output", "voters.csv")
+    officer.type("election", "close", kind, "--yes")
+    assert "has ended" in officer.type(*admit, "Hal", "--new", "--yes", exit_code=1)
+    if kind == "held":
+        officer.type("election", "open", kind, "--yes")
+        officer.type("election", "confirm", kind, "--yes")
+        set_peers(client, kind, SealedStage.FINAL)
+        officer.type("record", "fetch", kind, "--output", "record.tar")
+        officer.type("audit", "record.tar", "--roll", "voters.csv")
+    assert "Ben is spelt Benn." in officer.type("election", "result", kind, "--wait")
+    officer.type("roll", "erase", cyn, *CODES, "--yes")
+    assert cyn not in codes_of(client, HERE, kind)
+    officer.type("election", "disclose", kind, "--yes")
+    assert not officer.ask("election", "show", kind)["members_only"]
+    officer.type("election", "delete", kind, "--yes")
+    assert stored_ids(codes_in(HERE)) == {}
+
+
+def test_lasting_codes_follow_the_roll_unless_they_have_voted(client, officer):
+    ada, ben, *_ = club(client, "lasting")
+    key = Ed25519PrivateKey.generate()
+    client.register_voter("Own key", group="lasting", key=key.public_key())
+    first = announce(client, HERE, "lasting", settings='codes = "lasting"', group="lasting")
+    assert first.pop("Own key") == ""
+    assert client.cast_vote("lasting", [[0]], by=VoterKey("Own key", key))
+    assert first == {each.name: each.code for each in codes_in(HERE)}
+    assert "Own key" not in announce(client, HERE, "lasting-2", HELD, "latecomers = 0", "lasting")
+    assert vote(client, "lasting", first[ada])
+
+    assert "'lasting' has voted" in officer.type("code", "reissue", ada, *CODES)
+    officer.type("election", "replace-code", "lasting", ben)
+    codes = codes_in(HERE)
+    assert codes[ben].code != first[ben]
+    assert vote(client, "lasting", codes[ben].code)
+    assert all(vote(client, "lasting-2", codes[each].code) for each in (ada, ben))
+    for name in ("lasting", "lasting-2"):
+        officer.type("election", "annul", name, "--reason", "a test", "--yes")
+
+
+def test_a_backup_has_the_codes_and_a_former_officer_can_be_shut_out(cluster, client, tmp_path):
+    ada, ben, *_ = club(client, "backup")
+    first = announce(client, HERE, "backup", group="backup")
+    assert vote(client, "backup", first[ada])
+    (restored := tmp_path / "restored").mkdir()
+    for name, content in dict(folder_backup.backup_files(HERE)).items():
+        (restored / name).write_bytes(content)
+    assert codes_of(client, restored, "backup") == first
+
+    assert ben in replace_unused_codes(client, codes_in(HERE))
+    now = codes_of(client, HERE, "backup")
+    assert now[ada] == first[ada]
+    assert codes_of(client, restored, "backup")[ben] == ""
+    assert vote(client, "backup", now[ben])
+
+    for each in restored.glob("office.sqlite*"):
+        each.unlink()
+    found = checkup.check_folder(restored, lambda: Client(cluster.folder))
+    assert [each.code for each in found.problems] == ["electorate-secret-missing"]
+    client.close_election("backup")
+
+
+def test_a_meeting_follows_the_member_list(client):
+    ada, ben, cyn, *_ = club(client, "hall")
+    codes = codes_in(HERE)
+    terms = MeetingTerms(b"h" * 16, "Hall", ("hall",), max_proxies=1, codes="election")
+    create(client, codes, terms.meeting_id, terms.groups, "election", is_meeting=True)
+    assert client.put_meeting("hall", terms)
+    hall = Electorate.of(client, codes, "hall")
+    holder, giver = hall.entry(ada).number, hall.entry(ben).number
+    assert client.give_proxy("hall", giver, holder, holder_code=hall.letters([ada])[0].code).derived
+    hall.replace_code(ada)
+    rows_before = client.get_roll_head(electorate=hall.id).rows
+    assert client.give_proxy("hall", giver, holder, holder_code=hall.letters([ada])[0].code).derived
+    assert client.get_roll_head(electorate=hall.id).rows == rows_before, "the card has followed"
+
+    members.add_member(client, codes, "Fay hall", group="hall")
+    members.edit_member(client, codes, ada, weight=3)
+    members.edit_member(client, codes, ben, group="guests")
+    members.remove_member(client, cyn)
+    weights = {each.name: each.weight for each in hall.entries()}
+    assert weights == {ada: 3, "Dee hall": 1, "Eli hall": 1, "Fay hall": 1}
+    assert client.get_meeting("hall", numbers=True).proxies == ()
+    members.edit_member(client, codes, ben, group="hall")
+    assert hall.sync().waiting == [ben], "a number never returns"
+    client.delete_meeting("hall")
+
+
+def test_a_killed_plain_announcement_leaves_nothing_behind(client):
+    names = club(client, "killed")
+    for after in count(1):
+        written = read_election_file(write_election(HERE, f"plain {after}", group="killed"))
+        seen, codes = drafting.hash_of(written.definition), codes_in(HERE)
+        drafting.save_draft(client, HERE, written)
+        was_killed = is_killed(after, drafting.announce, client, written.name, seen, codes=codes)
+        if after % 2 and waiting(client):
+            assert drafting.discard(client, codes, written.name, seen)
+        else:
+            assert drafting.announce(client, written.name, seen, codes=codes)
+            assert vote(client, written.name, codes_of(client, HERE, written.name)[names[0]])
+            client.close_election(written.name)
+        assert (waiting(client), any(stored_ids(codes).values())) == ([], False)
+        if not was_killed:
+            break
+    assert after > 8
+
+
+def test_a_killed_secret_announcement_is_finished_by_the_next(client, monkeypatch):
+    names = club(client, "secret")
+    monkeypatch.setattr(actions, "SIGNATURE_TIMEOUT_S", 0)
+    for after in count(1, 2):
+        setup = SetupFolder(write_election(HERE, f"held {after}", HELD, group="secret"))
+        was_killed = is_killed(after, announcing.announce, client, setup, makes_key=True)
+        act, definition, _ = announcing.announce(client, setup, makes_key=True)
+        assert (act.outcome, waiting(client), client.list_freezes()) == (ActionOutcome.DONE, [], [])
+        assert client.voter_by_code(code=codes_of(client, HERE, definition.title)[names[0]])
+        assert setups.thaw(client, setup).outcome == ActionOutcome.ACT_REFUSED
+        client.submit_action_once(*actions.annulment(definition.e, "a test"))
+        if not was_killed:
+            break
+    assert after > 20
+
+
+def test_thawing_drops_the_electorate_for_trustees_wherever_a_step_was_killed(client):
+    club(client, "trustees")
+    for after in count(1, 2):
+        who = 'trustees = ["Ada"]\nmin_class = 3'
+        setup = SetupFolder(write_election(HERE, f"trustees {after}", who, group="trustees"))
+        setups.draft(client, setup)
+        public = derive_keys(b"a" * 32, election_id := setup.election_id()).public("Ada")
+        Path("ada.keys.json").write_bytes(PublicKeys(election_id, public).written)
+        was_killed = is_killed(after, announcing.freeze, client, setup)
+        assert announcing.freeze(client, setup).outcome == ActionOutcome.DONE
+        assert (waiting(client), client.list_freezes()) == ([election_id], [])
+        assert setup.definition().roll.root == client.get_roll_head(electorate=election_id).root
+        was_killed |= is_killed(after, setups.thaw, client, setup, discard=True)
+        assert setups.thaw(client, setup, discard=True).outcome == ActionOutcome.DONE
+        assert (waiting(client), stored_ids(codes_in(HERE))) == ([], {})
+        if not was_killed:
+            break
+    assert after > 15
