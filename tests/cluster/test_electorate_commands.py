@@ -118,7 +118,7 @@ def test_each_mishap_has_a_cure_that_the_election_states(client, officer, kind):
     assert "--new" in officer.type(*admit, f"Gus {kind}", "--yes", exit_code=3)
     assert officer.ask(*admit, f"Gus {kind}", "--new", "--yes")["outcome"] == "DONE"
     assert officer.ask(*admit, f"Gus {kind}", "--new", "--yes")["outcome"] == "UNCHANGED"
-    assert "no more members" in officer.type(*admit, "Hal", "--new", "--yes", exit_code=1)
+    assert "no more members" in officer.type(*admit, "Hal", "--new", "--yes", exit_code=3)
     assert not officer.ask("roll", "list", "Hal")["members"]
 
     assert "is replaced" in officer.type("roll", "edit", ben, "--email", "b@x.example", *CODES)
@@ -148,7 +148,7 @@ def test_each_mishap_has_a_cure_that_the_election_states(client, officer, kind):
     assert link.startswith(f"https://vote.example/result?name={kind}#t=")
     officer.type("election", "electorate", kind, "--output", "voters.csv")
     officer.type("election", "close", kind, "--yes")
-    assert "has ended" in officer.type(*admit, "Hal", "--new", "--yes", exit_code=1)
+    assert "has ended" in officer.type(*admit, "Hal", "--new", "--yes", exit_code=3)
     if kind == "held":
         officer.type("election", "open", kind, "--yes")
         officer.type("election", "confirm", kind, "--yes")

@@ -26,7 +26,9 @@ from quorate_client import (
 )
 from quorate_client.errors import local_error
 from quorate_common.data_format import NEEDS_FORMAT_6, DataFormat
+from quorate_common.messages import Message
 from quorate_counting.definition import ELECTION_CODES
+from quorate_office.elections.refusals import Refused
 from quorate_office.electorate.secret import delete_secrets, derive_code, make_secret
 from quorate_office.roll.credentials import END_OF_NUMBERS, FIRST_NUMBER, CodeList, Letter
 from quorate_office.roll.directory import Directory
@@ -192,25 +194,23 @@ def refusal(result: RollChanged) -> LocalError:
     if result.outcome == PutRollBatchOutcome.TOO_MANY_LATECOMERS:
         return no_more_latecomers()
     reason = f"{result.outcome} {result.refused_because}".strip()
-    return local_error(
-        f"the list of voters was not changed ({reason}); `quorate doctor` may say why",
-        code="electorate-refused",
-        reason=reason,
-    )
+    text = f"the list of voters was not changed: {reason}; `quorate doctor` may say why"
+    return Refused(str(result.outcome), Message(text, code="electorate-refused", reason=reason))
 
 
 def voting_is_over() -> LocalError:
     """Return the error for a change after the end."""
-    return local_error("voting has ended, so its voters cannot change", code="electorate-over")
+    text = "voting has ended, so its voters cannot change"
+    return Refused("ELECTION_OVER", Message(text, code="electorate-over"))
 
 
 def no_more_latecomers() -> LocalError:
     """Return the error for an addition beyond the definition's limit."""
-    return local_error(
+    text = (
         "this election allows no more members to be added; if they must vote, annul it and "
-        "announce it again",
-        code="too-many-latecomers",
+        "announce it again"
     )
+    return Refused("TOO_MANY_LATECOMERS", Message(text, code="too-many-latecomers"))
 
 
 def _draw_numbers(wanted: int) -> list[int]:
