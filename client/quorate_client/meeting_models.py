@@ -119,6 +119,8 @@ class MyMeeting:
         vote: the name of the vote that was opened last. `ballots` are those in it.
         token: lasts until `token_ends`, 12 hours after the login. Empty for somebody who is not a
             member, and once the meeting has ended.
+        read_token: for `reading_with`, if the meeting is for members only.
+        needs_other_code: they are a member, but only with the code from this meeting's invitation.
     """
 
     number: int
@@ -132,6 +134,8 @@ class MyMeeting:
     ballots: tuple[MyBallot, ...] = ()
     token: bytes = field(default=b"", repr=False)
     token_ends: datetime | None = None
+    read_token: bytes = field(default=b"", repr=False)
+    needs_other_code: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -170,7 +174,7 @@ class MeetingVote:
 
 @dataclass(frozen=True, slots=True)
 class Meeting:
-    """A meeting as it is now. The last three fields are set only if `numbers` was asked for.
+    """A meeting as it is now. `present`, `proxies` and `entitled` need `numbers`.
 
     Attributes:
         revision: how often attendance and proxies have changed.
@@ -178,6 +182,7 @@ class Meeting:
         current: the vote that was opened last.
         proxies: all that stand, also those whose holder is absent.
         entitled: the entitled set of `current`.
+        members_only: its terms say so, and no officer has made it public since.
     """
 
     name: str
@@ -192,6 +197,7 @@ class Meeting:
     present: frozenset[int] = frozenset()
     proxies: tuple[Proxy, ...] = ()
     entitled: EntitledSet | None = None
+    members_only: bool = False
 
     @property
     def quorum(self) -> QuorumCheck | None:

@@ -35,8 +35,10 @@ from quorate_client.meeting_models import (
 from quorate_client.models import ActionOutcome, PutRollBatchOutcome
 from quorate_client.tokens import Credential, VoterKey
 from quorate_common.data_format import DataFormat
+from quorate_counting.definition import MEMBERS
 from quorate_counting.rules import Presence
 from quorate_proto.signing.codes import RANDOM_BYTES, derive_card_code, make_code, read_code
+from quorate_proto.signing.electorate import READ_TOKEN_BYTES
 from quorate_proto.signing.encoding import digest, from_json, to_base64, to_json
 from quorate_proto.signing.roll import SALT_BYTES, Add, Reissue, hash_name
 from quorate_proto.v1 import meeting_pb2 as pb
@@ -81,14 +83,27 @@ class MeetingsApi(RollApi, AdminApi):
         except ValueError as error:
             raise LocalError(f"{name}: {error}; a newer quorate may know it") from error
 
-    def list_meetings(self, *, page_size: int = 100) -> Listing[MeetingSummary]:
-        """Return every meeting, in name order."""
+    def list_meetings(
+        self, *, page_size: int = 100, by: Credential | None = None
+    ) -> Listing[MeetingSummary]:
+        """Return the meetings, in name order.
+
+        Those for members only are listed for an officer, or for the member `by`.
+        """
         size = validation.page_size(page_size)
 
         async def fetch(token: str) -> tuple[Sequence[MeetingSummary], str]:
-            page = await self._query(
+            call, request = self._new_call(), pb.ListMeetingsRequest(page_size=size)
+            request.page_token, route = token, self._routes.clients()
+            if by is None:
+                route, request.include_members_only = self._listing_route()
+            else:
+                request.token = by if isinstance(by, bytes) else await self._tokens.get(call, by)
+            page = await call.run(
+                route,
                 lambda channel: MeetingServiceStub(channel).ListMeetings,
-                pb.ListMeetingsRequest(page_size=size, page_token=token),
+                request,
+                mutates=False,
             )
             return list(map(_summary, page.meetings)), page.next_page_token
 
@@ -178,15 +193,20 @@ class MeetingsApi(RollApi, AdminApi):
     async def put_meeting(
         self, name: str, terms: MeetingTerms, *, replaces: bytes = b"", act_id: bytes | None = None
     ) -> MeetingResult:
-        """Create a meeting, or replace the terms whose `digest` is `replaces` (registrar)."""
-        if terms.weighted is not None:  # an older node would call the terms invalid
+        """Create a meeting, or replace the terms whose `digest` is `replaces` (registrar).
+
+        If the terms have an electorate, `change_electorate` writes its members.
+        """
+        if terms.weighted is not None or terms.has_electorate:  # invalid to an older node
             await self._check_format(DataFormat.SEALED_V4)
         fields = {
             "name": validation.text(name, "name"),
             "replaces": to_base64(replaces),
             "terms": to_base64(terms.digest),
         }
-        return await self._act("meeting", fields, act_id, terms.written)
+        is_hidden = terms.audience == MEMBERS  # the nodes keep the meeting's first token
+        read_token = secrets.token_bytes(READ_TOKEN_BYTES) if is_hidden else b""
+        return await self._act("meeting", fields, act_id, terms.written, read_token)
 
     async def delete_meeting(self, name: str) -> MeetingResult:
         """Delete a meeting in which no vote has opened (registrar)."""
@@ -279,12 +299,12 @@ class MeetingsApi(RollApi, AdminApi):
     async def give_proxy(
         self, meeting: str, member: int, holder: int, *, holder_code: str = ""
     ) -> ProxyResult:
-        """Record a member's proxy, and add its voting card to the roll (registrar).
+        """Record a member's proxy, and add its voting card to the electorate or roll (registrar).
 
         The card's code is derived from `holder_code`, if that is the holder's current code, so that
         their phone can cast the card's secret ballots. It is safe to repeat. A repeat gives the
         card new keys if they do not derive from that code, as after the holder's letter was
-        replaced. That raises NotDone during a secret vote.
+        replaced. That may raise NotDone during a vote.
         """
         check = await self._new_call().run(
             self._routes.officers("registrar"),
@@ -330,34 +350,34 @@ class MeetingsApi(RollApi, AdminApi):
     async def _add_card(self, keys: VoterKey, card: int, check: pb.CheckProxyResponse) -> None:
         name = hash_name(keys.name, card, bytes(SALT_BYTES))  # a card's name is no secret
         entry = Add(card, card_group(check.meeting_id), check.weight, *keys.public_pair, name)
-        await self._put_card(RollChange(entry, keys.name))
+        await self._put_card(check.electorate, RollChange(entry, keys.name))
 
     async def _renew_card(self, keys: VoterKey, check: pb.CheckProxyResponse) -> None:
         if keys.public_bytes != check.card_key:
             renewal = Reissue(check.card, check.card_key_pairs + 1, *keys.public_pair)
-            await self._put_card(RollChange(renewal, keys.name))
+            await self._put_card(check.electorate, RollChange(renewal, keys.name))
 
-    async def _put_card(self, change: RollChange) -> None:
-        outcome = (await self.change_roll([change])).outcome
+    async def _put_card(self, electorate: bytes, change: RollChange) -> None:
+        outcome = (await self._change(electorate, [(change, None)], None)).outcome
         if outcome in (PutRollBatchOutcome.ROLL_FROZEN, PutRollBatchOutcome.HAS_CAST):
-            raise NotDone("a voting card cannot get new keys during a secret vote; try after it")
+            raise NotDone("a voting card cannot get new keys during this vote; try after it")
         if outcome is not PutRollBatchOutcome.DONE:
-            raise NotDone(f"the voting card was not written to the roll ({outcome}); try again")
+            raise NotDone(f"the voting card was not written ({outcome}); try again")
 
     # ------------------------------------------------------------------ helpers
 
     async def _get_entitled(
         self, meeting: str, vote: str, *, current: bool
     ) -> pb.GetEntitledResponse:
-        return await self._new_call().run(
-            self._routes.most_privileged(),
+        return await self._read(
             lambda channel: MeetingServiceStub(channel).GetEntitled,
             pb.GetEntitledRequest(
                 meeting=validation.text(meeting, "meeting"),
                 vote=validation.text(vote, "vote"),
                 current=current,
             ),
-            mutates=False,
+            meeting,
+            as_officer=self._is_reading_officer(),
         )
 
     async def _find_meeting(self, name: str, act_id: bytes | None = None) -> Meeting | None:
@@ -382,9 +402,12 @@ class MeetingsApi(RollApi, AdminApi):
         fields: Mapping[str, object],
         act_id: bytes | None = None,
         attachment: bytes = b"",
+        read_token: bytes = b"",
     ) -> MeetingResult:
         async with self._needing_format_5():
-            result = await self.submit_action(what, fields, attachment=attachment, act_id=act_id)
+            result = await self.submit_action(
+                what, fields, attachment=attachment, act_id=act_id, read_token=read_token
+            )
         return MeetingResult(result.outcome, warnings=result.warnings)
 
 
@@ -420,6 +443,7 @@ def _meeting(name: str, answer: pb.GetMeetingResponse) -> Meeting:
         present=frozenset(answer.present),
         proxies=tuple(Proxy(each.member, each.holder, each.card) for each in answer.proxies),
         entitled=_read_entitled(answer.entitled) if answer.entitled else None,
+        members_only=answer.members_only,
     )
 
 
@@ -464,4 +488,6 @@ def _mine(mine: pb.MyMeeting) -> MyMeeting:
         ),
         token=mine.token,
         token_ends=ends if mine.token else None,
+        read_token=mine.read_token,
+        needs_other_code=mine.needs_other_code,
     )

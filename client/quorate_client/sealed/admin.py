@@ -38,8 +38,10 @@ from quorate_client.transport.channels import NotConnected
 from quorate_client.transport.routes import Route
 from quorate_client.validation import new_request_id
 from quorate_common.data_format import DataFormat
+from quorate_counting.definition import MEMBERS
 from quorate_counting.definition import Definition as PlainDefinition
 from quorate_proto.signing.actions import ID_BYTES
+from quorate_proto.signing.electorate import hash_read_token
 from quorate_proto.signing.encoding import FieldReader, from_json, to_base64, to_json
 from quorate_proto.signing.x509 import ca_fingerprint, has_issued
 from quorate_proto.v1 import office_pb2, record_pb2
@@ -140,8 +142,11 @@ class SealedAdminApi(AuditLogApi, RollApi, ElectionQueries, AdminApi):
                 "set up; vote openly, or create a new meeting for the remaining secret votes",
                 code="meeting-ca-changed",
             )
-        now_us, head = await self._now_us(), await self.get_roll_head()
-        facts = VoteFacts(Head(head.rows, head.root), now_us, self._other_cas(charter.ca))
+        electorate, audience = entitled.meeting_id if asked.codes else b"", b""
+        if asked.audience == MEMBERS:
+            audience = hash_read_token(await self.get_read_token(name))
+        now_us, head = await self._now_us(), await self.get_roll_head(electorate=electorate)
+        facts = VoteFacts(Head(head.rows, head.root), now_us, self._other_cas(charter.ca), audience)
         return build_secret_vote(
             charter, name, asked, entitled, facts, count_every_ballot=count_every_ballot
         )

@@ -161,11 +161,15 @@ def build_definition(
 
 @dataclass(frozen=True, slots=True)
 class VoteFacts:
-    """The cluster's inputs to a meeting's vote: those that its charter does not fix."""
+    """The cluster's inputs to a meeting's vote: those that its charter does not fix.
+
+    `roll` is the head of the meeting's electorate, if it has one. `audience` is as in `Definition`.
+    """
 
     roll: Head
     now_us: int
     other_cas: tuple[bytes, ...] = ()
+    audience: bytes = b""
 
 
 def build_secret_vote(  # noqa: PLR0913 - a released signature
@@ -190,11 +194,13 @@ def build_secret_vote(  # noqa: PLR0913 - a released signature
     _check_class_count(len(classes))
     terms = SealedTerms.held_by_officer()
     definition = Definition(
+        audience=facts.audience,
         auditors=(),
         ca=charter.ca,
         classes=classes,
         close_by_hand=True,
         cluster=charter.cluster,
+        codes=asked.codes,
         complaints_s=0,
         description=asked.description,
         election_id=token_bytes(ID_BYTES),
@@ -206,13 +212,14 @@ def build_secret_vote(  # noqa: PLR0913 - a released signature
         min_cast=MIN_BALLOTS,
         min_class=min_class,
         nodes=charter.nodes,
+        officers_see_voters=asked.officers_see_voters,
         opening_days=terms.opening_days,
         opens_us=0,  # with its announcement, whatever any clock says
         other_cas=facts.other_cas,
         padded=_padded_length(questions),
         page=b"",
         questions=questions,
-        reissues=_reissues(members.voters),
+        reissues=0 if asked.codes else _reissues(members.voters),
         roll=facts.roll,
         salt=token_bytes(ID_BYTES),
         small=small,
