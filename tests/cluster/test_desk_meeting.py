@@ -8,9 +8,10 @@ import pytest
 import segno
 
 from quorate_client import Client, LocalError, VoterKey
+from quorate_office.electorate import Electorate
 from quorate_office.meetings.members import door_code
 from quorate_office.roll.apply import RollUpdater
-from quorate_office.roll.credentials import CodeList
+from quorate_office.roll.credentials import CodeList, Letter
 from quorate_office.roll.csv_import import Entry
 from quorate_office.roll.links import personal_link
 from quorate_office.roll.members import reissue_code
@@ -60,6 +61,9 @@ class Hall:
     def __init__(self, client: Client, letters: CodeList, meeting: str) -> None:
         self.client, self.letters, self.meeting = client, letters, meeting
 
+    def letter(self, name: str) -> Letter:
+        return Electorate.of(self.client, self.letters, self.meeting).letters([name])[0]
+
     def arrive(self, *members: int) -> None:
         for each in members:
             assert self.client.set_attendance(self.meeting, self.letters[NAMES[each]].number)
@@ -68,7 +72,7 @@ class Hall:
         """Let members cast these choices, from the `first` on."""
         current = self.client.get_meeting(self.meeting).current
         for name, choice in zip(NAMES[first:], choices, strict=False):
-            key = self.client.voter_by_code(code=self.letters[name].code)
+            key = self.client.voter_by_code(code=self.letter(name).code)
             if not current.sealed:
                 assert self.client.cast_vote(current.name, [[choice]], by=key)
                 continue
@@ -113,10 +117,11 @@ def test_proxies_and_the_door_decide_the_quorum(desk, client, letters) -> None:
 
     desk.follow("Door")
     desk.press("Begin the meeting")
-    Hall(client, letters, "spring").arrive(*range(3, 17))
-    link = personal_link("https://vote.example.org", letters[NAMES[0]])
+    hall = Hall(client, letters, "spring")
+    hall.arrive(*range(3, 17))
+    link = personal_link("https://vote.example.org", own := hall.letter(NAMES[0]))
     assert "They also vote for: Member 30, Member 31." in desk.press("Search", {"q": link})
-    assert letters[NAMES[0]].code not in desk.url + desk.text
+    assert own.code not in desk.url + desk.text
     assert "checked in already" in desk.press("Search", {"q": link})
     assert "no member of the meeting" in desk.press("Search", {"q": door_code(7)})
     desk.press("Search", {"q": door_code(letters[NAMES[1]].number)})
@@ -138,7 +143,7 @@ def test_proxies_and_the_door_decide_the_quorum(desk, client, letters) -> None:
     desk.follow("Votes and results")
     desk.follow("Add a motion")
     assert "opened without a quorum" in desk.press("Save and open", {"q0.text": "Buy a boat?"})
-    Hall(client, letters, "spring").vote(YES, YES)
+    hall.vote(YES, YES)
     close(desk, "spring", "No quorum: nothing is decided")
     desk.follow("Door")
     desk.press("Check in: Member 02")
@@ -226,7 +231,7 @@ def test_a_second_officer_takes_over(desk, client, letters, folder, tmp_path) ->
         second.press("Save", {"q0.text": "Raise the fee to 50?"})
         assert "Somebody has changed this" in desk.press("Open the vote")
         second.follow("Door")
-        link = personal_link("https://vote.example.org", letters[NAMES[0]])
+        link = personal_link("https://vote.example.org", hall.letter(NAMES[0]))
         assert "Member 00 is checked in" in second.press("Search", {"q": link})
         stale = Officer(desk.browser)
         stale.open("/meeting?name=autumn")

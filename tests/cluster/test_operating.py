@@ -94,7 +94,7 @@ def officer(servers: Servers, codes: list[str]) -> Generator[HostedOfficer]:
         assert saved.status_code == 200, saved.text
         olga.open("/meetings")
         olga.follow("New meeting")
-        olga.press("Create the meeting", {"title": "AGM"})
+        olga.press("Create the meeting", {"title": "AGM", "codes": "lasting", "audience": "public"})
         yield olga
 
 

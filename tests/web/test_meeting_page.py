@@ -135,7 +135,7 @@ def test_bad_requests_are_refused(council: Council) -> None:
     with Stream(meeting, member, session="nonsense") as refused:
         assert refused.response.status == 403
     meeting.enter(member)
-    assert member.get("/meeting?name=other").title == "There is no such meeting"
+    assert "Who are you?" in member.get("/meeting?name=other").title  # as if for members only
     with Stream(meeting, member) as stream:
         good = {"vote": vote, "card": 0, "id": ID}
         for bad in ({"card": "-1"}, {"card": "9" * 30}, {"id": "xyz"}):

@@ -5,12 +5,15 @@ from collections.abc import Iterator, Sequence
 from quorate_cli.output.times import format_iso, format_time
 from quorate_client import Meeting, MeetingVote
 from quorate_client.validation import from_microseconds
+from quorate_counting.definition import ELECTION_CODES, LASTING_CODES, MEMBERS, PUBLIC
 from quorate_counting.publishing.rules import describe_quorum
 from quorate_counting.rules import Presence
 from quorate_office.letters.mailing import LetterElection
 from quorate_office.meetings import weighting
 from quorate_office.meetings.attendance import Attendee
 from quorate_office.roll.members import Member
+
+_CODES = {"": "", ELECTION_CODES: "for this meeting only", LASTING_CODES: "lasting"}
 
 
 def time_json(microseconds: int) -> str | None:
@@ -63,6 +66,9 @@ def meeting_lines(meeting: Meeting) -> Iterator[str]:
         "votes count": _rule(meeting),
         "proxies": f"at most {terms.max_proxies} for each holder" if terms.max_proxies else "none",
         "check-in": "by phone or at the door" if terms.self_check_in else "at the door",
+        "codes": _CODES[terms.codes],
+        "audience": "members only" * meeting.members_only,
+        "officers": "see who has voted in secret votes" * terms.officers_see_voters,
         "fingerprint": LetterElection.of_meeting(meeting.name, terms).e,
         "attendance": attendance_line(meeting),
     }
@@ -95,6 +101,9 @@ def meeting_json(meeting: Meeting) -> dict[str, object]:
         "max_proxies": terms.max_proxies,
         "self_check_in": terms.self_check_in,
         "weighted": weighting.rule_of(meeting),
+        "codes": terms.codes or LASTING_CODES,
+        "audience": MEMBERS if meeting.members_only else PUBLIC,
+        "officers_see_voters": terms.officers_see_voters,
         "fingerprint": LetterElection.of_meeting(meeting.name, terms).e or None,
         "starts": time_json(terms.starts_us),
         "began": time_json(meeting.began_us),

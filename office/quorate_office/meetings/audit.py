@@ -13,10 +13,12 @@ def audit_meeting(client: Client, name: str) -> list[str]:
     the nodes' word, like its ballots. `quorate audit` checks those of a secret vote.
     Deleted votes have nothing left to check.
     """
-    votes = client.get_meeting(name).votes
-    opened = [vote.name for vote in votes if vote.presence and not vote.deleted]
+    meeting = client.get_meeting(name)
+    terms = meeting.terms
+    opened = [vote.name for vote in meeting.votes if vote.presence and not vote.deleted]
     sets = {vote: client.get_entitled(name, vote) for vote in opened}  # before the logs, which grow
-    log, roll = client.read_audit_log(), added_voters(client.get_roll_log())
+    log, electorate = client.read_audit_log(), terms.meeting_id if terms.has_electorate else b""
+    roll = added_voters(client.get_roll_log(electorate=electorate))
     findings = [] if log.is_complete else ["the audit log does not have the root that nodes report"]
     rows = [(row.what, row.object) for row in log.actions if row.signed and not row.error]
     for vote, entitled in sets.items():

@@ -5,6 +5,7 @@ from typing import NamedTuple
 
 from quorate_client import ActionOutcome, Client, LocalError, MeetingState, NotFound
 from quorate_office.meetings import guards, participants, secret
+from quorate_office.meetings.codes import follow_members
 from quorate_office.meetings.door import end_stale_proxies
 from quorate_office.meetings.meeting_key import retire
 from quorate_office.meetings.refusals import MeetingRefused, require
@@ -19,9 +20,10 @@ class Ending(NamedTuple):
     uncounted: list[str]
 
 
-def begin_meeting(client: Client, name: str) -> bool:
+def begin_meeting(client: Client, name: str, letters: CodeList | None = None) -> bool:
     """Let members check in. Return whether they could not before. Raises MeetingRefused."""
-    if is_new := client.get_meeting(name).state != MeetingState.OPEN:
+    follow_members(client, letters, meeting := client.get_meeting(name))
+    if is_new := meeting.state != MeetingState.OPEN:
         require(client.begin_meeting(name))
     end_stale_proxies(client, name)
     return is_new
@@ -39,6 +41,7 @@ def end_meeting(
         if not force and (objection := guards.objection_to_ending(meeting)):
             raise LocalError(objection)
         if meeting.state == MeetingState.OPEN:
+            follow_members(client, letters, meeting)
             end_stale_proxies(client, name)
             participants.keep_names(client, folder, letters, meeting)
         act = client.end_meeting(name)

@@ -20,9 +20,11 @@ from quorate_client import (
     NotFound,
 )
 from quorate_common.data_format import NEEDS_FORMAT_6
+from quorate_office.meetings.codes import creating, follow_members
 from quorate_office.meetings.refusals import MeetingRefused, require
 from quorate_office.meetings.votes import is_unopened
 from quorate_office.meetings.weighting import can_store_rule, follow_rule, rule_of, sorts_by_weight
+from quorate_office.roll.credentials import CodeList
 from quorate_record.meetings import MAX_MEETING_VOTES, MeetingTerms, VoteDraft
 
 _PAGE_SIZE = 1000
@@ -36,7 +38,11 @@ class Changed(NamedTuple):
 
 
 def create_meeting(
-    client: Client, terms: MeetingTerms, names: Iterable[str], act_id: bytes | None = None
+    client: Client,
+    letters: CodeList,
+    terms: MeetingTerms,
+    names: Iterable[str],
+    act_id: bytes | None = None,
 ) -> tuple[str, Sequence[str]]:
     """Create a meeting under the first free name, unless one has its id. Raises MeetingRefused.
 
@@ -50,18 +56,30 @@ def create_meeting(
         if is_alike and client.get_meeting(each.name).terms.meeting_id == terms.meeting_id:
             return each.name, ()
     name = next(name for name in names if name not in taken)
-    require(put := client.put_meeting(name, terms, act_id=act_id))
+    with creating(letters, terms):
+        require(put := client.put_meeting(name, terms, act_id=act_id))
+    follow_members(client, letters, client.get_meeting(name))
     return name, put.warnings
 
 
-def change_terms(client: Client, meeting: Meeting, wanted: MeetingTerms) -> Changed:
+def with_access_of(old: MeetingTerms, terms: MeetingTerms) -> MeetingTerms:
+    """Return the terms with the three settings of `old` that never change."""
+    return replace(
+        terms, codes=old.codes, audience=old.audience, officers_see_voters=old.officers_see_voters
+    )
+
+
+def change_terms(
+    client: Client, letters: CodeList, meeting: Meeting, wanted: MeetingTerms
+) -> Changed:
     """Change a meeting's settings. Its unopened votes follow a new rule of weighting."""
     old = meeting.terms
-    terms = replace(wanted, meeting_id=old.meeting_id, charter=old.charter)
+    terms = replace(with_access_of(old, wanted), meeting_id=old.meeting_id, charter=old.charter)
     drafts = follow_rule(meeting, weighted=terms.weighted)
     if terms.weighted in {None, rule_of(meeting)}:  # not asked, or not changed
         terms, drafts = replace(terms, weighted=old.weighted), {}
     warnings = change_meeting(client, meeting.name, meeting, terms, drafts).values()
+    follow_members(client, letters, replace(meeting, terms=terms))
     sorted_by_weight = (each for each in drafts.values() if sorts_by_weight(meeting, each))
     withholds = not all(each.count_every_ballot for each in sorted_by_weight)
     return Changed(list(dict.fromkeys(chain(*warnings))), withholds)

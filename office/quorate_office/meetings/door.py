@@ -4,12 +4,15 @@ Everything here raises MeetingRefused.
 """
 
 from collections.abc import Iterator, Mapping
+from contextlib import suppress
 from typing import NamedTuple
 
 from quorate_client import ActionOutcome, Client, LocalError, Meeting, VoteState
 from quorate_client.errors import local_error
 from quorate_common.messages import Message
+from quorate_office.electorate import Electorate
 from quorate_office.letters.mailing import check_against_roll
+from quorate_office.meetings.codes import require_entry
 from quorate_office.meetings.members import MeetingMembers
 from quorate_office.meetings.refusals import MeetingRefused, require
 from quorate_office.roll.cards import end_proxies
@@ -36,6 +39,8 @@ class GivenProxy(NamedTuple):
 def set_attendance(directory: Directory, meeting: str, number: int, *, present: bool) -> Movement:
     """Check a member in or out."""
     before = directory.client.get_meeting(meeting, numbers=True)
+    if present and (member := MeetingMembers(directory, before.terms).get(number)):
+        require_entry(directory, before, member)
     require(directory.client.set_attendance(meeting, number, present=present))
     proxies = [each for each in before.proxies if number in {each.member, each.holder}]
     involved = {number, *(each.member for each in proxies), *(each.holder for each in proxies)}
@@ -81,11 +86,17 @@ def _on_leaving(before: Meeting, names: Mapping[int, str], number: int) -> Itera
         yield Message(text, code="proxy-counts", name=name)
 
 
-def valid_letter(directory: Directory, member: Member) -> Letter:
-    """Return the entry for a member's link. Raises LocalError unless the roll accepts its code."""
-    own = filter(None, [directory.letters.get(member.login_id)])
-    voter = directory.client.get_voter(member.login_id)
-    for letter in check_against_roll(list(own), [voter], directory.head.cluster, ()).letters:
+def valid_letter(directory: Directory, meeting: Meeting, member: Member) -> Letter:
+    """Return the entry for a member's link. Raises LocalError unless its code is accepted."""
+    client, codes = directory.client, directory.letters
+    require_entry(directory, meeting, member)
+    if electorate := Electorate.of(client, codes, meeting.name):
+        letters = electorate.letters([member.login_id])
+    else:
+        own = filter(None, [codes.get(member.login_id)])
+        voter = client.get_voter(member.login_id)
+        letters = [*check_against_roll(list(own), [voter], directory.head.cluster, ()).letters]
+    for letter in letters:
         if letter.code:
             return letter
     raise LocalError(f"no valid code of {member.display_name} is here; give --codes")
@@ -102,8 +113,11 @@ def give_proxy(directory: Directory, meeting: str, member: Member, holder: Membe
         raise MeetingRefused(ActionOutcome.PROXY_CHAIN, because)
     client = directory.client
     end_stale_proxies(client, meeting)
-    letter = directory.letters.get(holder.login_id) if holder.has_code else None
-    code = letter.code if letter else ""
+    found, code = client.get_meeting(meeting), ""
+    for each in (member, holder):
+        require_entry(directory, found, each)
+    with suppress(LocalError):
+        code = valid_letter(directory, found, holder).code
     require(given := client.give_proxy(meeting, member.number, holder.number, holder_code=code))
     warning = Message(
         f"the code of {holder.display_name} is not here, so their phone cannot use this proxy in a "

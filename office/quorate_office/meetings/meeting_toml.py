@@ -5,12 +5,14 @@ A question has the keys that it has in an election file, and those of `_VOTE_FIE
 
 import secrets
 from collections.abc import Mapping, Sequence
+from contextlib import nullcontext
 from dataclasses import replace
 from pathlib import Path
 from typing import NamedTuple, TypeVar, cast
 from unicodedata import normalize
 
 from quorate_client import Client, LocalError, Meeting, MeetingState, NotFound
+from quorate_counting.definition import ELECTION_CODES, LASTING_CODES, MEMBERS, PUBLIC
 from quorate_office.election_toml import (
     ElectionFileError,
     Table,
@@ -20,7 +22,8 @@ from quorate_office.election_toml import (
     read_toml_file,
 )
 from quorate_office.meetings import weighting
-from quorate_office.meetings.changes import change_meeting
+from quorate_office.meetings.changes import change_meeting, with_access_of
+from quorate_office.meetings.codes import creating, follow_members
 from quorate_office.meetings.members import MeetingMembers
 from quorate_office.meetings.votes import draft_of
 from quorate_office.roll.credentials import CodeList
@@ -37,6 +40,9 @@ _FIELDS = (
     "self_check_in",
     "weighted",
     "small",
+    "codes",
+    "audience",
+    "officers_see_voters",
     "questions",
 )
 _VOTE_FIELDS = ("title", "secret", "small", "excluded")
@@ -57,6 +63,9 @@ quorum = { at_least = "1/2", counts = "represented" }  # or "present", or "ballo
 max_proxies = 2                    # for each holder; 0 allows none
 self_check_in = true               # false: only at the door
 # weighted = true                  # every vote counts by weight; false: one vote each
+# codes = "election"               # a code for this meeting alone; or "lasting"
+# audience = "members"             # only members see the agenda and results; or "public"
+# officers_see_voters = true       # officers see who has voted in a secret vote
 
 # Each question is one vote.
 [[questions]]
@@ -123,6 +132,9 @@ def _parse(table: Table) -> WrittenMeeting:
         starts_us=read_time(table, "starts") if "starts" in table else 0,
         description=rules.definition.description,
         weighted=_value(table, (), "weighted", default=False) if "weighted" in table else None,
+        codes=_either(table, "codes", ELECTION_CODES, LASTING_CODES),
+        audience=_either(table, "audience", MEMBERS, PUBLIC) or PUBLIC,
+        officers_see_voters=_value(table, (), "officers_see_voters", default=False),
     )
     shared.pop("quorum", None)  # the meeting's applies when a vote opens
     small = _small(table, (), "")
@@ -177,6 +189,12 @@ def _small(table: Table, place: tuple[str | int, ...], default: str) -> str:
     return _value(table, place, "small", default)
 
 
+def _either(table: Table, key: str, one: str, other: str) -> str:
+    if key in table and table[key] not in (one, other):
+        raise ElectionFileError((key,), f'must be "{one}" or "{other}"')
+    return _value(table, (), key, "")
+
+
 def _value(table: Table, place: tuple[str | int, ...], key: str, default: T) -> T:
     value = table.get(key, default)
     if type(value) is not type(default):
@@ -209,15 +227,24 @@ def save_meeting(
         }
     if known is not None:
         terms = replace(terms, meeting_id=known.terms.meeting_id, charter=known.terms.charter)
+        if terms != with_access_of(known.terms, terms):
+            raise LocalError(
+                f"{name}: codes, audience and officers_see_voters cannot change; nothing was "
+                "changed. Delete the meeting and create it again, or make it public with "
+                "`quorate meeting disclose`"
+            )
         if not replaces:
             _refuse_differences(known, terms, drafts)
         elif terms.weighted != known.terms.weighted:
             drafts = weighting.follow_rule(known, weighted=terms.weighted) | drafts
-    changed = change_meeting(client, name, known, terms, drafts)
+    with creating(letters, terms) if known is None else nullcontext():
+        changed = change_meeting(client, name, known, terms, drafts)
     warnings = [f"{each}: {warning}" for each, found in changed.items() for warning in found]
     if known is not None and written.terms.weighted:
         weighting.keep_rule(client, known)
     saved = client.get_meeting(name)
+    if problem := follow_members(client, letters, saved):
+        warnings.append(f"{name}: not all members are in it yet: {problem}")
     warnings += (
         f'{vote}: {weighting.WITHHOLDS}; small = "accept" counts every ballot'
         for vote, draft in drafts.items()

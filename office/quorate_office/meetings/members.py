@@ -7,6 +7,7 @@ from urllib.parse import parse_qs
 
 from quorate_client import Unauthenticated
 from quorate_client.errors import local_error
+from quorate_counting.definition import ELECTION_CODES
 from quorate_counting.display import quoted
 from quorate_office.roll.directory import Directory, Found, Member
 from quorate_proto.signing.codes import read_code
@@ -34,6 +35,7 @@ class MeetingMembers:
 
     def __init__(self, directory: Directory, terms: MeetingTerms) -> None:
         self._directory, self._groups = directory, terms.groups
+        self._electorate = terms.meeting_id if terms.codes == ELECTION_CODES else b""
 
     def search(
         self,
@@ -89,17 +91,22 @@ class MeetingMembers:
         return found[0]
 
     def scanned(self, text: str) -> Member | None:
-        """Return the member whose door code, personal link or voting code this is."""
+        """Return the member whose door code, personal link or voting code this is.
+
+        A code counts only if it votes in this meeting.
+        """
         if door := _DOOR_CODE.search(text):
             return self.get(int(door[1]))
         if not (code := _code_in(text)):
             return None
         directory, sql = self._directory, "SELECT login FROM codes WHERE code = ? AND +list = ?"
-        logins = [login for (login,) in directory.store.query(sql, (code, directory.list))]
-        try:
-            logins = logins or [directory.client.voter_by_code(code=code).name]  # a second officer
-        except Unauthenticated:
-            return None
+        listed = () if self._electorate else directory.store.query(sql, (code, directory.list))
+        if not (logins := [login for (login,) in listed]):
+            try:
+                key = directory.client.voter_by_code(code=code)
+            except Unauthenticated:
+                return None
+            logins = [key.name] if key.electorate == self._electorate else []
         return next(iter(self._belonging(map(directory.get, logins))), None)
 
     def _matching(self, text: str) -> list[Member]:

@@ -1,13 +1,24 @@
 """Collects what a meeting's minutes state: attendance, proxies, and each vote with its result."""
 
+import json
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
+from itertools import takewhile
 from pathlib import Path
 from typing import NamedTuple
 
-from quorate_client import AuditLogEntry, Client, Meeting, MeetingState, MeetingVote, VoteState
+from quorate_client import (
+    AuditLog,
+    AuditLogEntry,
+    Client,
+    Meeting,
+    MeetingState,
+    MeetingVote,
+    VoteState,
+)
 from quorate_client.api.audit_log import sealed_names, with_election_names
+from quorate_client.api.meetings import FIRST_CARD
 from quorate_counting.publishing.publication import Publication
 from quorate_office.i18n import SOURCE_LANGUAGE
 from quorate_office.meetings.attendance import Attendee, attendees, by_name
@@ -16,6 +27,8 @@ from quorate_office.publishing import find_publication
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory
 from quorate_proto.signing.confusables import name_key
+from quorate_proto.signing.encoding import to_base64, to_json
+from quorate_proto.signing.roll import Add, Change, Reissue, Remove, parse_change
 
 
 class VoteRecord(NamedTuple):
@@ -28,6 +41,15 @@ class VoteRecord(NamedTuple):
     annulled_because: str = ""
 
 
+class Corrections(NamedTuple):
+    """How often a meeting's codes were replaced, and how its members changed after it began."""
+
+    replaced: int = 0
+    added: int = 0
+    removed: int = 0
+    reweighted: int = 0
+
+
 class Minutes(NamedTuple):
     """A meeting so far. `attendance` has those who took part, and `votes` also the unopened.
 
@@ -38,6 +60,7 @@ class Minutes(NamedTuple):
     attendance: Sequence[Attendee]
     votes: Sequence[VoteRecord]
     officers: Sequence[AuditLogEntry] = ()
+    corrections: Corrections = Corrections()
 
 
 def read_attendance(
@@ -84,7 +107,27 @@ def read_minutes(
         _record(client, number, vote, names, language)
         for number, vote in enumerate(meeting.votes, 1)
     ]
-    return Minutes(meeting, attendance, votes, _officers(client, meeting))
+    log = client.read_audit_log()
+    officers = _officers(client, meeting, log)
+    return Minutes(meeting, attendance, votes, officers, _corrections(client, meeting, log))
+
+
+def _corrections(client: Client, meeting: Meeting, log: AuditLog) -> Corrections:
+    """Count the changes of a meeting's electorate. Those of voting cards do not count."""
+    if not meeting.terms.has_electorate:
+        return Corrections()
+    own = to_base64(meeting.terms.meeting_id)
+    begin = "meeting-begin", own
+    before = takewhile(lambda row: (row.what, row.object.get("meeting")) != begin, log.actions)
+    early = {it.object.get("seq") for it in before if it.object.get("electorate") == own}
+    counts, struck = Counter[type](), set[int]()
+    for batch in map(json.loads, client.get_roll_log(electorate=meeting.terms.meeting_id)):
+        for act in (parse_change(to_json(each)) for each in batch["acts"]):
+            is_correction = isinstance(act, Reissue) or batch["seq"] not in early
+            kind = Add if act.number in struck else type(act)  # a change brings them back
+            counts[kind] += is_correction and act.number < FIRST_CARD
+            (struck.add if kind is Remove else struck.discard)(act.number)
+    return Corrections(counts[Reissue], counts[Add], counts[Remove], counts[Change])
 
 
 def distinct_names(attendance: Sequence[Attendee]) -> dict[int, str]:
@@ -100,10 +143,9 @@ def distinct_names(attendance: Sequence[Attendee]) -> dict[int, str]:
     }
 
 
-def _officers(client: Client, meeting: Meeting) -> list[AuditLogEntry]:
+def _officers(client: Client, meeting: Meeting, log: AuditLog) -> list[AuditLogEntry]:
     """Return one row for each named officer who acted on the meeting or on one of its votes."""
     names = {meeting.name, *(vote.name for vote in meeting.votes)}
-    log = client.read_audit_log()
     if any(vote.draft.secret for vote in meeting.votes):
         log = with_election_names(log, sealed_names(client.list_elections()))
     rows = (each for each in log.actions if each.officer and not each.error)

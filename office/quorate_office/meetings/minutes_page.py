@@ -5,10 +5,11 @@ from importlib import resources
 
 from quorate_client import MeetingState, VoteState
 from quorate_client.validation import from_microseconds
+from quorate_counting.publishing.corrections import describe_corrections
 from quorate_counting.publishing.export import page_environment
 from quorate_counting.publishing.rules import describe_quorum
 from quorate_counting.publishing.sections import sections
-from quorate_office.i18n import SOURCE_LANGUAGE, translations
+from quorate_office.i18n import SOURCE_LANGUAGE, format_time, translations
 from quorate_office.letters.mailing import LetterElection
 from quorate_office.letters.wording import Wording
 from quorate_office.meetings.minutes import Minutes, distinct_names
@@ -34,13 +35,20 @@ def write_minutes(
     first_day = from_microseconds(meeting.began_us).astimezone(zone).date()
 
     def moment(microseconds: int) -> str:
-        return wording.format_time(from_microseconds(microseconds).astimezone(zone))
+        return format_time(from_microseconds(microseconds).astimezone(zone), language)
 
     def clock(microseconds: int) -> str:
         """Format a time of day, with its date unless that is the meeting's first."""
         at = from_microseconds(microseconds).astimezone(zone)
-        return f"{at:%H:%M}" if at.date() == first_day else f"{at:%Y-%m-%d %H:%M}"
+        return f"{at:%H:%M}" if at.date() == first_day else format_time(at, language, brief=True)
 
+    labels = (
+        gettext("Codes replaced: {}."),
+        gettext("Members added after the meeting began: {}."),
+        gettext("Members removed after the meeting began: {}."),
+        gettext("Weights changed after the meeting began: {}."),
+    )
+    counted = zip(labels, minutes.corrections, strict=True)
     quorum = meeting.terms.quorum
     # The last vote's quorum was a share of these members.
     presence = (meeting.current and meeting.current.presence) or meeting.presence
@@ -51,6 +59,8 @@ def write_minutes(
         _=gettext,
         attended=[each for each in listed if each.stays],
         clock=clock,
+        corrections=[label.format(wording.number(count)) for label, count in counted if count],
+        corrections_of=lambda publication: describe_corrections(publication, gettext, moment),
         counted_by={it.name: describe_weighting(meeting, it, gettext) for it in meeting.votes},
         fingerprint=LetterElection.of_meeting(meeting.name, meeting.terms).e,
         has_ended=meeting.state == MeetingState.ENDED,

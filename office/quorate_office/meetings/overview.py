@@ -9,6 +9,7 @@ from quorate_client import (
     SealedElection,
 )
 from quorate_counting.decision import awaits_casting_vote
+from quorate_counting.publishing.corrections import describe_corrections
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.rules import describe_rules, describe_tie_rule
 from quorate_counting.publishing.sections import Section, sections
@@ -34,7 +35,7 @@ class Item(NamedTuple):
         label: what its title says beyond the wording, such as "Run-off".
         lacks_quorum: too few attended when it opened, so it cannot decide anything.
         counted_by: by weight or by heads; empty if no member has a weight.
-        irregularities: sentences on secret ballots that did not count.
+        irregularities: sentences on corrections, and on secret ballots that did not count.
         tied: the motions that wait for the casting vote.
         needs_repeat: withheld ballots left it undecided, and it has not been repeated.
         has_rare_weights: they were withheld for their weight, so a repeat could count them.
@@ -53,6 +54,13 @@ class Item(NamedTuple):
     needs_runoff: bool = False
     needs_repeat: bool = False
     has_rare_weights: bool = False
+
+
+def describe_remarks(counted: CountedVote, gettext: Translate) -> list[str]:
+    """Return plain sentences on a vote's corrections, and on ballots that did not count."""
+    publication, sealed = counted
+    uncounted = describe_irregularities(sealed, gettext) if sealed else ()
+    return [*describe_corrections(publication, gettext, name=str), *uncounted]
 
 
 def describe_vote(
@@ -88,7 +96,7 @@ def describe_vote(
     publication, sealed = counted
     return item._replace(
         outcomes=sections(publication, gettext),
-        irregularities=list(describe_irregularities(sealed, gettext)) if sealed else (),
+        irregularities=describe_remarks(counted, gettext),
         tied=[each[0] for each in publication.counted if awaits_casting_vote(*each)],
         needs_runoff=needs_runoff(publication) and votes.runoff_name(vote.name) not in names,
         has_rare_weights=bool(publication.undecided and sealed and sealed.definition.classes[1:]),

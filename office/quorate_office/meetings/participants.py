@@ -2,8 +2,8 @@
 
 Rule 1. Names are stored before the cluster is asked to end the meeting. The rest is fixed after
         that, or at the first reading if the meeting ended elsewhere.
-Rule 2. Weights and totals come from the roll's log, up to the meeting's end in the audit log. So
-        they are the same in every folder, and erasure leaves them.
+Rule 2. Weights and totals come from the roll's log, up to the meeting's end in the audit log, or
+        from its electorate's. So they are the same in every folder, and erasure leaves them.
 Rule 3. A fixed name changes only by erasure, also by one from another folder.
 Rule 4. A meeting's rows are deleted once the cluster has deleted its attendance.
 """
@@ -24,6 +24,7 @@ from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory, Member
 from quorate_office.roll.roll_copy import voters_by_number
 from quorate_office.store.database import STORE_FILE, Store
+from quorate_proto.signing.electorate import MEMBER, OWN_KEYS
 from quorate_proto.signing.encoding import from_json, to_base64, to_json
 from quorate_proto.signing.roll import Add, Change, Remove, parse_change
 
@@ -153,8 +154,14 @@ def _weigh(
     client: Client, meeting: Meeting, events: Sequence[AttendanceEvent]
 ) -> tuple[Presence, list[tuple[int, int]]]:
     """Return the totals at the meeting's end, and each participant's last weight until then."""
-    rows = client.get_roll_log()  # before the audit log, which then has all of its batches
-    later = _first_batch_after(client.read_audit_log(), meeting)
+    terms = meeting.terms
+    groups: Collection[str]
+    if terms.has_electorate:  # which ends with the meeting
+        rows, groups = client.get_roll_log(electorate=terms.meeting_id), (MEMBER, OWN_KEYS)
+        later: object = math.inf
+    else:
+        rows = client.get_roll_log()  # before the audit log, which then has all of its batches
+        later, groups = _first_batch_after(client.read_audit_log(), meeting), terms.groups
     batches = (each for each in map(json.loads, rows) if "acts" in each and each["seq"] < later)
     last, roll = dict[int, int](), dict[int, int]()
     for act in (parse_change(to_json(act)) for batch in batches for act in batch["acts"]):
@@ -162,7 +169,7 @@ def _weigh(
             roll.pop(act.number, None)
         if isinstance(act, Add | Change):
             last[act.number] = act.weight
-            if act.group in meeting.terms.groups:
+            if act.group in groups:
                 roll[act.number] = act.weight
 
     def total(numbers: Collection[int]) -> Headcount:
@@ -184,7 +191,8 @@ def _first_batch_after(log: AuditLog, meeting: Meeting) -> object:
     """Return the sequence number of the first change of the roll after the meeting's end."""
     end = "meeting-end", to_base64(meeting.terms.meeting_id)
     later = dropwhile(lambda row: (row.what, row.object.get("meeting")) != end, log.actions)
-    return next((row.object["seq"] for row in later if row.what == "roll"), math.inf)
+    batches = (row.object for row in later if row.what == "roll")
+    return next((each["seq"] for each in batches if "electorate" not in each), math.inf)
 
 
 def _follow_erasures(client: Client, store: Store, key: int) -> None:

@@ -29,10 +29,12 @@ from quorate_counting.questions import Question
 from quorate_counting.rules import Majority
 from quorate_office.elections import manage
 from quorate_office.elections.closing import Doubt, doubt_about_closing
+from quorate_office.meetings.codes import follow_members
 from quorate_office.meetings.guards import lacks_quorum
 from quorate_office.meetings.refusals import MeetingRefused, require
 from quorate_office.meetings.secret import open_secret_vote, prepare
 from quorate_office.publishing import find_publication
+from quorate_office.roll.credentials import CodeList
 from quorate_office.runoff import require_runoff
 from quorate_office.sealed import actions
 from quorate_record.meetings import VoteDraft
@@ -142,19 +144,27 @@ def _due_vote(meeting: Meeting) -> MeetingVote:
     raise MeetingRefused(ActionOutcome.DRAFT_NOT_FOUND, because)
 
 
-def open_vote(
-    client: Client, folder: Path, meeting: str, which: str = "", seen: str | None = None
+def open_vote(  # noqa: PLR0913 - a vote, what the chair saw, and the officer's files
+    client: Client,
+    folder: Path,
+    meeting: str,
+    which: str = "",
+    seen: str | None = None,
+    *,
+    letters: CodeList | None = None,
 ) -> Opening:
     """Open a vote, by default the next, unless it is open. Raises MeetingRefused and LocalError.
 
     `seen` is the hexadecimal digest of the draft as the chair saw it. `folder` has the key of
-    secret votes. If the meeting has none yet, one is made there.
+    secret votes. If the meeting has none yet, one is made there. Without `letters`, new members
+    cannot be added to the meeting's electorate.
     """
     found = client.get_meeting(meeting)
     vote = find_vote(found, which) if which else _due_vote(found)
     if seen not in {None, vote.draft.digest.hex()}:
         raise MeetingRefused(ActionOutcome.DRAFT_CHANGED)
     if is_new := is_unopened(vote):
+        follow_members(client, letters, found)
         _open(client, folder, found, vote)
     elif vote.state == VoteState.OPENING:
         definition = client.get_sealed_election(vote.name, e=vote.sealed).definition
@@ -217,8 +227,14 @@ def repeat_name(vote: str) -> str:
     return f"{vote}-repeat"
 
 
-def open_runoff(
-    client: Client, folder: Path, meeting: str, which: str, gettext: Translate = untranslated
+def open_runoff(  # noqa: PLR0913 - as `open_vote`
+    client: Client,
+    folder: Path,
+    meeting: str,
+    which: str,
+    gettext: Translate = untranslated,
+    *,
+    letters: CodeList | None = None,
 ) -> Opening:
     """Put a vote's run-off after it, and open that. Raises LocalError and MeetingRefused."""
     found = client.get_meeting(meeting)
@@ -237,7 +253,7 @@ def open_runoff(
     title = gettext("Run-off: %(title)s") % {"title": title_for(first.draft.title)}
     draft = replace(first.draft, title=title, questions=questions)
     name = _add_after(client, found, first, runoff_name(first.name), draft)
-    return open_vote(client, folder, meeting, name)
+    return open_vote(client, folder, meeting, name, letters=letters)
 
 
 def open_repeat(  # noqa: PLR0913 - those of a run-off, and one choice
@@ -248,6 +264,7 @@ def open_repeat(  # noqa: PLR0913 - those of a run-off, and one choice
     gettext: Translate = untranslated,
     *,
     count_every_ballot: bool = False,
+    letters: CodeList | None = None,
 ) -> Opening:
     """Put a copy of a vote after it, and open that. The first vote keeps its result.
 
@@ -260,7 +277,7 @@ def open_repeat(  # noqa: PLR0913 - those of a run-off, and one choice
     if count_every_ballot:
         draft = replace(draft, count_every_ballot=True)
     name = _add_after(client, found, first, repeat_name(first.name), draft)
-    return open_vote(client, folder, meeting, name)
+    return open_vote(client, folder, meeting, name, letters=letters)
 
 
 def _closed_vote(meeting: Meeting, which: str) -> MeetingVote:

@@ -9,6 +9,8 @@ from collections.abc import Generator, Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
+from quorate_office.electorate import Electorate
+from quorate_office.roll.credentials import open_codes
 from support.pages.council import Council
 from support.pages.tour import Elections
 from support.pages.window import Window
@@ -218,9 +220,16 @@ def _meeting(window: Window, title: str, council: Council) -> Iterator[str]:
     yield "meeting's door"
     show("")
     window.press("#upcoming button")
-    voter = council.office(lambda client: client.voter_by_code(code=council.codes[holder]))
+    show("/codes")
+    yield "meeting's codes"
+    file = council.cluster.folder.parent / "letters.csv"
+    [letter] = council.office(
+        lambda it: Electorate.of(it, open_codes(file), name).letters([holder])
+    )
     vote = council.office(lambda client: client.get_meeting(name)).current.name
-    assert council.office(lambda client: client.cast_vote(vote, [[0]], by=voter))
+    assert council.office(
+        lambda it: it.cast_vote(vote, [[0]], by=it.voter_by_code(code=letter.code))
+    )
     show("/projector", "progress[value='1']")
     yield "projector, voting"
     council.office(lambda client: client.close_election(vote))

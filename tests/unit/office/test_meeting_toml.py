@@ -1,5 +1,7 @@
 """A meeting's file: what it means, and where its errors are."""
 
+import re
+
 import pytest
 
 from quorate_client import LocalError
@@ -27,6 +29,12 @@ def test_a_vote_can_override_what_the_file_does_with_rare_weights(tmp_path):
     assert not read(tmp_path, f'{text}small = "withhold"').votes[2].draft.count_every_ballot
 
 
+def test_a_meeting_has_its_own_members_only_if_the_file_says_so(tmp_path):
+    assert not read(tmp_path, EXAMPLE).terms.has_electorate
+    terms = read(tmp_path, re.sub("(?m)^# (?=codes|audience|officers)", "", EXAMPLE)).terms
+    assert (terms.codes, terms.audience, terms.officers_see_voters) == ("election", "members", True)
+
+
 def test_a_meeting_needs_no_prepared_vote(tmp_path):
     _, terms, votes = read(tmp_path, 'name = "agm"\ngroups = ["members"]')
     assert (terms.title, terms.quorum, votes) == ("agm", None, [])
@@ -37,13 +45,14 @@ def test_a_meeting_needs_no_prepared_vote(tmp_path):
     [
         ("max_proxies = 2", "max_proxy = 2", r"line 6: max_proxy.*max_proxies"),
         ("max_proxies = 2", "max_proxies = 101", r"line 6: max_proxies: must be 0 to 100"),
+        ('# codes = "election"', 'codes = "own"', r'line 9: codes.*must be "election" or "last'),
         ('"represented"', '"there"', r"line 5: quorum, counts"),
-        ('of = "present"', 'of = "here"', r"line 19: question 2, majority, of"),
-        ("secret = true", 'secret = "yes"', r"line 25: question 3, secret.*true or false"),
-        ("secret = true", "sealed = true", r"line 25: question 3, sealed.*secret = true"),
-        ("secret = true", 'small = "all"', r"line 25: question 3, small.*count every ballot"),
-        ("secret = true", "quorum = false", r"line 25: .*applies to every vote"),
-        ('# excluded = ["Dee Dunn"]', 'excluded = "Dee"', r"line 14: question 1, .*a list"),
+        ('of = "present"', 'of = "here"', r"line 22: question 2, majority, of"),
+        ("secret = true", 'secret = "yes"', r"line 28: question 3, secret.*true or false"),
+        ("secret = true", "sealed = true", r"line 28: question 3, sealed.*secret = true"),
+        ("secret = true", 'small = "all"', r"line 28: question 3, small.*count every ballot"),
+        ("secret = true", "quorum = false", r"line 28: .*applies to every vote"),
+        ('# excluded = ["Dee Dunn"]', 'excluded = "Dee"', r"line 17: question 1, .*a list"),
     ],
 )
 def test_an_error_names_its_line(tmp_path, right, wrong, error):

@@ -6,13 +6,14 @@ Rule 2. A change of attendance wakes only the phones of the members that it conc
 Rule 3. A meeting that the nodes have not confirmed for STALE_S is stale, and phones are told so.
 Rule 4. Every phone is woken each BEAT_S, so that it can tell silence from a dead connection.
 Rule 5. A member has at most MAX_PHONES streams. A further one ends the oldest.
+Rule 6. A meeting is kept with the read token that fetched it, and is given out for that token only.
 """
 
 import asyncio
 import time
 from collections import defaultdict
 from collections.abc import Generator, Hashable, Iterable, Mapping
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field
 
 from quorate_client import (
@@ -26,6 +27,7 @@ from quorate_client import (
     QuorateError,
     SealedElection,
     VoteState,
+    reading_with,
 )
 from quorate_counting.publishing.publication import Publication
 from quorate_office.publishing import read_publication
@@ -107,10 +109,13 @@ class LiveMeeting:
     snapshot: Snapshot
     """Set once `read` has returned."""
 
-    def __init__(self, client: ClusterClient, attachments: AttachmentCache, name: str) -> None:
+    def __init__(
+        self, client: ClusterClient, attachments: AttachmentCache, name: str, read_token: bytes
+    ) -> None:
         self._client = client
         self._attachments = attachments
         self._name = name
+        self._read_token = read_token
         self._phones: dict[int, list[Phone]] = {}
         self._tasks: list[asyncio.Task[None]] = []
         self._reading: asyncio.Task[None] | None = None
@@ -134,7 +139,8 @@ class LiveMeeting:
         if not cached and self._reading is not None:
             await asyncio.shield(self._reading)  # it began too early
         if self._reading is None:
-            self._reading = asyncio.create_task(self._refresh())
+            with reading_with(self._read_token):
+                self._reading = asyncio.create_task(self._refresh())
             self._reading.add_done_callback(lambda task: task.cancelled() or task.exception())
         await asyncio.shield(self._reading)
         return self.snapshot
@@ -248,18 +254,21 @@ def _outline(meeting: Meeting) -> object:
 def _is_alike(one: Scene, other: Scene) -> bool:
     """Return whether two scenes of one outline look the same. The election's turnout may differ."""
     shown = [
-        (each.election and each.election.withdrawn, each.publication, each.is_counting)
+        (each.election and _amendments(each.election), each.publication, each.is_counting)
         for each in (one, other)
     ]
     return shown[0] == shown[1]
 
 
+def _amendments(details: ElectionDetails) -> object:
+    return details.withdrawn, len(details.election.corrections.notices)
+
+
 class LiveMeetings:
-    """The meetings of one process, by name."""
+    """The meetings of one process, by name and read token."""
 
     def __init__(self) -> None:
-        self._meetings: dict[str, LiveMeeting] = {}
-        self._listed: tuple[int, list[MeetingSummary]] | None = None
+        self._meetings: dict[tuple[str, bytes], LiveMeeting] = {}
         self.is_closed = False
 
     @property
@@ -268,32 +277,31 @@ class LiveMeetings:
         return sum(each.phone_count for each in self._meetings.values())
 
     async def get(
-        self, client: ClusterClient, attachments: AttachmentCache, name: str
+        self, client: ClusterClient, attachments: AttachmentCache, name: str, read_token: bytes
     ) -> LiveMeeting:
         """Return a meeting with a current snapshot. Raises NotFound, and what the client raises."""
-        if name not in self._meetings:
+        if (name, read_token) not in self._meetings:
             if len(self._meetings) >= MAX_MEETINGS:
                 self._meetings = {
                     key: each for key, each in self._meetings.items() if each.phone_count
                 }
-            self._meetings[name] = LiveMeeting(client, attachments, name)
-        live = self._meetings[name]
+            self._meetings[name, read_token] = LiveMeeting(client, attachments, name, read_token)
+        live = self._meetings[name, read_token]
         await live.read()
         return live
 
-    async def unfinished(self, client: ClusterClient) -> list[MeetingSummary]:
-        """Return the meetings that have not ended. Nodes that fail or know none give none."""
-        version = client.feed_version
-        if self._listed is not None and self._listed[0] == version:
-            return self._listed[1]
+    async def of_member(self, client: ClusterClient, token: bytes) -> list[MeetingSummary]:
+        """Return a voter's meetings that have not ended. Nodes that fail or know none give none."""
         try:
-            found = [
-                each for each in await client.list_meetings() if each.state != MeetingState.ENDED
-            ]
+            listed = await client.list_meetings(by=token)
         except QuorateError:
             return []
-        self._listed = None if version is None else (version, found)
-        return found
+        own = list[MeetingSummary]()
+        for each in (each for each in listed if each.state != MeetingState.ENDED):
+            with suppress(NotFound):  # just deleted
+                if (await client.my_meeting(each.name, token)).is_member:
+                    own.append(each)
+        return own
 
     def close(self) -> None:
         """End all event streams, because the server stops."""

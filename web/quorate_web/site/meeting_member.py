@@ -1,7 +1,7 @@
 """One member's place in a meeting, worked out from the snapshot that all phones share.
 
-The nodes are asked about a member when a page or a stream starts. After that, only a new proxy
-needs a call, for the names of the two members.
+The nodes are asked about a member when a page or a stream starts. After that, a new proxy needs
+a call, for the names of the two members.
 """
 
 from typing import NamedTuple
@@ -43,14 +43,18 @@ class Standing(NamedTuple):
 class Member:
     """What the nodes have said about a member."""
 
-    def __init__(self, mine: MyMeeting, snapshot: Snapshot) -> None:
+    def __init__(self, mine: MyMeeting) -> None:
         self._names: dict[int, str] = {}
-        self.update(mine, snapshot)
+        self._take(mine)
+        self._asked_for = {(member, mine.number) for member in self._names}
 
     def update(self, mine: MyMeeting, snapshot: Snapshot) -> None:
         """Take an answer that is at least as new as the snapshot."""
-        self.mine = mine
+        self._take(mine)
         self._asked_for = self._links(snapshot)
+
+    def _take(self, mine: MyMeeting) -> None:
+        self.mine = mine
         self._names |= {each.member: each.display_name for each in mine.holds}
         self._names |= {each.member: each.display_name for each in mine.ballots}
 

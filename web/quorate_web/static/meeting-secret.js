@@ -27,7 +27,7 @@ export async function secretVotes({ member, fingerprint, servers, liveServer, te
   function open(e) {
     preferServer(liveServer()); // the event stream has noticed which servers are silent
     if (!votes.has(e)) {
-      votes.set(e, openSecretVote({ e, fingerprint, servers }));
+      votes.set(e, openSecretVote({ e, fingerprint, servers, readToken: member.readToken }));
       votes.get(e).catch(() => votes.delete(e));
     }
     return votes.get(e);

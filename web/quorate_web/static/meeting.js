@@ -14,7 +14,7 @@ const texts = root.dataset;
 const query = new URLSearchParams({ name: texts.name, language: document.documentElement.lang });
 const markup = globalThis.trustedTypes?.createPolicy("quorate", { createHTML: (html) => html });
 const sources = new WeakMap(); // the markup that each child of `root` came with
-const member = { session: "", name: "", number: 0, code: "" };
+const member = { session: "", name: "", number: 0, code: "", readToken: "" };
 const fingerprint = keptFingerprint();
 let [server, shownStep, offlineTimer, secrets, imports] = [location.origin, null, 0, null, 0];
 let greet;
@@ -60,8 +60,8 @@ function leave() {
 
 // ------------------------------------------------------------------ events
 
-async function hello({ session, voter, number, storage_key }) {
-  Object.assign(member, { session, name: voter, number });
+async function hello({ session, voter, number, read_token = "", storage_key }) {
+  Object.assign(member, { session, name: voter, number, readToken: read_token });
   member.code ||= await recallCode(storage_key, voter).catch(() => "");
   greet();
 }

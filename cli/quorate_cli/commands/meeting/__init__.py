@@ -4,7 +4,7 @@ from collections.abc import Callable, Mapping, Sequence
 
 import typer
 
-from quorate_cli.commands.meeting import agenda, chair, door, key, records, setup
+from quorate_cli.commands.meeting import agenda, chair, corrections, door, key, records, setup
 
 _PANELS: Mapping[str, Sequence[Callable[..., None]]] = {
     "Before the meeting": (
@@ -13,13 +13,13 @@ _PANELS: Mapping[str, Sequence[Callable[..., None]]] = {
     ),
     "At the door": (
         *(door.check_in, door.check_out, door.proxy, door.revoke_proxy),
-        *(door.attendance, door.link),
+        *(door.attendance, door.link, corrections.replace_code, corrections.dispute),
     ),
     "For the chair": (
         *(chair.begin, chair.open_, chair.close, chair.result),
         *(chair.runoff, chair.repeat, chair.annul, chair.end),
     ),
-    "Afterwards": (records.minutes, records.audit),
+    "Afterwards": (records.minutes, records.audit, corrections.disclose),
 }
 
 app = typer.Typer(help="Hold a general meeting, with votes by phone.")

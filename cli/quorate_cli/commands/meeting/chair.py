@@ -2,7 +2,7 @@
 
 import json
 import time
-from contextlib import AbstractContextManager
+from contextlib import AbstractContextManager, suppress
 from functools import partial
 from pathlib import Path
 from typing import Annotated
@@ -29,12 +29,12 @@ from quorate_cli.output.meetings import (
 )
 from quorate_cli.output.outcomes import Rejected
 from quorate_cli.output.results import require_available, result_lines
-from quorate_client import Client, MeetingState, MeetingVote, VoteState
+from quorate_client import Client, LocalError, MeetingState, MeetingVote, VoteState
 from quorate_counting.publishing.export import write_json
 from quorate_office.elections.closing import Doubt
 from quorate_office.meetings import chairing, guards, secret, votes
 from quorate_office.publishing import fetch_publication
-from quorate_office.roll.credentials import open_codes
+from quorate_office.roll.credentials import CodeList, open_codes
 
 _POLL_S = 0.2
 _WAITS = {
@@ -48,7 +48,7 @@ OptionalVote = Annotated[
 
 
 @with_settings
-def begin(settings: Settings, name: MeetingArgument) -> None:
+def begin(settings: Settings, name: MeetingArgument, *, codes: CodesOption = None) -> None:
     """Begin a meeting, so that members can check in.
 
     For the registrar.
@@ -56,7 +56,7 @@ def begin(settings: Settings, name: MeetingArgument) -> None:
     Example: quorate meeting begin agm
     """
     with settings.client() as client:
-        is_new = chairing.begin_meeting(client, name)
+        is_new = chairing.begin_meeting(client, name, _letters(codes))
     document = {"meeting": name, "outcome": "DONE" if is_new else "UNCHANGED"}
     console.print_result(document, f"begun: {name}; members can check in", as_json=settings.json)
 
@@ -78,7 +78,15 @@ def open_(
     Example: quorate meeting open agm
     """
     with settings.client() as client, _hint(settings, name):
-        _report(settings, votes.open_vote(client, officer_folder(codes), name, which or ""))
+        folder, letters = officer_folder(codes), _letters(codes)
+        _report(settings, votes.open_vote(client, folder, name, which or "", letters=letters))
+
+
+def _letters(codes: Path | None) -> CodeList | None:
+    """Return the code list if it can be read. The chair can do without it."""
+    with suppress(LocalError):
+        return code_list(codes)
+    return None
 
 
 def _hint(settings: Settings, name: str) -> AbstractContextManager[object]:
@@ -185,7 +193,10 @@ def runoff(
     Example: quorate meeting runoff agm 3
     """
     with settings.client() as client, _hint(settings, name):
-        _report(settings, votes.open_runoff(client, officer_folder(codes), name, which))
+        _report(
+            settings,
+            votes.open_runoff(client, officer_folder(codes), name, which, letters=_letters(codes)),
+        )
 
 
 @with_settings
@@ -211,7 +222,10 @@ def repeat(
     """
     repeat_vote = partial(votes.open_repeat, count_every_ballot=count_every_ballot)
     with settings.client() as client, _hint(settings, name):
-        _report(settings, repeat_vote(client, officer_folder(codes), name, which))
+        _report(
+            settings,
+            repeat_vote(client, officer_folder(codes), name, which, letters=_letters(codes)),
+        )
 
 
 @with_settings

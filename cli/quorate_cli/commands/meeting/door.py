@@ -181,8 +181,8 @@ def link(
     """
     with settings.client() as client:
         directory, [member] = find_members(client, codes, name, [typed])
-        letter = door.valid_letter(directory, member)
-        invitation = LetterElection.of_meeting(name, client.get_meeting(name).terms)
+        letter = door.valid_letter(directory, meeting := client.get_meeting(name), member)
+        invitation = LetterElection.of_meeting(name, meeting.terms)
     address = organisation_of(codes, url).mailing(invitation).link(letter)
     if settings.json:
         console.print_json({"meeting": name, "member": member_json(member), "link": address})

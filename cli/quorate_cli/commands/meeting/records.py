@@ -76,7 +76,7 @@ def _minutes_json(found: Minutes) -> dict[str, object]:
     listed = [each for each in found.attendance if each.stays or each.proxies]
     officers = [{"officer": each.officer, "by": each.by} for each in found.officers]
     more = {"votes": votes, "members": attendees_json(listed), "officers": officers}
-    return meeting_json(found.meeting) | more
+    return meeting_json(found.meeting) | more | {"corrections": found.corrections._asdict()}
 
 
 @with_settings
@@ -84,7 +84,7 @@ def audit(settings: Settings, name: MeetingArgument) -> None:
     """Check every vote of a meeting against the signed audit log.
 
     It checks who was entitled to each vote, and that nobody took part both in person and by proxy.
-    It also audits the record of each secret vote. Exits with 1 if it finds anything.
+    Exits with 1 if it finds anything. `quorate audit` checks the record of a secret vote.
 
     Example: quorate meeting audit agm
     """

@@ -34,12 +34,13 @@ import { VoterError } from "../voter/voter_error.js";
 /**
  * Return a checked vote. Throws Unavailable, CodedError and VoterError.
  *
- * @param {{e: string, fingerprint: string, servers?: string[]}} of `e`: the vote's hash, base64url.
- *   Without a `fingerprint`, the member must compare the vote's with the one on the hall's screen.
+ * @param {{e: string, fingerprint: string, servers?: string[], readToken?: string}} of `e`: the
+ *   vote's hash, base64url. Without a `fingerprint`, the member must compare the vote's with the one
+ *   on the hall's screen.
  */
-export async function openSecretVote({ e, fingerprint, servers = [] }) {
+export async function openSecretVote({ e, fingerprint, servers = [], readToken = "" }) {
   addServers(servers);
-  const definition = await fetchDefinition(e);
+  const definition = await fetchDefinition(e, readToken);
   if (!definition.meeting) throw new VoterError("meeting-other");
   const hash = await charterHash(charterOf(definition));
   const pinned = fingerprint ? readFingerprint(fingerprint) : new Uint8Array(0);

@@ -6,12 +6,10 @@ has a figure of an open vote but the number of ballots: the nodes give out no ot
 
 from collections.abc import Callable
 from functools import partial
-from pathlib import Path
 
 from starlette.responses import Response
 
 from quorate_client import (
-    Client,
     GetResultsOutcome,
     LocalError,
     Meeting,
@@ -31,6 +29,7 @@ from quorate_record.formats.charter import Charter
 from quorate_web.desk.mail.mail_state import mail_state, site_for
 from quorate_web.desk.meetings.meeting_request import (
     back_to,
+    letters_of,
     meeting_action,
     meeting_name,
     read_meeting,
@@ -53,14 +52,22 @@ class _Results(dict[tuple[str, int], CountedVote]):
 
 
 async def _item(ctx: DeskContext, meeting: Meeting, vote: MeetingVote) -> Item:
-    counted = await _result(ctx, vote) if vote.state == VoteState.PUBLISHED else None
+    counted = None
+    if vote.state == VoteState.PUBLISHED:
+        counted = await _result(ctx, vote)
+        if counted and vote is meeting.current and meeting.terms.has_electorate:
+            disputed = (await ctx.client.get_election(vote.name)).corrections.disputed
+            if disputed != counted.publication.corrections.disputed.voters:
+                counted = await _result(ctx, vote, cached=False)
     return describe_vote(meeting, vote, counted, ctx.gettext)
 
 
-async def _result(ctx: DeskContext, vote: MeetingVote) -> CountedVote | None:
-    """Return a published result. Only a casting vote can change one, so the others are kept."""
+async def _result(
+    ctx: DeskContext, vote: MeetingVote, *, cached: bool = True
+) -> CountedVote | None:
+    """Return a published result. It is kept, unless a casting vote can still change it."""
     kept, key = ctx.desk.state.of(_Results), (vote.name, vote.opened_us)
-    if key in kept:
+    if cached and key in kept:
         return kept[key]
     results = await ctx.client.get_results(vote.name)
     if results.outcome != GetResultsOutcome.AVAILABLE:
@@ -124,7 +131,7 @@ async def projector(ctx: DeskContext) -> Response:
 @meeting_action("/meeting")
 async def begin(ctx: DeskContext) -> Response | None:
     """Begin the meeting, so that members can check in."""
-    await ctx.desk.run(lambda client: chairing.begin_meeting(client, meeting_name(ctx)))
+    await ctx.desk.run(lambda it: chairing.begin_meeting(it, meeting_name(ctx), letters_of(ctx)))
     return back_to(ctx, "/meeting/door") if form_value(ctx.filled, "at_door") else None
 
 
@@ -208,5 +215,6 @@ def _vote_name(ctx: DeskContext) -> str:
     return form_value(ctx.filled, "vote")
 
 
-async def _on_vote(ctx: DeskContext, step: Callable[[Client, Path, str, str], object]) -> None:
-    await ctx.desk.run(lambda it: step(it, ctx.desk.folder, meeting_name(ctx), _vote_name(ctx)))
+async def _on_vote(ctx: DeskContext, step: Callable[..., object]) -> None:
+    folder, name, vote = ctx.desk.folder, meeting_name(ctx), _vote_name(ctx)
+    await ctx.desk.run(lambda client: step(client, folder, name, vote, letters=letters_of(ctx)))

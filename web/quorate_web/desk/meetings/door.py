@@ -108,7 +108,7 @@ def _number(ctx: DeskContext, field: str) -> int:
     try:
         return read_number(field, form_value(ctx.filled, field))
     except FormError:
-        raise DeskError(lazy("There is no such voter on the roll.")) from None
+        raise DeskError(lazy("This person is not on the member list.")) from None
 
 
 def _report(ctx: DeskContext, moved: steps.Movement, *, present: bool) -> Response:

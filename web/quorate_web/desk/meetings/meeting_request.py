@@ -6,6 +6,7 @@ outcome travels there as a notice, which is shown once.
 
 import secrets
 from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
+from contextlib import suppress
 from functools import wraps
 from typing import NamedTuple, TypeVar
 
@@ -14,6 +15,7 @@ from starlette.responses import Response
 from quorate_client import LocalError, Meeting
 from quorate_office.meetings.members import MeetingMembers
 from quorate_office.meetings.refusals import MeetingRefused
+from quorate_office.roll.credentials import CodeList
 from quorate_web.desk.refusals import ACTION_ERRORS, DeskError, describe_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
 from quorate_web.desk.state import keep_recent
@@ -34,11 +36,13 @@ class Notice(NamedTuple):
     """The outcome of an action, for the page that follows: a title, and paragraphs.
 
     `sheet` is the text of a key's sheet, so that the officer need not type it again.
+    `letter_for` is the login id of a member whose letter the page offers.
     """
 
     tone: str
     texts: Sequence[Text]
     sheet: str = ""
+    letter_for: str = ""
 
 
 class _Notices(dict[str, Notice]):
@@ -78,6 +82,13 @@ async def read_names(
     return await with_members(ctx, meeting, lambda it: it.names(numbers)) if numbers else {}
 
 
+def letters_of(ctx: DeskContext) -> CodeList | None:
+    """Return the code list if it can be read, in a thread. The chair can do without it."""
+    with suppress(LocalError):
+        return ctx.desk.codes()
+    return None
+
+
 def require_confirmed(ctx: DeskContext) -> None:
     """Raise DeskError unless the confirmation box is ticked."""
     if not confirmed(ctx):
@@ -98,12 +109,15 @@ def back_to(
     ctx: DeskContext, path: str, tone: str = "", texts: Sequence[Text] = (), *, name: str = ""
 ) -> Response:
     """Lead to a page of a meeting, by default the request's. It shows the texts in a notice."""
-    notices, key = ctx.desk.state.of(_Notices), ""
-    if texts:
-        key = secrets.token_urlsafe(9)
-        keep_recent(
-            notices, key, Notice(tone, texts, form_value(ctx.filled, "sheet") * (tone == "bad"))
-        )
+    notice = Notice(tone, texts, form_value(ctx.filled, "sheet") * (tone == "bad"))
+    return with_notice(ctx, path, notice, name=name)
+
+
+def with_notice(ctx: DeskContext, path: str, notice: Notice, *, name: str = "") -> Response:
+    """Like `back_to`, for any notice. One without texts is not shown."""
+    key = secrets.token_urlsafe(9) if notice.texts else ""
+    if key:
+        keep_recent(ctx.desk.state.of(_Notices), key, notice)
     return redirect(path, name=name or meeting_name(ctx), notice=key)
 
 

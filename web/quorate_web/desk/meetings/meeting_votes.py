@@ -32,6 +32,7 @@ from quorate_web.desk.fields import FieldError, FormError, read_lines, read_numb
 from quorate_web.desk.meetings.meeting_request import (
     after_saving,
     back_to,
+    letters_of,
     meeting_action,
     read_meeting,
     read_names,
@@ -132,7 +133,11 @@ async def save(ctx: DeskContext) -> Response:
         return _show(ctx, meeting, filled, [FieldError("save", refusal_text(error))])
     if form_value(filled, "do") == "open":
         try:
-            await ctx.desk.run(lambda it: open_vote(it, ctx.desk.folder, meeting.name, put.name))
+            await ctx.desk.run(
+                lambda it: open_vote(
+                    it, ctx.desk.folder, meeting.name, put.name, letters=letters_of(ctx)
+                )
+            )
         except (MeetingRefused, LocalError) as error:
             texts = [lazy("The vote is saved, but not open"), refusal_text(error)]
             return back_to(ctx, "/meeting", "bad", texts)

@@ -9,7 +9,13 @@ from starlette.responses import Response
 from quorate_client import Client, InvalidRequest, LocalError, Meeting, MeetingState
 from quorate_client.validation import from_microseconds, parse_time, timestamp
 from quorate_common.messages import Message
-from quorate_counting.definition import MAX_TITLE_BYTES
+from quorate_counting.definition import (
+    ELECTION_CODES,
+    LASTING_CODES,
+    MAX_TITLE_BYTES,
+    MEMBERS,
+    PUBLIC,
+)
 from quorate_counting.questions import MAX_TEXT_BYTES, QuestionError
 from quorate_counting.rules import Quorum
 from quorate_office.meetings import weighting
@@ -17,7 +23,7 @@ from quorate_office.meetings.chairing import delete_meeting
 from quorate_office.meetings.changes import change_terms, create_meeting
 from quorate_office.meetings.minutes import Minutes, read_minutes
 from quorate_office.meetings.minutes_page import write_minutes
-from quorate_office.meetings.refusals import MeetingRefused
+from quorate_office.meetings.refusals import MeetingRefused, require
 from quorate_office.roll.directory import Directory
 from quorate_record.meetings import ID_BYTES, MAX_PROXIES_HELD, MeetingTerms
 from quorate_web.desk.documents import document_response
@@ -67,6 +73,7 @@ async def settings(ctx: DeskContext) -> Response:
         meeting = await read_meeting(ctx)
         return await _form(ctx, meeting, _fields_of(meeting, ctx.zone))
     usual = {"max_proxies": ["0"], "quorum_counts": ["represented"], "check_in": ["self"]}
+    usual |= {"codes": [ELECTION_CODES], "audience": [MEMBERS]}
     return await _form(ctx, None, {**usual, "groups": list(await count_groups(ctx))})
 
 
@@ -100,6 +107,7 @@ async def _form(
     return ctx.render_desk(
         "meetings/settings.html",
         422 if errors else 200,
+        asks_access=meeting is None and await ctx.desk.run(weighting.can_store_rule),
         asks_weighting=await ctx.desk.members(asks_weighting),
         errors=errors,
         filled=filled,
@@ -127,12 +135,16 @@ async def save(ctx: DeskContext) -> Response:
 
 async def _create(ctx: DeskContext, terms: MeetingTerms) -> Response:
     names = names_for(terms.title)
-    name, warnings = await ctx.desk.run(lambda it: create_meeting(it, terms, names, ctx.action_id))
+    name, warnings = await ctx.desk.run(
+        lambda it: create_meeting(it, ctx.desk.codes(), terms, names, ctx.action_id)
+    )
     return after_saving(ctx, warnings, name)
 
 
 async def _change(ctx: DeskContext, meeting: Meeting, terms: MeetingTerms) -> Response:
-    changed = await ctx.desk.run(lambda client: change_terms(client, meeting, terms))
+    changed = await ctx.desk.run(
+        lambda client: change_terms(client, ctx.desk.codes(), meeting, terms)
+    )
     if changed.withholds:
         choose = lazy(
             "Edit each secret vote, and choose “Count every ballot” or “Keep rare weights secret”."
@@ -161,7 +173,7 @@ def _read_terms(ctx: DeskContext) -> MeetingTerms:
     if most > MAX_PROXIES_HELD:
         error = lazy("Enter a number from 0 to %(most)s.", most=MAX_PROXIES_HELD)
         raise FormError(FieldError("max_proxies", error))
-    starts_us = 0
+    starts_us, codes = 0, form_value(filled, "codes")
     if starts := form_value(filled, "starts"):
         moment = parse_time(moment_of("starts", starts, ctx.zone))
         starts_us = timestamp(moment, "starts").ToMicroseconds()
@@ -175,6 +187,9 @@ def _read_terms(ctx: DeskContext) -> MeetingTerms:
         starts_us=starts_us,
         description=description,
         weighted=read_weighted(filled),
+        codes=codes if codes in {ELECTION_CODES, LASTING_CODES} else "",
+        audience=MEMBERS if form_value(filled, "audience") == MEMBERS else PUBLIC,
+        officers_see_voters=bool(form_value(filled, "officers_see_voters")),
     )
 
 
@@ -202,6 +217,13 @@ async def delete(ctx: DeskContext) -> Response:
     require_confirmed(ctx)
     await ctx.desk.run(lambda client: delete_meeting(client, ctx.desk.folder, meeting_name(ctx)))
     return redirect("/meetings")
+
+
+@meeting_action("/meeting/settings")
+async def disclose(ctx: DeskContext) -> None:
+    """Make the meeting and its votes public, for good."""
+    require_confirmed(ctx)
+    require(await ctx.client.disclose(meeting_name(ctx), act_id=ctx.action_id))
 
 
 @desk_page

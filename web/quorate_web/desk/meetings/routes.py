@@ -4,6 +4,7 @@ from starlette.routing import Route
 
 from quorate_web.desk.meetings import (
     chair,
+    codes,
     door,
     meeting_key,
     meeting_votes,
@@ -16,6 +17,10 @@ ROUTES = [
     Route("/meeting/settings", meetings.settings),
     Route("/meeting/settings", meetings.save, methods=_POST),
     Route("/meeting/delete", meetings.delete, methods=_POST),
+    Route("/meeting/disclose", meetings.disclose, methods=_POST),
+    Route("/meeting/codes", codes.codes),
+    Route("/meeting/codes", codes.act, methods=_POST),
+    Route("/meeting/dispute", codes.dispute, methods=_POST),
     Route("/meeting/minutes", meetings.minutes),
     Route("/meeting/vote", meeting_votes.form),
     Route("/meeting/vote", meeting_votes.save, methods=_POST),

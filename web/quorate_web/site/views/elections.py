@@ -1,7 +1,6 @@
 """A voter's list of elections, and a result as a page, a certificate or a file."""
 
 from collections.abc import AsyncIterable
-from contextlib import suppress
 from datetime import UTC, datetime
 from typing import NamedTuple
 
@@ -11,8 +10,6 @@ from quorate_client import (
     ElectionDetails,
     ElectionState,
     GetResultsOutcome,
-    MeetingSummary,
-    NotFound,
     Results,
     SealedElection,
 )
@@ -62,11 +59,7 @@ async def my_elections(ctx: RequestContext) -> Response:
             "ANNOUNCED",
         } and not mine.election.meeting:
             elsewhere.append(row)
-    meetings = list[MeetingSummary]()
-    for each in await ctx.site.meetings.unfinished(ctx.client):
-        with suppress(NotFound):  # just deleted
-            if (await ctx.client.my_meeting(each.name, token)).is_member:
-                meetings.append(each)
+    meetings = await ctx.site.meetings.of_member(ctx.client, token)
     running = {each.name for each in meetings}  # their votes are on their own pages
     excluded = [election_row(mine) for mine in listed if mine.excluded]
     rows = [election_row(m) for m in listed if m.election.meeting not in running and not m.excluded]

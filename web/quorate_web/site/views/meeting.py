@@ -8,10 +8,13 @@ Rule 3. A ballot's request id derives from its form's id and its answers. A repe
         once, and a changed one is never reported as counted in place of the first.
 Rule 4. There is no review page, so a form without an answer is refused. A blank must be chosen.
 Rule 5. An annulled vote can open again with other words. A form counts only for its own opening.
+Rule 6. The nodes say who the member is before anything is read, and it is read with their token.
+        A stream of a meeting for members only asks again, since a code can be replaced.
 """
 
 import json
 import re
+import time
 from base64 import b64encode
 from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
 from dataclasses import replace
@@ -39,8 +42,8 @@ from quorate_counting.answers import Answer
 from quorate_counting.paper import complete
 from quorate_counting.publishing.sections import sections
 from quorate_office.meetings.members import door_code
+from quorate_office.meetings.overview import CountedVote, describe_remarks
 from quorate_office.meetings.weighting import describe_weighting
-from quorate_office.publishing import describe_irregularities
 from quorate_office.qr_code import qr_svg
 from quorate_proto.signing.encoding import to_base64
 from quorate_record.meetings import card_name
@@ -56,6 +59,7 @@ from quorate_web.site.views.login import extend_login, storage_key
 
 _ROLL_NUMBER = re.compile(r"[0-9]{1,16}")
 _EVENTS_PATH = "/meeting/events"
+RECHECK_S = 30.0
 _BEAT = b"event: beat\ndata: {}\n\n"
 _STALE = b"event: stale\ndata: {}\n\n"
 _NOT_A_MEMBER = lazy("This meeting is for other members")
@@ -90,14 +94,18 @@ def _member_view(view: _View) -> Endpoint:
     async def with_session(ctx: RequestContext) -> Response:
         sent = form_value(ctx.filled, "session")
         session = decode_session(decode_value(sent)) if sent else ctx.session
+        is_script = ctx.request.scope["path"] == _EVENTS_PATH or _wants_json(ctx)
         try:
             if session is not None and ctx.is_form_of(session):
+                ctx.reader.login = session.token
                 return await view(ctx, session)
         except Unauthenticated:
             pass
-        except NotFound:
-            return ctx.show_message(lazy("There is no such meeting"), status=404)
-        if ctx.request.scope["path"] == _EVENTS_PATH or _wants_json(ctx):
+        except NotFound:  # or it is for other members
+            if not is_script:
+                return ctx.ask_for_own_code(meeting=_name(ctx))
+            return JSONResponse({"outcome": "MEETING_NOT_FOUND"}, 404)
+        if is_script:
             return JSONResponse({"outcome": "INVALID_TOKEN"}, 403)
         return redirect("/", meeting=_name(ctx))
 
@@ -118,14 +126,19 @@ def _wants_json(ctx: RequestContext) -> bool:
     return ctx.request.headers.get("accept", "").startswith("application/json")
 
 
-async def _find_member(ctx: RequestContext, session: Session) -> tuple[LiveMeeting, Member]:
-    """Return the meeting, and the member. The snapshot shows all that the member has done."""
-    live = await ctx.site.meetings.get(ctx.client, ctx.site.attachments, _name(ctx))
-    snapshot = live.snapshot
-    member = Member(await ctx.client.my_meeting(_name(ctx), session.token), snapshot)
+async def _find_member(ctx: RequestContext, session: Session) -> Member:
+    mine = await ctx.client.my_meeting(_name(ctx), session.token)
+    ctx.reader.add(_name(ctx), mine.read_token)
+    return Member(mine)
+
+
+async def _follow(ctx: RequestContext, member: Member) -> LiveMeeting:
+    """Return the meeting, with a snapshot that shows all that the member has done."""
+    site, read_token = ctx.site, member.mine.read_token
+    live = await site.meetings.get(ctx.client, site.attachments, _name(ctx), read_token)
     if member.is_ahead_of(live.snapshot):
         await live.read(cached=False)
-    return live, member
+    return live
 
 
 def _extended(session: Session, member: Member) -> Session:
@@ -143,8 +156,10 @@ def _variables(ctx: RequestContext, snapshot: Snapshot, standing: Standing) -> d
     questions = election.definition.questions if election else ()
     papers = lay_out(election.definition, standing.seed, election.withdrawn) if election else []
     gettext = ctx.site.renderer.localizers[ctx.language].catalogue.gettext
+    counted = scene.publication and CountedVote(scene.publication, scene.sealed)
     return {
         "meeting": snapshot.meeting,
+        "election": election and election.election,
         "vote": vote,
         "e": to_base64(vote.sealed) if vote else "",
         "standing": standing,
@@ -152,7 +167,7 @@ def _variables(ctx: RequestContext, snapshot: Snapshot, standing: Standing) -> d
         "counted_by": describe_weighting(snapshot.meeting, vote, gettext) if vote else "",
         "papers": papers,
         "opening": election.election.definition_hash.hex() if election else "",
-        "irregularities": [*describe_irregularities(scene.sealed, gettext)] if scene.sealed else [],
+        "irregularities": describe_remarks(counted, gettext) if counted else [],
         "statements": scene.statements,
         "results": sections(scene.publication, gettext) if scene.publication else (),
     }
@@ -175,9 +190,12 @@ async def _show(
     notice: Text | None = None,
     errors: Sequence[AnswerError] = (),
 ) -> Response:
-    live, member = await _find_member(ctx, session)
+    member = await _find_member(ctx, session)
+    if member.mine.needs_other_code:
+        return ctx.ask_for_own_code(meeting=_name(ctx))
     if not member.takes_part:
         return ctx.show_message(_NOT_A_MEMBER, status=403)
+    live = await _follow(ctx, member)
     response = ctx.render(
         "meeting.html",
         status,
@@ -223,11 +241,11 @@ async def events(ctx: RequestContext, session: Session) -> Response:
     meetings = ctx.site.meetings
     if meetings.phone_count >= ctx.site.settings.limits.connections // 2:
         return JSONResponse({"outcome": "SERVER_FULL"}, 503)  # the other half is for ballots
-    live, member = await _find_member(ctx, session)
+    member = await _find_member(ctx, session)
     if not member.takes_part:
         return JSONResponse({"outcome": "NOT_A_MEMBER"}, 403)
     return StreamingResponse(
-        _stream(ctx, _extended(session, member), live, member),
+        _stream(ctx, _extended(session, member), await _follow(ctx, member), member),
         media_type="text/event-stream",
         headers={"X-Accel-Buffering": "no"},  # for nginx
     )
@@ -240,11 +258,12 @@ async def _stream(
     hello = _event(
         "hello",
         number=member.mine.number,
+        read_token=to_base64(member.mine.read_token),
         session=encode_value(written(session)),
         storage_key=storage_key(ctx) if is_own_cookie else "",
         voter=member.mine.name,
     )
-    sent = set[bytes]()
+    sent, checked_at, version = set[bytes](), time.monotonic(), ctx.client.feed_version
     with live.subscribe(member.mine.number) as phone:
         while not phone.is_ended and not ctx.site.meetings.is_closed:
             phone.woken.clear()
@@ -261,7 +280,22 @@ async def _stream(
                 news, sent = [each for each in now if each not in sent], set(now)
             yield hello + (b"".join(news) or _BEAT)
             hello = b""
+            is_due = time.monotonic() - checked_at > RECHECK_S and not news
+            if is_due and snapshot.meeting.members_only:
+                if version is None or version != ctx.client.feed_version:
+                    version = ctx.client.feed_version
+                    if not await _still_takes_part(ctx, session):
+                        return
+                checked_at = time.monotonic()
             await phone.woken.wait()
+
+
+async def _still_takes_part(ctx: RequestContext, session: Session) -> bool:
+    """Return False also if the nodes do not tell. The phone then connects again."""
+    try:
+        return (await _find_member(ctx, session)).takes_part
+    except QuorateError:
+        return False
 
 
 def _event(name: str, **data: object) -> bytes:

@@ -8,7 +8,10 @@ TEXTS = {
     "member-ambiguous": lazy(
         "“%(text)s” matches several members, such as %(names)s. Write one of them in full."
     ),
-    "scan-unknown": lazy("This code belongs to no member of the meeting. Search by name."),
+    "scan-unknown": lazy(
+        "This code belongs to no member of the meeting, or is from another invitation. Search by "
+        "name."
+    ),
     "arrived-late": lazy("A vote is open already. They can vote from the next one on."),
     "proxy-ended": lazy("Their proxy for %(name)s has ended."),
     "proxy-counts": lazy("%(name)s votes for them from the next vote on."),
@@ -17,6 +20,17 @@ TEXTS = {
     "proxy-to-self": lazy("Choose two different members."),
     "proxy-not-secret": lazy(
         "This desk lacks the holder's code, so this proxy cannot vote in secret."
+    ),
+    "meeting-member-waits": lazy(
+        "%(name)s cannot join the meeting during a secret vote. Try again when it is counted."
+    ),
+    "meeting-own-keys": lazy("%(name)s has keys of their own, and no code."),
+    "meeting-code-used": lazy(
+        "The code of %(name)s has voted in the open vote, and that ballot stays. Replace the code "
+        "after the vote. If they did not cast the ballot, note a dispute below."
+    ),
+    "meeting-code-unused": lazy(
+        "The code of %(name)s cast no ballot in this vote. If somebody else has it, replace it."
     ),
     "vote-unknown": lazy("This vote has been deleted."),
     "vote-not-opened": lazy("This vote has not been opened."),

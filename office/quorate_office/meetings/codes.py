@@ -1,0 +1,143 @@
+"""A meeting's own list of members, and the cures for a code that went astray.
+
+Rule 1. The secret of the codes is stored before the meeting exists, and the entries are written
+        after that. So the next `follow_members` finishes a creation that was interrupted.
+Rule 2. The electorate follows the member list before whatever depends on it. What cannot follow
+        waits for the next time, and never keeps a vote from opening.
+"""
+
+import logging
+import os
+from collections.abc import Generator
+from contextlib import contextmanager
+from pathlib import Path
+
+from quorate_client import (
+    ActionOutcome,
+    Client,
+    InvalidRequest,
+    LocalError,
+    Meeting,
+    MeetingState,
+    MeetingVote,
+    QuorateError,
+)
+from quorate_client.errors import local_error
+from quorate_office.elections.corrections import require_electorate
+from quorate_office.electorate import Electorate, Replaced
+from quorate_office.electorate.secret import delete_secrets, make_secret
+from quorate_office.meetings.refusals import MeetingRefused
+from quorate_office.roll.credentials import CodeList
+from quorate_office.roll.directory import Directory, Member
+from quorate_office.roll.members import edit_member
+from quorate_record.meetings import MeetingTerms
+
+log = logging.getLogger(__name__)
+
+
+@contextmanager
+def creating(letters: CodeList | None, terms: MeetingTerms) -> Generator[None]:
+    """Store a new meeting's secret, and delete it if the meeting is refused. Raises LocalError."""
+    if not terms.has_electorate:
+        yield
+        return
+    if letters is None:
+        raise LocalError(
+            "a meeting with its own list of members needs the member list's folder; run this "
+            "there, or give --codes"
+        )
+    make_secret(letters, terms.meeting_id)
+    try:
+        yield
+    except (MeetingRefused, InvalidRequest):
+        delete_secrets(letters, [terms.meeting_id])
+        raise
+
+
+def follow_members(
+    client: Client, letters: CodeList | None, meeting: Meeting
+) -> QuorateError | None:
+    """Bring a meeting's electorate in step with the member list. Return why that failed here."""
+    if not meeting.terms.has_electorate or meeting.state == MeetingState.ENDED:
+        return None
+    letters = CodeList(Path(os.devnull), live=True) if letters is None else letters
+    try:
+        if electorate := Electorate.of(client, letters, meeting.name):
+            electorate.sync()
+    except QuorateError as error:
+        log.info("%s does not follow the member list here: %s", meeting.name, error)
+        return error
+    return None
+
+
+def require_entry(directory: Directory, meeting: Meeting, member: Member) -> None:
+    """Follow the member list. Raises QuorateError, with the reason, if the member stays outside."""
+    client, letters = directory.client, directory.letters
+    problem = follow_members(client, letters, meeting)
+    if not meeting.terms.has_electorate or meeting.state == MeetingState.ENDED:
+        return
+    entries = client.list_entries(meeting.terms.meeting_id, names=[member.login_id])
+    if member.number not in {each.number for each in entries}:
+        raise problem or local_error(
+            f"{member.display_name} cannot join the meeting during a secret vote; try again when "
+            "it is counted",
+            code="meeting-member-waits",
+            name=member.display_name,
+        )
+
+
+def replace_code(
+    directory: Directory,
+    meeting: Meeting,
+    member: Member,
+    *,
+    email: str = "",
+    replaces: int = 0,
+) -> int:
+    """Give a member and their voting cards new keys, after correcting their address if given.
+
+    Returns the version of the former code. A repeat that `replaces` it changes nothing.
+    Raises LocalError.
+    """
+    client, letters, name = directory.client, directory.letters, member.display_name
+    electorate = require_electorate(client, letters, meeting.name)
+    require_entry(directory, meeting, member)
+    replaces = replaces or electorate.entry(member.login_id).key_pairs
+    if email and email != member.email:
+        edit_member(client, letters, member.login_id, email=email)
+    outcome = electorate.replace_code(member.login_id, replaces=replaces)
+    if outcome == Replaced.OWN_KEYS:
+        text = f"{name} has keys of their own, and no code"
+        raise local_error(text, code="meeting-own-keys", name=name)
+    if outcome == Replaced.HAS_VOTED:
+        raise local_error(
+            f"the code of {name} has voted in the open vote, and that ballot stays; replace the "
+            "code after the vote. If they did not cast the ballot, record a dispute",
+            code="meeting-code-used",
+            name=name,
+        )
+    return replaces
+
+
+def dispute(client: Client, meeting: Meeting, vote: MeetingVote, member: Member) -> int:
+    """Record that a member disowns what their code cast in a vote, also for others.
+
+    Returns how many ballots that is. They still count. Raises LocalError and MeetingRefused.
+    """
+    proxies = client.get_entitled(meeting.name, vote.name).proxies
+    numbers = [member.number, *(each.card for each in proxies if each.holder == member.number)]
+    disputed = 0
+    for number in numbers:
+        act = client.record_dispute(vote.name, number)
+        if act.outcome in {ActionOutcome.DONE, ActionOutcome.ALREADY_DISPUTED}:
+            disputed += 1
+        elif act.outcome != ActionOutcome.HAS_NOT_CAST:
+            raise MeetingRefused(act.outcome, act.refused_because)
+    if not disputed:
+        raise local_error(
+            f"the code of {member.display_name} cast no ballot in this vote; if somebody else has "
+            "it, replace it",
+            code="meeting-code-unused",
+            name=member.display_name,
+        )
+    return disputed

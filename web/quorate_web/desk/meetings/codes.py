@@ -1,0 +1,125 @@
+"""Desk views of a meeting's codes: sending one again, replacing it, and disputing its ballots."""
+
+import asyncio
+from collections.abc import Sequence
+
+from starlette.responses import Response
+
+from quorate_client import LocalError, Meeting, MeetingState
+from quorate_office.meetings import codes as steps
+from quorate_office.meetings.members import MeetingMembers
+from quorate_office.meetings.refusals import MeetingRefused
+from quorate_office.meetings.votes import is_unopened, opened_vote
+from quorate_office.roll.directory import Directory, Member
+from quorate_office.roll.members import MemberError
+from quorate_web.desk.fields import FieldError, FormError
+from quorate_web.desk.mail.mail_state import sender_of
+from quorate_web.desk.meetings.meeting_request import (
+    Notice,
+    read_meeting,
+    refusal_text,
+    show,
+    with_notice,
+)
+from quorate_web.desk.refusals import describe_error
+from quorate_web.desk.request import DeskContext, desk_page
+from quorate_web.desk.state import keep_recent
+from quorate_web.server.forms import form_value
+from quorate_web.server.i18n import Text, lazy
+
+PATH = "/meeting/codes"
+
+
+class _Replaced(dict[str, int]):
+    """The version that each recent form has replaced, so that sending it again changes nothing."""
+
+
+@desk_page
+async def codes(ctx: DeskContext) -> Response:
+    """Show the forms for a lost, a misdirected and a misused code."""
+    return _show(ctx, await read_meeting(ctx))
+
+
+def _show(ctx: DeskContext, meeting: Meeting, errors: Sequence[FieldError] = ()) -> Response:
+    opened = [each for each in meeting.votes if not is_unopened(each) and not each.deleted]
+    return show(
+        ctx,
+        "codes.html",
+        meeting,
+        422 if errors else 200,
+        errors=errors,
+        filled=ctx.filled,
+        opened=sorted(opened, key=lambda each: -each.opened_us),
+    )
+
+
+def _find(ctx: DeskContext, directory: Directory, meeting: Meeting, field: str) -> Member:
+    try:
+        return MeetingMembers(directory, meeting.terms).find(form_value(ctx.filled, field).strip())
+    except LocalError as error:
+        raise FormError(FieldError(field, describe_error(error))) from None
+
+
+@desk_page
+async def act(ctx: DeskContext) -> Response:
+    """Send a member their invitation, with a new code if the officer asks."""
+    meeting = await read_meeting(ctx, numbers=True)
+    is_replacing = form_value(ctx.filled, "do") == "replace"
+    field = "misdirected" if is_replacing else "member"
+
+    def prepare(directory: Directory) -> Member:
+        member = _find(ctx, directory, meeting, field)
+        if is_replacing:
+            email = form_value(ctx.filled, "email").strip()
+            known, key = ctx.desk.state.of(_Replaced), f"{ctx.action_id.hex()} {member.number}"
+            old = steps.replace_code(
+                directory, meeting, member, email=email, replaces=known.get(key, 0)
+            )
+            keep_recent(known, key, old)
+        else:
+            steps.require_entry(directory, meeting, member)
+        return member
+
+    try:
+        member = await ctx.desk.members(prepare)
+    except FormError as invalid:
+        return _show(ctx, meeting, invalid.errors)
+    except LocalError as error:
+        at = "email" if isinstance(error, MemberError) else field
+        return _show(ctx, meeting, [FieldError(at, describe_error(error))])
+    is_sent = await asyncio.to_thread(sender_of(ctx.desk).invite, meeting.name, [member.login_id])
+    name, texts = member.display_name, list[Text]()
+    if is_replacing:
+        texts += [lazy("%(name)s has a new code", name=name), lazy("The old code no longer works.")]
+    if is_sent:
+        texts.append(lazy("The invitation is on its way to %(name)s.", name=name))
+    else:
+        texts.append(lazy("No e-mail was sent. Print a letter for %(name)s.", name=name))
+    if is_replacing and member.number in meeting.present and meeting.state == MeetingState.OPEN:
+        texts.append(lazy("They are checked in. If that was somebody else, check them out."))
+    tone = "good" if is_sent or is_replacing else "warn"
+    return with_notice(ctx, PATH, Notice(tone, texts, letter_for=member.login_id))
+
+
+@desk_page
+async def dispute(ctx: DeskContext) -> Response:
+    """Record that a member did not cast the ballots of their code in a vote."""
+    meeting = await read_meeting(ctx)
+
+    def record(directory: Directory) -> Member:
+        member = _find(ctx, directory, meeting, "disputant")
+        vote = opened_vote(meeting, form_value(ctx.filled, "vote"))
+        steps.dispute(directory.client, meeting, vote, member)
+        return member
+
+    try:
+        member = await ctx.desk.members(record)
+    except FormError as invalid:
+        return _show(ctx, meeting, invalid.errors)
+    except (MeetingRefused, LocalError) as error:
+        return _show(ctx, meeting, [FieldError("disputant", refusal_text(error))])
+    texts = [
+        lazy("The dispute of %(name)s is noted", name=member.display_name),
+        lazy("The ballot still counts. The result and the minutes say that it is disputed."),
+    ]
+    return with_notice(ctx, PATH, Notice("good", texts))
