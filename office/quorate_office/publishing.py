@@ -33,8 +33,7 @@ from quorate_counting.publishing.sentences import Translate, capitalized, untran
 from quorate_counting.publishing.sentences import outcome as describe_outcome
 from quorate_counting.rules import Headcount
 from quorate_counting.slate import Slate
-from quorate_office.i18n import SOURCE_LANGUAGE, translations
-from quorate_office.letters.wording import Wording
+from quorate_office.i18n import SOURCE_LANGUAGE, format_time, translations
 from quorate_proto.signing.encoding import from_json
 from quorate_proto.v1.election_pb2 import Election
 from quorate_record.audit.audit import audit
@@ -66,8 +65,7 @@ def fetch_publication(
     now = client.get_election_details(name)
     sealed = now.election.sealed
     election = client.get_sealed_election(name, e=sealed) if sealed else None
-    translate = translations(language).gettext
-    about_sealed = describe_sealed(election, translate, language) if election else ()
+    about_sealed = describe_sealed(election, language) if election else ()
     return read_publication(name, results, now, about_sealed, sealed=election)
 
 
@@ -148,12 +146,11 @@ def write_certificate(
     """
     if len(organisation) > MAX_ORGANISATION_LENGTH:
         raise ValueError(f"organisation: must be at most {MAX_ORGANISATION_LENGTH} characters")
-    wording = Wording(language)
 
-    def format_time(microseconds: int) -> str:
-        return wording.format_time(from_microseconds(microseconds).astimezone(zone)).unescape()
+    def show_time(microseconds: int) -> str:
+        return format_time(from_microseconds(microseconds).astimezone(zone), language)
 
-    words = certificate(publication, organisation, format_time, translations(language).gettext)
+    words = certificate(publication, organisation, show_time, translations(language).gettext)
     return write_certificate_page(words, language)
 
 
@@ -225,15 +222,13 @@ def _audited_record(client: Client, name: str, e: bytes) -> Record:
     return record
 
 
-def describe_sealed(
-    election: SealedElection, translate: Translate = untranslated, language: str = SOURCE_LANGUAGE
-) -> Iterator[str]:
+def describe_sealed(election: SealedElection, language: str = SOURCE_LANGUAGE) -> Iterator[str]:
     """Yield the sentences below a sealed election's published result. Raises ValueError.
 
     They are its fingerprint, who held the keys, any irregularities, and whether the result is
-    final. `language` is that of a date.
+    final.
     """
-    definition = election.definition
+    definition, translate = election.definition, translations(language).gettext
     if definition.key_holder:
         yield translate("Secret ballot {}").format(election.fingerprint)
         yield translate("An election officer held the key to the ballots.")
@@ -246,7 +241,7 @@ def describe_sealed(
         yield translate("The result is final.") if definition.key_holder else confirmed
     elif definition.complaints_s:
         until = from_microseconds(election.response.complaints_until_us)
-        shown = Wording(language).format_time(until).unescape()
+        shown = format_time(until, language)
         yield translate("Provisional: complaints may come until {}.").format(shown)
     elif not definition.key_holder:
         yield translate("Provisional: an officer has yet to confirm the result.")

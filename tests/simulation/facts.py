@@ -72,6 +72,11 @@ def key(voter: str, version: int) -> Fact:
     return Fact(ROLL, f"{voter} has key {version}")
 
 
+def entry_key(electorate_id: bytes, voter: str, version: int) -> Fact:
+    """Return the fact that an electorate's entry has had that many keys."""
+    return Fact(ROLL, f"the entry of {voter} has key {version}", electorate_id)
+
+
 def signer() -> Fact:
     """Return the fact that a registrar's certificate is known."""
     return Fact(ROLL, "a registrar can sign")
@@ -165,6 +170,9 @@ def _relays(state: Elections) -> Iterator[Fact]:
 def _keys(state: Elections) -> Iterator[Fact]:
     if state.signed.signers.freeze():
         yield signer()
+    for electorate in state.electorates:
+        for entry in electorate.roll:
+            yield from (entry_key(electorate.id, entry.name, n + 1) for n in range(entry.pairs))
     for voter in state.roll:
         if voter.erased or voter.name.startswith(LEAVER):
             continue

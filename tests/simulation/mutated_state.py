@@ -4,7 +4,7 @@ from collections.abc import Generator
 from unittest.mock import patch
 
 from quorate_replication.state.audit_log import Withdrawals
-from quorate_replication.state.commands import voters
+from quorate_replication.state.commands import electorates, voters
 from quorate_replication.state.office_store import OfficeStore
 from simulation.mutation import always, mutation
 
@@ -18,6 +18,12 @@ def withdrawn_comes_back() -> Generator[None]:
 @mutation("a meeting's vote takes only the ballots of its entitled set")
 def entitled_set_ignored() -> Generator[None]:
     with patch.object(voters, "_weight_of", always(1)):
+        yield
+
+
+@mutation("an entry that has a ballot keeps its keys")
+def ballot_of_entry_ignored() -> Generator[None]:
+    with patch.object(electorates, "_has_ballot", always(value=False)):
         yield
 
 

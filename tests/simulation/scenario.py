@@ -35,6 +35,7 @@ from support import store_desks
 LOOK_S = 0.1
 MEETING_EVERY = 3  # seeds
 DESKS_EVERY = 7
+ELECTORATES_EVERY = 8  # from seed 2 on
 
 
 @dataclass(frozen=True, slots=True)
@@ -81,6 +82,7 @@ def _run(seed: int, size: int, began: float, *, keep_trace: bool) -> Verdict:
         split(rng),
         with_meeting=with_meeting,
         with_desks=with_desks,
+        with_electorates=seed % ELECTORATES_EVERY == 2,
     )
     nemesis = Nemesis(cluster, split(rng))
     violations = list[str]()

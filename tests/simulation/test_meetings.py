@@ -1,4 +1,4 @@
-"""The simulator's meeting notices a member who is counted twice."""
+"""The simulator notices a member who is counted twice, and new keys for an entry with a ballot."""
 
 import pytest
 
@@ -25,3 +25,9 @@ def test_a_meeting_without_its_entitled_set_counts_somebody_twice() -> None:
     jobs = [(seed, 3) for seed in (3, 6, 9, 12)]
     found = verdicts(jobs, 1, "entitled-set-ignored", keep=False)
     assert any("is counted twice" in each for verdict in found for each in verdict.violations)
+
+
+@pytest.mark.long
+def test_an_entry_with_a_ballot_gets_new_keys_without_its_guard() -> None:
+    found = verdicts([(seed, 3) for seed in (50, 34, 10)], 1, "ballot-of-entry-ignored", keep=False)
+    assert any("new keys ACCEPTED" in each for verdict in found for each in verdict.violations)

@@ -13,6 +13,7 @@ from simulation import commands, facts
 from simulation.client_requests import Requests
 from simulation.clients import Clients
 from simulation.desks import SimulatedStore
+from simulation.electorates import SimElectorates
 from simulation.history import History
 from simulation.leavers import Leavers
 from simulation.loop import VirtualLoop
@@ -33,6 +34,7 @@ class Workload:
         rng: every decision.
         with_meeting: whether a meeting is held too.
         with_desks: whether desks use the officers' store.
+        with_electorates: whether elections with their own electorates are held too.
     """
 
     def __init__(  # noqa: PLR0913 - options by keyword
@@ -44,6 +46,7 @@ class Workload:
         *,
         with_meeting: bool = False,
         with_desks: bool = False,
+        with_electorates: bool = False,
     ) -> None:
         self._loop, self._servers = loop, servers
         self._history, self._rng = history, rng
@@ -51,7 +54,7 @@ class Workload:
         self._clients = Clients(loop, self._requests, history, rng)
         self._meeting = SimMeeting(self._requests, history, rng) if with_meeting else None
         self.desks = Desks(SimulatedStore(self._requests), rng)
-        self._with_desks = with_desks
+        self._with_desks, self._with_electorates = with_desks, with_electorates
 
     async def run(self, until: float) -> None:
         """Work until then, and until all is answered or given up."""
@@ -69,6 +72,8 @@ class Workload:
         clients += [officer.work(), officer.work()]
         clients.append(Leavers(self._requests, self._history, self._rng).work())
         clients += [self.desks.work()] if self._with_desks else []
+        if self._with_electorates:
+            clients.append(SimElectorates(self._requests, self._history, self._rng).work())
         tasks = [self._loop.create_task(client) for client in clients]
         for task in tasks:
             await task

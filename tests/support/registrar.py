@@ -17,6 +17,7 @@ from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 
 from quorate_proto.internal import command_pb2 as pb
+from quorate_proto.signing.electorate import electorate_message
 from quorate_proto.signing.encoding import digest
 from quorate_proto.signing.roll import (
     EMPTY_HASH,
@@ -85,19 +86,24 @@ class Written(NamedTuple):
 class Registrar:
     """Signs batch after batch; who refuses one is given the next with the same number."""
 
-    def __init__(self, cluster: bytes = CLUSTER) -> None:
-        self.cluster = cluster
+    def __init__(self, cluster: bytes = CLUSTER, electorate: bytes = b"") -> None:
+        self.cluster, self.electorate = cluster, electorate
         self.seq, self.before = 1, EMPTY_HASH
 
     def batch(self, *acts: Act | Written, names: Iterable[str] = ()) -> pb.Command:
         """Return the next batch, if the one before was taken (`taken`)."""
         written = [act.write() for act in acts]
         message = batch_message(self.cluster, self.seq, self.before, written)
+        if self.electorate:
+            message = electorate_message(
+                self.cluster, self.electorate, self.seq, self.before, written
+            )
         batch = pb.PutRollBatch(
             cluster=self.cluster,
             seq=self.seq,
             acts=written,
             names=names,
+            electorate=self.electorate,
             by=signer_of(certificate()),
             signature=officer_key().sign(message, ECDSA(SHA256(), deterministic_signing=True)),
         )

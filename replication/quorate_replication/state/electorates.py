@@ -32,7 +32,7 @@ class Electorate(SignedRoll):
     """One electorate."""
 
     def __init__(self, electorate_id: bytes, signers: Signers) -> None:
-        super().__init__(Roll(filters_keys=False), signers, own_keys_group=OWN_KEYS)
+        super().__init__(Roll(filters_keys=False), signers, is_electorate=True)
         self.id = electorate_id
         self.name = ""
         """Of its election or meeting; empty until that is announced."""
@@ -56,7 +56,7 @@ class Electorate(SignedRoll):
     def erase(self, name: str, alias: str) -> None:
         """Replace a login id by an opaque id, and drop the details and the salt."""
         if (entry := self.roll.get_any(name)) is not None:
-            self.voters.numbers.give(entry.number, "")
+            self.voters.index(entry.number, "", registered=False)
             self.roll.erase(entry, alias)
 
     def freeze(self) -> FrozenElectorate:

@@ -218,8 +218,8 @@ class SnapshotLoader:
         self._last_voter = _last(self._last_voter, names)
         for record, voter, name in zip(records, voters, names, strict=True):
             record.DiscardUnknownFields()
-            if voter.number and voter.registered:
-                self._signed.voters.numbers.give(voter.number, name)
+            if voter.number and not voter.erased:
+                self._signed.voters.index(voter.number, name, registered=voter.registered)
         self._signed.roll.load(names, voters, [record.SerializeToString() for record in records])
 
     def _roll(self, record: pb.SnapshotRecord) -> None:

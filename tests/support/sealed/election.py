@@ -104,7 +104,7 @@ class SealedElection(Town):
         assert election is not None
         found: list[BoardRow] = []
         for name, cast in election.participation.in_order():
-            voter = self.state.roll.get(name)
+            voter = self.signed.roll.get(name)
             assert voter is not None
             if not is_signed_by_voter(self.definition.e, voter.ballot_key, cast):
                 continue
@@ -230,19 +230,21 @@ class SealedElection(Town):
     def files(self) -> dict[str, bytes]:
         """Return the record's files, but for its list of contents."""
         held = self.held
-        rows = self.state.audit_log.after(0, len(self.state.audit_log))
+        rows = list(held.record_log(self.state.audit_log.freeze()).rows())
         announced = _signed(held.attested[pb.Attest.KIND_ANNOUNCED])
         announcement = Announcement(
             tuple(self.accepts), audit_log.read(held.act), tuple(self.checked), announced
         )
-        roll = self.state.signed.log.rows[: (held.roll or self.definition.roll).count]
+        roll = self.signed.log.rows[: (held.roll or self.definition.roll).count]
         files = {
             archive.DEFINITION: self.definition.written,
             archive.CERTIFICATES: certificates.write(authority()[1], [officer()[1]]),
             archive.ANNOUNCEMENT: announcement.written,
-            archive.ROLL: _lines(roll),
+            archive.roll_name(has_electorate=bool(self.electorate_id)): _lines(roll),
             archive.ACTIONS: _lines(rows),
         }
+        if held.meeting_terms:
+            files[archive.TERMS] = held.meeting_terms
         if held.ballots is not None:
             files[archive.BOARD_ROWS] = _lines([row.written for row in self.board_rows])
             files[archive.BOARD] = self.board.written

@@ -11,6 +11,7 @@ from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 from quorate_counting import Question
 from quorate_proto.internal import command_pb2 as pb
 from quorate_proto.signing.actions import action_message
+from quorate_proto.signing.electorate import MEMBER, electorate_message
 from quorate_proto.signing.encoding import digest, from_json, to_base64, to_json
 from quorate_proto.signing.roll import Act, Add, batch_message, hash_name, signer_of
 from quorate_record.audit import officers as certificates
@@ -22,6 +23,7 @@ from quorate_record.formats.definition import Definition, WeightClass
 from quorate_record.formats.setup import Accept, encode_accepts
 from quorate_record.formats.signed_messages import Head, Signed, Signer, signatures_json
 from quorate_replication.state.ballot_box import sealed as kept
+from quorate_replication.state.roll.signed import SignedRoll
 from support.registrar import SALT
 from support.sealed.people import authority, officer, public, seed, signing_key
 from support.state_commands import HOUR, NOON, Machine
@@ -41,6 +43,9 @@ class Town(Machine):
         nodes: how many.
         changes: of the definition.
     """
+
+    electorate_id = b""
+    """If it is set, the voters are the entries of this electorate."""
 
     def __init__(
         self,
@@ -115,6 +120,10 @@ class Town(Machine):
 
     # ------------------------------------------------------------------ the roll
 
+    @property
+    def signed(self) -> SignedRoll:
+        return self.state.roll_of(self.electorate_id)
+
     def ballot_key(self, name: str) -> Ed25519PrivateKey:
         return signing_key("ballot", name, self.versions[name])
 
@@ -126,11 +135,16 @@ class Town(Machine):
         key, certificate = officer()
         written = [act.write() for act in acts]
         message = batch_message(CLUSTER, self.seq, self.before, written)
+        if self.electorate_id:
+            message = electorate_message(
+                CLUSTER, self.electorate_id, self.seq, self.before, written
+            )
         batch = pb.PutRollBatch(
             cluster=CLUSTER,
             seq=self.seq,
             acts=written,
             names=names,
+            electorate=self.electorate_id,
             by=signer_of(certificate),
             signature=key.sign(message, ECDSA(SHA256(), deterministic_signing=True)),
         )
@@ -140,7 +154,8 @@ class Town(Machine):
     def taken(self) -> None:
         self.seq, self.before = self._next
 
-    def add(self, name: str, group: str = "members") -> Add:
+    def add(self, name: str, group: str = "") -> Add:
+        group = group or (MEMBER if self.electorate_id else "members")
         number, login = self.numbers[name], public(self.login_key(name))
         hidden, ballot = hash_name(name, number, SALT), public(self.ballot_key(name))
         return Add(number, group, self.voters[name], login, ballot, hidden)
@@ -158,7 +173,7 @@ class Town(Machine):
         self.give(self.act("freeze", id=to_base64(ELECTION_ID), roll=roll))
 
     def define(self) -> None:
-        held = self.state.roll.groups.weights(["members"])
+        held = self.signed.roll.groups.weights(["members", MEMBER])
         if self.changes.get("by_heads"):
             held = {1: sum(held.values())}
         usual: dict[str, Any] = {

@@ -34,6 +34,9 @@ VOTES = {"ada": 0, "bob": 1, "flo": 0, "gil": 1, card_name(CARD): 0}
 class SecretVote(SealedElection):
     """Of eight members, five are present. Ada represents Hal (weight 3), and Cyd is excluded."""
 
+    settings = ()
+    """More fields of the terms, as pairs."""
+
     def __init__(self, *, excluded=(3,), **options) -> None:
         super().__init__()
         self.accepts, self.checked = [], []
@@ -50,6 +53,7 @@ class SecretVote(SealedElection):
         self.terms = MeetingTerms(
             MEETING_ID, "AGM", ("members",), max_proxies=2, charter=self.charter.written
         )
+        self.terms = replace(self.terms, **dict(self.settings))
         self.wait(self.now_us)
         self.enroll()
         terms, draft = to_base64(self.terms.digest), to_base64(self.draft.digest)
@@ -76,13 +80,18 @@ class SecretVote(SealedElection):
         link = {"member": self.numbers[member], "holder": self.numbers[holder], "card": card}
         self.on_meeting("meeting-proxy", **link)
 
-    def define(self) -> None:
-        """Fix who is entitled, and let the chair sign the definition."""
-        meeting, log = self.state.meetings.get("agm"), self.state.signed.log
+    def open_vote(self, name):
+        """Fix who is entitled, and return that set."""
+        meeting = self.state.meetings.get("agm")
         entitled = meetings.entitled_set(self.state, meeting, self.draft.excluded)
         hashes = {"draft": to_base64(self.draft.digest), "entitled": to_base64(entitled.digest)}
         more = {"definition": "", "ends": self.now_us + HOUR, "revision": entitled.revision}
-        self.on_meeting("meeting-open", vote="boat", **hashes, **more)
+        self.on_meeting("meeting-open", vote=name, **hashes, **more)
+        return entitled
+
+    def define(self) -> None:
+        """Open the vote, and let the chair sign the definition."""
+        entitled, log = self.open_vote("boat"), self.signed.log
         asked = self.draft.definition(self.terms, 0)
         facts = VoteFacts(Head(len(log.rows), log.root), self.now_us)
         unsigned = build_secret_vote(

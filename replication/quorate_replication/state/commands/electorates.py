@@ -6,8 +6,8 @@ Rule 1: an entry's kind never changes, and keys that only its member knows are n
 Rule 2: an announced election takes only latecomers, up to its limit, and new keys. In a sealed one
 a latecomer has a weight that others have too.
 Rule 3: an entry keeps its keys while a ballot depends on them: until the close, or the board.
-Rule 4: a meeting's electorate follows the member list. But weights stay and nobody leaves while a
-secret vote has no board.
+Rule 4: a meeting's electorate follows the member list, and a `change` brings a struck entry back.
+But it takes only additions and new keys while a secret vote has no board.
 Rule 5: nothing changes after the end.
 """
 

@@ -6,7 +6,7 @@ rejected whole.
 
 Rule 1. A batch names its predecessor. Of two batches with one sequence number, the second is
 rejected and must be signed again. A repeated batch gets the first answer.
-Rule 2. A voter number is used once. Removal is final.
+Rule 2. A voter number is used once. Removal from the cluster's roll is final.
 Rule 3. No key appears twice, whatever its kind and its previous owner.
 Rule 4. Only the voter can replace keys that they made themselves. A token is not enough.
 
@@ -36,6 +36,7 @@ from quorate_proto.signing.ed25519 import (
     is_signed,
     is_signed_by_officer,
 )
+from quorate_proto.signing.electorate import OWN_KEYS
 from quorate_proto.signing.encoding import digest, from_base64
 from quorate_proto.signing.merkle import MerkleTree
 from quorate_proto.signing.roll import (
@@ -53,6 +54,7 @@ from quorate_proto.signing.roll import (
     signer_of,
 )
 from quorate_record.formats.signed_messages import Head
+from quorate_record.meetings import is_card_group
 from quorate_replication.state import limits
 from quorate_replication.state.ballot_box.sealed import SealedBox, is_signed_by_voter
 from quorate_replication.state.outcome import Outcome
@@ -121,12 +123,14 @@ class VoterNumbers:
 class SignedVoters:
     """The voters of the signed roll by number. It applies changes that are already validated.
 
-    Voters who are added to `own_keys_group` come with keys of their own.
+    In an electorate, an entry's kind says whether it has keys of its own. A struck entry keeps its
+    details there, and a `change` brings it back.
     """
 
-    def __init__(self, roll: Roll, own_keys_group: str = "") -> None:
+    def __init__(self, roll: Roll, *, is_electorate: bool = False) -> None:
         self.roll = roll
-        self._own_keys_group = own_keys_group
+        self._is_electorate = is_electorate
+        self._struck: dict[int, str] = {}  # login ids by number; may be out of date
         self.numbers = VoterNumbers()
         self.keys = CompactKeySet()
 
@@ -140,20 +144,37 @@ class SignedVoters:
         name = self.numbers.name_of(number)
         return unpack_sealed_voter(self.roll.names.get(name, DUMMY_VOTER), name)
 
+    def struck(self, number: int) -> Voter | None:
+        """Return the struck entry that may return. It is no card, and its login id has no other."""
+        voter = self.roll.get_any(self._struck[number]) if number in self._struck else None
+        if voter is None or voter.registered or voter.number != number:
+            return None
+        return None if voter.erased or is_card_group(voter.group) else voter
+
+    def index(self, number: int, name: str, *, registered: bool) -> None:
+        """Record who has a number, or had it last."""
+        self.numbers.give(number, name if registered else "")
+        if self._is_electorate and name and not registered:
+            self._struck[number] = name
+        else:
+            self._struck.pop(number, None)
+
     def apply(self, change: Act, name: str) -> None:
         """Apply a change. `name` is that of an added voter."""
         if isinstance(change, Add):
             self._add(change, name)
-        elif (voter := self.voter(change.number)) is None:
+        elif (voter := self.voter(change.number) or self.struck(change.number)) is None:
             return
         elif isinstance(change, Change):
-            self.roll.put(voter._replace(group=change.group, weight=change.weight))
+            self.index(change.number, voter.name, registered=True)
+            self.roll.put(voter._replace(group=change.group, weight=change.weight, registered=True))
         elif isinstance(change, Reissue):
             self.give_keys(voter, (change.login_key, change.ballot_key), own=False)
         else:
-            self.numbers.give(change.number, "")
-            gone = voter._replace(registered=False, display_name="", code_lookup=b"", salt=b"")
-            self.roll.put(gone)
+            self.index(change.number, voter.name, registered=False)
+            if not self._is_electorate:
+                voter = voter._replace(display_name="", code_lookup=b"")
+            self.roll.put(voter._replace(registered=False))
 
     def give_keys(self, voter: Voter, keys: Sequence[bytes], *, own: bool) -> None:
         """Replace a voter's login key and ballot key, which revokes their tokens."""
@@ -184,9 +205,11 @@ class SignedVoters:
             number=change.number,
             ballot_key=change.ballot_key,
             pairs=1,
-            own_keys=change.group == self._own_keys_group,
+            own_keys=self._is_electorate and change.group == OWN_KEYS,
             since=0 if before is None else before.since if stays else version + 1,
         )
+        if before is not None:
+            self._struck.pop(before.number, None)
         self.roll.put(voter)
         self.keys.add((change.login_key, change.ballot_key))
         self.numbers.give(change.number, name)
@@ -231,7 +254,7 @@ class BatchValidator:
             else self._check_existing(change)
         )
         if outcome is Outcome.ACCEPTED:
-            voter = self._voters.voter(change.number)
+            voter = self._voters.voter(change.number) or self._voters.struck(change.number)
             outcome = self._rules.check(change, voter, self._reissued)
             self._reissued += isinstance(change, Reissue)
         if outcome is Outcome.ACCEPTED and isinstance(change, Add | Reissue):
@@ -269,8 +292,14 @@ class BatchValidator:
 
     def _check_existing(self, change: Act) -> Outcome:
         voter = self._voters.voter(change.number)
+        if voter is None and isinstance(change, Change):
+            voter = self._voters.struck(change.number)
         if voter is None:
             return Outcome.NUMBER_UNKNOWN
+        if not voter.registered:  # it returns
+            if voter.name in self._names:
+                return Outcome.NAME_TAKEN
+            self._names.add(voter.name)
         if not isinstance(change, Reissue):
             return Outcome.ACCEPTED
         if voter.own_keys:
@@ -441,11 +470,11 @@ class Verdict(NamedTuple):
 class SignedRoll:
     """The log, signers and voters of the cluster's signed roll, or of an electorate."""
 
-    def __init__(self, roll: Roll, signers: Signers, *, own_keys_group: str = "") -> None:
+    def __init__(self, roll: Roll, signers: Signers, *, is_electorate: bool = False) -> None:
         self.log = RollLog()
         self.signers = signers
         self.roll = roll
-        self.voters = SignedVoters(roll, own_keys_group)
+        self.voters = SignedVoters(roll, is_electorate=is_electorate)
 
     def message(self, cluster: bytes, seq: int, acts: Sequence[bytes]) -> bytes:
         """Return what a registrar signs for the next batch."""

@@ -18,7 +18,7 @@ from quorate_counting.publishing.certificate import certificate
 from quorate_counting.publishing.export import write_csv, write_json, write_page
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.sections import sections
-from quorate_counting.publishing.sentences import Translate, untranslated
+from quorate_office.i18n import SOURCE_LANGUAGE
 from quorate_office.publishing import describe_sealed, read_publication
 from quorate_proto.signing.encoding import to_base64
 from quorate_proto.v1.election_pb2 import MyElection
@@ -133,7 +133,7 @@ async def result(ctx: RequestContext) -> Response:
     translate = ctx.site.renderer.localizers[ctx.language].catalogue.gettext
     now = await _details(ctx, name, results)
     sealed = await _sealed(ctx, name, now)
-    publication = _read(name, results, now, sealed, translate)
+    publication = _read(name, results, now, sealed, ctx.language)
     read_token = ctx.reader.token(name) if now and now.election.members_only else b""
     if now and sealed:
         ctx.reader.add(now.election.sealed, read_token)  # for the link to the record
@@ -160,7 +160,7 @@ async def site_certificate(ctx: RequestContext) -> Response:
     localizer = ctx.site.renderer.localizers[ctx.language]
     translate = localizer.catalogue.gettext
     words = certificate(
-        await _publication(ctx, name, results, translate),
+        await _publication(ctx, name, results, ctx.language),
         organisation if is_set else "",
         lambda microseconds: localizer.format_timestamp(from_microseconds(microseconds)),
         translate,
@@ -176,7 +176,7 @@ async def result_file(ctx: RequestContext) -> Response:
     if results.outcome != GetResultsOutcome.AVAILABLE or form not in _FILES:
         return redirect("/result", name=name)
     write, kind = _FILES[form]
-    content = write(await _publication(ctx, name, results, untranslated))
+    content = write(await _publication(ctx, name, results, SOURCE_LANGUAGE))
     headers = {"Content-Disposition": f'attachment; filename="result.{form}"'}
     return Response(content, media_type=kind, headers=headers)
 
@@ -193,10 +193,10 @@ async def _sealed(
 
 
 async def _publication(
-    ctx: RequestContext, name: str, results: Results, translate: Translate
+    ctx: RequestContext, name: str, results: Results, language: str
 ) -> Publication:
     now = await _details(ctx, name, results)
-    return _read(name, results, now, await _sealed(ctx, name, now), translate)
+    return _read(name, results, now, await _sealed(ctx, name, now), language)
 
 
 def _read(
@@ -204,9 +204,9 @@ def _read(
     results: Results,
     now: ElectionDetails | None,
     sealed: SealedElection | None,
-    translate: Translate,
+    language: str,
 ) -> Publication:
-    about_sealed = describe_sealed(sealed, translate) if sealed else ()
+    about_sealed = describe_sealed(sealed, language) if sealed else ()
     return read_publication(name, results, now, about_sealed, sealed=sealed)
 
 
