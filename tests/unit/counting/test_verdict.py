@@ -181,8 +181,8 @@ def test_the_certificate_has_everything_for_the_minutes():
     text = text_of(page)
     for fact in (
         "Organisation <b>Hill",
-        "Voting opened Friday, 21 February 2031, 01:26 (CET, UTC+1)",
-        "Voting closed Friday, 28 February 2031, 00:06 (CET, UTC+1)",
+        "Voting opened Friday, 21 February 2031, 01:26 CET",
+        "Voting closed Friday, 28 February 2031, 00:06 CET",
         "Entitled to vote 100 (members)",
         "60 of 100 voters voted",
         "the motion needs at least two thirds of yes and no votes",
