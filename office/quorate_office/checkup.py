@@ -7,6 +7,7 @@ Rule 4. The store is checked and repaired even while the cluster does not answer
 """
 
 from collections.abc import Callable, Iterator
+from contextlib import suppress
 from dataclasses import dataclass, field
 from hashlib import sha256
 from pathlib import Path
@@ -31,6 +32,7 @@ from quorate_office.roll.credentials import CODES_FILE, CodeList, open_codes
 from quorate_office.roll.directory import Directory, Member
 from quorate_office.roll.members import RollRefused
 from quorate_office.roll.roll_copy import voters_by_number
+from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_office.store import salvage
 from quorate_office.store.database import STORE_FILE, Store
 from quorate_office.store.replication import errors
@@ -205,15 +207,16 @@ def _compare_list(found: Checkup, client: Client, letters: CodeList) -> dict[str
 
 def _check_electorates(found: Checkup, client: Client, letters: CodeList) -> None:
     stored, listed = stored_ids(letters), client.list_electorates()
+    setups = {_setup_id(file) for file in letters.path.parent.glob("*.toml")} if listed else set()
     for each in listed:
         if not each.name and stored.get(each.id):
             name = stored[each.id]
             text = f"the announcement of {name} was interrupted, and has left a list of voters"
             found.repairable.append(Message(text, code="check-unannounced", name=name))
-        elif not each.name and each.id not in stored:
+        elif not each.name and each.id not in setups:
             text = (
-                "a list of voters waits for an announcement from another folder; if that was "
-                f"given up: quorate election thaw --id {each.id.hex()}"
+                "a list of voters waits for an announcement that this folder does not have; if "
+                f"that was given up: quorate election thaw --id {each.id.hex()}"
             )
             found.notes.append(Message(text, code="check-other-electorate", id=each.id.hex()))
     for electorate in open_electorates(client, letters):
@@ -225,6 +228,12 @@ def _check_electorates(found: Checkup, client: Client, letters: CodeList) -> Non
     if stored and stored.keys() & spent_electorates(client):
         text = "this folder still has the codes of elections whose ballots are deleted"
         found.repairable.append(Message(text, code="check-spent-codes"))
+
+
+def _setup_id(file: Path) -> bytes | None:
+    with suppress(LocalError):  # the election's own page reports it
+        return SetupFolder(file).election_id()
+    return None
 
 
 def _is_foreign(directory: Directory) -> bool:

@@ -50,6 +50,7 @@ from quorate_office.store.replication.office_key import (
 from quorate_office.store.replication.replica import Amendment, no_office
 from quorate_office.store.schema import TABLES
 from quorate_office.store.schema.documents import SETTINGS_FILE
+from quorate_office.store.schema.electorates import ELECTORATES, KEEP_SECRET
 from quorate_office.store.schema.members import CODES
 from quorate_proto.v1.store_pb2 import ReadRecordsResponse
 
@@ -252,6 +253,7 @@ def choose_copy(folder: Path, *, own: bool) -> Status:
     """Replace the cluster's store by a diverged copy, or the reverse, and put it into service.
 
     The roll stays as it is. So a code that only the cluster's store had is kept, if it is valid.
+    So are the secrets of electorates, from either.
     """
     with Store(folder) as store:
         _key(folder)
@@ -262,7 +264,11 @@ def choose_copy(folder: Path, *, own: bool) -> Status:
                 raise
             codes = StoredCodes(store, folder / CODES_FILE)
             discarded = _codes_in_cluster(store) if own else []
+            replica = store.replica() if own else None
+            secrets = replica.read_rows(ELECTORATES) if replica else []
             retrying(lambda: store.choose(own=own))
+            for secret in secrets:
+                store.query(KEEP_SECRET, secret)
             codes.offer(discarded)
     return put_into_service(folder)
 

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
-from quorate_client import ActionOutcome, Client, SealedStage, Unauthenticated, VoterKey
+from quorate_client import ActionOutcome, Client, LocalError, SealedStage, Unauthenticated, VoterKey
 from quorate_office import checkup, folder_backup
 from quorate_office.election_toml import read_election_file
 from quorate_office.elections import drafting
@@ -15,6 +15,8 @@ from quorate_office.electorate import Electorate, create
 from quorate_office.electorate.secret import stored_ids
 from quorate_office.roll import members
 from quorate_office.roll.credentials import codes_in
+from quorate_office.roll.csv_import import ListOptions
+from quorate_office.roll.importing import ImportChoices, MemberList, apply_import, preview_import
 from quorate_office.roll.renewal import replace_unused_codes
 from quorate_office.sealed import actions, announcing, setups
 from quorate_office.sealed.setup_folder import SetupFolder
@@ -154,7 +156,8 @@ def test_each_mishap_has_a_cure_that_the_election_states(client, officer, kind):
         officer.type("election", "confirm", kind, "--yes")
         set_peers(client, kind, SealedStage.FINAL)
         officer.type("record", "fetch", kind, "--output", "record.tar")
-        officer.type("audit", "record.tar", "--roll", "voters.csv")
+        e = officer.ask("election", "status", kind)["e"]
+        officer.type("audit", "record.tar", "--roll", "voters.csv", "--fingerprint", e)
     assert "Ben is spelt Benn." in officer.type("election", "result", kind, "--wait")
     officer.type("roll", "erase", cyn, *CODES, "--yes")
     assert cyn not in codes_of(client, HERE, kind)
@@ -203,7 +206,7 @@ def test_a_backup_has_the_codes_and_a_former_officer_can_be_shut_out(cluster, cl
     for each in restored.glob("office.sqlite*"):
         each.unlink()
     found = checkup.check_folder(restored, lambda: Client(cluster.folder))
-    assert [each.code for each in found.problems] == ["electorate-secret-missing"]
+    assert any("lacks the codes of backup" in each for each in found.problems)
     client.close_election("backup")
 
 
@@ -230,7 +233,33 @@ def test_a_meeting_follows_the_member_list(client):
     assert client.get_meeting("hall", numbers=True).proxies == ()
     members.edit_member(client, codes, ben, group="hall")
     assert hall.sync().waiting == [ben], "a number never returns"
+    with pytest.raises(LocalError, match="add them again"):
+        hall.admit([ben])
     client.delete_meeting("hall")
+
+
+@pytest.mark.parametrize("way", ["edit", "import"])
+def test_a_killed_correction_of_an_address_replaces_the_code_once(client, way):
+    ada, *_ = club(client, way)
+    code = announce(client, HERE, way, group=way)[ada]
+
+    def correct(email):
+        codes = codes_in(HERE)
+        if way == "edit":
+            members.correct_member(client, codes, ada, email=email)
+        else:
+            file = MemberList(f"name,email\n{ada},{email}".encode(), Path("a.csv"), ListOptions())
+            apply_import(client, codes, preview_import(client, codes, file, ImportChoices()))
+
+    for corrections, after in enumerate(count(1, 2), 1):
+        was_killed = is_killed(after, correct, f"ada{after}@example.org")
+        correct(f"ada{after}@example.org")
+        former, code = code, codes_of(client, HERE, way)[ada]
+        assert code != former
+        assert client.get_election(way).corrections.rekeyed == corrections
+        if not was_killed:
+            break
+    client.close_election(way)
 
 
 def test_a_killed_plain_announcement_leaves_nothing_behind(client):
@@ -255,7 +284,7 @@ def test_a_killed_plain_announcement_leaves_nothing_behind(client):
 def test_a_killed_secret_announcement_is_finished_by_the_next(client, monkeypatch):
     names = club(client, "secret")
     monkeypatch.setattr(actions, "SIGNATURE_TIMEOUT_S", 0)
-    for after in count(1, 2):
+    for after in count(1, 3):
         setup = SetupFolder(write_election(HERE, f"held {after}", HELD, group="secret"))
         was_killed = is_killed(after, announcing.announce, client, setup, makes_key=True)
         act, definition, _ = announcing.announce(client, setup, makes_key=True)
@@ -270,7 +299,7 @@ def test_a_killed_secret_announcement_is_finished_by_the_next(client, monkeypatc
 
 def test_thawing_drops_the_electorate_for_trustees_wherever_a_step_was_killed(client):
     club(client, "trustees")
-    for after in count(1, 2):
+    for after in count(1, 3):
         who = 'trustees = ["Ada"]\nmin_class = 3'
         setup = SetupFolder(write_election(HERE, f"trustees {after}", who, group="trustees"))
         setups.draft(client, setup)

@@ -16,6 +16,7 @@ from quorate_client.purging import wait_for_purge
 from quorate_common import age
 from quorate_office import sharing
 from quorate_office.checkup import check_folder
+from quorate_office.electorate.secret import make_secret, require_secret
 from quorate_office.erasure import Eraser
 from quorate_office.folder_backup import backup_files
 from quorate_office.mail.queue import Delivery, Kind, MailQueue, State
@@ -459,6 +460,7 @@ def test_after_a_rollback_the_officer_chooses_once(cluster, client, a, b, own):
     reissue_code(client, open_codes(a / "letters.csv"), login)
     with Store(a) as store, store.transaction() as changing:
         changing.execute("INSERT INTO openings VALUES (x'01', x'02')")
+    secrets = {b"since": make_secret(open_codes(a / "letters.csv"), b"since")}
     assert subject(b) == "since"
     cluster.stop("n1")
     shutil.rmtree(cluster.data("n1"))
@@ -468,6 +470,7 @@ def test_after_a_rollback_the_officer_chooses_once(cluster, client, a, b, own):
     fresh = joined(cluster, a)
     for number in range(3):  # the cluster's revision passes the copies'
         set_subject(fresh, str(number), "second")
+    secrets[b"fresh"] = make_secret(open_codes(fresh / "letters.csv"), b"fresh")
 
     assert sharing.catch_up(a).state == sharing.catch_up(b).state == sharing.State.DIVERGED
     with pytest.raises(LocalError) as caught:
@@ -479,5 +482,8 @@ def test_after_a_rollback_the_officer_chooses_once(cluster, client, a, b, own):
     assert content(a) == content(b) == content(fresh)
     assert Directory(client, open_codes(b / "letters.csv")).letters[login].code == valid
     assert "openings" in dict(content(fresh)), "a key's recorded input outlives either choice"
+    assert {
+        each: require_secret(open_codes(b / "letters.csv"), each) for each in secrets
+    } == secrets
     expected = ("since", "") if own else ("in the backup", "2")
     assert (subject(b), subject(b, "second")) == expected

@@ -65,15 +65,18 @@ def announce(  # noqa: PLR0913, PLR0917 - as `write_election`
     group: str = "members",
 ) -> dict[str, str]:
     """Announce a PLAIN or HELD election, wait until it is open, and return `codes_of` it."""
-    file = write_election(folder, name, kind, settings, group)
+    announce_file(client, write_election(folder, name, kind, settings, group))
+    return codes_of(client, folder, name)
+
+
+def announce_file(client: Client, file: Path) -> None:
     if (written := read_election_file(file)).sealed is None:
-        act = drafting.create(client, written, codes=open_codes(folder / CODES_FILE))
+        act = drafting.create(client, written, codes=open_codes(file.with_name(CODES_FILE)))
     else:
         act = announcing.announce(client, SetupFolder(file), makes_key=True).act
     assert act.outcome == ActionOutcome.DONE, act
     if written.sealed is not None:
-        set_peers(client, name, SealedStage.OPEN)
-    return codes_of(client, folder, name)
+        set_peers(client, written.name, SealedStage.OPEN)
 
 
 def codes_of(client: Client, folder: Path, name: str) -> dict[str, str]:

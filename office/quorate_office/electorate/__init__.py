@@ -2,7 +2,7 @@
 
 from quorate_office.electorate.announced import Electorate, Replaced, Synced, open_electorates
 from quorate_office.electorate.secret import read_token_of
-from quorate_office.electorate.upkeep import Renewal, follow_roll, replace_codes
+from quorate_office.electorate.upkeep import Renewal, follow_roll, replacing_codes
 from quorate_office.electorate.writing import Progress, abandon, create
 
 __all__ = [
@@ -16,5 +16,5 @@ __all__ = [
     "follow_roll",
     "open_electorates",
     "read_token_of",
-    "replace_codes",
+    "replacing_codes",
 ]

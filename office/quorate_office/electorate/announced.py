@@ -42,6 +42,7 @@ from quorate_record.formats.definition import needs_weights
 from quorate_record.meetings import card_name
 
 _DONE = PutRollBatchOutcome.DONE
+_USED_BEFORE = {PutRollBatchOutcome.NUMBER_TAKEN, PutRollBatchOutcome.KEY_TAKEN}
 _LOOKED_UP_SINGLY = 20  # more voters are read from the copy of the roll
 _in_step = dict[bytes, tuple[bytes, bytes, Collection[str]]]()
 """By meeting, the heads and groups of its last complete `sync`. A door calls that every second."""
@@ -216,9 +217,16 @@ class Electorate:
         if not candidates:
             return []
         result = self._add(candidates)
-        if result.outcome != _DONE and len(list(self.entries(wanted))) < len(wanted):
-            raise refusal(result)
-        return sorted(wanted)
+        if result.outcome == _DONE or len(list(self.entries(wanted))) == len(wanted):
+            return sorted(wanted)
+        if self.is_meeting and result.outcome in _USED_BEFORE and result.refused:
+            raise local_error(
+                f"{quoted(result.refused.name)} has left this meeting's groups before, and their "
+                "number cannot return; remove them from the member list, and add them again",
+                code="admit-returning",
+                name=result.refused.name,
+            )
+        raise refusal(result)
 
     def check_admission(self, voter: Voter) -> None:
         """Raise LocalError unless a voter with this group and weight can get an entry."""

@@ -4,15 +4,16 @@ A change of a member is made first, and is never refused or undone because of an
 """
 
 import logging
-from collections.abc import Collection
+from collections.abc import Collection, Generator
+from contextlib import contextmanager
 from typing import NamedTuple
 
-from quorate_client import Client, QuorateError
+from quorate_client import Client, LocalError, NotFound, QuorateError
 from quorate_counting.definition import ELECTION_CODES
 from quorate_office.electorate.announced import Electorate, Replaced, open_electorates
 from quorate_office.electorate.secret import delete_secrets, note_announced, stored_ids
 from quorate_office.electorate.writing import abandon
-from quorate_office.roll.credentials import CodeList
+from quorate_office.roll.credentials import CodeList, Letter
 
 log = logging.getLogger(__name__)
 _PAGE_SIZE = 1000
@@ -41,33 +42,71 @@ def follow_roll(
     for each in _open(client, codes):
         try:
             kept += [each.name] if each.follow_keys(logins) else []
-            if each.is_meeting:
-                each.sync()
+            if each.is_meeting and (waiting := each.sync().waiting):
+                log.warning(
+                    "changes of members that %s does not have yet: %d", each.name, len(waiting)
+                )
         except QuorateError as error:
             log.warning("the voters of %s do not follow this change yet: %s", each.name, error)
     return kept
 
 
-def replace_codes(
+@contextmanager
+def replacing_codes(
     client: Client, codes: CodeList, logins: Collection[str], *, lasting_too: bool = True
-) -> list[Renewal]:
-    """Replace these members' codes in every open electorate, as after a wrong address."""
-    done, reissued = list[Renewal](), set[str]()
-    for each in _open(client, codes) if logins else ():
-        is_lasting = each.kind != ELECTION_CODES
-        for login in [it.name for it in each.entries(logins) if lasting_too or not is_lasting]:
-            try:
-                if is_lasting and login in reissued:
-                    outcome = Replaced.HAS_VOTED if each.follow_keys([login]) else Replaced.REPLACED
-                else:
-                    outcome = each.replace_code(login)
-            except QuorateError as error:
-                done.append(Renewal(each.name, login, None, str(error)))
-                continue
-            if outcome != Replaced.OWN_KEYS:
-                done.append(Renewal(each.name, login, outcome))
-                reissued.update([login] * is_lasting)
-    return done
+) -> Generator[list[Renewal]]:
+    """Replace these members' codes in every open electorate, after a block saves their addresses.
+
+    The codes are noted first. So the next call finishes after a kill, though it finds the addresses
+    changed already, and no new code can be mailed to a former address. Hold the list's lock.
+    """
+    noted = [
+        (each.id, entry.name, entry.key_pairs)
+        for each in (_open(client, codes) if logins else ())
+        if lasting_too or each.kind == ELECTION_CODES
+        for entry in each.entries(logins)
+    ]
+    if noted:
+        with codes.saving(), codes.store.transaction() as database:
+            database.executemany("REPLACE INTO misdirected VALUES (?, ?, ?)", noted)
+    before = {login: codes.get(login) for _, login, _ in noted}
+    done = list[Renewal]()
+    try:
+        yield done
+    except QuorateError:
+        _forget(codes, [row for row in noted if _has_address(codes, row[1], before[row[1]])])
+        raise
+    if due := codes.store.query("SELECT electorate, login, key_pairs FROM misdirected"):
+        electorates, reissued = {it.id: it for it in open_electorates(client, codes)}, set[str]()
+        for electorate_id, login, key_pairs in due:
+            if (found := electorates.get(electorate_id)) is not None:
+                done += _renew(found, login, key_pairs, reissued)
+        _forget(codes, due)
+
+
+def _has_address(codes: CodeList, login: str, former: Letter | None) -> bool:
+    return (now := codes.get(login)) is None or former is None or now.email == former.email
+
+
+def _renew(electorate: Electorate, login: str, key_pairs: int, reissued: set[str]) -> list[Renewal]:
+    """Replace one code. A lasting one is replaced only once, and noted in `reissued`."""
+    is_lasting = electorate.kind != ELECTION_CODES
+    try:
+        if is_lasting and login in reissued:
+            outcome = Replaced.HAS_VOTED if electorate.follow_keys([login]) else Replaced.REPLACED
+        else:
+            outcome = electorate.replace_code(login, replaces=key_pairs)
+            reissued.update([login] * is_lasting)
+    except (LocalError, NotFound) as error:
+        return [Renewal(electorate.name, login, None, str(error))]
+    return [] if outcome == Replaced.OWN_KEYS else [Renewal(electorate.name, login, outcome)]
+
+
+def _forget(codes: CodeList, rows: Collection[tuple[bytes, str, int]]) -> None:
+    if rows:
+        with codes.store.transaction() as database:
+            sql = "DELETE FROM misdirected WHERE electorate = ? AND login = ? AND key_pairs = ?"
+            database.executemany(sql, rows)
 
 
 def _open(client: Client, codes: CodeList) -> list[Electorate]:

@@ -9,23 +9,29 @@ Rule 3. The key of a discarded draft or a deleted meeting goes when the store sa
 Rule 4. A suggested passphrase goes with its key, or when any desk has made its draft's key.
 Rule 5. A restore annuls open elections, and may be a drill. So a shared folder keeps its keys until
         an officer has put it into service.
+Rule 6. An electorate's secret goes with its ballots, which a retention period may have deleted.
 """
 
+import time
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 from pathlib import Path
 
 from quorate_client import Client, LocalError, MeetingState, NotFound, SealedStage
 from quorate_office import sharing
+from quorate_office.electorate.upkeep import delete_spent_secrets
 from quorate_office.jobs.runner import Job, Runner
 from quorate_office.meetings.secret import uncounted_votes
+from quorate_office.roll.credentials import codes_in
 from quorate_office.sealed.election_files import FILE_SUFFIX
 from quorate_office.sealed.election_key import ElectionKey, stored_ids
 from quorate_office.sealed.key_records import abandoned_ids
 from quorate_office.sealed.passphrase import forget_passphrases, has_passphrases
 from quorate_office.sealed.setup_folder import SetupFolder
+from quorate_office.store.database import Store
 
 LOOK_EVERY_S = 5
+SECRETS_EVERY_S = 600
 _PAGE_SIZE = 1000
 _IN_SERVICE = {sharing.State.LOCAL, sharing.State.CURRENT}
 _OVER = {SealedStage.FINAL, SealedStage.ANNULLED}
@@ -42,10 +48,24 @@ class KeySweeper:
     def __init__(self, folder: Path, connect: Callable[[], Client]) -> None:
         self._folder, self._connect = folder, connect
         self._ids = dict[bytes | str, bytes]()  # by an election's hash or a meeting's name
+        self._secrets_due = 0.0
 
     def sweep(self) -> None:
-        """Delete what is due. Without a key in the folder, the cluster is not asked."""
+        """Delete what is due. Without a key or a secret in the folder, the cluster is not asked."""
         self._forget_used_passphrases()
+        self._sweep_keys()
+        if time.monotonic() >= self._secrets_due:
+            self._secrets_due = time.monotonic() + SECRETS_EVERY_S
+            self._sweep_secrets()
+
+    def _sweep_secrets(self) -> None:
+        with Store(self._folder, create=False) as store:
+            has_secrets = bool(store.query("SELECT 1 FROM electorates LIMIT 1"))
+        if has_secrets and sharing.status(self._folder).state in _IN_SERVICE:
+            with self._connect() as client:
+                delete_spent_secrets(client, codes_in(self._folder))
+
+    def _sweep_keys(self) -> None:
         here = stored_ids(self._folder)
         if not here or sharing.status(self._folder).state not in _IN_SERVICE:
             return

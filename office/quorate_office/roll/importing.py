@@ -6,7 +6,7 @@ Rule 3. After an interruption, importing the same list again finishes the work w
 """
 
 from collections.abc import Callable, Mapping, Sequence
-from contextlib import suppress
+from contextlib import AbstractContextManager, nullcontext, suppress
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import NamedTuple
@@ -15,7 +15,7 @@ from quorate_client import Client, LocalError, PutRollBatchOutcome, RollChanged
 from quorate_client.errors import local_error
 from quorate_common import sample_members
 from quorate_counting.formats.model import listing
-from quorate_office.electorate import Renewal, follow_roll, replace_codes
+from quorate_office.electorate import Renewal, follow_roll, replacing_codes
 from quorate_office.roll import intents
 from quorate_office.roll.apply import RollUpdater, open_elections, risks_second_ballot
 from quorate_office.roll.corrections import Replaced, end_corrections, replaced_values
@@ -213,13 +213,15 @@ def apply_import(  # noqa: PLR0913 - the officer's answers
         if letters is not None:
             preview.settings.save(letters)
             _note_exposed(letters, plan, recoded)
-        changes = updater.apply(replace(plan, absent=list(preview.removed)), remove=True)
+        with _replacing(client, letters, plan) as renewed:
+            changes = updater.apply(replace(plan, absent=list(preview.removed)), remove=True)
         new_codes = RollChanged(PutRollBatchOutcome.DONE, 0)
         if recoded:  # also after a refusal, since the addresses have changed all the same
             new_codes = RollUpdater(client, letters).replace_after(plan, recoded)
         if letters is not None and plan.ended_corrections:
             end_corrections(letters, plan.ended_corrections)
-        renewed = [] if letters is None else _follow(client, letters, plan)
+        if letters is not None:
+            follow_roll(client, letters, [entry.name for entry in plan.new])
     return Imported(
         changes,
         new_codes,
@@ -229,11 +231,14 @@ def apply_import(  # noqa: PLR0913 - the officer's answers
     )
 
 
-def _follow(client: Client, letters: CodeList, plan: Plan) -> list[Renewal]:
-    """Update the open electorates. Lasting codes are replaced only if the officer chooses that."""
-    follow_roll(client, letters, [entry.name for entry in plan.new])
+def _replacing(
+    client: Client, letters: CodeList | None, plan: Plan
+) -> AbstractContextManager[list[Renewal]]:
+    """Replace election codes after new addresses. Lasting ones are the officer's choice."""
+    if letters is None:
+        return nullcontext([])
     moved = [new.name for old, new in plan.readdressed if leaves_address(old, new.email)]
-    return replace_codes(client, letters, moved, lasting_too=False)
+    return replacing_codes(client, letters, moved, lasting_too=False)
 
 
 def _without_reread_names(plan: Plan) -> Plan:

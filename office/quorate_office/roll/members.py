@@ -21,7 +21,7 @@ from quorate_client import (
 from quorate_common import sample_members
 from quorate_common.messages import Message
 from quorate_counting.display import quoted
-from quorate_office.electorate import Replaced, follow_roll, replace_codes
+from quorate_office.electorate import Replaced, follow_roll, replacing_codes
 from quorate_office.roll import intents
 from quorate_office.roll.apply import RollUpdater, open_elections
 from quorate_office.roll.corrections import record_corrections
@@ -230,9 +230,12 @@ def correct_member(
     """
     with intents.changing(client, letters):
         before = get_member(client, letters, login)
-        member = edit_member(client, letters, login, **changes)
-        has_left = leaves_address(before.email, member.email)
-        renewed = replace_codes(client, letters, [member.login_id] * (has_left and not keeps_codes))
+        email = changes.get("email")
+        has_left = email is not None and leaves_address(before.email, email.strip())
+        misdirected = [before.login_id] if has_left and not keeps_codes else []
+        with replacing_codes(client, letters, misdirected) as done:
+            member = edit_member(client, letters, login, **changes)
+        renewed = [each for each in done if each.login == member.login_id]
         if renewed:
             member = get_member(client, letters, member.login_id)
     return Edited(

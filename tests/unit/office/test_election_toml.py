@@ -414,3 +414,25 @@ def test_a_key_holder_is_the_officer_and_nobody_else(more, place):
     with pytest.raises(ElectionFileError) as refused:
         parse_election_table(HELD | more)
     assert refused.value.place == (place,)
+
+
+@pytest.mark.parametrize(
+    ("lines", "error"),
+    [
+        ('codes = "once"', 'line 4: codes .*must be "election" or "lasting"'),
+        ('audience = "all"', 'line 4: audience .*must be "members" or "public"'),
+        ("latecomers = -1", "line 4: latecomers.*from 0 to"),
+        ("officers_see_voters = 1", "line 4: officers_see_voters.*true or false"),
+        ("members_only = true", "line 4: members_only.*perhaps audience"),
+        ('codes = "election"\nreissues = 3', "line 5: reissues.*cannot be used with codes"),
+        ("late_roll = true\nlatecomers = 0", "line 4: late_roll.*cannot be used with latecomers"),
+    ],
+)
+def test_a_wrong_setting_about_voters_or_readers_is_reported_by_line(tmp_path, lines, error):
+    file = tmp_path / "board.toml"
+    file.write_text(
+        f'name = "b"\ngroups = ["g"]\nkey_holder = "officer"\n{lines}\n'
+        'ends = 2090-01-01T00:00:00Z\n[[questions]]\ntext = "Who?"\nchoices = ["A", "B"]\n'
+    )
+    with pytest.raises(LocalError, match=error):
+        read_election_file(file)

@@ -63,6 +63,21 @@ def test_the_file_of_a_sealed_run_off_has_the_first_rounds_terms(tmp_path: Path)
     assert (runoff.sealed.auditors, runoff.sealed.wait_last) == (town.definition.auditors, 90_061)
 
 
+@pytest.mark.parametrize("is_sealed", [False, True])
+def test_a_run_off_inherits_codes_and_audience(tmp_path: Path, is_sealed: bool) -> None:
+    settings = {"codes": "election", "latecomers": 3, "officers_see_voters": True}
+    first, sealed = first_round(25, 45, 30, audience="members", **settings), None
+    if is_sealed:
+        (town := Town()).begin()
+        definition = replace(town.definition, audience=bytes(32), late_roll=False, **settings)
+        sealed = SealedElection(definition, is_named=True, told=GetSealedElectionResponse())
+    runoff = plan_runoff(first, name="again", ends=ENDS, sealed=sealed)
+    file = tmp_path / "runoff.toml"
+    file.write_text(format_election_file(runoff.name, runoff.definition, runoff.sealed))
+    written = read_election_file(file).definition.as_json()
+    assert written.items() >= (settings | {"audience": "members"}).items()
+
+
 def test_a_run_off_does_not_warn_of_weights_that_only_another_question_used() -> None:
     first = first_round(25, 45, 30)
     questions = (replace(CHAIR, id="other", weighted=True), replace(NEEDS_HALF, weighted=None))

@@ -30,6 +30,7 @@ from quorate_office.store.replication.records import (
     digest_of_rows,
 )
 from quorate_office.store.schema import MIGRATIONS, TABLES, replica
+from quorate_office.store.schema.electorates import KEEP_SECRET
 from quorate_office.store.schema.table import Holds, Table
 from quorate_proto.store_limits import MAX_PART_BYTES
 from quorate_proto.v1 import store_pb2 as pb
@@ -113,12 +114,14 @@ class Replica:
             raise no_office()
         else:
             opened = self._database.execute("SELECT * FROM openings").fetchall()  # write-once
+            secrets = self._database.execute("SELECT * FROM electorates").fetchall()
             try:
                 self._replace_copy(page, theirs)
             except MismatchError:
                 problem = "the cluster's copy is incomplete or was tampered with; use a desk's"
                 raise local_error(problem, code="store-untrusted") from None
             self._database.executemany("INSERT OR IGNORE INTO openings VALUES (?, ?)", opened)
+            self._database.executemany(KEEP_SECRET, secrets)
             self.commit(Amendment(lambda head: _in_service(head, passed)))
         self._note_state()
 

@@ -1,4 +1,4 @@
-"""The secrets from which the codes of one election or meeting are derived."""
+"""The secrets from which an electorate's codes are derived, and the codes to replace."""
 
 from quorate_office.store.schema.table import Holds, Table
 
@@ -14,4 +14,20 @@ ELECTORATES = Table(
     key=("id",),
 )
 
-TABLES = (ELECTORATES,)
+KEEP_SECRET = """INSERT INTO electorates VALUES (?, ?, ?) ON CONFLICT DO UPDATE
+    SET secret = excluded.secret WHERE length(excluded.secret) > length(secret)"""  # noqa: S105
+"""Takes a row of a discarded copy of the store. Nothing else can derive its election's codes."""
+MISDIRECTED = Table(
+    "misdirected",
+    Holds.PERSONAL,
+    """
+    CREATE TABLE misdirected (  -- codes that went to an address which is being corrected
+        electorate BLOB NOT NULL, login TEXT NOT NULL, key_pairs INTEGER NOT NULL,
+        UNIQUE (login, electorate)
+    );
+    """,
+    person="login",
+    key=("login", "electorate"),
+)
+
+TABLES = (ELECTORATES, MISDIRECTED)

@@ -35,6 +35,10 @@ TEXTS = {
         "%(name)s has the weight %(weight)s, which nobody else in this secret ballot has. The "
         "result would show their vote, so they cannot be added with it."
     ),
+    "admit-returning": lazy(
+        "%(name)s has left this meeting's groups before, and their number cannot return. Remove "
+        "them from the member list, and add them again."
+    ),
     "admit-group-missing": lazy("Choose their group: %(groups)s."),
     "notice-invalid": lazy(
         "The notice must have 1 to %(most)s bytes, and it has %(size)s. Most letters take one byte."
@@ -48,8 +52,8 @@ TEXTS = {
         "servers."
     ),
     "check-other-electorate": lazy(
-        "A list of voters waits for an announcement from another desk. If that was given up, the "
-        "person who runs the servers can remove it by its id, %(id)s."
+        "A list of voters waits for an announcement that this desk does not have. If that was "
+        "given up, the person who runs the servers can remove it by its id, %(id)s."
     ),
     "check-spent-codes": lazy(
         "This desk still has the codes of elections whose ballots are deleted."
