@@ -83,6 +83,15 @@ def test_three_readers_accept_an_honest_electorate(booth: Booth, name: str) -> N
     assert booth.run(CORRECTIONS, record=record) == [[], report.corrections.as_json()]
 
 
+def test_the_booth_finds_a_latecomers_number_once_there_is_a_board(booth: Booth) -> None:
+    script = """const look = (number) => t.checkRecord(given.record, null, number);
+    const state = (n) => look(n).then(({ checks }) => checks[0].state, ({ code }) => code);
+    return Promise.all([48, 49, 50].map(state));"""
+    early, final = map(honest_record, ("a dispute before the board", "corrections"))
+    assert booth.run(script, record=early) == ["not-yet"] * 3
+    assert booth.run(script, record=final) == ["number-unknown", "found", "missing"]
+
+
 @pytest.mark.parametrize("name", WRONG)
 def test_three_readers_refuse_a_wrong_electorate_that_everybody_signed(booth: Booth, name: str):
     forgery = WRONG[name]

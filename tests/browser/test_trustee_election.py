@@ -1,7 +1,11 @@
-"""A foundation's election on real nodes: two trustees only click, and one uses the command line."""
+"""A foundation's election on real nodes: two trustees only click, and one uses the command line.
+
+It is for members only, and the officer makes each kind of correction.
+"""
 
 import csv
 import json
+import shutil
 from concurrent.futures import ThreadPoolExecutor
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
@@ -12,7 +16,7 @@ from quorate_client import Client, Profile, SealedStage
 from quorate_office.relay.officer import TrusteeRelay
 from quorate_proto.signing.encoding import from_base64, to_base64
 from quorate_record.crypto.trustee_keys import derive_keys
-from support import programs
+from support import programs, second_reader
 from support.booth import WITHOUT_CURVES
 from support.cluster import LocalCluster, eventually
 from support.pages.trustee import BrowserTrustee, seed_in
@@ -25,6 +29,10 @@ name = "Board"
 groups = ["members"]
 trustees = ["Ada", "Bea", "Cyn"]
 close_by_hand = true
+codes = "election"
+audience = "members"
+latecomers = 1
+auditors = [{{ name = "Aude", key = "{auditor}" }}]
 min_class = 1
 min_cast = 1
 wait_board = 0
@@ -37,7 +45,13 @@ id = "chair"
 text = "Who shall chair the foundation?"
 choices = ["Ann Archer", "Ben Bold"]
 """
-VOTES = {"ann": "Ann Archer", "bob": "Ben Bold", "cat": "Ben Bold"}
+VOTES = {"ann": "Ann Archer", "bob": "Ben Bold", "cat": "Ben Bold", "dan": "Ben Bold"}
+NOTICE = "Ben Bold is spelt Ben Boldt."
+CORRECTIONS = "voters added 1, codes replaced 1, ballots disputed 1"
+
+
+def entries():
+    return csv.DictReader(Path("board.csv").read_text("utf-8-sig").splitlines())
 
 
 class Foundation:
@@ -46,8 +60,13 @@ class Foundation:
     def __init__(self, cluster_folder, site):
         self._cluster_folder = cluster_folder
         ends = datetime.now(UTC).replace(microsecond=0) + timedelta(days=1)
-        Path("board.toml").write_text(ELECTION.format(ends=ends.isoformat()))
-        Path("members.csv").write_text("name,group\n" + "".join(f"{n},members\n" for n in VOTES))
+        self.type("key", "new", "aude.pem")
+        auditor = Path("aude.pem.pub").read_text().splitlines()[1]
+        Path("board.toml").write_text(ELECTION.format(ends=ends.isoformat(), auditor=auditor))
+        Path("members.csv").write_text("name,group\n" + "ann,members\nbob,members\ncat,members\n")
+        Path("public").mkdir()
+        for name in ("cluster.toml", "ca.pem"):
+            shutil.copy(cluster_folder / name, "public")
         self.type("roll", "import", "members.csv", "--codes", "letters.csv")
         self.relay = TrusteeRelay(Path("board.toml").absolute())
         self.call(self.relay.invite, site, dict.fromkeys(("Ada", "Bea", "Cyn"), ""))
@@ -75,7 +94,9 @@ class Foundation:
         Path("words").write_text(json.loads(made)["words"])
 
     def cyn(self):
-        return self.type("trustee", "next", "--words-from", "words", "--yes")
+        done = programs.run("quorate", "trustee", "next", "--words-from", "words", "--yes")
+        assert done.returncode == 0, done.stdout + done.stderr
+        return done.stderr + done.stdout
 
     def reaches(self, stage):
         eventually(
@@ -84,7 +105,11 @@ class Foundation:
 
     def vote_and_close(self):
         self.reaches(SealedStage.OPEN)
-        for row in csv.DictReader(Path("letters.csv").read_text().splitlines()):
+        self.type("election", "admit", "Board", "dan", "--new", "--group", "members", "--yes")
+        self.type("election", "replace-code", "Board", "bob")
+        self.type("election", "notice", "Board", NOTICE, "--yes")
+        self.type("election", "codes", "Board", "--output", "board.csv")
+        for row in entries():
             Path("code").write_text(row["code"])
             Path("answers.json").write_text(json.dumps({"chair": VOTES[row["name"]]}))
             voter = ("--as", row["name"], "--code-from", "code", "--answers", "answers.json")
@@ -95,6 +120,7 @@ class Foundation:
                 self.relay.fingerprint(),
             )
             self.type("vote", "Board", *voter, *ballot)
+        self.type("election", "dispute", "Board", "cat", "--yes")
         e = self.relay.setup.definition().e
         self.call(Client.submit_action_once, "close-early", {"election": to_base64(e)})
         self.reaches(SealedStage.OPENING)
@@ -144,6 +170,27 @@ def set_up(club, ada, bea):
     return backups
 
 
+def audit_as_outsider(club):
+    fetch = ("record", "fetch", "Board", "--cluster", "public", "-o")
+    refused = programs.run("quorate", *fetch, "none.qrecord")
+    assert (bool(refused.returncode), "members only" in refused.stderr) == (True, True)
+    club.type(*fetch, "cyn.qrecord", "--key", "cyn.secret", "--words-from", "words")
+    club.type(*fetch, "board.qrecord", "--key", "aude.pem")
+    record = Path("board.qrecord").read_bytes()
+    assert (second_reader.wrong(record), Path("cyn.qrecord").read_bytes()) == ("", record)
+    numbers = {row["name"]: row["number"] for row in entries()}
+    for name in ("bob", "dan"):  # one has a new code, and the other came late
+        given = ("--number", numbers[name], "--cluster", "public")
+        assert VOTES[name] in club.type("verify", f"{name}.ballot", *given)
+    club.type("election", "electorate", "Board", "--output", "people.csv")
+    given = ("--fingerprint", club.relay.fingerprint(), "--roll", "people.csv", "--json")
+    report = json.loads(club.type("audit", "board.qrecord", *given))
+    counts = {"added": 1, "rekeyed": 1, "disputed": 1, "disputed_weight": 1}
+    assert report["corrections"] == counts | {"notices": [NOTICE]}
+    assert "Ann Archer 1, Ben Bold 3" in report["results"][0]
+    assert {each["what"]: each["count"] for each in report["checks"]}["people"] == len(VOTES)
+
+
 def test_the_record_passes_the_audit_although_a_key_is_lost(chromium, cluster, club, tmp_path):
     ada = from_disk(chromium, club.links["Ada"], tmp_path / "saved.html")
     ada.context.add_init_script(WITHOUT_CURVES)
@@ -153,7 +200,9 @@ def test_the_record_passes_the_audit_although_a_key_is_lost(chromium, cluster, c
     backups = set_up(club, ada, bea)
     club.vote_and_close()
 
+    club.type("record", "witness", "Board", "--key", "aude.pem", "--cluster", "public")
     ada.visit("It is your turn")
+    ada.reads(CORRECTIONS)
     ada.press("Open the ballots", "You have opened your lock")
     bea.context.close()
     bea = BrowserTrustee(chromium, bea.link)
@@ -166,7 +215,8 @@ def test_the_record_passes_the_audit_although_a_key_is_lost(chromium, cluster, c
     club.cyn()
     ada.visit("Open the ballots for Bea")
     ada.press("Open the ballots", "You have opened your lock")
-    assert "opened: 3 ballots" in club.cyn()
+    shown = club.cyn()
+    assert shown.index(CORRECTIONS) < shown.index("opened: 4 ballots")
 
     club.reaches(SealedStage.COUNTED)
     club.type("election", "publish", "Board")
@@ -175,9 +225,7 @@ def test_the_record_passes_the_audit_although_a_key_is_lost(chromium, cluster, c
     ada.visit("The result is final")
     ada.press("Delete my key", "Your key is deleted")
     assert (ada.clicks, ada.errors) == (9, [])
-    club.type("record", "fetch", "Board", "-o", "board.qrecord")
-    audited = club.type("audit", "board.qrecord", "--fingerprint", club.relay.fingerprint())
-    assert "Ben Bold" in audited
+    audit_as_outsider(club)
 
     on_nodes = b"".join(each.read_bytes() for each in cluster.folder.rglob("*") if each.is_file())
     for backup, password in backups:
