@@ -100,7 +100,7 @@ def best_first(words: CountWording) -> list[int]:
 def marks(words: CountWording, choice: int) -> list[str]:
     """Return the words that say what became of a choice."""
     question, result, gettext = words.question, words.result, words.gettext
-    won = gettext("adopted") if question.default_option else gettext("elected")
+    won = gettext("adopted") if question.default_option else words.winners_mark()
     dropped = gettext("dropped")
     if question.counting_method.lists:
         won, dropped = words.seats(result.elected.count(choice)), gettext("below the threshold")

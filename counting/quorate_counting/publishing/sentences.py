@@ -248,10 +248,14 @@ class CountWording:
         ):
             return self.gettext("seat stays vacant")
         if choice in each.elected:
-            return self.gettext("elected")
+            return self.winners_mark()
         is_excluded = each.of == choice and each.step != "surplus"
         is_out = is_excluded and not self._excludes_later_copies(each)
         return self.gettext("excluded") if is_out else ""
+
+    def winners_mark(self) -> str:
+        """Return the word that marks a winner."""
+        return self.gettext("chosen") if offers_things(self.question) else self.gettext("elected")
 
     def ballots(self) -> str:
         """Return how many answers there were, and the quota."""

@@ -142,4 +142,5 @@ def test_things_are_chosen_and_people_elected(choices, headline):
     example = counted("plurality", {"0": 3}, choices=choices, quorum={"at_least": 1})
     [section] = sections(published(example), name=str)
     assert section.verdict.headline == headline
+    assert section.chart.rows[0].marks[0] in headline.lower()
     assert section.verdict.reasons == ("The quorum was 1 voter; 3 voted.",)
