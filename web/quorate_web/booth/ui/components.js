@@ -100,7 +100,7 @@ function describeError(error) {
  * Return a field with its label and hint. With `rows` it is a text area.
  *
  * @param {string} name
- * @param {Record<string, string | number | boolean>} given
+ * @param {import("./dom.js").Attributes} given
  */
 export function field(name, given) {
   const id = `field-${name}`;

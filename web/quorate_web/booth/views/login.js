@@ -51,6 +51,12 @@ export function showLogin({ name = "", code = "", number = "", e = "" }, chosen,
     const fields = /** @type {any} */ (Object.fromEntries(new FormData(form)));
     return { ...fields, code: fields.code || code };
   };
+  // The number and the fingerprint of last year's link must not refuse this year's code.
+  const forgetLink = () => {
+    for (const input of form.querySelectorAll("details input")) {
+      if (code && input instanceof HTMLInputElement && input.value === input.defaultValue) input.value = "";
+    }
+  };
   const attempt = () => runBusy(submit, () => begin(typed(), chosen));
   const form = make(
     "form",
@@ -61,7 +67,7 @@ export function showLogin({ name = "", code = "", number = "", e = "" }, chosen,
         attempt();
       },
     },
-    field("code", { ...CODE_FIELD, value: isRemembered ? "" : code, required: !isRemembered }),
+    field("code", { ...CODE_FIELD, value: isRemembered ? "" : code, required: !isRemembered, oninput: forgetLink }),
     field("name", { value: name, dir: "auto", maxlength: 256, autocomplete: "off" }),
     fold(
       "enter.more",

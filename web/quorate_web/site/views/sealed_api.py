@@ -33,6 +33,7 @@ from starlette.routing import Route
 
 from quorate_client import (
     Envelope,
+    NotFound,
     QuorateError,
     SealedElection,
     Unauthenticated,
@@ -161,7 +162,7 @@ class RecordCache:
     async def get(self, e: bytes) -> CachedElection:
         """Return an election by its hash. Raises NotFound, and what the client raises."""
         cached = self._elections.get(e)
-        if cached is None or (cached.read_token and not holds(cached.read_token)):
+        if cached is None or not await self._serves(e, cached):
             key = e, read_token_for(e)
             new = self._loading.setdefault(key, CachedElection(self._client, *key, self._folder))
             try:
@@ -169,13 +170,24 @@ class RecordCache:
             finally:
                 self._loading.pop(key, None)
             cached = self._elections.setdefault(e, new)
-            if not key[1] or not election.definition.audience:  # it is public, for good
+            if not key[1] or not election.definition.audience:  # it is public
                 cached.read_token = b""
             if len(self._elections) > MAX_CACHED_ELECTIONS:
                 self._elections.popitem(last=False)[1].delete_record()
         if e in self._elections:
             self._elections.move_to_end(e)
         return cached
+
+    async def _serves(self, e: bytes, cached: CachedElection) -> bool:
+        """Return whether the visitor may read an entry, and the nodes still answer for it."""
+        if cached.read_token and not holds(cached.read_token):
+            return False
+        try:
+            await cached.election.get()
+        except NotFound:  # a restore can take back that it was made public
+            self._elections.pop(e, cached).delete_record()
+            return False
+        return True
 
     async def remove_deleted(self) -> None:
         """Remove the cached records that the nodes have deleted, until cancelled."""
