@@ -350,7 +350,7 @@ class SealedAdminApi(AuditLogApi, RollApi, ElectionQueries, AdminApi):
         answer = await self._upload(
             self._upload_route(),
             lambda channel, left_s: RecordServiceStub(channel).PutOpening(
-                _upload_messages(e, layer, files), timeout=left_s
+                _upload_messages(e, layer, files, self._read_token(e)), timeout=left_s
             ),
         )
         return bytes(answer.step)
@@ -385,7 +385,9 @@ class SealedAdminApi(AuditLogApi, RollApi, ElectionQueries, AdminApi):
             self._upload_route(),
             lambda channel: RecordServiceStub(channel).PutNote,
             record_pb2.PutNoteRequest(
-                what=validation.text(what, "what"), object=validation.json(said, "said")
+                what=validation.text(what, "what"),
+                object=validation.json(said, "said"),
+                read_token=self._read_token(""),
             ),
             mutates=True,
         )
@@ -400,10 +402,12 @@ class SealedAdminApi(AuditLogApi, RollApi, ElectionQueries, AdminApi):
 
 
 def _upload_messages(
-    e: bytes, layer: int, files: Mapping[str, bytes]
+    e: bytes, layer: int, files: Mapping[str, bytes], read_token: bytes
 ) -> Iterator[PutOpeningRequest]:
     """Yield the upload stream: for each file a header, then its chunks."""
-    yield PutOpeningRequest(begin=PutOpeningRequest.Begin(election=e, layer=layer))
+    yield PutOpeningRequest(
+        begin=PutOpeningRequest.Begin(election=e, layer=layer, read_token=read_token)
+    )
     for _, weight in layers_in(files):
         for name in (list_name(layer, weight), account_name(layer, weight)):
             content = files[name]
