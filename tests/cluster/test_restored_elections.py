@@ -18,11 +18,14 @@ from quorate_client import (
     Client,
     InvalidRequest,
     LocalError,
+    NotFound,
     Profile,
     QuorateError,
     SealedStage,
+    reading_with,
 )
 from quorate_client.sync import download_record
+from quorate_counting.definition import Definition
 from quorate_office.meetings import secret, votes
 from quorate_office.publishing import fetch_publication
 from quorate_office.relay.trustee import RelayLink
@@ -36,17 +39,26 @@ from quorate_operations.workspace import Workspace, restored_web_settings
 from quorate_record.audit.audit import audit
 from quorate_record.formats import archive
 from quorate_record.trustees.files import Draft
-from support import second_reader
+from support import entries, second_reader
 from support.cluster import LocalCluster, eventually
 from support.pages.scriptless_officer import officer_at_desk
 from support.sealed.hall import Hall, enroll
-from support.sealed.on_nodes import announce, hold, opened, publish, set_peers
+from support.sealed.on_nodes import CHAIR, announce, hold, opened, publish, set_peers
 from support.web_app import web_app
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 VOTER = "Wilhelmina Starling"
-CLOSED = ("closed", "later annulled", "later final", "published")
+CLOSED = ("closed", "later annulled", "later final", "members", "published")
+FOR_MEMBERS = Definition(
+    "members",
+    (CHAIR,),
+    ("staff",),
+    4 * 10**15,
+    close_by_hand=True,
+    codes="election",
+    audience="members",
+)
 
 
 def record(client, name):
@@ -95,18 +107,20 @@ def restored(backup, folder, nodes=2, **options):
 
 @pytest.fixture(scope="module")
 def old(tmp_path_factory):
-    """A lost cluster's backups, its records at that time, and two `newer` ones."""
+    """A lost cluster's backups, its records at that time, and three `newer` ones."""
     folder = tmp_path_factory.mktemp("old")
     with LocalCluster(folder / "cluster"), Client(folder / "cluster") as client:
         enroll(client)
         first = announce(client, "open", [VOTER], seconds=3600)
         held = {"open": first}
+        held["members"], _ = entries.announce_sealed(client, FOR_MEMBERS, [VOTER])
+        plain_codes = entries.announce_plain(client, "plain", FOR_MEMBERS, [VOTER])
         for name in CLOSED:
-            held[name] = hold(
+            held[name] = held.get(name) or hold(
                 client, name, first.voters, first.numbers, seconds=3600, close_by_hand=True
             )
             election = client.get_sealed_election(name, e=held[name].definition.e)
-            client.seal_vote(election, [[0]], folder / name, by=first.voters[VOTER])
+            client.seal_vote(election, [[0]], folder / name, by=held[name].voters[VOTER])
             assert client.cast_sealed(folder / name).is_cast
             assert client.close_election(name)
         hall = Hall(client, folder, "agm")
@@ -130,6 +144,9 @@ def old(tmp_path_factory):
         open_layers(client, held["later annulled"], [1])
         assert client.submit_action_once(*annulment(held["later annulled"].definition.e, "a flaw"))
         newer = {name: final_record(client, name) for name in ("later annulled", "later final")}
+        open_layers(client, held["members"], [1])
+        assert client.record_dispute("members", 1)
+        newer["members"] = record(client, "members")
     return SimpleNamespace(
         folder=folder,
         key=folder / "cluster/backup.key",
@@ -140,6 +157,7 @@ def old(tmp_path_factory):
         following=following,
         records=records,
         newer=newer,
+        code=plain_codes.code(VOTER),
     )
 
 
@@ -192,9 +210,15 @@ def test_elections_wait_for_the_statement_and_then_finish(old, tmp_path, quorate
         publish(client, old.held["closed"])
         assert secret.advance_secret_vote(client, old.folder, "agm", old.vote).done
         assert confirm(client, old.vote)
+        open_layers(client, old.held["members"], [2, 3])
+        publish(client, old.held["members"])
+        assert client.get_election("members").corrections.disputed == 1
+        with reading_with(b""), pytest.raises(NotFound):
+            client.get_election("members")
+        assert client.cast_vote("plain", [[0]], by=client.voter_by_code(code=old.code)).receipt
         with pytest.raises(LocalError, match="create a new meeting"):
             secret.open_secret_vote(client, old.folder, "agm", old.following)
-        for name in ("published", "closed", old.vote):
+        for name in ("published", "closed", "members", old.vote):
             final_record(client, name)
         announce(client, "next", ["Newcomer"], seconds=3600)
         record(client, "next")

@@ -62,7 +62,7 @@ from quorate_proto.v1 import (
     store_pb2_grpc,
 )
 
-_NAMES = (
+SERVICE_NAMES = (
     "voting.eVoting",
     "quorate.v1.AuthService",
     "quorate.v1.BallotService",
@@ -156,7 +156,7 @@ class ServiceSet:
         add_health = cast(Any, health_pb2_grpc).add_HealthServicer_to_server  # half-typed stubs
         add_health(HealthService(self.health), server)
         if reflection_enabled:
-            reflection.enable_server_reflection((*_NAMES, reflection.SERVICE_NAME), server)
+            reflection.enable_server_reflection((*SERVICE_NAMES, reflection.SERVICE_NAME), server)
 
     def end_watches(self) -> None:
         """End the watches of elections on every server."""
