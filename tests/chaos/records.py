@@ -136,6 +136,7 @@ class Run:
     sealed: tuple[SealedElection, ...] = ()
     proxy_votes: int = 0  # the meeting's votes that were judged, and had a ballot by proxy
     erased: int = 0  # voters whose election was deleted, and whose name was erased
+    rekey_races: int = 0  # codes that an officer tried to replace while their holders voted
     store_calls: tuple[StoreCall, ...] = ()
     stores: Mapping[str, StoreFinal] = field(default_factory=dict[str, StoreFinal])  # by node
     statements: Mapping[str, bytes] = field(default_factory=dict[str, bytes])

@@ -185,6 +185,7 @@ class _Scene:
             sealed=self._sealed,
             proxy_votes=self._load.meeting.judged,
             erased=len(self._load.leavers.erased),
+            rekey_races=self._load.rekeying.races,
             store_calls=tuple(self._load.store_calls),
             stores=self._stores,
             statements=self._statements,

@@ -8,12 +8,13 @@ from collections.abc import Callable, Mapping
 from dataclasses import replace
 
 from quorate_client import AsyncClient, Profile
+from quorate_client.api.voting import LoginApi
 from quorate_client.profile import OfficerRole
 from quorate_client.tokens import TokenCache
 from quorate_client.transport.routes import Discovery, Route, Routes
 
 
-class LoadClient(AsyncClient):
+class LoadClient(AsyncClient, LoginApi):
     """A client of the cluster in `profile`, which may change."""
 
     def __init__(

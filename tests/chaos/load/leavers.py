@@ -54,24 +54,24 @@ class Leavers:
     async def _leave(self, client: AsyncClient, election: str, name: str) -> None:
         key = Ed25519PrivateKey.generate()
         register = partial(client.register_voter, name, group=election, key=key.public_key())
-        await _insist(partial(register, request_id=new_request_id()))
-        token = await _insist(partial(client.authenticate, name, key))
+        await insist(partial(register, request_id=new_request_id()))
+        token = await insist(partial(client.authenticate, name, key))
         cast = partial(client.cast_vote, election, [[0]], by=token, request_id=new_request_id())
-        self._expect(name, (await _insist(cast)).outcome, CastBallotOutcome.COUNTED)
+        self._expect(name, (await insist(cast)).outcome, CastBallotOutcome.COUNTED)
         await self._act(client.erase_voter, name, ActionOutcome.VOTER_IN_ELECTION)
         await self._act(client.close_election, election)
-        before = await _insist(partial(client.wait_results, election))
+        before = await insist(partial(client.wait_results, election))
         steps = [(client.delete_election, election), (client.erase_voter, name)]
         self._rng.shuffle(steps)
         for step in steps:
             await self._act(*step)
         self.erased.append(name)
-        self._expect(name, (await _insist(cast)).outcome, CastBallotOutcome.ELECTION_DELETED)
-        after = await _insist(partial(client.wait_results, election))
+        self._expect(name, (await insist(cast)).outcome, CastBallotOutcome.ELECTION_DELETED)
+        after = await insist(partial(client.wait_results, election))
         self._expect(election, after.result, before.result)
 
     async def _act(self, do: Callable, name: str, due: ActionOutcome = ActionOutcome.DONE) -> None:
-        done = await _insist(partial(do, name, act_id=secrets.token_bytes(16)))
+        done = await insist(partial(do, name, act_id=secrets.token_bytes(16)))
         self._expect(name, done.outcome, due)
 
     def _expect(self, name: str, told: object, due: object) -> None:
@@ -97,7 +97,7 @@ class Leavers:
         return False
 
 
-async def _insist(call: Callable[[], Awaitable[T]]) -> T:
+async def insist(call: Callable[[], Awaitable[T]]) -> T:
     while (answer := await answer_to(call)) is None:  # noqa: ASYNC110 - nothing signals it
         await asyncio.sleep(AGAIN_S)
     return answer

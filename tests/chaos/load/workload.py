@@ -23,6 +23,7 @@ from chaos.load.meetings import Meeting
 from chaos.load.officer import Holding
 from chaos.load.reading import Reader
 from chaos.load.recorder import Recorder, pause
+from chaos.load.rekeying import Rekeying
 from chaos.load.restores import ask_copy
 from chaos.load.voters import People
 from chaos.load.voting import Voting
@@ -84,6 +85,7 @@ class Workload:
         self._holding = Holding(self._recorder, self._people, rng)
         self.meeting = Meeting(self._recorder, rng)
         self.leavers = Leavers(self._recorder, rng)
+        self.rekeying = Rekeying(self._recorder, rng)
         self.store_calls: Sequence[StoreCall] = ()
         self._slips = Slips(self._recorder, self._people, self._voting, rng)
         self._folder = Path(self._stack.enter_context(TemporaryDirectory(prefix="quorate-chaos-")))
@@ -153,6 +155,7 @@ class Workload:
             begin(self._holding.keep_holding(officer, stopping))
             begin(self._slips.keep_withdrawing(officer, stopping))
             begin(self.leavers.keep_leaving(officer, stopping))
+            begin(self.rekeying.keep_racing(officer, stopping))
             if size.sealed:
                 begin(self._sealed.keep_holding(stopping))
             for number in range(size.casters):
@@ -228,6 +231,6 @@ class Workload:
         client = one_node_client(self._profile, name, timeout_s=ONE_NODE_S)
         return await self._stack.enter_async_context(client)
 
-    async def _client(self, timeout_s: float) -> AsyncClient:
+    async def _client(self, timeout_s: float) -> LoadClient:
         client = LoadClient(self._profile, timeout_s=timeout_s)
         return await self._stack.enter_async_context(client)

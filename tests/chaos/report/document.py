@@ -32,6 +32,7 @@ def document(run: Run, verdict: Verdict) -> dict[str, object]:
     - `sealed`: of sealed elections `held`, `final` ones, and the `ballots` that voters sealed
     - `proxy_votes`: the meeting's votes that were judged, and had a ballot by proxy
     - `erased`: voters whose election was deleted, and whose name was erased
+    - `rekey_races`: codes that an officer tried to replace while their holders voted
     - `store_commits`: the commits that the officers' store has in the end
     - `violations`: `count`, and the `first` 50: `rule` and `what`
 
@@ -88,6 +89,7 @@ def _found(run: Run, verdict: Verdict, numbers: Figures) -> dict[str, object]:
         },
         "proxy_votes": run.proxy_votes,
         "erased": run.erased,
+        "rekey_races": run.rekey_races,
         "store_commits": max((len(store.records) for store in run.stores.values()), default=0),
         "sealed": {
             "held": len(run.sealed),

@@ -4,6 +4,8 @@ Rule 1. Every step may be done again, and is, until it is known to be done.
 Rule 2. Of a definition whose nodes have left, or got new keys, no majority may ever sign: such an
 election is annulled.
 Rule 3. One at least is held: after the load where the roll has grown faster than it was frozen.
+Rule 4. Every other one has an electorate and is for members only. Some of its codes are replaced
+while their holders vote.
 What stays is for the checker: everybody's ballot files, and the record whenever it was fetched.
 """
 
@@ -22,6 +24,7 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from chaos.load.importing import enroll
 from chaos.load.officer import FEE, answer_to
 from chaos.load.recorder import AGAIN_S, Recorder, pause
+from chaos.load.rekeying import rekey, write_electorate
 from chaos.records import SealedElection
 from quorate_client import ActionOutcome, AsyncClient, QuorateError, SealedStage, VoterKey
 from quorate_client.models import CastSealedBallotOutcome, SealedTerms, WrittenElection
@@ -30,6 +33,7 @@ from quorate_proto.signing.encoding import digest, to_base64
 from quorate_record.crypto.trustee_keys import TrusteeKeys, derive_keys
 from quorate_record.formats.definition import Definition
 from quorate_record.trustees.session import RefusedError
+from support.entries import Entries
 from support.sealed.on_nodes import CHAIR, accepted, opened
 
 JURORS, FIRST_NUMBER = 8, 1_000_001  # the importer's are lower
@@ -37,6 +41,7 @@ GROUP, TRUSTEE = "jurors", "tess"
 TERMS = SealedTerms((TRUSTEE,), min_cast=1, min_class=1, wait_board=0, wait_last=0, complaints=0)
 OPEN_S = (3.5, 6.0)
 TWO_BALLOTS = 0.25  # how often a juror seals a second one, and sends both
+REKEYED, RACE_S = 0.5, 0.5  # how often a code is replaced, and how long after voting with it began
 PAUSE_S, LONGER = 12.0, 1.5  # in which the roll goes on; each record has all acts before it
 FIRST_S = 30.0  # after the load, for one to begin in which most vote: a busy machine lets few
 MAX_STRETCH = 4
@@ -53,6 +58,7 @@ class Held:
     definition: Definition
     keys: TrusteeKeys
     timeout_s: float
+    entries: Entries | None = None
     files: list[Path] = field(default_factory=list[Path])
     records: dict[str, bytes] = field(default_factory=dict[str, bytes])
     opened: dict[str, bytes] = field(default_factory=dict[str, bytes])
@@ -106,6 +112,7 @@ class SealedHolding:
         self._recorder, self._connect, self._folder, self._rng = recorder, connect, folder, rng
         self._jurors: list[VoterKey] = []
         self._made = 0
+        self._with_electorate = rng.randrange(2)  # the odd ones, or the even ones
 
     async def keep_holding(self, stopping: asyncio.Event) -> None:
         """Hold elections until it is time to stop; the last one is held to its end."""
@@ -160,6 +167,10 @@ class SealedHolding:
         ends_us = int((time.time() + stretch * self._rng.uniform(*OPEN_S)) * 1e6)
         written = WrittenElection(name, Asked(name, (CHAIR, FEE), (GROUP,), ends_us=ends_us), TERMS)
         async with self._connect() as client:
+            if len(self.held) % 2 == self._with_electorate and (
+                held := await self._begin_for_members(client, written)
+            ):
+                return held
             try:
                 definition = await client.define_sealed(
                     written, election_id, {TRUSTEE: keys.public(TRUSTEE)}
@@ -180,6 +191,29 @@ class SealedHolding:
             while await answer_to(thaw) is None:
                 pass  # it took as long as a call may
             return None
+
+    async def _begin_for_members(
+        self, client: AsyncClient, written: WrittenElection
+    ) -> Held | None:
+        if (found := await write_electorate(client, [each.name for each in self._jurors])) is None:
+            return None
+        (entries, head), read_token = found, secrets.token_bytes(32)
+        keys = derive_keys(secrets.token_bytes(32), entries.id)
+        asked = replace(written.definition, codes="election", audience="members")
+        with suppress(QuorateError):
+            preview = await client.define_sealed(
+                WrittenElection(asked.title, asked, TERMS),
+                entries.id,
+                {TRUSTEE: keys.public(TRUSTEE)},
+                voters={(GROUP, 1): JURORS},
+                read_token=read_token,
+            )
+            definition = replace(preview, roll=head)
+            announce = partial(client.announce_sealed, definition, *accepted(definition, [keys]))
+            if await answer_to(partial(announce, read_token=read_token)):
+                return Held(definition, keys, self._timeout_s, entries)
+        await answer_to(partial(client.drop_electorate, entries.id))
+        return None
 
     async def _withdraw(self, held: Held) -> None:
         """Let a candidate withdraw, perhaps too late. The audit sees what came of it."""
@@ -240,10 +274,25 @@ class SealedHolding:
     async def _vote(self, held: Held, juror: VoterKey) -> None:
         await asyncio.sleep(self._rng.uniform(0.0, held.ends_s - time.time()))
         count = 2 if self._rng.random() < TWO_BALLOTS else 1
-        await asyncio.gather(*(self._cast(held, juror, number) for number in range(count)))
+        by = juror if held.entries is None else held.entries.key(juror.name)
+        ballots = (self._cast(held, by, number) for number in range(count))
+        is_rekeyed, *cast = await asyncio.gather(self._rekey(held, juror.name), *ballots)
+        if is_rekeyed and any(cast):
+            self._recorder.unexpected.append(f"{juror.name} got a new code despite a sealed ballot")
 
-    async def _cast(self, held: Held, juror: VoterKey, number: int) -> None:
-        """Seal a ballot, and send it until it is cast, or refused for good."""
+    async def _rekey(self, held: Held, name: str) -> bool:
+        """Perhaps replace a juror's code, and vote with the new one. Return whether it was."""
+        if held.entries is None or self._rng.random() >= REKEYED:
+            return False
+        await asyncio.sleep(self._rng.uniform(0.0, RACE_S))
+        async with self._connect() as client:
+            if not await rekey(client, held.entries, name):
+                return False
+        await self._cast(held, held.entries.key(name, 2), 2)
+        return True
+
+    async def _cast(self, held: Held, juror: VoterKey, number: int) -> bool:
+        """Seal a ballot, and send it until it is refused for good or cast. Return which."""
         file = self._folder / f"{held.definition.title}-{juror.name}-{number}.ballot"
         vote = [[self._rng.randrange(len(CHAIR.choices))], [self._rng.randrange(2)]]
         async with self._connect() as client:
@@ -251,7 +300,7 @@ class SealedHolding:
                 try:
                     if file not in held.files:
                         if time.time() > held.ends_s:
-                            return
+                            return False
                         name, e = held.definition.title, held.definition.e
                         election = await client.get_sealed_election(name, e=e)
                         await client.seal_vote(election, vote, file, by=juror)
@@ -259,9 +308,10 @@ class SealedHolding:
                     told = await client.cast_sealed(file)
                     held.cast += told.is_cast
                     if told.is_cast or told.outcome != CastSealedBallotOutcome.ACCEPTED:
-                        return
+                        return told.is_cast
                 except QuorateError:
                     await asyncio.sleep(AGAIN_S)
+        return False
 
 
 async def _have_left(client: AsyncClient, definition: Definition) -> bool:
