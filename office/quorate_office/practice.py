@@ -8,8 +8,8 @@ Rule 2. A marker in the officer's store is written before anything else and remo
 
 import json
 import re
-from collections.abc import Callable
-from contextlib import suppress
+from collections.abc import Callable, Collection, Generator
+from contextlib import contextmanager, suppress
 from datetime import timedelta
 from itertools import count
 from pathlib import Path
@@ -26,8 +26,10 @@ from quorate_client import (
 )
 from quorate_client.errors import local_error
 from quorate_common.sample_members import GROUP, is_practice
-from quorate_counting.definition import Definition
-from quorate_office.elections import drafting
+from quorate_counting.definition import ELECTION_CODES, MEMBERS, Definition
+from quorate_office.election_toml import Table
+from quorate_office.elections import drafting, manage
+from quorate_office.elections.refusals import Refused
 from quorate_office.i18n import SOURCE_LANGUAGE, translations
 from quorate_office.mail import Mailer
 from quorate_office.roll.apply import RollUpdater
@@ -35,12 +37,21 @@ from quorate_office.roll.credentials import CODES_FILE, CodeList, open_codes
 from quorate_office.roll.csv_import import ListOptions, read_member_list
 from quorate_office.roll.directory import Directory
 from quorate_office.roll.plan import Plan, compare
+from quorate_office.sealed import setups
+from quorate_office.sealed.election_files import (
+    file_for,
+    load_setup,
+    save_election,
+    unannounced_elections,
+)
+from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_office.store.database import STORE_FILE, Store
 from quorate_office.store.released import Documents
 from quorate_office.store.schema.documents import PRACTICE
 from quorate_proto.v1.roll_pb2 import Voter
+from quorate_record.formats.definition import OFFICER
 
-__all__ = ["GROUP", "begin", "end", "is_practice", "is_running"]
+__all__ = ["GROUP", "begin", "draft_secret_ballot", "end", "is_practice", "is_running"]
 
 MARKER = "practice.txt"
 DURATION = timedelta(days=7)
@@ -74,6 +85,49 @@ def begin(client: Client, folder: Path, *, language: str = SOURCE_LANGUAGE) -> s
         folder: the officer's folder. The members' codes are added to its `letters.csv`.
         language: the language of the ballot.
     """
+    with _sample_roll(client, folder):
+        return _open_election(client, folder, language)
+
+
+def draft_secret_ballot(client: Client, folder: Path, *, language: str = SOURCE_LANGUAGE) -> Path:
+    """Like `begin`, but only write the file of a secret ballot, and return its path.
+
+    The officer then makes its key and opens it as they would a real one. One ballot is enough to
+    count it. If there is such a draft already, that one is returned.
+    """
+    with _sample_roll(client, folder):
+        taken = {election.name for election in client.list_elections(page_size=_PAGE_SIZE)}
+        for setup in _secret_drafts(folder, taken):
+            return setup.file
+        gettext = translations(language).gettext
+        title, definition = gettext("Secret practice ballot"), _definition(client, gettext)
+        names = (title if number == 1 else f"{title} {number}" for number in count(1))
+        name = next(it for it in names if it not in taken and not file_for(folder, it).exists())
+        [question] = definition.questions
+        table: Table = {
+            "name": name,
+            "groups": [GROUP],
+            "ends": validation.from_microseconds(definition.ends_us).isoformat(),
+            "close_by_hand": True,
+            "key_holder": OFFICER,
+            "min_cast": 1,
+            "codes": ELECTION_CODES,
+            "audience": MEMBERS,
+            "officers_see_voters": True,
+            "questions": [{"text": question.text, "choices": list(question.choices)}],
+        }
+        return save_election(folder, name, table)
+
+
+def _secret_drafts(folder: Path, announced: Collection[str]) -> list[SetupFolder]:
+    """Return the setups of the secret ballots for sample members that are not announced."""
+    found = (load_setup(folder, file) for file, _ in unannounced_elections(folder, announced))
+    return [setup for setup, written in found if is_practice(written.definition.groups)]
+
+
+@contextmanager
+def _sample_roll(client: Client, folder: Path) -> Generator[None]:
+    """Mark the practice and put the sample members on the roll. The code list stays locked."""
     with Store(folder) as store:
         Documents(store, PRACTICE).put(MARKER, _MARKER_TEXT)
     letters = open_codes(folder / CODES_FILE)
@@ -83,13 +137,14 @@ def begin(client: Client, folder: Path, *, language: str = SOURCE_LANGUAGE) -> s
     updater = RollUpdater(client, letters, lambda _: None)
     with updater.locked():
         _check_roll(updater.apply(compare(entries, _sample_members(client, letters), group=GROUP)))
-        return _open_election(client, folder, language)
+        yield
 
 
 def _open_election(client: Client, folder: Path, language: str) -> str:
     elections = client.list_elections(page_size=_PAGE_SIZE)
     for election in elections:
-        if is_practice(election.groups) and election.state == ElectionState.OPEN:
+        is_open = election.state == ElectionState.OPEN
+        if is_practice(election.groups) and is_open and not election.sealed:
             return election.name
     definition = _definition(client, translations(language).gettext)
     taken = {election.name for election in elections}
@@ -106,16 +161,20 @@ def _open_election(client: Client, folder: Path, language: str) -> str:
 def end(client: Client, folder: Path) -> None:
     """Annul the practice elections, and remove the sample members, their codes and their mail.
 
-    Real members and elections are not touched, nor are the officer's own drafts. The audit log
-    keeps its rows. Raises LocalError if the cluster refuses a step.
+    Real members and elections are not touched, nor are the officer's own plain drafts. The audit
+    log keeps its rows. Raises LocalError if the cluster refuses a step.
     """
     for draft in client.list_drafts():
         if _is_practice_draft(client, draft.name):
             _check_action(client.drop_draft(draft.name, replaces=draft.definition_hash).outcome)
-    for election in client.list_elections(page_size=_PAGE_SIZE):
+    elections = client.list_elections(page_size=_PAGE_SIZE)
+    for setup in _secret_drafts(folder, {election.name for election in elections}):
+        _check_action(setups.thaw(client, setup, discard=True).outcome)
+    for election in elections:
         if is_practice(election.groups) and election.state != ElectionState.ANNULLED:
             Mailer(folder).forget(election.name)
-            _check_action(client.annul_election(election.name, reason="Practice").outcome)
+            with suppress(Refused):  # a confirmed result stays
+                _check_action(manage.annul(client, folder, election.name, "Practice").act.outcome)
     letters = open_codes(folder / CODES_FILE)
     with RollUpdater(client, letters, lambda _: None).locked():
         plan = Plan(absent=_sample_members(client, letters))

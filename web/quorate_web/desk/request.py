@@ -106,6 +106,11 @@ class DeskContext(RequestContext):
         """Whether the store is shared, and its cluster has no majority."""
         return sharing.status(self.desk.folder).state is sharing.State.UNREACHABLE
 
+    @property
+    def is_refresh(self) -> bool:
+        """Whether a page asks in the background, and so needs only its parts that refresh."""
+        return self.request.headers.get("sec-fetch-mode", "navigate") != "navigate"
+
     def gettext(self, text: str) -> str:
         """Translate a text into the officer's language."""
         return self.site.renderer.localizers[self.language].catalogue.gettext(text)

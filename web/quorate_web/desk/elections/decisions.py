@@ -63,7 +63,9 @@ async def runoff(ctx: DeskContext) -> Response:
             return redirect("/sealed", file=path.name)
         if not confirmed(ctx):
             return await ask_to_confirm(ctx)
-        act = await ctx.desk.run(partial(drafting.create, written=planned))
+        act = await ctx.desk.run(
+            lambda client: drafting.create(client, planned, codes=ctx.desk.codes())
+        )
     except FormError as invalid:
         return await show_error(ctx, invalid.errors[0].message)
     except LocalError as error:

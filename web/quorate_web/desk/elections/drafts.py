@@ -25,6 +25,7 @@ from quorate_office.sealed.election_files import FILE_SUFFIX, load_setup
 from quorate_proto.signing.encoding import from_base64, to_base64
 from quorate_proto.v1.election_pb2 import Election
 from quorate_proto.v1.office_pb2 import Draft
+from quorate_web.desk.elections import progress
 from quorate_web.desk.elections.attachments import long_statements, take_photos
 from quorate_web.desk.elections.ballot_preview import preview_ballot
 from quorate_web.desk.elections.election_form import (
@@ -223,8 +224,9 @@ async def _show_conflict(ctx: DeskContext, there: Path) -> Response:
 @desk_page
 async def draft(ctx: DeskContext) -> Response:
     """Show a draft with its warnings."""
-    found = await ctx.client.get_draft(ctx.query("name"))
-    return await _draft(ctx, found)
+    if page := progress.progress_page(ctx, ctx.query("name")):
+        return page
+    return await _draft(ctx, await ctx.client.get_draft(ctx.query("name")))
 
 
 @desk_page
@@ -233,8 +235,15 @@ async def announce(ctx: DeskContext) -> Response:
     name = form_value(ctx.filled, "name")
     if not confirmed(ctx):
         return await _draft(ctx, await ctx.client.get_draft(name), 422)
-    seen = _seen_hash(ctx.filled)
-    act = await ctx.desk.run(partial(drafting.announce, name=name, seen=seen, act_id=ctx.action_id))
+    work = partial(drafting.announce, name=name, seen=_seen_hash(ctx.filled), act_id=ctx.action_id)
+    query = urlencode({"name": name})
+    act = await progress.run(
+        ctx,
+        progress.Announcing(name, f"/draft?{query}", f"/election?{query}"),
+        lambda client, report: work(client, codes=ctx.desk.codes(), progress=report),
+    )
+    if isinstance(act, Response):
+        return act
     return ctx.after_action(act, lambda: redirect("/election", name=name))
 
 
@@ -242,7 +251,9 @@ async def announce(ctx: DeskContext) -> Response:
 async def discard(ctx: DeskContext) -> Response:
     """Delete a draft."""
     name, seen = form_value(ctx.filled, "name"), _seen_hash(ctx.filled)
-    act = await ctx.client.drop_draft(name, replaces=seen, act_id=ctx.action_id)
+    act = await ctx.desk.run(
+        lambda client: drafting.discard(client, ctx.desk.codes(), name, seen, act_id=ctx.action_id)
+    )
     return ctx.after_action(act, lambda: redirect("/"))
 
 

@@ -2,9 +2,11 @@
 
 import asyncio
 from collections.abc import Callable
+from contextlib import suppress
 from functools import partial
 from pathlib import Path
 from typing import NamedTuple
+from urllib.parse import urlencode
 
 from starlette.responses import JSONResponse, Response
 
@@ -15,8 +17,10 @@ from quorate_client import (
     ElectionDetails,
     GetResultsOutcome,
     LocalError,
+    NotFound,
 )
 from quorate_client.validation import from_microseconds, parse_time
+from quorate_common.sample_members import is_practice
 from quorate_counting.decision import runoff_candidates, runoff_question
 from quorate_counting.publishing.percentages import percentage
 from quorate_counting.publishing.publication import Publication
@@ -26,15 +30,19 @@ from quorate_counting.questions import Question
 from quorate_counting.result import QuorumCheck
 from quorate_office.elections import manage
 from quorate_office.elections.decisions import standing
+from quorate_office.electorate import Electorate
 from quorate_office.jobs.turnout import history
+from quorate_office.mail import Kind, Request
+from quorate_office.roll.directory import Member
 from quorate_office.runoff import default_name
 from quorate_office.sealed.election_key import ElectionKey
+from quorate_proto.signing.encoding import to_base64
 from quorate_web.desk.elections.election_form import usual_end
 from quorate_web.desk.elections.relay_state import progress_of, relay_of, trustee_page_hash
 from quorate_web.desk.elections.status import ElectionStatus, read_status
 from quorate_web.desk.elections.turnout_chart import turnout_chart
 from quorate_web.desk.fields import FieldError, FormError, moment_of, written
-from quorate_web.desk.mail.mail_state import site_for
+from quorate_web.desk.mail.mail_state import sender_of, site_for
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
 from quorate_web.server.forms import form_value
@@ -69,17 +77,22 @@ async def _show(
         await asyncio.to_thread(history, ctx.desk.folder, now) if found.state == "OPEN" else []
     )
     relay = relay_of(ctx.desk, found.sealed) if found.next_step == "trustees" else None
+    site = site_for(ctx.desk, ctx.desk.organisation, now.election.groups).rstrip("/")
     return ctx.render_desk(
         "elections/election.html",
         200 if error is None else 422,
+        auditors_link=await _auditors_link(ctx, found, site),
         chart=turnout_chart(samples, now) if samples else None,
+        done=ctx.query("done"),
         ends=written(from_microseconds(now.election.end_time.ToMicroseconds()), ctx.zone),
         error=None if isinstance(error, FieldError) else error,
         errors=[error] if isinstance(error, FieldError) else [],
         filled=ctx.filled,
+        is_practice=is_practice(now.election.groups),
         is_stuck=is_stuck,
         it=found,
         key=await asyncio.to_thread(_key_state, ctx.desk.folder, found),
+        missing=await _missing(ctx, found),
         outcomes=sections(publication, ctx.gettext) if publication else [],
         has_mail_account=ctx.desk.organisation.mail.is_set_up,
         progress=await progress_of(ctx.desk, relay),
@@ -89,9 +102,41 @@ async def _show(
         runoff=await _runoff(ctx, publication) if publication and found.needs_runoff else None,
         share=percentage(turnout.voted, turnout.eligible, gettext=ctx.gettext),
         standing=_standing(ctx, now),
-        voting_site=site_for(ctx.desk, ctx.desk.organisation, now.election.groups).rstrip("/"),
+        title=await _title(ctx, now),
+        voting_site=site,
         zone=form_value(ctx.filled, "zone") or ctx.zone,
     )
+
+
+async def _title(ctx: DeskContext, now: ElectionDetails) -> str:
+    """Return the title. A meeting's secret vote has only its name in its definition."""
+    election = now.election
+    if election.meeting and election.sealed:
+        with suppress(NotFound):
+            return (await ctx.client.get_meeting(election.meeting)).vote(election.name).draft.title
+    return now.definition.title
+
+
+async def _missing(ctx: DeskContext, status: ElectionStatus) -> list[Member]:
+    """Return the members of a running election's groups who are not in its electorate."""
+
+    def find(client: Client) -> list[Member]:
+        electorate = Electorate.of(client, ctx.desk.codes(), status.details.election.name)
+        return electorate.missing() if electorate else []
+
+    try:
+        return await ctx.desk.run(find) if status.has_cures and not ctx.is_refresh else []
+    except LocalError:  # the members' pages report a damaged code list
+        return []
+
+
+async def _auditors_link(ctx: DeskContext, status: ElectionStatus, site: str) -> str:
+    """Return the link that reads an election for members only, or an empty string."""
+    election = status.details.election
+    if not (election.members_only and site) or ctx.is_refresh:
+        return ""
+    token = to_base64(await ctx.client.get_read_token(election.name))
+    return f"{site}/result?{urlencode({'name': election.name})}#t={token}"
 
 
 class KeyState(NamedTuple):
@@ -170,13 +215,21 @@ async def _runoff(ctx: DeskContext, first: Publication) -> RunoffOffer:
 
 @desk_page
 async def extend(ctx: DeskContext) -> Response:
-    """Extend the election."""
+    """Extend the election. With `tell`, mail the members about it."""
     filled = ctx.filled
     try:
         text = moment_of("ends", form_value(filled, "ends"), form_value(filled, "zone"))
     except FormError as invalid:
         return await show_error(ctx, invalid.errors[0].message)
-    return await submit(ctx, partial(manage.extend, ends=parse_time(text), act_id=ctx.action_id))
+    tells = bool(form_value(filled, "tell"))
+
+    def work(client: Client, name: str) -> ActionResult:
+        act = manage.extend(client, name, parse_time(text), act_id=ctx.action_id)
+        if tells and act.outcome == ActionOutcome.DONE:
+            sender_of(ctx.desk).start(Request(name, Kind.EXTENSION))
+        return act
+
+    return await submit(ctx, work, done="told" if tells else "extended")
 
 
 @desk_page
@@ -221,14 +274,16 @@ async def confirm(ctx: DeskContext) -> Response:
     return await submit(ctx, lambda client, name: manage.confirm(client, ctx.desk.folder, name).act)
 
 
-async def submit(ctx: DeskContext, action: Callable[[Client, str], ActionResult]) -> Response:
-    """Do something with the election that the form names, and show it afterwards."""
+async def submit(
+    ctx: DeskContext, action: Callable[[Client, str], ActionResult], *, done: str = ""
+) -> Response:
+    """Do something with the election that the form names, and show it with the news `done`."""
     name = form_value(ctx.filled, "name")
     try:
         act = await ctx.desk.run(lambda client: action(client, name))
     except LocalError as error:
         return await show_error(ctx, describe_error(error))
-    return ctx.after_action(act, lambda: redirect("/election", name=name))
+    return ctx.after_action(act, lambda: redirect("/election", name=name, done=done))
 
 
 async def ask_to_confirm(ctx: DeskContext) -> Response:

@@ -88,11 +88,15 @@ async def list_elections(ctx: DeskContext) -> Sequence[Election]:
         ends = election.end_time.ToMicroseconds()
         return (False, ends) if election.state in _RUNNING else (True, -ends)
 
+    is_practising = practice.is_running(ctx.desk.folder)  # a confirmed result outlasts it
     found = [
         each
         async for each in ctx.client.list_elections(page_size=PAGE_SIZE)
         if not each.meeting
-        and not (each.state == ElectionState.ANNULLED and practice.is_practice(each.groups))
+        and not (
+            practice.is_practice(each.groups)
+            and (each.state == ElectionState.ANNULLED or not is_practising)
+        )
     ]
     return sorted(found, key=urgency)
 

@@ -7,6 +7,7 @@ both the backup and the words on paper.
 
 import asyncio
 from collections.abc import Sequence
+from functools import partial
 from urllib.parse import urlencode
 
 from starlette.responses import Response
@@ -18,7 +19,7 @@ from quorate_office.sealed.election_files import load_setup
 from quorate_office.sealed.election_key import ElectionKey, WantedKey, parse_backup, unlock_file
 from quorate_office.sealed.passphrase import suggest_passphrase
 from quorate_record.trustees.keystore import KeyFile
-from quorate_web.desk.elections import sealed
+from quorate_web.desk.elections import progress, sealed
 from quorate_web.desk.elections.ballot_preview import preview_ballot
 from quorate_web.desk.elections.election_form import fields_of
 from quorate_web.desk.elections.elections import show_error
@@ -54,6 +55,8 @@ async def _show_draft(
     setup, written = load_setup(ctx.desk.folder, file)
     if written.sealed is None or not written.sealed.key_holder:
         return redirect("/sealed", file=file)
+    if page := progress.progress_page(ctx, written.name):
+        return page
     found, problem = None, None
     try:
         found = await ctx.desk.run(lambda client: announcing.review(client, setup))
@@ -112,18 +115,23 @@ async def save_backup(ctx: DeskContext) -> Response:
 
 @desk_page
 async def announce(ctx: DeskContext) -> Response:
-    """Freeze the roll and announce the election, or finish an attempt that was interrupted."""
+    """Announce the election, or finish an attempt that was interrupted."""
     file, passphrase, seen = (form_value(ctx.filled, it) for it in ("file", "passphrase", "seen"))
     setup, written = load_setup(ctx.desk.folder, file)
     if not confirmed(ctx):
         return await _show_draft(ctx, file, 422)
+    page, work = f"/secret?{urlencode({'file': file})}", partial(announcing.announce, seen=seen)
     try:
-        act, _, _ = await ctx.desk.run(
-            lambda client: announcing.announce(client, setup, passphrase, seen=seen)
+        act = await progress.run(
+            ctx,
+            progress.Announcing(written.name, page, page),
+            lambda client, report: work(client, setup, passphrase, progress=report).act,
         )
     except LocalError as error:
         field = "passphrase" if setups.key_of(setup) else "backup"
         return await _show_draft(ctx, file, 422, [FieldError(field, describe_error(error))])
+    if isinstance(act, Response):
+        return act
     if act.outcome == ActionOutcome.DRAFT_CHANGED:
         return await _show_draft(ctx, file, 409, [FieldError("check", ACTION_ERRORS[act.outcome])])
     return ctx.after_action(act, lambda: redirect("/election", name=written.name))

@@ -20,6 +20,13 @@ async def begin(ctx: DeskContext) -> Response:
 
 
 @desk_page
+async def draft_secret_ballot(ctx: DeskContext) -> Response:
+    """Begin a practice with the draft of a secret ballot, and show that."""
+    work = partial(practice.draft_secret_ballot, folder=ctx.desk.folder, language=ctx.language)
+    return redirect("/secret", file=(await ctx.desk.run(work)).name)
+
+
+@desk_page
 async def confirm_end(ctx: DeskContext) -> Response:
     """Say what ending the practice removes, and ask first."""
     if not practice.is_running(ctx.desk.folder):

@@ -7,6 +7,7 @@ everything that is uploaded.
 import asyncio
 from collections.abc import Mapping, Sequence
 from pathlib import Path
+from urllib.parse import urlencode
 
 from starlette.responses import Response
 
@@ -18,6 +19,7 @@ from quorate_client import (
 )
 from quorate_client.files.io import read_file
 from quorate_common.messages import message_of
+from quorate_office.electorate.writing import Progress
 from quorate_office.page_check import installed_manifest
 from quorate_office.relay.officer import TrusteeRelay
 from quorate_office.sealed import actions, announcing, opening, setups
@@ -35,6 +37,7 @@ from quorate_record.formats.archive import SUFFIX
 from quorate_record.formats.booth_manifest import hash_of
 from quorate_record.formats.definition import Definition
 from quorate_record.trustees.files import MAX_BYTES
+from quorate_web.desk.elections import progress
 from quorate_web.desk.elections.relay_state import progress_of, trustee_page_hash
 from quorate_web.desk.elections.stated_rules import stated_rules
 from quorate_web.desk.fields import FieldError
@@ -140,6 +143,8 @@ async def show_setup(
     setup, written = load_setup(ctx.desk.folder, file)
     if written.sealed is not None and written.sealed.key_holder:
         return redirect("/secret", file=file)
+    if page := progress.progress_page(ctx, written.name):
+        return page
     if await ctx.desk.run(lambda client: setups.is_announced(client, setup.definition())):
         return redirect("/election", name=setups.require_definition(setup).title)
     step, missing, definition, warnings, seen = await ctx.desk.run(
@@ -207,19 +212,20 @@ async def upload_trustee_file(ctx: DeskContext) -> Response:
 async def next_step(ctx: DeskContext) -> Response:
     """Run the officer's next step. If it is already done, show the step after it."""
     file = form_value(ctx.filled, "file")
-    setup, _ = load_setup(ctx.desk.folder, file)
+    setup, written = load_setup(ctx.desk.folder, file)
     step, _ = await asyncio.to_thread(setup_status, setup, await ctx.client.cluster_clock())
     if step.name != form_value(ctx.filled, "step") or step not in BUTTONS:
         return redirect("/sealed", file=file)
     if step in _NEED_CONFIRMATION and not confirmed(ctx):
         return await show_setup(ctx, file, 422)
 
-    def run(client: Client) -> ActionResult:
+    def run(client: Client, report: Progress) -> ActionResult:
         match step:
             case Step.DRAFT:
                 return setups.draft(client, setup).act
             case Step.FREEZE:
-                return announcing.freeze(client, setup, seen=form_value(ctx.filled, "seen") or None)
+                seen = form_value(ctx.filled, "seen") or None
+                return announcing.freeze(client, setup, seen=seen, progress=report)
             case Step.THAW:
                 return setups.thaw(client, setup)
             case Step.COLLECT:
@@ -228,7 +234,11 @@ async def next_step(ctx: DeskContext) -> Response:
             case _:
                 return announcing.announce(client, setup).act
 
-    return ctx.after_action(await ctx.desk.run(run), lambda: redirect("/sealed", file=file))
+    page = f"/sealed?{urlencode({'file': file})}"
+    act = await progress.run(ctx, progress.Announcing(written.name, page, page), run)
+    if isinstance(act, Response):
+        return act
+    return ctx.after_action(act, lambda: redirect("/sealed", file=file))
 
 
 @desk_page

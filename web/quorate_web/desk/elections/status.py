@@ -63,6 +63,23 @@ class ElectionStatus(AnnouncedElection):
         return self.mail.invited or (not self.mail.batches and election.turnout.voted > 0)
 
     @property
+    def is_mailed(self) -> bool:
+        """Whether members were invited by e-mail, and so can be told of a change."""
+        return self.mail.invited and not self.details.election.meeting
+
+    @property
+    def has_cures(self) -> bool:
+        """Whether it is running, and takes corrections. A meeting's are on the meeting's pages."""
+        election = self.details.election
+        takes_them = bool(election.electorate or election.members_only) and not election.meeting
+        return takes_them and "extend" in self.allowed
+
+    @property
+    def may_dispute(self) -> bool:
+        """Whether it can have ballots, and a dispute can still be noted."""
+        return self.state != "ANNOUNCED" and "annul" in self.allowed
+
+    @property
     def next_step(self) -> NextStep:
         """The most urgent step."""
         is_running = self.state in {"ANNOUNCED", "OPEN"}
@@ -105,8 +122,7 @@ async def read_status(ctx: DeskContext, name: str) -> ElectionStatus:
 
 
 async def _has_page_changed(ctx: DeskContext, sealed: SealedElection | None) -> bool:
-    # This reads the whole audit log, so a page's refreshes in the background leave it out.
-    if sealed is None or ctx.request.headers.get("sec-fetch-mode", "navigate") != "navigate":
+    if sealed is None or ctx.is_refresh:  # this reads the whole audit log
         return False
     signed = await ctx.desk.run(lambda client: signed_pages(client, sealed.definition))
     served = hash_of(static_files()[f"/{PATH}{MANIFEST}"].content)

@@ -8,19 +8,20 @@ from starlette.responses import Response
 
 from quorate_client import Client, NotDone
 from quorate_office import practice
+from quorate_office.electorate import Replaced
 from quorate_office.roll import members
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.latecomers import find_latecomers
 from quorate_office.roll.members import Member, MemberError, RollRefused
 from quorate_office.roll.plan import DEFAULT_GROUP
 from quorate_web.desk.fields import FieldError, FormError, read_number
-from quorate_web.desk.members.new_codes import send_new_codes
+from quorate_web.desk.members.new_codes import elections_with, send_new_codes, unreplaced_texts
 from quorate_web.desk.members.roll import frozen_until
 from quorate_web.desk.paging import current_elections
 from quorate_web.desk.refusals import describe_error, roll_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
 from quorate_web.server.forms import form_value
-from quorate_web.server.i18n import lazy
+from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.request import redirect
 
 T = TypeVar("T")
@@ -60,6 +61,8 @@ async def _form(
         latecomers=late,
         member=member,
         outcome=ctx.query("done"),
+        renewed_in=ctx.query("renewed").splitlines(),
+        used_in=ctx.query("used").splitlines(),
         usual_group=max(groups, key=groups.__getitem__, default=DEFAULT_GROUP),
     )
 
@@ -81,9 +84,7 @@ async def save(ctx: DeskContext) -> Response:
     """Add a member, or edit the one whose login id is `name`."""
     login = form_value(ctx.filled, "name")
     try:
-        member, is_exposed, affected, *_ = await _with_codes(
-            ctx, lambda client, letters: _save(ctx, client, letters)
-        )
+        edited = await _with_codes(ctx, lambda client, letters: _save(ctx, client, letters))
     except RollRefused as refusal:
         return ctx.show_message(*roll_error(refusal.result), status=409)
     except FormError as failure:
@@ -93,27 +94,37 @@ async def save(ctx: DeskContext) -> Response:
         is_namesake = getattr(failure.args[0], "code", "") == "namesake"
         errors = (FieldError("namesake" if is_namesake else field, describe_error(failure)),)
     else:
-        if is_exposed and form_value(ctx.filled, "replace-code"):
-            return await _replace_and_send(ctx, login, affected)
-        done = "saved" if login else "added"
-        return redirect("/voter", name=member.login_id, done=done, affected="\n".join(affected))
+        is_exposed = edited.is_code_exposed and form_value(ctx.filled, "replace-code")
+        if is_exposed or edited.replaced or edited.unreplaced:
+            return await _replace_and_send(ctx, edited)
+        done, affected = "saved" if login else "added", "\n".join(edited.elections)
+        return redirect("/voter", name=edited.member.login_id, done=done, affected=affected)
     known = await _get(ctx, login) if login else None
     return await _form(ctx, known, *errors, asks_namesake=is_namesake)
 
 
-async def _replace_and_send(ctx: DeskContext, login: str, affected: list[str]) -> Response:
+async def _replace_and_send(ctx: DeskContext, edited: members.Edited) -> Response:
+    """After a corrected address, replace the lasting code too, and send the new codes."""
+    login, reasons = edited.member.login_id, tuple[Text, ...]()
     try:
-        await _with_codes(ctx, lambda client, codes: members.reissue_code(client, codes, login))
+        if edited.is_code_exposed:
+            await _with_codes(ctx, lambda client, codes: members.reissue_code(client, codes, login))
     except RollRefused as refusal:
         reasons = roll_error(refusal.result)[1:]
     except NotDone as error:
         reasons = (describe_error(error),)
-    else:
-        resends = await send_new_codes(ctx.desk, {login})
-        done = "resent" if resends else "reissued"
-        return redirect("/voter", name=login, done=done, affected="\n".join(affected))
-    title = lazy("The address is saved, but the old link still works")
-    return ctx.show_message(title, *reasons, status=409)
+    resends = (not reasons or edited.replaced) and await send_new_codes(ctx.desk, {login})
+    if reasons := (*reasons, *unreplaced_texts(edited)):
+        title = lazy("The address is saved, but the old link still works")
+        return ctx.show_message(title, *reasons, status=409)
+    return redirect(
+        "/voter",
+        name=login,
+        done="resent" if resends else "reissued",
+        affected="\n".join(edited.elections),
+        renewed="\n".join(elections_with(edited.replaced, Replaced.REPLACED)),
+        used="\n".join(elections_with(edited.replaced, Replaced.HAS_VOTED)),
+    )
 
 
 def _save(ctx: DeskContext, client: Client, letters: CodeList) -> members.Edited:
@@ -129,10 +140,11 @@ def _save(ctx: DeskContext, client: Client, letters: CodeList) -> members.Edited
         "weight": weight,
     }
     if login := form_value(ctx.filled, "name"):
+        details["keeps_codes"] = not form_value(ctx.filled, "replace-code")
         return members.correct_member(client, letters, login, display_name=name, **details)
     namesake = bool(form_value(ctx.filled, "namesake"))
     added = members.add_member(client, letters, name, namesake=namesake, **details)
-    return members.Edited(added, is_code_exposed=False, elections=[])
+    return members.Edited(added, is_code_exposed=False, elections=[], replaced={}, unreplaced={})
 
 
 @desk_page

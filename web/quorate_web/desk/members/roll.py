@@ -25,7 +25,11 @@ from quorate_web.desk.request import DeskContext, desk_page, offline_page
 async def frozen_until(ctx: DeskContext) -> datetime | None:
     """Return the end of the last sealed election that freezes the roll, if there is one."""
     elections = [each async for each in ctx.client.list_elections(page_size=PAGE_SIZE)]
-    ends = [e.end_time.ToDatetime() for e in elections if e.sealed and e.state in CURRENT]
+    ends = [
+        e.end_time.ToDatetime()
+        for e in elections
+        if e.sealed and not e.electorate and e.state in CURRENT
+    ]
     announced = {each.name for each in elections}
     if planned := await asyncio.to_thread(planned_ends, ctx.desk.folder, announced):
         now = await ctx.client.cluster_clock()

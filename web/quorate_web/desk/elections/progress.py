@@ -1,0 +1,114 @@
+"""Announces an election as a job, because writing a large electorate takes a while.
+
+A small election's request waits for the job. Otherwise the officer gets a page with its progress.
+The job goes on without that page. If the desk stops, the draft is still there to announce again.
+"""
+
+import asyncio
+from collections.abc import Callable
+from dataclasses import dataclass, field
+from threading import Event
+
+from starlette.responses import JSONResponse, RedirectResponse, Response
+
+from quorate_client import ActionOutcome, ActionResult, Client, NotDone, QuorateError
+from quorate_office.electorate.writing import Progress
+from quorate_web.desk.refusals import action_error, describe_error
+from quorate_web.desk.request import DeskContext, desk_page
+from quorate_web.desk.state import keep_recent
+from quorate_web.server.i18n import Text
+from quorate_web.server.request import redirect
+
+MAX_AWAITED_VOTERS = 1000
+AWAIT_S = 2.0
+_POLL_S = 0.02
+
+
+@dataclass(slots=True)
+class Announcing:
+    """A job that announces. `back` is its draft's address, and `then` the one to go on to."""
+
+    title: str
+    back: str
+    then: str
+    done: int = 0
+    total: int = 0
+    outcome: ActionResult | Exception | None = None
+
+
+@dataclass(slots=True)
+class _Jobs:
+    by_title: dict[str, Announcing] = field(default_factory=dict[str, Announcing])
+
+
+def progress_page(ctx: DeskContext, title: str) -> Response | None:
+    """Return the way to the progress of an election that is being announced."""
+    job = ctx.desk.state.of(_Jobs).by_title.get(title)
+    return redirect("/announcing", name=title) if job and job.outcome is None else None
+
+
+async def run(
+    ctx: DeskContext, job: Announcing, work: Callable[[Client, Progress], ActionResult]
+) -> ActionResult | Response:
+    """Return the outcome of `work` or raise its error; for a large election, its progress page."""
+    jobs = ctx.desk.state.of(_Jobs).by_title
+    if (running := jobs.get(job.title)) and running.outcome is None:  # a second click
+        job = running
+    else:
+        keep_recent(jobs, job.title, job)
+        ctx.desk.state.jobs.start(f"announce:{id(job)}", lambda stop: _work(ctx, job, work, stop))
+    until = asyncio.get_running_loop().time() + AWAIT_S
+    while job.outcome is None:
+        if job.total > MAX_AWAITED_VOTERS and asyncio.get_running_loop().time() > until:
+            return redirect("/announcing", name=job.title)
+        await asyncio.sleep(_POLL_S)
+    if isinstance(job.outcome, Exception):
+        raise job.outcome
+    return job.outcome
+
+
+def _work(
+    ctx: DeskContext, job: Announcing, work: Callable[[Client, Progress], ActionResult], stop: Event
+) -> None:
+    def report(done: int, total: int) -> None:
+        job.done, job.total = done, total
+        if stop.is_set():
+            raise NotDone("the desk is stopping")
+
+    try:
+        with ctx.desk.connect() as client:
+            job.outcome = work(client, report)
+    except Exception as error:  # noqa: BLE001 - the request that shows the outcome raises it
+        job.outcome = error
+
+
+@desk_page
+async def show(ctx: DeskContext) -> Response:
+    """Show the progress, or what has come of it."""
+    job = ctx.desk.state.of(_Jobs).by_title.get(ctx.query("name"))
+    if job is None:  # the desk has restarted; its first page has the draft or the election
+        return redirect("/")
+    problems: tuple[Text, ...]
+    match job.outcome:
+        case None:
+            problems = ()
+        case ActionResult(outcome=ActionOutcome.DONE):
+            return RedirectResponse(job.then, 303)
+        case ActionResult() as act:
+            problems = action_error(act)[1:]
+        case QuorateError() as error:
+            problems = (describe_error(error),)
+        case error:
+            raise error
+    status = 409 if problems else 200
+    return ctx.render_desk("elections/announcing.html", status, job=job, problems=problems)
+
+
+@desk_page
+async def now(ctx: DeskContext) -> Response:
+    """Return the progress as JSON."""
+    job = ctx.desk.state.of(_Jobs).by_title.get(ctx.query("name"))
+    done = job.done if job else 0
+    shown = ctx.site.renderer.localizers[ctx.language].format_number(done)
+    is_over = job is None or job.outcome is not None
+    return JSONResponse({"over": is_over, "texts": {"done": shown}, "values": {"bar": done}})
