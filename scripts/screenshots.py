@@ -249,12 +249,14 @@ def hold_elections(browser: Browser, site: str, desk_link: str) -> None:
     open_election(desk)
     with MailServer() as server:
         quorate("mail", "invite", "board", "--smtp", server.url, "--from", SECRETARY, "--yes")
+    quorate("letters", "letters.csv", "--election", "board", "--output", "board")
+    own = read_column("board/merge.csv", "code")
 
     first, *others = VOTERS
     voter = new_page(browser, PHONE_WIDTH, f"{site}/?next=board")
-    vote(voter, codes[first])
+    vote(voter, own[first])
     for name, choice in zip(others, "010", strict=False):  # the last voter abstains
-        Visitor(site, name, codes[name]).cast("board", {"q0": choice})
+        Visitor(site, name, own[name]).cast("board", {"q0": choice})
     desk.goto(f"{desk_url}/election?name=board")
     save(desk, "desk-election")
 

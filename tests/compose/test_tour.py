@@ -4,7 +4,6 @@ It runs on localhost, gets a new CA, an upgrade and a domain, and is restored fr
 that happens while the tour's election is open, so nobody waits for its end.
 """
 
-import csv
 import json
 import re
 import socket
@@ -12,6 +11,7 @@ import ssl
 import sys
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
+from urllib.parse import parse_qs, urlsplit
 from urllib.request import urlopen
 
 import pytest
@@ -22,13 +22,12 @@ from compose.pebble import pebble
 from compose.project import LABEL, TIMEOUT_S, WEB, Project
 from quorate_client import Client
 from quorate_office.accounts.store import AccountStore
-from quorate_record.formats.definition import format_fingerprint
 from support.booth_voter import Visitor
 from support.cluster import eventually
 from support.pages.chromium import FULL_BROWSER, HEADLESS_SHELL, launch_options
 from support.pages.hosted_desk import enrol
 from support.pages.https import DOMAIN
-from support.pages.secret_ballot import NODES_MS, start_secret_ballot
+from support.pages.secret_ballot import NODES_MS, links_of_letters, start_secret_ballot
 from support.pages.web_server import vote_on_page
 from support.pages.window import DESKTOP, TIMEOUT_MS, Window
 
@@ -225,15 +224,11 @@ def test_from_the_link_to_the_result_while_web_servers_and_the_leader_die(
     page.wait_for_selector("main a[href='/roll']")
     passphrase = start_secret_ballot(desk, TITLE, tmp_path / "backup.secret")
     election = page.url
-    desk.open("/settings")  # the election's page would reload itself with the first ballot
 
-    fingerprint = format_fingerprint(ask(project, lambda client: client.get_election(TITLE)).sealed)
-    codes = project.files("desk", "/home/quorate/letters.csv")[""].decode("utf-8-sig")
-    letters = list(csv.DictReader(codes.splitlines()))
-    for letter, victim in zip(letters, ("w1", project.leader(), "w2"), strict=True):
-        known = {field: letter[field] for field in ("name", "code", "number")}
-        voter = Visitor(chromium, SITE, **known, e=fingerprint)
-        voter.press("Go to my ballot")
+    links = links_of_letters(desk, TITLE).values()
+    for personal, victim in zip(links, ("w1", project.leader(), "w2"), strict=True):
+        voter = Visitor(chromium, SITE)
+        voter.page.goto(personal)
         voter.choose("Ann")
         docker("kill", project.container(victim))
         voter.press("Cast my ballot")
@@ -254,7 +249,8 @@ def test_from_the_link_to_the_result_while_web_servers_and_the_leader_die(
 
     again = docker("start", "--attach", project.container("link"))  # as a second `up` does
     assert again == DESK
-    assert not any(letter["code"] in project.log("caddy") for letter in letters)
+    codes = [parse_qs(urlsplit(each).fragment)["code"][0] for each in links]
+    assert not any(code in project.log("caddy") for code in codes)
 
 
 def officers_in(project, service, path):

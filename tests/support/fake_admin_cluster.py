@@ -44,6 +44,7 @@ class OfficeStandIn:
     """Its answers are its members. `error`: raised by the next act, once it is done."""
 
     def __init__(self) -> None:
+        self.data_format = 0
         self.drafts: dict[str, Definition] = {}
         self.slips = ["a slip"]
         self.warning_codes = []
@@ -302,7 +303,7 @@ class _Threaded:
         return self._of.voters[name]
 
     def get_roll_head(self) -> Any:
-        return GetRollHeadResponse(cluster=bytes(16))
+        return GetRollHeadResponse(cluster=bytes(16), data_format=self._of.data_format)
 
     def change_roll(
         self, changes: Iterable[RollChange], *, progress: Callable[[int], None] = lambda _: None

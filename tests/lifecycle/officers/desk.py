@@ -16,6 +16,9 @@ _BROWSER_INSISTS = ("/roll/begin", "/voter/reissue")
 _PREVIEW = {"repeatable": False}
 
 
+_NO_ELECTORATE = {"codes": [], "audience": "public", "latecomers": "", "officers_see_voters": []}
+
+
 def _tick(is_ticked):
     return ["yes"] if is_ticked else []
 
@@ -176,6 +179,7 @@ class Desk(CommandLine):
             "sealed": "officer" if election.is_sealed else "no",
             "weighted": _tick(election.weighted),
             "q0.weighted": "" if election.weighted else "no",
+            **_NO_ELECTORATE,
         }
         rare = self._rare_weights(election)
         self._send(

@@ -8,6 +8,7 @@ import sys
 from collections.abc import Generator, Iterator
 from contextlib import contextmanager
 from pathlib import Path
+from urllib.parse import parse_qs, urlsplit
 
 from quorate_office.electorate import Electorate
 from quorate_office.roll.credentials import open_codes
@@ -77,6 +78,7 @@ def tour_of_desk(window: Window, secret: str, held: Elections, council: Council)
     yield "election, more days for trustees"
     yield from _keeping_the_roll(window, name)
     yield from _meeting(window, name, council)
+    yield from _correcting(window, f"{name} again", council)
 
 
 def _setting_up(window: Window) -> Iterator[str]:
@@ -178,6 +180,35 @@ def _keeping_the_roll(window: Window, name: str) -> Iterator[str]:
     window.open("/mail")
     window.press("main a[href^='/mail?election=']")
     yield "mail"
+
+
+def _correcting(window: Window, name: str, council: Council) -> Iterator[str]:
+    page = window.open("/draft/new?template=motion")
+    page.fill("#title", name)
+    page.fill("[name='q0.text']", "Raise the fee?")
+    window.press("#election .save button")
+    page.check("form[action='/draft/announce'] [name=sure]")
+    window.press("form[action='/draft/announce'] button")
+    election = page.url
+    window.open("/voter/new")
+    page.fill("#display_name", f"Late for {name}")
+    window.press("form[action='/voter/save'] button")
+    yield "member, too late"
+    page.goto(election)
+    page.evaluate(_OPEN_ALL)
+    page.fill("#notice", "The fee is 60 euros.")
+    window.press("form[action='/election/notice'] button")
+    page.evaluate(_HOLD_STILL)
+    page.evaluate(_OPEN_ALL)
+    yield "election, with corrections"
+    window.press("main a[href^='/election/voters']")
+    yield "election's voters"
+    page.goto(election)
+    page.fill("#q", list(council.codes)[-1])
+    window.press(".cures [role=search] button")
+    window.press("form[action='/election/replace'] button")
+    yield "election's voter, with a new code"
+    council.close(parse_qs(urlsplit(election).query)["name"][0])
 
 
 def _meeting(window: Window, title: str, council: Council) -> Iterator[str]:

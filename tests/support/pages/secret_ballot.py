@@ -1,13 +1,15 @@
 """An officer who starts a secret ballot at the desk, in a browser."""
 
+import csv
+
 from playwright.sync_api import expect
 
 NODES_MS = 90_000
 
 
-def start_secret_ballot(window, title, backup):
+def start_secret_ballot(window, title, backup, *, weighted=False):
     """Go from the template to an open election, and return the key's passphrase."""
-    page, opening = window.open("/draft/new?template=person"), "form[action='/secret/announce']"
+    page = window.open("/draft/new?template=person")
     for field, text in {"title": title, "q0.text": "Who?", "q0.choices": "Ann\nBen"}.items():
         page.fill(f"[name='{field}']", text)
     early = page.get_by_role("checkbox", name="Officers may end it early")
@@ -15,7 +17,17 @@ def start_secret_ballot(window, title, backup):
     expect(early).not_to_be_checked()
     page.check("[name=sealed][value=officer]")
     expect(early).to_be_checked()
+    if weighted:
+        page.click("summary:text-is('More settings')")
+        page.check("#weighted")
+        page.check("[name=small][value=accept]")
     window.press("#election .save button")
+    return open_draft(window, backup)
+
+
+def open_draft(window, backup):
+    """Go from a secret ballot's draft to an open election, and return the key's passphrase."""
+    page, opening = window.page, "form[action='/secret/announce']"
     words = page.inner_text("#suggested")
 
     def announce(passphrase):
@@ -29,9 +41,23 @@ def start_secret_ballot(window, title, backup):
         page.click("form[action='/secret/backup'] button")
     saved.value.save_as(backup)
     window.press("#written-down")
-    expect(page.locator("main")).to_contain_text("The member list is frozen")
+    expect(page.locator("main")).to_contain_text("A new code, which works only here")
     announce("six other words than the right")
     expect(page.get_by_role("alert")).to_contain_text("not the passphrase")
     announce(words)
     expect(page.locator("#next-step")).to_have_text("Invite the members", timeout=NODES_MS)
     return words
+
+
+def links_of_letters(window, title):
+    """Print an election's letters, and return the link on each by the member's name."""
+    page = window.open(f"/letters?election={title}")
+    page.evaluate("for (const each of document.querySelectorAll('details')) each.open = true")
+    for field, text in {"organisation": "Club", "contact": "Ida"}.items():
+        page.fill(f"#{field}", text)
+    page.check("[name=who][value=everybody]")
+    window.press("form[action='/letters'] button")
+    with page.expect_download() as saved:
+        page.click("a[href^='/letters/table']")
+    rows = csv.DictReader(saved.value.path().read_text("utf-8-sig").splitlines())
+    return {row["name"]: row["link"] for row in rows}

@@ -3,15 +3,18 @@
 import re
 from dataclasses import replace
 from datetime import UTC, datetime, timedelta
+from threading import Event
 
 import pytest
 from starlette.testclient import TestClient
 
-from quorate_client import ElectionDetails, GetResultsOutcome, Results
+from quorate_client import ActionOutcome, ActionResult, ElectionDetails, GetResultsOutcome, Results
+from quorate_common.data_format import DataFormat
 from quorate_counting.definition import Definition
 from quorate_counting.questions import Question
 from quorate_counting.rules import Quorum, Threshold
 from quorate_office import practice
+from quorate_office.elections import drafting
 from quorate_office.jobs import turnout
 from quorate_office.mail_account import MailAccount
 from quorate_office.organisation import Organisation
@@ -23,7 +26,7 @@ from quorate_proto.v1.roll_pb2 import Voter
 from quorate_web.desk import jobs
 from quorate_web.desk.app import make_desk
 from quorate_web.desk.auth import DeskSecret
-from quorate_web.desk.elections import home, turnout_chart
+from quorate_web.desk.elections import home, progress, turnout_chart
 from quorate_web.desk.elections.election_form import QUESTION_TEMPLATES, fields_of, read_form
 from support.cluster import eventually
 from support.fake_admin_cluster import OfficeStandIn
@@ -265,3 +268,42 @@ def test_with_trustees_an_early_end_needs_a_tick_of_its_own():
     written, _ = read_form(filled | {"trustees_close_by_hand": ["yes"]})
     edited = fields_of("lunch", written.definition, "UTC", written.sealed)
     assert read_form(edited)[0].definition.close_by_hand
+
+
+def test_a_large_election_shows_its_progress_and_is_announced_once(desk, cluster, monkeypatch):
+    cluster.drafts["lunch"], may_end, calls = LUNCH, Event(), []
+
+    def announce(_client, *, progress, **_):
+        calls.append(progress(1200, 5000))
+        may_end.wait(60)
+        cluster.elections["lunch"] = cluster.drafts.pop("lunch")
+        return ActionResult(ActionOutcome.DONE)
+
+    monkeypatch.setattr(drafting, "announce", announce)
+    monkeypatch.setattr(progress, "AWAIT_S", 0)
+    for _ in range(2):
+        page = desk.post("/draft/announce", data={"name": "lunch", "sure": "yes"})
+        assert '<span id="done">1,200</span> / 5,000' in page.text
+    assert desk.get("/draft?name=lunch").url == page.url
+    may_end.set()
+    eventually(lambda: desk.get("/announcing/now?name=lunch").json()["over"], "it is announced")
+    assert desk.get(page.url).url.path == "/election"
+    assert len(calls) == 1
+
+
+@pytest.mark.parametrize("secrecy", ["no", "officer", "yes"])
+def test_a_new_draft_starts_with_its_own_codes_and_an_edited_one_keeps_its_settings(
+    desk, cluster, secrecy
+):
+    enrol(cluster, *["full"] * 240)
+    cluster.data_format = DataFormat.SEALED_V4
+    typed = {name: [value] for name, value in TYPED.items()}
+    typed |= {"name": ["x"], "q0.choices": ["Ann\nBen"], "sealed": [secrecy]}
+    typed["trustees"] = ["Ada" if secrecy == "yes" else ""]
+    written, _ = read_form(shown(desk.get("/draft/new").text) | typed)
+    new = written.definition
+    assert (new.codes, new.audience, new.latecomers) == ("election", "members", 12)
+    assert new.officers_see_voters == (secrecy != "yes")
+    assert read_form(fields_of(written.name, new, "UTC", written.sealed))[0].definition == new
+    cluster.drafts["lunch"] = LUNCH
+    assert read_form(shown(desk.get("/draft/edit?name=lunch").text))[0].definition == LUNCH

@@ -13,8 +13,8 @@ from urllib.parse import urlencode
 from starlette.responses import Response
 
 from quorate_client import ActionOutcome, LocalError, NotFound, QuorateError, WrittenElection
+from quorate_common.data_format import DataFormat
 from quorate_counting.definition import Definition
-from quorate_office import practice
 from quorate_office.election_toml import Table, write_attachments
 from quorate_office.elections import drafting
 from quorate_office.elections.drafting import definition_of
@@ -38,6 +38,7 @@ from quorate_web.desk.elections.election_form import (
     new_election,
     questions_in,
     read_form,
+    with_usual_access,
 )
 from quorate_web.desk.elections.home import list_elections
 from quorate_web.desk.elections.question_form import details_in
@@ -79,14 +80,16 @@ async def new(ctx: DeskContext) -> Response:
     """Show the form for a new election: from a template, or as a copy with new dates."""
     clock = await ctx.client.cluster_clock()
     filled = new_election(ctx.query("template"), clock, ctx.zone)
+    sizes, repeats = await count_groups(ctx), ctx.query("repeat")
     if original := ctx.query("copy"):
-        read = _fields_of_repeat if ctx.query("repeat") else _fields_of_election
+        read = _fields_of_repeat if repeats else _fields_of_election
         copied = await read(ctx, original)
         filled = {**copied, "name": [""], "opens": [""], "ends": filled["ends"], "small": [""]}
     else:
-        filled = {**filled, "groups": list(await count_groups(ctx))}
-        if practice.is_practice(filled["groups"]):  # a frozen roll would keep the samples on it
-            filled = {**filled, "sealed": ["no"]}
+        filled = {**filled, "groups": list(sizes)}
+    takes_settings = (await ctx.client.get_roll_head()).data_format >= DataFormat.SEALED_V4
+    if takes_settings and not repeats:
+        filled = with_usual_access(filled, sum(sizes.get(it, 0) for it in groups_in(filled)))
     return await _form(ctx, filled)
 
 

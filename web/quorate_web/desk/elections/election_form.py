@@ -114,7 +114,13 @@ def new_election(template: str, now: datetime, zone: str) -> FormFields:
 
 
 def with_usual_access(filled: FormFields, members: int) -> FormFields:
-    """Return the form with the settings that a new election for so many members starts with."""
+    """Return the form with the settings that a new election for so many members starts with.
+
+    A copy that has any of them keeps what it has.
+    """
+    has_any = any(form_value(filled, it) for it in ("codes", "latecomers", "officers_see_voters"))
+    if has_any or form_value(filled, "audience") == MEMBERS:
+        return filled
     return {
         **filled,
         "codes": [ELECTION_CODES],
