@@ -120,7 +120,7 @@ def draft_secret_ballot(client: Client, folder: Path, *, language: str = SOURCE_
 
 
 def _secret_drafts(folder: Path, announced: Collection[str]) -> list[SetupFolder]:
-    """Return the setups of the secret ballots for sample members that are not announced."""
+    """Return the setups of the secret ballots for sample members, but not the `announced`."""
     found = (load_setup(folder, file) for file, _ in unannounced_elections(folder, announced))
     return [setup for setup, written in found if is_practice(written.definition.groups)]
 
@@ -175,6 +175,10 @@ def end(client: Client, folder: Path) -> None:
             Mailer(folder).forget(election.name)
             with suppress(Refused):  # a confirmed result stays
                 _check_action(manage.annul(client, folder, election.name, "Practice").act.outcome)
+    for setup in _secret_drafts(folder, ()):  # the files of those that were announced
+        with setup.locked():
+            setup.clear()
+            setup.delete()
     letters = open_codes(folder / CODES_FILE)
     with RollUpdater(client, letters, lambda _: None).locked():
         plan = Plan(absent=_sample_members(client, letters))

@@ -115,6 +115,7 @@ def test_the_practice_rehearses_a_secret_ballot_and_leaves_nothing(chromium, cou
     desk.press("form[action='/practice/end'] button")
     assert title not in page.inner_text("main")
     assert not list((folder / "keys").iterdir())
+    assert not list(folder.glob("Secret*"))
     assert not council.office(lambda client: client.list_voters())
 
 
@@ -217,9 +218,9 @@ def test_a_secretary_cures_every_mishap_and_counts_with_the_backup_of_a_lost_key
     assert corrected[:3] == ["2 of at most 10", "1", "1 (weight 3)"]
 
     auditor = Window(chromium, council.site_urls[0])
-    assert "Ann" not in auditor.open(f"/result?name={TITLE}").inner_text("main")
+    assert "Ben" not in auditor.open(f"/result?name={TITLE}").inner_text("main")
     auditor.open("/").goto(auditors_link)
-    expect(auditor.page.locator("main")).to_contain_text("Ann")
+    expect(auditor.page.locator("main")).to_contain_text("Ben")
     auditor.context.close()
     unfold(desk, "Make it public")
     page.check("form[action='/election/disclose'] [name=sure]")

@@ -2,7 +2,6 @@
 
 import asyncio
 from collections.abc import Callable
-from contextlib import suppress
 from functools import partial
 from pathlib import Path
 from typing import NamedTuple
@@ -17,7 +16,6 @@ from quorate_client import (
     ElectionDetails,
     GetResultsOutcome,
     LocalError,
-    NotFound,
 )
 from quorate_client.validation import from_microseconds, parse_time
 from quorate_common.sample_members import is_practice
@@ -102,19 +100,10 @@ async def _show(
         runoff=await _runoff(ctx, publication) if publication and found.needs_runoff else None,
         share=percentage(turnout.voted, turnout.eligible, gettext=ctx.gettext),
         standing=_standing(ctx, now),
-        title=await _title(ctx, now),
+        title=now.election.title or now.definition.title,
         voting_site=site,
         zone=form_value(ctx.filled, "zone") or ctx.zone,
     )
-
-
-async def _title(ctx: DeskContext, now: ElectionDetails) -> str:
-    """Return the title. A meeting's secret vote has only its name in its definition."""
-    election = now.election
-    if election.meeting and election.sealed:
-        with suppress(NotFound):
-            return (await ctx.client.get_meeting(election.meeting)).vote(election.name).draft.title
-    return now.definition.title
 
 
 async def _missing(ctx: DeskContext, status: ElectionStatus) -> list[Member]:

@@ -44,7 +44,8 @@ class Checklist(NamedTuple):
 @desk_page
 async def home(ctx: DeskContext) -> Response:
     """List drafts and elections, the most urgent first."""
-    elections, backups = await asyncio.gather(list_elections(ctx), _backup_status(ctx))
+    announced, backups = await asyncio.gather(_announced(ctx), _backup_status(ctx))
+    elections = _by_urgency(ctx, announced)
     drafts = [each async for each in ctx.client.list_drafts(page_size=PAGE_SIZE)]
     found = await asyncio.gather(*(_status(ctx, each) for each in elections[:MAX_DETAILED]))
     detailed = [status for status in found if status is not None]
@@ -72,7 +73,7 @@ async def home(ctx: DeskContext) -> Response:
         on_hold=await ctx.desk.run(held_elections),
         meetings=await _current_meetings(ctx),
         others=elections[MAX_DETAILED:],
-        setups=unannounced_elections(ctx.desk.folder, {each.name for each in elections}),
+        setups=unannounced_elections(ctx.desk.folder, {each.name for each in announced}),
         settings_error=settings_error,
         state_names={state.value: state.name for state in ElectionState},
     )
@@ -83,7 +84,14 @@ async def list_elections(ctx: DeskContext) -> Sequence[Election]:
 
     The votes of meetings are left out.
     """
+    return _by_urgency(ctx, await _announced(ctx))
 
+
+async def _announced(ctx: DeskContext) -> list[Election]:
+    return [each async for each in ctx.client.list_elections(page_size=PAGE_SIZE)]
+
+
+def _by_urgency(ctx: DeskContext, announced: Sequence[Election]) -> Sequence[Election]:
     def urgency(election: Election) -> tuple[bool, int]:
         ends = election.end_time.ToMicroseconds()
         return (False, ends) if election.state in _RUNNING else (True, -ends)
@@ -91,7 +99,7 @@ async def list_elections(ctx: DeskContext) -> Sequence[Election]:
     is_practising = practice.is_running(ctx.desk.folder)  # a confirmed result outlasts it
     found = [
         each
-        async for each in ctx.client.list_elections(page_size=PAGE_SIZE)
+        for each in announced
         if not each.meeting
         and not (
             practice.is_practice(each.groups)

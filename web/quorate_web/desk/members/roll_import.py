@@ -15,6 +15,7 @@ from starlette.responses import JSONResponse, Response
 from quorate_client import LocalError, PutRollBatchOutcome
 from quorate_common.memory import return_freed_memory
 from quorate_office import practice, sharing
+from quorate_office.electorate import Replaced
 from quorate_office.jobs.roll_import import ImportJob
 from quorate_office.roll import importing
 from quorate_office.roll.columns import HeaderError
@@ -329,8 +330,10 @@ def _start(desk: DeskSite, preview: importing.Preview, filled: FormFields) -> Im
             done = importing.apply_import(
                 client, letters, preview, recoded, new_people=new_people, progress=progress
             )
-        if done.new_codes.done:
-            job.resends = sender_of(desk).send_new_codes({voter.name for voter in recoded})
+        logins = {each.login for each in done.renewed if each.outcome == Replaced.REPLACED}
+        logins |= {voter.name for voter in recoded if done.new_codes.done}
+        if logins:
+            job.resends = sender_of(desk).send_new_codes(logins)
         return done
 
     job = ImportJob(preview.count, len(preview.plan.new), len(recoded))
@@ -359,6 +362,8 @@ async def progress(ctx: DeskContext) -> Response:
         latecomers=late,
         letters=ctx.desk.letters,
         messages=messages,
+        most=MAX_SHOWN,
+        renewed=job.outcome.renewed if job.outcome else (),
         work=job,
     )
 
@@ -390,9 +395,11 @@ def _messages(job: ImportJob) -> tuple[Text, ...]:
         reason = [describe_error(job.error)] if job.error else []
         return lazy("The import was interrupted and may be incomplete"), *reason, _AGAIN
     changes, new_codes, problems = job.outcome.changes, job.outcome.new_codes, list[Text]()
+    kept = lazy("Not all codes were replaced, so old links still work. Try each member's page.")
     if new_codes.outcome != PutRollBatchOutcome.DONE:
-        kept = lazy("Not all codes were replaced, so old links still work. Try each member's page.")
         problems = [kept, *roll_error(new_codes)[1:]]
+    elif failed := [each.problem for each in job.outcome.renewed if each.outcome is None]:
+        problems = [kept, error_text(failed[0])]
     if changes.outcome != PutRollBatchOutcome.DONE:
         return *roll_error(changes), *problems, _AGAIN
     return lazy("Your members are imported"), *problems
