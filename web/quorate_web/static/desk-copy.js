@@ -1,16 +1,16 @@
-// Shows the buttons that copy a field. Without this script, the field can be copied by hand.
+// Shows the button that copies the auditors' link. Without this script, it can be copied by hand.
 
-for (const button of document.querySelectorAll("[data-copy]")) {
-  const field = document.getElementById(button.dataset.copy);
-  const status = button.parentElement.querySelector("[data-copied]");
-  button.parentElement.hidden = false;
-  button.addEventListener("click", async () => {
-    field.select();
-    try {
-      await navigator.clipboard.writeText(field.value);
-      status.textContent = status.dataset.copied;
-    } catch {
-      // not allowed here; the link is selected
-    }
-  });
-}
+const field = /** @type {HTMLInputElement} */ (document.getElementById("auditors-link"));
+const button = /** @type {HTMLElement} */ (document.getElementById("copy-link"));
+const status = /** @type {HTMLElement} */ (document.getElementById("copied"));
+
+button.hidden = false;
+button.addEventListener("click", async () => {
+  field.select();
+  try {
+    await navigator.clipboard.writeText(field.value);
+    status.textContent = status.dataset.text ?? "";
+  } catch {
+    // not allowed here; the link is selected
+  }
+});

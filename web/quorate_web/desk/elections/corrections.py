@@ -237,7 +237,7 @@ def _replace(ctx: DeskContext, client: Client) -> tuple[dict[str, Replaced], lis
     if "email" in ctx.filled:  # the member's other codes went to the same wrong address
         email = form_value(ctx.filled, "email").strip()
         edited = members.correct_member(client, codes, login, email=email)
-        replaced, problems = edited.replaced, unreplaced_texts(edited)
+        replaced, problems = dict(edited.replaced), unreplaced_texts(edited)
         try:
             if edited.is_code_exposed:
                 members.reissue_code(client, codes, login)
