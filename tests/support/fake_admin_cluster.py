@@ -181,6 +181,9 @@ class OfficeStandIn:
     async def get_roll_head(self) -> Any:
         return _Threaded(self).get_roll_head()
 
+    async def list_electorates(self) -> list[Any]:
+        return []
+
     async def list_drafts(self, **_: object) -> AsyncIterator[Draft]:
         for name in self.drafts:
             yield await self.get_draft(name)

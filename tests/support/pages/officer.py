@@ -186,6 +186,7 @@ def _correcting(window: Window, name: str, council: Council) -> Iterator[str]:
     page = window.open("/draft/new?template=motion")
     page.fill("#title", name)
     page.fill("[name='q0.text']", "Raise the fee?")
+    page.check("[name=sealed][value=no]")
     window.press("#election .save button")
     page.check("form[action='/draft/announce'] [name=sure]")
     window.press("form[action='/draft/announce'] button")
