@@ -24,6 +24,7 @@ from pathlib import Path
 from quorate_client import Client
 from quorate_client.sync import download_record
 from quorate_office.elections import manage
+from quorate_record.formats import archive
 from support.cluster import LocalCluster
 from support.electorates import HELD, PLAIN, USUAL, announce_file, import_members, write_election
 
@@ -80,9 +81,9 @@ def _time_announcing(folder: Path, voters: int) -> None:
 def _size_records(client: Client, folder: Path, past: int) -> None:
     def hold(name: str, settings: str) -> int:
         announce_file(client, write_election(folder, name, HELD, settings))
-        size = len(download_record(client, client.get_election(name).sealed))
+        files = archive.read(download_record(client, client.get_election(name).sealed))
         manage.annul(client, folder, name, "a benchmark")
-        return size
+        return sum(map(len, files.values()))  # the archive pads them
 
     import_members(client, folder, [f"Member {at}" for at in range(5)])
     first = hold("own-a", USUAL), hold("roll-a", "")

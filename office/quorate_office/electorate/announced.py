@@ -27,7 +27,7 @@ from quorate_office.electorate.secret import (
     derive_code,
     require_secret,
 )
-from quorate_office.electorate.writing import Candidate, EntryChange, Rules, refusal
+from quorate_office.electorate.writing import Candidate, EntryChange, Rules, public_keys, refusal
 from quorate_office.roll.apply import RollUpdater
 from quorate_office.roll.cards import end_proxies_in
 from quorate_office.roll.credentials import CodeList, Letter
@@ -377,7 +377,7 @@ class Electorate:
 
     def _next_code(self, entry: Voter, secret: bytes, cluster: bytes) -> Replaced:
         code = derive_code(secret, entry.salt, entry.key_pairs + 1)
-        return self._rekey(entry, VoterKey.from_code(entry.name, code, cluster).public_pair, code)
+        return self._rekey(entry, public_keys(entry.name, code, cluster), code)
 
     def _rekey(self, entry: Voter, keys: tuple[bytes, bytes], code: str) -> Replaced:
         version, lookup = entry.key_pairs + 1, derive_lookup(code) if code else b""

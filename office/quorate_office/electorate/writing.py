@@ -22,7 +22,6 @@ from quorate_client import (
     PutRollBatchOutcome,
     RollChange,
     RollChanged,
-    VoterKey,
 )
 from quorate_client.errors import local_error
 from quorate_common.data_format import NEEDS_FORMAT_6, DataFormat
@@ -33,7 +32,7 @@ from quorate_office.electorate.secret import delete_secrets, derive_code, make_s
 from quorate_office.roll.credentials import END_OF_NUMBERS, FIRST_NUMBER, CodeList, Letter
 from quorate_office.roll.directory import Directory
 from quorate_office.roll.roll_copy import CodeState
-from quorate_proto.signing.codes import derive_lookup
+from quorate_proto.signing.codes import derive_lookup, derive_seeds
 from quorate_proto.signing.electorate import MEMBER, OWN_KEYS
 from quorate_proto.signing.roll import SALT_BYTES, Add, hash_name
 from quorate_proto.v1.roll_pb2 import Voter, VoterDetails
@@ -97,7 +96,7 @@ class Rules:
             salt, kind, code = token_bytes(SALT_BYTES), MEMBER, lasting_code
             if self.kind == ELECTION_CODES and not has_own_keys:
                 code = derive_code(secret, salt, 1)
-                keys = VoterKey.from_code(voter.name, code, cluster).public_pair
+                keys = public_keys(voter.name, code, cluster)
             else:
                 kind = MEMBER if voter.number and not has_own_keys else OWN_KEYS
                 keys = voter.public_key, voter.ballot_key or _unusable_key()
@@ -111,6 +110,13 @@ class Rules:
             )
             add = Add(number, kind, self.weight_of(voter), *keys, name)
             yield RollChange(add, voter.name), details
+
+
+def public_keys(login: str, code: str, cluster: bytes) -> tuple[bytes, bytes]:
+    """Return the public keys of a code that was derived here, and so needs no checking."""
+    keys = map(Ed25519PrivateKey.from_private_bytes, derive_seeds(code, cluster, login))
+    login_key, ballot_key = (each.public_key().public_bytes_raw() for each in keys)
+    return login_key, ballot_key
 
 
 def count(candidates: Iterable[Candidate]) -> Counter[tuple[str, int]]:
