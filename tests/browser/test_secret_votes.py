@@ -52,7 +52,8 @@ def served(run, tmp_path_factory):
 @pytest.fixture
 def hall(run, served, tmp_path, request, monkeypatch):
     monkeypatch.setattr(keystore, "SCRYPT_COST", 2)
-    hall = run(Hall, served[0], tmp_path, request.node.name[:20])
+    settings = getattr(request, "param", {})
+    hall = run(lambda: Hall(served[0], tmp_path, request.node.name[:20], **settings))
     run(hall.arrive, "ada", "bob", "cyd", "flo")
     return hall
 
@@ -146,6 +147,7 @@ def test_the_audit_finds_a_plain_vote_whose_card_stands_for_another_member(run, 
     assert findings == [f"{vote}: no officer has opened the vote with this entitled set"]
 
 
+@pytest.mark.parametrize("hall", [{"codes": "lasting", "audience": "members"}], indirect=True)
 def test_tellers_open_each_vote_with_one_click(chromium, run, served, hall):
     client, site = served
     invited = run(secret.invite_tellers, client, hall.folder, hall.name, ["Tess", "Tom"], site)
@@ -163,15 +165,18 @@ def test_tellers_open_each_vote_with_one_click(chromium, run, served, hall):
 
     for teller in tellers:
         accept(teller)
+    run(hall.give_proxy, "dan", "ada")
     for choice in (0, 1):
         vote = run(hall.prepare, MOTION)
         run(hall.open, vote)
         for name in ("ada", "bob", "flo"):
             assert run(hall.cast, vote, name, choice).is_cast
+        assert run(client.record_dispute, vote, NUMBERS["bob"])
         run(close, hall, vote)
         tom.sees("It is the turn of Tess")
         assert run(hall.advance, vote) == (False, "teller", "Tess")
-        tess.reads("Ballots to open: 3. Members who could vote: 4.")
+        tess.reads("Ballots to open: 3. Members who could vote: 5.")
+        tess.reads("voters added 0, codes replaced 0, ballots disputed 1")
         tess.press("Open the ballots", "It is the turn of Tom")
         if choice:  # Tom's laptop has died
             tom.context.close()

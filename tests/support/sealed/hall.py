@@ -9,7 +9,9 @@ from quorate_client.sync import download_record
 from quorate_counting.rules import Quorum, Threshold
 from quorate_office.meetings import secret
 from quorate_proto.signing.codes import derive_card_code, make_code
+from quorate_proto.signing.electorate import MEMBER
 from quorate_proto.signing.roll import Add, hash_name
+from quorate_proto.v1.roll_pb2 import VoterDetails
 from quorate_record.meetings import MeetingTerms, VoteDraft, card_name
 from support.cluster import eventually
 
@@ -19,24 +21,33 @@ CODES = {name: make_code(name.encode().ljust(16)) for name in WEIGHTS}
 HALF = Quorum(Threshold(1, 2), counts="represented")
 
 
-def enroll(client: Client) -> None:
+def enroll(client: Client, electorate: bytes = b"") -> None:
     cluster = client.get_roll_head().cluster
     changes = []
     for name, number in NUMBERS.items():
         keys = VoterKey.from_code(name, CODES[name], cluster).public_pair
-        add = Add(number, "members", WEIGHTS[name], *keys, hash_name(name, number, bytes(16)))
+        group = MEMBER if electorate else "members"
+        add = Add(number, group, WEIGHTS[name], *keys, hash_name(name, number, bytes(16)))
         changes.append(RollChange(add, name))
-    assert client.change_roll(changes).outcome == PutRollBatchOutcome.DONE
+    if electorate:
+        entries = [(each, VoterDetails(number=each.act.number, salt=bytes(16))) for each in changes]
+        changed = client.change_electorate(electorate, entries)
+    else:
+        changed = client.change_roll(changes)
+    assert changed.outcome == PutRollBatchOutcome.DONE
 
 
 class Hall:
     """A meeting of the enrolled members. `folder` is the chair's."""
 
-    def __init__(self, client: Client, folder: Path, name: str) -> None:
+    def __init__(self, client: Client, folder: Path, name: str, **settings) -> None:
         self.client, self.folder, self.name = client, folder, name
         self.cluster = client.get_roll_head().cluster
         terms = MeetingTerms(secrets.token_bytes(16), "General meeting", ("members",), HALF)
-        assert client.put_meeting(name, replace(terms, max_proxies=2))
+        terms = replace(terms, max_proxies=2, **settings)
+        if terms.has_electorate:
+            enroll(client, terms.meeting_id)
+        assert client.put_meeting(name, terms)
         assert client.begin_meeting(name)
 
     @property
