@@ -1,0 +1,184 @@
+"""Mail and letters of elections and meetings that have their own voters and codes."""
+
+import re
+import time
+from dataclasses import replace
+from datetime import UTC, datetime, timedelta
+from functools import partial
+from pathlib import Path
+
+import pytest
+
+from quorate_cli.main import main
+from quorate_client import Client, NotFound, Profile, reading_with
+from quorate_office.electorate import Electorate
+from quorate_office.mail import Kind, Mailer, Request, entries, link_requests
+from quorate_office.mail_account import MailAccount
+from quorate_office.organisation import Organisation
+from quorate_office.roll.credentials import open_codes
+from quorate_office.roll.members import add_member, remove_member
+from quorate_proto.signing.encoding import from_base64
+from quorate_record.trustees import keystore
+from support.cli_user import Desk
+from support.cluster import LocalCluster
+from support.mail_server import MailServer, text_of
+
+pytestmark = pytest.mark.cluster
+
+CODES = Path("letters.csv")
+ELECTION = """\
+name = "board"
+groups = ["members"]
+codes = "{codes}"
+audience = "members"
+close_by_hand = true
+ends = {ends}
+{more}
+[[questions]]
+text = "Who shall chair the club?"
+choices = ["Ann", "Bo"]
+"""
+
+
+@pytest.fixture
+def server():
+    with MailServer() as running:
+        yield running
+
+
+@pytest.fixture
+def officer(tmp_path, monkeypatch, capsys, server):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr(keystore, "SCRYPT_COST", 2)
+    monkeypatch.setattr(entries, "LOOK_EVERY_S", 0)
+    rows = [f"{name},members,{name.lower()}@example.org" for name in ("Ada", "Ben", "Cyn", "Dan")]
+    Path("members.csv").write_text("\n".join(("name,group,email", *rows, "Eve,members,")))
+    with LocalCluster(tmp_path / "cluster", nodes=1) as cluster:
+        monkeypatch.setenv("QUORATE_CLUSTER", str(cluster.folder))
+        assert main(["roll", "import", "members.csv", f"--codes={CODES}"]) == 0
+        account = MailAccount(server.url, sender="vote@example.org")
+        Organisation("Club", site="https://vote.example.org", mail=account).save(tmp_path)
+        yield Desk(capsys)
+
+
+@pytest.fixture
+def client(officer):  # noqa: ARG001 - it starts the cluster
+    with Client("cluster") as connected:
+        yield connected
+
+
+def write(codes="election", more='sealed = false\ntitle = "The board"'):
+    ends = datetime.now(UTC).replace(microsecond=0) + timedelta(days=1)
+    Path("board.toml").write_text(ELECTION.format(codes=codes, ends=ends.isoformat(), more=more))
+
+
+def last_text(server, name):
+    return text_of(server.to(f"{name.lower()}@example.org")[-1])
+
+
+def key_in_mail(client, server, name):
+    return client.voter_by_code(code=re.search(r"code=(\w+)", last_text(server, name))[1])
+
+
+def newly_mailed(server, officer, *words):
+    before = len(server.mails)
+    officer.type("mail", *words, "--yes")
+    return [address.partition("@")[0] for address in server.recipients[before:]]
+
+
+def check_summaries(client, name="board", kinds=(Kind.INVITATION, Kind.REMINDER)):
+    mailer = Mailer(Path())
+    for request in (Request(name, kind) for kind in kinds):
+        plan, summary = mailer.plan(client, request), mailer.summary(client, request)
+        assert (summary.counts, summary.to_send) == (plan.counts, len(plan.pending))
+        assert summary.audience.skipped == plan.audience.skipped
+
+
+def add(client, name):
+    email = f"{name.lower()}@example.org"
+    add_member(client, open_codes(CODES), name, email=email, group="members")
+
+
+@pytest.mark.parametrize("codes", ["election", pytest.param("lasting", marks=pytest.mark.long)])
+def test_the_mail_follows_the_electorate_through_every_mishap(officer, client, server, codes):
+    write(codes)
+    officer.type("election", "draft", "board.toml")
+    officer.type("election", "announce", "board", "--yes")
+    electorate = Electorate.of(client, open_codes(CODES), "board")
+    check_summaries(client)
+    remove_member(client, "Dan")
+    add(client, "Fay")
+    check_summaries(client)
+
+    def replace_a_waiting_code(progress):
+        if progress.sent == 1:
+            electorate.replace_code("Ben", replaces=1)
+
+    Mailer(Path()).send(client, Request("board"), progress=replace_a_waiting_code)
+    assert server.recipients == [f"{name}@example.org" for name in ("ada", "ben", "cyn", "dan")]
+    for name in ("Ben", "Dan"):
+        assert client.cast_vote("board", [[0]], by=key_in_mail(client, server, name)).receipt
+    assert electorate.voted() == {"Ben", "Dan"}
+    check_summaries(client)
+    electorate.admit(["Fay"])
+    electorate.replace_code("Cyn")
+    check_summaries(client)
+    assert newly_mailed(server, officer, "invite", "board") == ["cyn", "fay"]
+    assert newly_mailed(server, officer, "remind", "board") == ["ada", "cyn", "fay"]
+    assert newly_mailed(server, officer, "resend", "board", "dan@example.org") == ["dan"]
+    check_summaries(client)
+
+    for days in (2, 3):
+        client.extend_as_officer("board", end_time=datetime.now(UTC) + timedelta(days=days))
+        assert len(newly_mailed(server, officer, "extension", "board")) == 5
+        assert newly_mailed(server, officer, "extension", "board") == []
+    assert f"{datetime.now(UTC) + timedelta(days=3):%A, %-d %B}" in last_text(server, "Ada")
+    link_requests.take_request(Path(), "dan@example.org", "", time.time())
+    link_requests.send_requested(Path(), partial(Client, "cluster"), partial(Mailer, Path()))
+    letters = {each.name: each.code for each in electorate.letters()}
+    assert f"code={letters['Dan']}" in last_text(server, "Dan")
+    assert "Somebody entered your address" in last_text(server, "Dan")
+    officer.type("letters", str(CODES), "--election", "board", "--not-mailed")
+    assert re.findall(r"code=(\w+)", Path("letters/merge.csv").read_text()) == [letters["Eve"]]
+    stored = b"".join(each.read_bytes() for each in Path().glob("office.*")) + CODES.read_bytes()
+    assert (letters["Ada"].encode() in stored) == (codes == "lasting")
+    assert "give --election its name" in officer.type(
+        "letters", str(CODES), "--election", "board.toml", "-o", "more", exit_code=6
+    )
+
+    client.close_election("board")
+    assert len(newly_mailed(server, officer, "results", "board")) == 5
+    token = re.search(r"/result\?name=board#t=(\S+)", last_text(server, "Dan"))[1]
+    with Client(replace(Profile.load("cluster"), officers={})) as reader:
+        with pytest.raises(NotFound):
+            reader.get_election("board")
+        with reading_with(from_base64(token)):
+            assert reader.get_election("board").turnout.voted == 2
+
+
+@pytest.mark.long
+def test_a_secret_ballots_reminder_skips_voters_whom_officers_see(officer, client, server):
+    write(more='key_holder = "officer"\nofficers_see_voters = true')
+    officer.type("election", "announce", "board.toml", "--yes")
+    assert len(newly_mailed(server, officer, "invite", "board")) == 4
+    text, entry = last_text(server, "Ada"), Electorate.of(client, open_codes(CODES), "board").entry
+    assert f"Your number: {entry('Ada').number}" in text
+    assert not re.search("(?i)trustee|weight|[0-9a-f]{32}", text)
+    election = client.get_sealed_election("board")
+    client.seal_vote(election, [[0]], Path("ada.ballot"), by=key_in_mail(client, server, "Ada"))
+    assert client.cast_sealed(Path("ada.ballot")).is_cast
+    check_summaries(client)
+    assert newly_mailed(server, officer, "remind", "board") == ["ben", "cyn", "dan"]
+
+
+def test_a_meetings_invitation_follows_the_member_list(officer, client, server):
+    terms = 'name = "agm"\ntitle = "AGM"\ngroups = ["members"]\ncodes = "election"\n'
+    Path("agm.toml").write_text(terms)
+    officer.type("meeting", "create", "agm.toml")
+    check_summaries(client, "agm", [Kind.INVITATION])
+    remove_member(client, "Dan")
+    add(client, "Fay")
+    check_summaries(client, "agm", [Kind.INVITATION])
+    assert newly_mailed(server, officer, "invite", "agm") == ["ada", "ben", "cyn", "fay"]
+    assert open_codes(CODES)["Fay"].code not in last_text(server, "Fay")
+    assert client.my_meeting("agm", by=key_in_mail(client, server, "Fay")).is_member
