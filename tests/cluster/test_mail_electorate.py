@@ -128,6 +128,7 @@ def test_the_mail_follows_the_electorate_through_every_mishap(officer, client, s
     assert newly_mailed(server, officer, "resend", "board", "dan@example.org") == ["dan"]
     check_summaries(client)
 
+    assert "has not moved" in officer.type("mail", "extension", "board", exit_code=6)
     for days in (2, 3):
         client.extend_as_officer("board", end_time=datetime.now(UTC) + timedelta(days=days))
         assert len(newly_mailed(server, officer, "extension", "board")) == 5
@@ -164,13 +165,20 @@ def test_a_secret_ballots_reminder_skips_voters_whom_officers_see(officer, clien
     text, entry = last_text(server, "Ada"), Electorate.of(client, open_codes(CODES), "board").entry
     assert f"Your number: {entry('Ada').number}" in text
     assert not re.search("(?i)trustee|weight|[0-9a-f]{32}", text)
+    assert Mailer(Path()).summary(client, Request("board")).audience.is_verified
     election = client.get_sealed_election("board")
     client.seal_vote(election, [[0]], Path("ada.ballot"), by=key_in_mail(client, server, "Ada"))
     assert client.cast_sealed(Path("ada.ballot")).is_cast
     check_summaries(client)
     assert newly_mailed(server, officer, "remind", "board") == ["ben", "cyn", "dan"]
+    assert "has not moved" in officer.type("mail", "extension", "board", exit_code=6)
+    later = datetime.now(UTC) + timedelta(days=3)
+    officer.type("election", "extend", "board", "--end", later.isoformat(timespec="seconds"))
+    assert len(newly_mailed(server, officer, "extension", "board")) == 4
+    assert f"{later:%A, %-d %B}" in last_text(server, "Ada")
 
 
+@pytest.mark.long
 def test_a_meetings_invitation_follows_the_member_list(officer, client, server):
     terms = 'name = "agm"\ntitle = "AGM"\ngroups = ["members"]\ncodes = "election"\n'
     Path("agm.toml").write_text(terms)

@@ -143,6 +143,7 @@ def test_requested_mail_leaves_the_officers_their_limits(client, server):
     assert (server.recipients[20:], usage(Path()).waiting) == (["m3@example.org"], 0)
 
 
+@pytest.mark.long
 @pytest.mark.usefixtures("client")
 def test_a_failed_mail_is_tried_again_twice(server, monkeypatch):
     monkeypatch.setattr(link_requests, "RETRY_PAUSES_S", (0, 0))

@@ -1,6 +1,7 @@
 """A mailing: its sender, election, voting sites and recipients."""
 
 from collections.abc import Collection, Iterable, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from datetime import datetime, tzinfo
 from functools import lru_cache
@@ -253,6 +254,18 @@ def election_from_cluster(client: Client, name: str) -> tuple[LetterElection, bo
     sealed.check()
     found = LetterElection.of_sealed(sealed.definition, sealed.response.ends_us)
     return replace(found, name=name).with_read_token(client), sealed.is_identified
+
+
+def is_set_up_in(folder: Path, election: LetterElection) -> bool:
+    """Return whether a sealed election is one that this folder has defined.
+
+    Then nobody needs to compare its fingerprint.
+    """
+    for file in folder.glob("*.definition.json") if election.sealed else ():
+        with suppress(LocalError, ValueError):
+            if Definition.read(read_file(file, limit=MAX_BYTES)) == election.sealed:
+                return True
+    return False
 
 
 def election_or_meeting(client: Client, name: str) -> Election:

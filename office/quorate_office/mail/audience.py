@@ -76,6 +76,8 @@ def find_subject(client: Client, name: str, kind: Kind, language: str) -> Audien
             election = _announced(client, client.get_election_details(name))
         else:
             _check_open(subject, kind)
+            if kind == Kind.EXTENSION:
+                _check_extended(client.get_election_details(name))
             election, is_verified = election_from_cluster(client, name)
     return Audience(election, identity, (), {}, None, publication, is_verified, only=())
 
@@ -115,6 +117,14 @@ def _check_open(election: Election, kind: Kind) -> None:
     if election.state not in {ElectionState.ANNOUNCED, ElectionState.OPEN}:
         problem = f"{name}: voting is over, so nobody is invited or reminded"
         raise local_error(problem, code="mail-over", name=name)
+
+
+def _check_extended(details: ElectionDetails) -> None:
+    election = details.election  # older nodes report no corrections
+    is_later = election.end_time.ToMicroseconds() > details.definition.ends_us
+    if not (is_later or election.corrections.extensions):
+        problem = f"{election.name}: its end has not moved; `quorate election extend` moves it"
+        raise local_error(problem, code="mail-not-extended", name=election.name)
 
 
 def _planned_election(client: Client, name: str) -> LetterElection:

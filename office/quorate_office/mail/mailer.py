@@ -17,7 +17,7 @@ from quorate_common.address import is_local_url
 from quorate_common.messages import Message, message_of
 from quorate_common.sample_members import is_practice
 from quorate_office import sharing
-from quorate_office.letters.mailing import LetterElection, election_or_meeting
+from quorate_office.letters.mailing import LetterElection, election_or_meeting, is_set_up_in
 from quorate_office.letters.recipients import AddressBook
 from quorate_office.letters.wording import Wording
 from quorate_office.mail.audience import (
@@ -536,6 +536,8 @@ class Mailer:
     def _subject(self, client: Client, request: Request) -> _Voters:
         codes = self._code_list()
         subject = find_subject(client, request.election, request.kind, self.organisation.language)
+        if not subject.is_verified:
+            subject = replace(subject, is_verified=is_set_up_in(self._folder, subject.election))
         return _Voters(subject, address_book(client, codes, subject.election))
 
     def _voters(self, client: Client, request: Request, *, is_whole: bool = False) -> _Voters:

@@ -17,6 +17,7 @@ from quorate_office.letters.mailing import (
     Recipients,
     election_from_cluster,
     in_groups,
+    is_set_up_in,
     parse_root_url,
 )
 from quorate_office.letters.render import fits_letter, write_folder, write_pages, write_table
@@ -152,6 +153,7 @@ def prepare_letters(client: Client | None, codes: CodeList, order: Order) -> Let
         if client is None:
             raise ValueError("an election's name needs a client")
         ballot, is_verified = election_from_cluster(client, ballot)
+        is_verified = is_verified or is_set_up_in(codes.path.parent, ballot)
     mailer, name = Mailer(codes.path.parent), ballot.name if ballot else None
     if client is None:
         listed = (each for each in codes if only is None or each.name in only)

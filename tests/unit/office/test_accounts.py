@@ -3,8 +3,9 @@
 import pytest
 
 from quorate_client import LocalError
+from quorate_client.errors import UsageError
 from quorate_office.accounts import model
-from quorate_office.accounts.address import check_apart, parse_public_url
+from quorate_office.accounts.address import check_apart, parse_portal_url, parse_public_url
 from quorate_office.accounts.model import Accounts, EventKind, Officer, Passkey
 from quorate_office.accounts.names import parse_name
 
@@ -95,3 +96,13 @@ def test_sign_ins_and_downloads_push_nothing_else_out_of_the_log(monkeypatch: py
         *[EventKind.CODES_DOWNLOADED] * 2,
         *[EventKind.SIGNED_IN] * 2,
     ]
+
+
+@pytest.mark.parametrize(
+    "url", ["http://m.example.org", "https://desk.example.org:8443", "https://vote.example.org:1"]
+)
+def test_the_portal_needs_https_and_a_name_of_its_own(url):
+    others = {"desk": "https://desk.example.org", "site": "https://vote.example.org"}
+    assert parse_portal_url("https://M.example.org/", **others) == "https://m.example.org"
+    with pytest.raises(UsageError, match=r"^--portal-url: "):
+        parse_portal_url(url, **others)

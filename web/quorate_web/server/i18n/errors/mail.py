@@ -42,6 +42,7 @@ TEXTS = {
     "mail-not-taken": lazy("The mail server did not take the mail: %(reply)s"),
     "mail-busy": lazy("Other mail is being sent. Try again when that has ended."),
     "mail-not-open": lazy("Voting in %(name)s has not begun, so there is nobody to remind."),
+    "mail-not-extended": lazy("The end of %(name)s has not moved. Give more time first."),
     "mail-over": lazy("Voting in %(name)s is over, so nobody is invited or reminded."),
     "mail-meeting": lazy("%(name)s is a meeting. Its only mail is the invitation."),
     "meeting-over": lazy("%(name)s has ended, so nobody is invited."),
