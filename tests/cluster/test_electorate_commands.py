@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
-from quorate_client import ActionOutcome, Client, LocalError, SealedStage, Unauthenticated, VoterKey
+from quorate_client import ActionOutcome, Client, SealedStage, Unauthenticated, VoterKey
 from quorate_office import checkup, folder_backup
 from quorate_office.election_toml import read_election_file
 from quorate_office.elections import drafting
@@ -224,6 +224,7 @@ def test_a_meeting_follows_the_member_list(client):
     assert client.give_proxy("hall", giver, holder, holder_code=hall.letters([ada])[0].code).derived
     assert client.get_roll_head(electorate=hall.id).rows == rows_before, "the card has followed"
 
+    code = hall.letters([ben])[0].code
     members.add_member(client, codes, "Fay hall", group="hall")
     members.edit_member(client, codes, ada, weight=3)
     members.edit_member(client, codes, ben, group="guests")
@@ -232,9 +233,7 @@ def test_a_meeting_follows_the_member_list(client):
     assert weights == {ada: 3, "Dee hall": 1, "Eli hall": 1, "Fay hall": 1}
     assert client.get_meeting("hall", numbers=True).proxies == ()
     members.edit_member(client, codes, ben, group="hall")
-    assert hall.sync().waiting == [ben], "a number never returns"
-    with pytest.raises(LocalError, match="add them again"):
-        hall.admit([ben])
+    assert (hall.letters([ben])[0].code, hall.sync()) == (code, ([], []))
     client.delete_meeting("hall")
 
 

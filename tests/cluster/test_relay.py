@@ -74,9 +74,10 @@ class Foundation:
         account = MailAccount(server=mail.url, sender="votes@example.org")
         Organisation(name="The Foundation", site=site, mail=account).save(self.office)
 
-    def write(self, name):
+    def write(self, name, settings=""):
         ends = datetime.now(UTC).replace(microsecond=0) + timedelta(days=1)
-        (self.office / "e.toml").write_text(ELECTION.format(name=name, ends=ends.isoformat()))
+        written = ELECTION.format(name=name, ends=ends.isoformat())
+        (self.office / "e.toml").write_text(f"{settings}\n{written}")
         return TrusteeRelay(self.office / "e.toml")
 
     def officer(self, *words, exit_code=0):
@@ -165,7 +166,10 @@ def vote_and_close(client, club, relay):
     await_stage(client, relay, SealedStage.OPEN)
     definition = relay.setup.definition()
     (club.office / "answers.json").write_text('{"chair": "Ann Archer"}')
-    for row in csv.DictReader((club.office / "letters.csv").read_text().splitlines()):
+    codes = club.office / ("own-codes.csv" if definition.codes else "letters.csv")
+    if definition.codes:
+        club.officer("election", "codes", definition.title, "--output", codes.name)
+    for row in csv.DictReader(codes.read_text("utf-8-sig").splitlines()):
         (club.office / "code").write_text(row["code"])
         voter = ("--as", row["name"], "--code-from", "code", "--answers", "answers.json")
         ballot = ("--ballot", f"{row['name']}.ballot", "--election", relay.fingerprint())
@@ -175,7 +179,7 @@ def vote_and_close(client, club, relay):
 
 
 def announce_while_the_leader_dies(cluster, club):
-    relay = club.write("board")
+    relay = club.write("board", 'codes = "election"\naudience = "members"')
     club.progress(*EMAILS)
     club.make_key("Ada")
     assert "Bea and Cyn" in club.officer("election", "freeze", "e.toml", "--yes", exit_code=4)

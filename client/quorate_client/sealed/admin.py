@@ -85,6 +85,7 @@ class SealedAdminApi(AuditLogApi, RollApi, ElectionQueries, AdminApi):
         An election with an electorate always needs them, and its `read_token` if it is for members
         only. Afterwards replace `roll` by the electorate's head.
         """
+        self._check_open()
         has_electorate = written.definition.has_electorate(sealed=True)
         if has_electorate and voters is None:
             raise ValueError("an election with an electorate needs the numbers of its voters")

@@ -19,6 +19,7 @@ from quorate_client import (
     VoterKey,
 )
 from quorate_client.errors import local_error
+from quorate_client.sealed.definition import added_voters
 from quorate_counting.definition import ELECTION_CODES, LASTING_CODES
 from quorate_counting.display import quoted
 from quorate_office.electorate.secret import (
@@ -42,7 +43,6 @@ from quorate_record.formats.definition import needs_weights
 from quorate_record.meetings import card_name
 
 _DONE = PutRollBatchOutcome.DONE
-_USED_BEFORE = {PutRollBatchOutcome.NUMBER_TAKEN, PutRollBatchOutcome.KEY_TAKEN}
 _LOOKED_UP_SINGLY = 20  # more voters are read from the copy of the roll
 _in_step = dict[bytes, tuple[bytes, bytes, Collection[str]]]()
 """By meeting, the heads and groups of its last complete `sync`. A door calls that every second."""
@@ -216,15 +216,14 @@ class Electorate:
             self.check_admission(voter)
         if not candidates:
             return []
-        result = self._add(candidates)
+        back = self._bring_back(candidates)
+        result = self._add([each for each in candidates if each.voter.name not in back])
         if result.outcome == _DONE or len(list(self.entries(wanted))) == len(wanted):
             return sorted(wanted)
-        if self.is_meeting and result.outcome in _USED_BEFORE and result.refused:
+        if self.is_meeting and result.outcome == PutRollBatchOutcome.NUMBER_TAKEN:
             raise local_error(
-                f"{quoted(result.refused.name)} has left this meeting's groups before, and their "
-                "number cannot return; remove them from the member list, and add them again",
+                "a member cannot return to a meeting during a secret vote; try again after it",
                 code="admit-returning",
-                name=result.refused.name,
             )
         raise refusal(result)
 
@@ -321,10 +320,12 @@ class Electorate:
             return Synced([], [])
         wanted = {it.voter.number: it for it in self.rules.candidates(self.client, self.codes)}
         entries = {each.number: each for each in self.entries()}
-        waiting, added = self._change_or_remove(entries, wanted), list[str]()
-        waiting += self.follow_keys()
+        waiting = self._change_or_remove(entries, wanted)
         new = [each for number, each in sorted(wanted.items()) if number not in entries]
-        new = [each for each in new if each.voter.name not in waiting]
+        added = self._bring_back(new)
+        waiting += self.follow_keys()
+        settled = {*waiting, *added}
+        new = [each for each in new if each.voter.name not in settled]
         while new:
             result = self._add(new)
             added += [each.voter.name for each in new[: result.done]]
@@ -351,6 +352,21 @@ class Electorate:
         if gone := {each.act.number for each in changes[:done] if isinstance(each.act, Remove)}:
             end_proxies_in(self.client, self.name, gone)
         return [each.name for each in changes[done:]]
+
+    def _bring_back(self, candidates: list[Candidate]) -> list[str]:
+        """Restore the entries of those who had left a meeting's groups, and return who is back."""
+        if not (self.is_meeting and candidates):
+            return []
+        former = added_voters(self.client.get_roll_log(electorate=self.id))
+        changes = [
+            RollChange(Change(it.number, former[it.number][0], it.weight or 1), it.name)
+            for it, _, _ in candidates
+            if it.number in former
+        ]
+        if not changes:
+            return []
+        done = self.client.change_electorate(self.id, [(each, None) for each in changes]).done
+        return [each.name for each in changes[:done]]
 
     def _secret(self) -> bytes:
         has_secret = self.kind == ELECTION_CODES

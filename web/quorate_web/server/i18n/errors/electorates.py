@@ -36,8 +36,7 @@ TEXTS = {
         "result would show their vote, so they cannot be added with it."
     ),
     "admit-returning": lazy(
-        "%(name)s has left this meeting's groups before, and their number cannot return. Remove "
-        "them from the member list, and add them again."
+        "A member cannot return to a meeting during a secret vote. Try again after it."
     ),
     "admit-group-missing": lazy("Choose their group: %(groups)s."),
     "notice-invalid": lazy(
