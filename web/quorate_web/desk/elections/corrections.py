@@ -101,8 +101,9 @@ async def voters(ctx: DeskContext) -> Response:
     """List an election's voters. With `one`, a search that finds one person shows their page."""
     name, wanted, show = ctx.query("name"), ctx.query("q").strip(), ctx.query("show")
     status, people = await read_status(ctx, name), await _find(ctx, name, wanted)
-    if ctx.query("one") and wanted and len(people) == 1:
-        return redirect("/election/member", name=name, member=people[0].login_id)
+    named = [each for each in people if each.display_name.casefold() == wanted.casefold()] or people
+    if ctx.query("one") and wanted and len(named) == 1:
+        return redirect("/election/member", name=name, member=named[0].login_id)
     if "extend" not in status.allowed:  # who has joined since the end was not forgotten
         people = [each for each in people if each.entry]
     lists = {
