@@ -1,6 +1,7 @@
 """A weighted meeting with its own codes, for members only: a desk, phones, and each mishap."""
 
 import json
+import re
 import shlex
 from collections.abc import Iterator
 from pathlib import Path
@@ -87,7 +88,7 @@ def test_a_meeting_forgives_mistakes_and_stays_among_members(  # noqa: PLR0915 -
         return windows[-1].open(f"/?link=1&meeting=agm#code={code}")
 
     club.create("Last year", weighted="yes")
-    club.create("AGM", weighted="yes", max_proxies="1")
+    club.create("AGM", weighted="yes", max_proxies="1", officers_see_voters="yes")
     assert "a code for this meeting only" in desk.text
     desk.open("/meeting/proxies?name=agm")
     desk.press("Save the proxy", {"member": "Eve", "holder": "Ada"})
@@ -141,6 +142,8 @@ def test_a_meeting_forgives_mistakes_and_stays_among_members(  # noqa: PLR0915 -
     flo = phone(club.code("Flo"))
     expect(flo.locator(".note")).to_contain_text("You were not checked in when this vote opened")
     cast(ada, "No", "No")
+    expect(bob.locator(".ballot")).to_contain_text("officers can see who has voted")
+    assert re.findall(r"(\w+) Present Has voted", desk.open(DOOR)) == ["Ada"]
     cast(bob, "Yes")
     club.close("Rejected: 4 yes, 6 no")
     ada.get_by_text("Check that it was counted").last.click()

@@ -1,9 +1,13 @@
 """The audit of a meeting's entitled sets: in every vote, a member or their card, never both."""
 
+from collections import Counter
+from collections.abc import Iterator, Sequence
+
 from quorate_client import Client
 from quorate_client.sealed.definition import added_voters
-from quorate_record.audit.meeting import card_problems, log_problems, revoked_proxies
-from quorate_record.meetings import is_card_group
+from quorate_proto.signing.encoding import to_base64
+from quorate_record.audit.meeting import SignedRow, card_problems, log_problems, revoked_proxies
+from quorate_record.meetings import EntitledSet, MeetingTerms, is_card_group
 
 
 def audit_meeting(client: Client, name: str) -> list[str]:
@@ -24,6 +28,7 @@ def audit_meeting(client: Client, name: str) -> list[str]:
     for vote, entitled in sets.items():
         problems = [*log_problems(entitled, vote, rows), *card_problems(entitled, roll.get)]
         problems += revoked_proxies(entitled, vote, rows)
+        problems += _excess_proxies(terms, entitled, vote, rows)
         problems += (
             f"number {number} is present or represented, and is not a person on the roll"
             for number in (*entitled.present, *(each.member for each in entitled.proxies))
@@ -31,3 +36,22 @@ def audit_meeting(client: Client, name: str) -> list[str]:
         )
         findings += (f"{vote}: {problem}" for problem in problems)
     return findings
+
+
+def _excess_proxies(
+    terms: MeetingTerms, entitled: EntitledSet, vote: str, rows: Sequence[SignedRow]
+) -> Iterator[str]:
+    """Check the limit on proxies, if the vote opened under these terms. Others are not kept."""
+    opening, digest = to_base64(entitled.digest), to_base64(terms.digest)
+    times = [
+        at for at, (what, it) in enumerate(rows) if what == "meeting" and it["terms"] == digest
+    ]
+    openings = [
+        at
+        for at, (_, it) in enumerate(rows)
+        if (it.get("vote"), it.get("entitled")) == (vote, opening)
+    ]
+    if times and openings and times[-1] < openings[-1]:
+        for holder, held in Counter(each.holder for each in entitled.proxies).items():
+            if held > terms.max_proxies:
+                yield f"member {holder} holds {held} proxies, and {terms.max_proxies} are allowed"

@@ -8,9 +8,10 @@ Rule 2. The electorate follows the member list before whatever depends on it. Wh
 
 import logging
 import os
-from collections.abc import Generator
+from collections.abc import Generator, Iterable
 from contextlib import contextmanager
 from pathlib import Path
+from typing import NamedTuple
 
 from quorate_client import (
     ActionOutcome,
@@ -21,6 +22,7 @@ from quorate_client import (
     MeetingState,
     MeetingVote,
     QuorateError,
+    VoteState,
 )
 from quorate_client.errors import local_error
 from quorate_office.elections.corrections import require_electorate
@@ -29,10 +31,17 @@ from quorate_office.electorate.secret import delete_secrets, make_secret
 from quorate_office.meetings.refusals import MeetingRefused
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory, Member
-from quorate_office.roll.members import edit_member
+from quorate_office.roll.members import correct_member
 from quorate_record.meetings import MeetingTerms
 
 log = logging.getLogger(__name__)
+
+
+class Replacement(NamedTuple):
+    """The `version` that was replaced. A corrected address also replaces the codes of `others`."""
+
+    version: int
+    others: list[str]
 
 
 @contextmanager
@@ -93,18 +102,19 @@ def replace_code(
     *,
     email: str = "",
     replaces: int = 0,
-) -> int:
+) -> Replacement:
     """Give a member and their voting cards new keys, after correcting their address if given.
 
-    Returns the version of the former code. A repeat that `replaces` it changes nothing.
-    Raises LocalError.
+    A repeat that `replaces` the same version changes nothing. Raises LocalError.
     """
     client, letters, name = directory.client, directory.letters, member.display_name
     electorate = require_electorate(client, letters, meeting.name)
     require_entry(directory, meeting, member)
     replaces = replaces or electorate.entry(member.login_id).key_pairs
+    others = list[str]()
     if email and email != member.email:
-        edit_member(client, letters, member.login_id, email=email)
+        done = correct_member(client, letters, member.login_id, email=email).replaced
+        others = [it for it in done if it != meeting.name and done[it] == Replaced.REPLACED]
     outcome = electorate.replace_code(member.login_id, replaces=replaces)
     if outcome == Replaced.OWN_KEYS:
         text = f"{name} has keys of their own, and no code"
@@ -116,7 +126,20 @@ def replace_code(
             code="meeting-code-used",
             name=name,
         )
-    return replaces
+    return Replacement(replaces, others)
+
+
+def who_has_voted(client: Client, meeting: Meeting, members: Iterable[Member]) -> set[int]:
+    """Return the numbers of these members who have cast their own ballot in the open vote.
+
+    It is empty unless the terms say that officers see that. There are at most 1,000 `members`.
+    """
+    vote = meeting.current
+    if not meeting.terms.officers_see_voters or vote is None or vote.state != VoteState.OPEN:
+        return set()
+    names = [each.login_id for each in members]
+    entries = client.list_entries(meeting.terms.meeting_id, names=names, voted_in=vote.name)
+    return {each.number for each in entries}
 
 
 def dispute(client: Client, meeting: Meeting, vote: MeetingVote, member: Member) -> int:

@@ -47,6 +47,7 @@ export async function secretVotes({ member, fingerprint, servers, liveServer, te
         !fingerprint && make("p", { class: "note" }, texts.compare, " ", grouped(vote.fingerprint)),
         weightNotice(definition, weight),
         rareWeightNotice(definition),
+        definition.officers_see_voters && make("p", { class: "hint" }, localized("about.who-voted")),
       ];
       const codeField = !member.code && document.getElementById("code-field").content.cloneNode(true);
       const description = definition.description && prose(definition.description);

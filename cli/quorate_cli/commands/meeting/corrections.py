@@ -41,7 +41,9 @@ def replace_code(  # noqa: PLR0913 - one argument per option
     with settings.client() as client:
         directory, [member] = find_members(client, codes, name, [typed])
         confirm(f"Replace the code of {member.display_name}?", yes=yes)
-        steps.replace_code(directory, client.get_meeting(name), member, email=email or "")
+        done = steps.replace_code(directory, client.get_meeting(name), member, email=email or "")
+    for other in done.others:
+        console.print_note(f"their code for {other} is replaced too; invite them again")
     flags = [*settings.flags(), *(["--codes", str(codes)] if codes else [])]
     invite = console.command_line("quorate", "mail", "invite", *console.with_names(flags, name))
     console.print_result(

@@ -5,11 +5,11 @@ from collections.abc import Sequence
 
 from starlette.responses import Response
 
-from quorate_client import LocalError, Meeting, MeetingState
+from quorate_client import LocalError, Meeting, MeetingState, VoteState
 from quorate_office.meetings import codes as steps
 from quorate_office.meetings.members import MeetingMembers
 from quorate_office.meetings.refusals import MeetingRefused
-from quorate_office.meetings.votes import is_unopened, opened_vote
+from quorate_office.meetings.votes import opened_vote
 from quorate_office.roll.directory import Directory, Member
 from quorate_office.roll.members import MemberError
 from quorate_web.desk.fields import FieldError, FormError
@@ -28,6 +28,7 @@ from quorate_web.server.forms import form_value
 from quorate_web.server.i18n import Text, lazy
 
 PATH = "/meeting/codes"
+_DISPUTABLE = {VoteState.OPEN, VoteState.CLOSED, VoteState.PUBLISHED}
 
 
 class _Replaced(dict[str, int]):
@@ -41,7 +42,12 @@ async def codes(ctx: DeskContext) -> Response:
 
 
 def _show(ctx: DeskContext, meeting: Meeting, errors: Sequence[FieldError] = ()) -> Response:
-    opened = [each for each in meeting.votes if not is_unopened(each) and not each.deleted]
+    is_over = meeting.state == MeetingState.ENDED  # which makes secret votes final
+    opened = [
+        each
+        for each in meeting.votes
+        if each.state in _DISPUTABLE and not each.deleted and not (is_over and each.sealed)
+    ]
     return show(
         ctx,
         "codes.html",
@@ -67,15 +73,18 @@ async def act(ctx: DeskContext) -> Response:
     is_replacing = form_value(ctx.filled, "do") == "replace"
     field = "misdirected" if is_replacing else "member"
 
+    invitations = [meeting.name]
+
     def prepare(directory: Directory) -> Member:
         member = _find(ctx, directory, meeting, field)
         if is_replacing:
             email = form_value(ctx.filled, "email").strip()
             known, key = ctx.desk.state.of(_Replaced), f"{ctx.action_id.hex()} {member.number}"
-            old = steps.replace_code(
+            old, others = steps.replace_code(
                 directory, meeting, member, email=email, replaces=known.get(key, 0)
             )
             keep_recent(known, key, old)
+            invitations.extend(others)
         else:
             steps.require_entry(directory, meeting, member)
         return member
@@ -87,10 +96,13 @@ async def act(ctx: DeskContext) -> Response:
     except LocalError as error:
         at = "email" if isinstance(error, MemberError) else field
         return _show(ctx, meeting, [FieldError(at, describe_error(error))])
-    is_sent = await asyncio.to_thread(sender_of(ctx.desk).invite, meeting.name, [member.login_id])
+    invite = sender_of(ctx.desk).invite
+    is_sent, *_ = [await asyncio.to_thread(invite, each, [member.login_id]) for each in invitations]
     name, texts = member.display_name, list[Text]()
     if is_replacing:
         texts += [lazy("%(name)s has a new code", name=name), lazy("The old code no longer works.")]
+    if invitations[1:]:
+        texts.append(lazy("Their codes for other elections and meetings were replaced too."))
     if is_sent:
         texts.append(lazy("The invitation is on its way to %(name)s.", name=name))
     else:

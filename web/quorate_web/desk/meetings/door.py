@@ -13,6 +13,7 @@ from starlette.responses import JSONResponse, Response
 
 from quorate_client import LocalError, MeetingState
 from quorate_office.meetings import door as steps
+from quorate_office.meetings.codes import who_has_voted
 from quorate_office.meetings.members import MeetingMembers, is_scanned
 from quorate_office.meetings.refusals import MeetingRefused
 from quorate_office.roll.directory import Directory, Member
@@ -57,7 +58,10 @@ async def door(ctx: DeskContext) -> Response:
         return page, members.names({n for pair in pairs if shown.intersection(pair) for n in pair})
 
     page, names = await with_members(ctx, meeting, read)
-    response = show(ctx, "door.html", meeting, names=names, page=page)
+    voted = set[int]()
+    if meeting.terms.officers_see_voters:
+        voted = await ctx.desk.run(lambda client: who_has_voted(client, meeting, page.rows))
+    response = show(ctx, "door.html", meeting, names=names, page=page, voted=voted)
     response.headers["Permissions-Policy"] = PERMISSIONS.replace("camera=()", "camera=(self)")
     return response
 

@@ -6,7 +6,7 @@ from zoneinfo import ZoneInfo
 
 from starlette.responses import Response
 
-from quorate_client import Client, InvalidRequest, LocalError, Meeting, MeetingState
+from quorate_client import Client, InvalidRequest, LocalError, Meeting, MeetingState, VoteState
 from quorate_client.validation import from_microseconds, parse_time, timestamp
 from quorate_common.messages import Message
 from quorate_counting.definition import (
@@ -18,6 +18,7 @@ from quorate_counting.definition import (
 )
 from quorate_counting.questions import MAX_TEXT_BYTES, QuestionError
 from quorate_counting.rules import Quorum
+from quorate_office.electorate.export import read_link
 from quorate_office.meetings import weighting
 from quorate_office.meetings.chairing import delete_meeting
 from quorate_office.meetings.changes import change_terms, create_meeting
@@ -38,6 +39,7 @@ from quorate_web.desk.fields import (
     read_paragraphs,
     written,
 )
+from quorate_web.desk.mail.mail_state import site_for
 from quorate_web.desk.meetings.meeting_request import (
     after_saving,
     back_to,
@@ -109,6 +111,7 @@ async def _form(
         422 if errors else 200,
         asks_access=meeting is None and await ctx.desk.run(weighting.can_store_rule),
         asks_weighting=await ctx.desk.members(asks_weighting),
+        auditors_links=await _auditors_links(ctx, meeting) if meeting else [],
         errors=errors,
         filled=filled,
         groups=dict.fromkeys(groups_in(filled), 0) | sizes,
@@ -116,6 +119,16 @@ async def _form(
         notice=None,
         zone=ctx.zone,
     )
+
+
+async def _auditors_links(ctx: DeskContext, meeting: Meeting) -> list[tuple[str, str]]:
+    """Return the title and the link of each result that is for members only."""
+    site = site_for(ctx.desk, ctx.desk.organisation, meeting.terms.groups)
+    published = [each for each in meeting.votes if each.state == VoteState.PUBLISHED]
+    if not (meeting.members_only and site and published):
+        return []
+    token = await ctx.client.get_read_token(meeting.name)
+    return [(each.draft.title, read_link(site, each.name, token)) for each in published]
 
 
 @desk_page
