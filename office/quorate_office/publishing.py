@@ -113,6 +113,7 @@ def read_publication(
         opened_us=max(each.ToMicroseconds() for each in starts),
         closed_us=now.election.end_time.ToMicroseconds(),
         corrections=_read_corrections(now.election),
+        heading=now.election.title if now.election.meeting else "",
     )
 
 

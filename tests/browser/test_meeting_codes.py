@@ -169,8 +169,8 @@ def test_a_meeting_forgives_mistakes_and_stays_among_members(  # noqa: PLR0915 -
     fingerprint = json.loads(club.run("meeting show agm --json"))["fingerprint"]
     club.run(f"audit boat.qrecord --fingerprint {fingerprint}")
 
-    ada.get_by_role("link", name=EXPEL).click()
-    expect(ada.locator("h1")).to_contain_text(EXPEL)
+    ada.get_by_role("link", name="Sell the boat?").click()
+    expect(ada.locator("h1")).to_have_text("Sell the boat?")
     desk.open("/meeting/settings?name=agm")
     assert "Everybody can see" in desk.press("Make the meeting public", {"sure": "yes"})
     eventually(lambda: "Xaver" in httpx2.get(club.url + paths[-1]).text, "the result is public")

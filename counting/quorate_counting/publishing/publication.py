@@ -57,6 +57,7 @@ class Publication:
         opened_us: when voting opened, in microseconds since 1970 UTC; 0 if unknown.
         closed_us: when it closed, which officers may have changed; 0 if unknown.
         corrections: what officers have changed since the announcement.
+        heading: the title of a meeting's vote. If that is secret, its definition has only its name.
     """
 
     name: str
@@ -71,6 +72,7 @@ class Publication:
     opened_us: int = 0
     closed_us: int = 0
     corrections: Corrections = field(default_factory=Corrections)
+    heading: str = ""
 
     @classmethod
     def read(  # noqa: PLR0913 - the optional facts are keywords
@@ -142,7 +144,7 @@ class Publication:
     @property
     def title(self) -> str:
         """The election's title, or else its name."""
-        return self.definition.title or self.name
+        return self.heading or self.definition.title or self.name
 
     @property
     def digest(self) -> str:
