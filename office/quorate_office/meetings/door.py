@@ -12,7 +12,7 @@ from quorate_client.errors import local_error
 from quorate_common.messages import Message
 from quorate_office.electorate import Electorate
 from quorate_office.letters.mailing import check_against_roll
-from quorate_office.meetings.codes import require_entry
+from quorate_office.meetings.codes import follow_members, require_entry
 from quorate_office.meetings.members import MeetingMembers
 from quorate_office.meetings.refusals import MeetingRefused, require
 from quorate_office.roll.cards import end_proxies
@@ -52,8 +52,9 @@ def set_attendance(directory: Directory, meeting: str, number: int, *, present: 
 
 def check_in_scanned(directory: Directory, meeting: str, text: str) -> Movement:
     """Check in the member whose QR code has this text. Raises LocalError if there is none."""
-    terms = directory.client.get_meeting(meeting).terms
-    if (member := MeetingMembers(directory, terms).scanned(text)) is None:
+    found = directory.client.get_meeting(meeting)
+    follow_members(directory.client, directory.letters, found)
+    if (member := MeetingMembers(directory, found.terms).scanned(text)) is None:
         raise local_error("this code belongs to no member of the meeting", code="scan-unknown")
     return set_attendance(directory, meeting, member.number, present=True)
 
