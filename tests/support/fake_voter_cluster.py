@@ -121,7 +121,7 @@ class StandIn:
     async def list_elections(self, **_: object) -> AsyncIterator[Election]:
         yield self._told()
 
-    async def list_meetings(self) -> list[object]:
+    async def list_meetings(self, **_: object) -> list[object]:
         return []
 
     async def get_meeting(self, name: str, **_: object) -> Any:
