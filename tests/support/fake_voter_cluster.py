@@ -124,6 +124,9 @@ class StandIn:
     async def list_meetings(self, **_: object) -> list[object]:
         return []
 
+    async def my_meeting(self, name: str, _: bytes) -> Any:
+        raise NotFound(name)
+
     async def get_meeting(self, name: str, **_: object) -> Any:
         raise NotFound(name)
 
