@@ -18,10 +18,13 @@ from quorate_client import (
     Profile,
     VoterKey,
 )
+from quorate_counting.definition import Definition
 from quorate_operations.pki.issue import issue_officer
 from quorate_operations.recovery.inspect import summarize_backup, survey
 from quorate_operations.recovery.recover import changes_since, recover_cluster, restore
+from support import entries
 from support.cluster import LocalCluster
+from support.sealed.on_nodes import CHAIR, enroll
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
@@ -86,6 +89,13 @@ def test_a_cluster_is_recovered_from_the_disk_that_is_left(old: Old, tmp_path: P
     cluster = old.cluster
     hers = issue_officer(cluster.folder, "registrar", "Ada Lovelace", datetime.now(UTC))
     with Client(cluster.folder) as client, Client(hers) as ada:
+        enroll(
+            client,
+            {"cyd": VoterKey("cyd", *(Ed25519PrivateKey.generate() for _ in "12"))},
+            {"cyd": 1},
+        )
+        asked = Definition("Chair", (CHAIR,), ("staff",), 4 * 10**15, codes="election")
+        codes = entries.announce_plain(client, "chair", asked, ["cyd"])
         backup = client.backup(tmp_path / "monday")
         assert ada.set_creator_groups(["staff"]).outcome == ActionOutcome.DONE
     with pytest.raises(LocalError, match=r"n. answers at .*: it is not lost"):
@@ -111,6 +121,12 @@ def test_a_cluster_is_recovered_from_the_disk_that_is_left(old: Old, tmp_path: P
         assert client.backup(backup.path).header.cluster_id == done.cluster_id
         assert client.cast_ballot("lunch", "b", by=old.ann).outcome == ALREADY_CAST
         assert client.cast_ballot("lunch", "b", by=old.bob).outcome == COUNTED
+        newest = client.backup(backup.path)
+        assert entries.apply(client, codes, [codes.change("cyd", 2)]) == "DONE"
+        newer = changes_since(newest, summarize_backup(newest), Profile.load(cluster.folder))
+        assert newer == (0, 0, 0, True), "a code was replaced since"
+        cyd = client.voter_by_code(code=codes.code("cyd", 2))
+        assert client.cast_ballot("chair", "Ann", by=cyd).outcome == COUNTED
     with Client(hers) as ada:
         assert ada.set_creator_groups(None).outcome == ActionOutcome.DONE
         log = ada.read_audit_log()
