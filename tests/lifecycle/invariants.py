@@ -7,6 +7,7 @@ from contextlib import suppress
 from pathlib import Path
 from urllib.parse import quote
 
+from lifecycle.officers.command_line import QUESTION
 from lifecycle.results import (
     check_every_form,
     check_same_minutes,
@@ -30,8 +31,12 @@ class Invariants:
         world = self._world
         world.settle()
         world.post.deliver()
-        self._the_roll_lists_the_members()
-        self._exactly_the_entitled_can_vote()
+        self.check_members()
+        if world.club.has_electorates:
+            self._a_code_is_for_one_election()
+            self._strangers_read_nothing()
+        else:
+            self._exactly_the_entitled_can_vote()
         self._the_desk_lists_the_proxies()
         for each in world.club.elections:
             if each.has_result:
@@ -48,7 +53,7 @@ class Invariants:
         self._checked.add(key)
         return is_new
 
-    def _the_roll_lists_the_members(self):
+    def check_members(self):
         world, fields = self._world, ("display_name", "email", "member_number", "group", "weight")
         roll = world.read_roll()
         listed = {tuple(entry[field] for field in fields): entry for entry in roll}
@@ -102,6 +107,40 @@ class Invariants:
                         f"{person} is offered {ballots} ballots in {vote}, and votes for {due}"
                     )
 
+    def _a_code_is_for_one_election(self):
+        world, club = self._world, self._world.club
+        people = {each.id: each for each in club.people}
+        occasions = {it.name: it for it in (*club.elections, club.meeting) if it}
+        for voter in world.post.voters.values():
+            person, [name] = people.get(voter.owner), voter.links
+            if name in {each.name for each in club.past_meetings}:
+                continue
+            occasion = occasions.get(name)
+            is_valid = person and occasion and world.code_of(person, occasion) == voter.issue
+            is_election = occasion is not club.meeting
+            if not is_valid or (is_election and occasion.is_deleted):
+                assert not self._is_new(voter) or voter.offered() is None, (
+                    f"a former code of {person} for {name} still logs in"
+                )
+                continue
+            due = {name} if is_election and occasion.uncast(person) else set()
+            if self._is_new(voter, str(due), str(club.open)) and (
+                not is_election or occasion.stage != "annulled"
+            ):
+                offered = voter.offered()
+                assert offered == due, f"the code of {person} for {name} votes in {offered}"
+
+    def _strangers_read_nothing(self):
+        club, site = self._world.club, self._world.installation.site
+        for each in club.elections:
+            if self._is_new("strangers", each.id, each.stage):
+                self._world.read_site(f"/result?name={each.name}", each)  # fills the caches
+                for path in ("/", "/result", "/result.json", "/certificate", "/small-print"):
+                    answer = site.request(f"{path}?name={each.name}", None, {}, {})
+                    unknown = site.request(f"{path}?name=x{each.name}", None, {}, {})
+                    assert answer[0] == unknown[0], f"{path} tells a stranger of {each}"
+                    assert QUESTION not in answer[1], f"a stranger reads {each} at {path}"
+
     def _the_desk_lists_the_proxies(self):
         if meeting := self._world.club.meeting:
             counting = sum(of is not by for of, (by, _) in meeting.entitled(None).items())
@@ -122,7 +161,7 @@ class Invariants:
             str([(each.group, each.weight) for each in self._world.club.members]),
         ):
             return
-        now = json.loads(self._world.installation.site.get(f"/result.json?name={election.name}"))
+        now = json.loads(self._world.read_site(f"/result.json?name={election.name}", election))
         now.pop("about_sealed", None)  # says whether it is final yet
         now.pop("corrections", None)  # a dispute may follow, and older nodes state none
         first = election.announced.setdefault("json", now)
@@ -131,13 +170,16 @@ class Invariants:
     def _the_record_passes_the_audit(self, election):
         world, here = self._world, self._world.installation
         e = world.definition(election).e
-        record = here.site.get(f"/sealed/record?e={to_base64(e)}")
+        record = world.read_site(f"/sealed/record?e={to_base64(e)}", election)
         if not self._is_new(record, election.stage):
             return
         file = world.kept(election, f"{election.stage}.qrecord")
         file.write_bytes(record)
         report = here.ask("audit", file, f"--fingerprint={format_fingerprint(e)}")
         assert report["good"], f"the record of {election} fails the audit: {report['findings']}"
+        if election.has_electorate:
+            others = {it.id for it in world.club.elections if not it.meeting} - {election.id}
+            assert not [it for it in others if it.encode() in record], f"{election} names others"
         for each in report["outcomes"] if election.has_result else ():
             check_text(election, each["sentence"], "the audit", has_votes=False)
 

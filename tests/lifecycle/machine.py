@@ -18,7 +18,7 @@ from hypothesis.internal.conjecture.providers import AVAILABLE_PROVIDERS, Primit
 from hypothesis.stateful import RuleBasedStateMachine, initialize, rule, run_state_machine_as_test
 
 from lifecycle.steps import FREQUENCIES
-from lifecycle.story import Step, Story
+from lifecycle.story import ELECTORATES, Step, Story
 
 DRAWS = 42
 """About 30 of these find something to do."""
@@ -69,7 +69,7 @@ class Lifecycle(RuleBasedStateMachine):
 
     @initialize(number=NUMBERS)
     def found(self, number):
-        self.step("found", number)
+        self.step("found", number and number + ELECTORATES * (SeededProvider.seed % 3 == 0))
         self._goes_on = self._goes_on and bool(self._steps)
 
     @rule(name=NAMES, number=NUMBERS)

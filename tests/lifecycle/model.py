@@ -13,11 +13,12 @@ GROUPS = ("members", "youth")
 MIN_BALLOTS = 3
 MAX_NEW_CODES = 5
 MAX_PROXIES = 2
+LATECOMERS = 2
 
 
 @dataclass(eq=False)
 class Person:
-    """`code` stands for their valid code, and is None once they have left."""
+    """`code` stands for their valid lasting code, and is None once they have left."""
 
     id: str
     name: str
@@ -45,6 +46,7 @@ class Election:
     `fixed` has, for each member whose vote was fixed at the opening, who casts it and its weight.
     `ballots` has the choice and the weight of each acknowledged ballot, by member.
     `announced` has the result as it was first published.
+    With `has_electorate`, it is `fixed` for good, and `codes` stands for its own codes, by member.
     """
 
     id: str
@@ -63,6 +65,13 @@ class Election:
     fixed: dict | None = None
     ballots: dict = field(default_factory=dict)
     announced: dict = field(default_factory=dict)
+    has_electorate: bool = False
+    officers_see_voters: bool = False
+    codes: dict = field(default_factory=dict)
+    added: int = 0
+    rekeyed: int = 0
+    disputed: set = field(default_factory=set)
+    notices: list = field(default_factory=list)
 
     def __repr__(self):
         return self.id
@@ -77,7 +86,7 @@ class Election:
 
     def rights(self, person):
         """Return the weight of each ballot that is this person's to cast, by member."""
-        if not person.code:
+        if not person.code and not (self.has_electorate and not person.is_erased):
             return {}
         if self.fixed is None:
             return {person: person.weight} if person.group in self.groups else {}
@@ -86,6 +95,9 @@ class Election:
     def uncast(self, person):
         rights = self.rights(person) if self.stage == "open" else {}
         return {of: weight for of, weight in rights.items() if of not in self.ballots}
+
+    def allows_new_code(self, person):
+        return person not in self.ballots
 
     @property
     def can_open(self):
@@ -137,12 +149,21 @@ class Meeting:
     proxies: dict = field(default_factory=dict)
     minutes: dict = field(default_factory=dict)
     erased: set = field(default_factory=set)
+    codes: dict = field(default_factory=dict)
+    rekeyed: int = 0
 
     def __repr__(self):
         return self.name
 
     def rights(self, person):
         return bool(person.code) and person.group in self.groups
+
+    def allows_new_code(self, _person):
+        """With an electorate, a story closes each vote at once."""
+        return True
+
+    def end_proxies(self, person):
+        self.proxies = dict(pair for pair in self.proxies.items() if person not in pair)
 
     def involves(self, person):
         return self.rights(person) or any(person in pair for pair in self.proxies.items())
@@ -169,13 +190,18 @@ class Meeting:
 
 @dataclass
 class Club:
-    """All that a backup holds, and a restore brings back."""
+    """All that a backup holds, and a restore brings back.
+
+    `replaced` has the codes for one election or meeting that must never be sent again.
+    """
 
     people: list = field(default_factory=list)
     elections: list = field(default_factory=list)
     meeting: Meeting | None = None
     past_meetings: list = field(default_factory=list)
     mailed: set = field(default_factory=set)
+    has_electorates: bool = False
+    replaced: set = field(default_factory=set)
 
     @property
     def members(self):
@@ -187,7 +213,7 @@ class Club:
 
     @property
     def freezes(self):
-        return [each for each in self.open if each.is_sealed]
+        return [each for each in self.open if each.is_sealed and not each.has_electorate]
 
     @property
     def occasions(self):
@@ -204,10 +230,26 @@ class Club:
         person.code = None
         if meeting := self.meeting:
             meeting.present.discard(person)
-            meeting.proxies = dict(pair for pair in meeting.proxies.items() if person not in pair)
+            meeting.end_proxies(person)
+            self.replaced.add(meeting.codes.pop(person, None))
         for each in self.open:
-            if each.fixed:
+            if each.fixed and not each.has_electorate:
                 each.fixed = {of: it for of, it in each.fixed.items() if it[0] is not person}
+
+    def replace_code(self, occasion, person):
+        self.replaced.add(occasion.codes.pop(person, None))
+        occasion.rekeyed += 1
+
+    def readdress(self, person):
+        """A corrected address replaces the codes for single elections that have not voted."""
+        for each in self.occasions if self.has_electorates else ():
+            if each.rights(person) and each.allows_new_code(person):
+                self.replace_code(each, person)
+
+    def regroup(self, person, group, weight):
+        person.group, person.weight = group, weight
+        if self.has_electorates and self.meeting and not self.meeting.rights(person):
+            self.meeting.end_proxies(person)
 
     def allows_new_code(self, person):
         return not any(
@@ -242,8 +284,8 @@ class Club:
 
     def restore(self, now):
         """Continue from a backup. Later ballots are lost, so open sealed elections are annulled."""
-        for each in self.freezes:
-            each.stage = "annulled"
+        for each in self.open:
+            each.stage = "annulled" if each.is_sealed else each.stage
         if self.meeting:
             self.meeting.has_key = False
         self.pass_time(now)

@@ -32,10 +32,18 @@ class Post:
 
     def voter(self, person, occasion=None):
         """Return the browser with a person's valid code, if they have it, and this invitation."""
-        own = (
-            it for it in self.voters.values() if (it.owner, it.issue) == (person.id, person.code)
-        )
+        issue = self._world.code_of(person, occasion)
+        own = (it for it in self.voters.values() if (it.owner, it.issue) == (person.id, issue))
         return next((it for it in own if occasion is None or occasion.name in it.links), None)
+
+    def voter_in(self, person, election):
+        """Like `voter`. A lasting code needs no invitation to this election or meeting's vote."""
+        return self.voter(person, election.meeting or election if election.has_electorate else None)
+
+    def _addressees(self):
+        """Somebody who leaves keeps their place in an electorate."""
+        club = self._world.club
+        return [it for it in club.people if it.code or (club.has_electorates and not it.is_erased)]
 
     def deliver(self):
         """Hand each new mail to the member at that address whom it greets. Return both."""
@@ -49,15 +57,17 @@ class Post:
             self._delivered.add(mail["Message-ID"])
             text, subject = text_of(mail), str(mail["Subject"])
             readers = [
-                it for it in club.members if it.email == address and f"Hello {it.name}," in text
+                it
+                for it in self._addressees()
+                if it.email == address and f"Hello {it.name}," in text
             ]
             assert len(readers) == 1, f"no member reads {text.splitlines()[0]!r} at {address}"
             [person] = readers
-            if link := re.search(r"https://\S+#\S+", text):
+            if link := re.search(r"https://\S+#\S*code=\S+", text):
                 [occasion] = [each for each in club.occasions if each.name in subject]
                 self._hand_over(person, occasion, link[0], text, words_of(text_of(mail, "html")))
                 if "Reminder" not in subject:
-                    sent = occasion.name, person.code, address
+                    sent = occasion.name, self._world.code_of(person, occasion), address
                     assert sent not in club.mailed, f"{person} is invited to {occasion} twice"
                     club.mailed.add(sent)
             delivered.append((person, mail))
@@ -65,7 +75,7 @@ class Post:
         return delivered
 
     def deliver_letters(self, occasion, table, pages):
-        members = {(each.name, each.email): each for each in self._world.club.members}
+        members = {(each.name, each.email): each for each in self._addressees()}
         for row in csv.DictReader(io.StringIO(table.removeprefix("\ufeff"))):
             person = members.get((row["display_name"], row["email"]))
             assert person, f"the letter for {row['display_name']} is for no member"
@@ -85,7 +95,13 @@ class Post:
         for text in texts:
             printed = re.sub(r"https://\S+|[-\s]", "", text)
             assert said["code"] in printed, f"{person} reads another code than their link has"
-        voter = self.voters.setdefault(said["code"], Voter(self._world, said["code"], person))
+        club, issue = self._world.club, self._world.code_of(person, occasion)
+        voter = self.voters.setdefault(
+            said["code"], Voter(self._world, said["code"], person, issue)
+        )
+        if club.has_electorates and voter.issue not in club.replaced:
+            assert voter.links.keys() <= {occasion.name}, f"{person} gets one code for two things"
+            voter.issue = issue  # after a restore, a lost replacement is made again
         assert voter.owner == person.id, f"{person} is sent somebody else's code"
-        assert voter.issue == person.code, f"{person} is sent a code that was replaced"
+        assert voter.issue == issue, f"{person} is sent a code that was replaced"
         voter.links[occasion.name] = said

@@ -51,6 +51,17 @@ def _check_json(election, text, form):
     for each in document.get("outcomes", ()):  # the simplest elections have none
         check_text(election, each["sentence"], form, has_votes=False)
     assert document["voted"] == len(election.ballots), f"{form} has {document['voted']} ballots"
+    if election.has_electorate and not election.meeting:
+        check_corrections(election, document.get("corrections", {}), form)
+
+
+def check_corrections(election, stated, form):
+    """After a kill, the officer may have replaced a code twice."""
+    notices = [each["text"] for each in stated.get("notices", ())]
+    found = stated.get("added", 0), stated.get("disputed", 0), notices
+    due = election.added, len(election.disputed), election.notices
+    assert found == due, f"{form} states the corrections {found} for {election}, and not {due}"
+    assert stated.get("rekeyed", 0) >= election.rekeyed, f"{form} lacks a replaced code"
 
 
 def _check_csv(election, text, form):
@@ -77,9 +88,11 @@ def check_every_form(world, election):
         )
     _check_page(election, here.run("election", "certificate", name), "the command's certificate")
     for form, check in readers.items():
-        check(election, here.site.get(f"/result.{form}?name={name}").decode(), f"the site's {form}")
+        served = world.read_site(f"/result.{form}?name={name}", election)
+        check(election, served.decode(), f"the site's {form}")
     for path in ("/result", "/certificate"):
-        _check_page(election, here.site.get(f"{path}?name={name}").decode(), f"the site's {path}")
+        served = world.read_site(f"{path}?name={name}", election)
+        _check_page(election, served.decode(), f"the site's {path}")
         _check_page(election, here.browser.get(f"{path}?name={name}").text, f"the desk's {path}")
     if (
         election.meeting
@@ -131,7 +144,8 @@ def check_same_minutes(first, now, erased, form):
 def check_minutes(world, meeting, votes):
     world.installation.run("meeting", "audit", meeting.name)
     for page in _minutes(world, meeting).values():
-        parts, text = re.split(r'(?=<li><bdi>|<h3 id="vote-)', page), words_of(page)
+        body = page.partition('<section class="auditors"')[0]
+        parts, text = re.split(r'(?=<li><bdi>|<h3 id="vote-)', body), words_of(page)
         for vote in votes:
             own = "".join(each for each in parts if f"<bdi>{vote.id}</bdi>" in each)
             check_text(vote, words_of(own), "the minutes")

@@ -12,9 +12,9 @@ class Site:
     def close(self):
         self._connection.close()
 
-    def get(self, path):
-        """Return a public page or file."""
-        response, body = self._send(path, None, {})
+    def get(self, path, headers):
+        """Return a page or file that needs no login."""
+        response, body = self._send(path, None, headers)
         assert response.status == 200, f"{path} answers {response.status}"
         return body
 

@@ -14,6 +14,8 @@ from lifecycle.steps import STEPS
 from lifecycle.world import World
 
 MISHAPS = ("none", "refused", "repeated", "killed", "raced")
+ELECTORATES = 100_000
+"""From this number of `found` on, elections and meetings have their own electorates."""
 
 
 class Step(NamedTuple):
@@ -105,6 +107,7 @@ class Story:
         if self.offered == 1:
             world.start(lambda line: self.lines.append(f"    {line}"))
             world.is_shared = choose.chance("shared store", 1 / 3)
+            world.club.has_electorates = step.number >= ELECTORATES
         is_at_desk = choose.chance("at the desk")
         world.officer = Desk(world) if is_at_desk else CommandLine(world)
         mishap = step.mishap or _mishap(choose)

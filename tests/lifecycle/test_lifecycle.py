@@ -55,7 +55,7 @@ FOUND = {
         "minutes have changed",
     ),
     "new-group-hides-ballot": (
-        195,
+        None,
         (
             "found:54772 erase:87393 erase:56352 call_meeting:29664 proxy:36092 "
             "come_and_go:90171 put_to_vote:77599 import_list:14720"

@@ -18,14 +18,14 @@ from support.pages.scriptless_voter import CAST, CHECK
 
 
 class Voter:
-    """A browser with one code. `owner` and `issue` are the model's `Person.id` and `Person.code`.
+    """A browser with one code. `owner` and `issue` are the model's `Person.id` and code.
 
     `links` has what the link for each election or meeting said.
     """
 
-    def __init__(self, world, code, owner):
+    def __init__(self, world, code, owner, issue):
         self._world, self._code = world, code
-        self.owner, self.issue = owner.id, owner.code
+        self.owner, self.issue = owner.id, issue
         self.links = {}
         self._cookies, self._seen = {}, None
 
@@ -92,6 +92,8 @@ class Voter:
             self._world.definition(election),
             json.loads(self._request("/sealed/mine")[1]),
         )
+        for each in mine["elections"]:
+            mine |= (each["name"] == election.name and each.get("entry")) or {}
         if link := self.links.get(election.name):
             assert b32encode(definition.e).decode().startswith(link["e"]), "a wrong fingerprint"
             assert link["number"] == str(mine["number"]), "the link has another's number"
@@ -114,9 +116,10 @@ class Voter:
         signature = keys.ballot_key.sign(signed_messages.ballot(definition.e, key, ballot))
         fields = {"election": definition.e, "key": key, "ballot": ballot, "signature": signature}
         form = {name: to_base64(value) for name, value in fields.items()} | {"number": number}
+        headers = self._world.authorization(election)
 
         def cast():
-            [answer] = json.loads(self._request("/sealed/cast", form)[1])["answers"]
+            [answer] = json.loads(self._request("/sealed/cast", form, **headers)[1])["answers"]
             return answer["outcome"] == CAST_SEALED_BALLOT_OUTCOME_ACCEPTED
 
         return cast

@@ -16,6 +16,7 @@ from lifecycle.invariants import Invariants
 from lifecycle.model import Club
 from lifecycle.post import Post
 from quorate_client import ElectionState
+from quorate_proto.signing.encoding import to_base64
 from support.mail_server import MailServer
 
 LEASE_S, CLAIMED_MAILS = 16, 20
@@ -102,6 +103,23 @@ class World(ExitStack):
             each.new_codes += self.club.codes_of(person) * bool(person.code)
         person.code = next(self.serial)
 
+    def code_of(self, person, occasion):
+        """Return what stands for a person's valid code in an election or a meeting, or None."""
+        if not self.club.has_electorates:
+            return person.code
+        if person not in occasion.codes and occasion.rights(person):
+            occasion.codes[person] = next(self.serial)
+        return occasion.codes[person] if occasion.rights(person) else None
+
+    def read_site(self, path, election):
+        """Return what the site gives an auditor who is invited to an election."""
+        return self.installation.site.get(path, self.authorization(election))
+
+    def authorization(self, election):
+        """Return the headers with an election's read token, which all its readers have."""
+        token = election.has_electorate and self.installation.client.get_read_token(election.name)
+        return {"Authorization": f"Bearer {to_base64(token)}"} if token else {}
+
     def read_roll(self):
         """Return the product's list of members."""
         codes = ["--codes=letters.csv"] * (self.installation.folder / "letters.csv").exists()
@@ -119,6 +137,12 @@ class World(ExitStack):
     def entry(self, person):
         """Return a person's last entry in that list, where the officer looks up their login id."""
         return self.entries[person.id]
+
+    def entry_in(self, occasion, person):
+        """Return a person's entry in an electorate, or None."""
+        client, login = self.installation.client, self.entry(person)["login_id"]
+        [electorate] = [it.id for it in client.list_electorates() if it.name == occasion.name]
+        return next(iter(client.list_entries(electorate, names=[login])), None)
 
     def definition(self, election):
         """Return a sealed election's public definition."""

@@ -5,11 +5,12 @@ import secrets
 import shutil
 
 from lifecycle.installation import quorate
-from lifecycle.model import MAX_PROXIES, MIN_BALLOTS, MOTION
+from lifecycle.model import LATECOMERS, MAX_PROXIES, MIN_BALLOTS, MOTION
 
 CODES = "--codes=letters.csv"
 TRUSTEES = ("first", "second")
 QUESTION = "What shall it be?"
+ACCESS = {"codes": "election", "audience": "members"}
 
 
 def _toml(**settings):
@@ -116,6 +117,9 @@ class CommandLine:
         }[election.kind]
         if election.counts_every_ballot:
             terms |= {"small": "accept", "min_class": 1}
+        if election.has_electorate:
+            terms |= ACCESS | {"latecomers": LATECOMERS}
+            terms |= {"officers_see_voters": True} if election.officers_see_voters else {}
         question = (
             {"method": "motion"} if election.choices == MOTION else {"choices": election.choices}
         )
@@ -192,6 +196,26 @@ class CommandLine:
             "election", "resume", *(f"--record={each}" for each in records), "--no-record", "--yes"
         )
 
+    # Corrections
+
+    def admit(self, election, person):
+        self._type("election", "admit", election.name, self._login(person), "--yes")
+
+    def replace_code(self, occasion, person):
+        words = "election", "replace-code", occasion.name, self._login(person)
+        again = self._unless_rekeyed(occasion, person, self._type, *words)
+        self._type(*words, repeatable=False, again=again)
+
+    def _unless_rekeyed(self, occasion, person, action, *arguments):
+        old = self.world.entry_in(occasion, person)
+        return lambda: self.world.entry_in(occasion, person) != old or action(*arguments)
+
+    def dispute(self, election, person):
+        self._type("election", "dispute", election.name, self._login(person), "--yes")
+
+    def post_notice(self, election, text):
+        self._type("election", "notice", election.name, text, "--yes")
+
     # Meetings
 
     def create_meeting(self, meeting):
@@ -202,6 +226,7 @@ class CommandLine:
                 groups=meeting.groups,
                 weighted=meeting.weighted,
                 max_proxies=MAX_PROXIES,
+                **ACCESS if self.world.club.has_electorates else {},
             )
         )
         self._type("meeting", "create", file)

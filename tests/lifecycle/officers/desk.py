@@ -239,9 +239,11 @@ class Desk(CommandLine):
     def create_meeting(self, meeting):
         given = {"title": meeting.name, "max_proxies": str(MAX_PROXIES)}
         rule = {"weighted": "yes" if meeting.weighted else "no"}
-        older = {"groups": meeting.groups, "codes": [], "audience": []}
+        older = {} if self.world.club.has_electorates else {"codes": [], "audience": []}
         self._open("/meeting/settings")
-        self._send("/meeting/settings", given, if_asked=rule, button=older)
+        self._send(
+            "/meeting/settings", given, if_asked=rule, button={"groups": meeting.groups} | older
+        )
         self._send("/meeting/begin")
         self._open("/meeting/secret", name=meeting.name)
         self._send("/meeting/secret")

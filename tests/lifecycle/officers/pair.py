@@ -8,6 +8,7 @@ from lifecycle.officers.desk import Desk
 _DONE_ONCE = {
     *("import_list", "add", "edit", "remove", "erase", "mail"),
     *("close", "extend", "open_ballots", "publish", "confirm", "annul", "delete", "resume"),
+    *("admit", "dispute"),
     *("check_in", "give_proxy", "revoke_proxy", "open_vote", "close_vote", "end_meeting"),
 }
 """The others are meant to make one more of something each time."""

@@ -17,9 +17,12 @@ def groups(world, choose):
     return GROUPS if has_youth and choose.chance("all groups", 0.6) else GROUPS[:1]
 
 
-def draft(choose, kind, **terms):
+def draft(world, choose, kind, **terms):
     every = kind != "plain" and terms["weighted"] and choose.chance("every ballot", 0.3)
     title, choices = f"vote{choose.key:0>5}", choose.one("question", [MOTION, CANDIDATES])
+    if world.club.has_electorates:
+        sees = kind == "secret" and "meeting" not in terms and choose.chance("sees voters", 0.7)
+        terms |= {"has_electorate": True, "officers_see_voters": sees}
     return Election(
         id=title, name=title, kind=kind, choices=choices, counts_every_ballot=every, **terms
     )
@@ -55,8 +58,8 @@ def announce(world, choose):
         hour=20, minute=0, second=0, microsecond=0
     )
     weighted = club.has_weights(voting) and choose.chance("weighted", 0.6)
-    election = draft(choose, kind, groups=voting, weighted=weighted, ends=ends)
-    if election.is_sealed:
+    election = draft(world, choose, kind, groups=voting, weighted=weighted, ends=ends)
+    if election.is_sealed or election.has_electorate:
         election.fixed = {it: (it, it.weight) for it in club.members if it.group in voting}
     world.say(describe(election))
     if world.attempt(world.officer.announce, election, allowed=election.can_open):
@@ -75,8 +78,13 @@ def begin_voting(world, choose, election):
 def turn_out(world, choose, election, share):
     """Let a share of all members try to vote, entitled or not. Some try in two tabs."""
     cast = []
-    for person in world.club.members:
-        own, voter = choose.about(f"{election.id}/{person.id}"), world.post.voter(person)
+    for person in world.club.people:
+        own, voter = (
+            choose.about(f"{election.id}/{person.id}"),
+            world.post.voter_in(person, election),
+        )
+        if election.has_electorate and own.chance("old link", 0.15):
+            _try_another_code(world, election, person)
         if voter is None or not own.chance("votes", share):
             continue
         choice, other, _ = own.shuffled("choice", election.choices)
@@ -96,6 +104,16 @@ def turn_out(world, choose, election, share):
     world.say(f"ballots in {election}: {', '.join(sorted(cast)) or 'none'}")
 
 
+def _try_another_code(world, election, person):
+    own = (election.meeting or election).name
+    others = [
+        it for it in world.post.voters.values() if it.owner == person.id and own not in it.links
+    ]
+    for voter in others[-1:]:
+        ballots = [] if voter.offered() is None else voter.fill_in(election, election.choices[0])
+        assert not any(each() for each in ballots), f"another code of {person} votes in {election}"
+
+
 def vote(world, choose):
     turn_out(world, choose, choose.one("which", world.club.open), 0.5)
 
@@ -108,6 +126,8 @@ def extend(world, choose):
     world.say(f"{election} until {ends:%F}")
     if world.attempt(world.officer.extend, election, ends, allowed=election.stage == "open"):
         election.ends = ends
+        if election.has_electorate:
+            world.post.deliver()
 
 
 def close(world, choose):
@@ -119,7 +139,9 @@ def _close(world, choose, election):
     turn_out(world, choose, election, 1 if choose.chance("everybody", 0.2) else 0.25)
     late = [it for it in world.club.members if election.uncast(it)][:1]
     ballots = [
-        each for it in late for each in world.post.voter(it).fill_in(election, election.choices[0])
+        each
+        for it in late
+        for each in world.post.voter_in(it, election).fill_in(election, election.choices[0])
     ]
     if not election.meeting:
         world.officer.close(election)

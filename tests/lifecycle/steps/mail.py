@@ -3,6 +3,7 @@
 from contextlib import suppress
 
 from lifecycle.installation import RefusedError
+from lifecycle.steps.corrections import admit_latecomers, post_notice
 
 
 def _uninvited(world, occasion):
@@ -32,6 +33,8 @@ def invite(world, choose, occasion):
 
 def catch_up(world, choose):
     """Invite again after a change of members: where somebody lacks a link, or just in case."""
+    if world.club.has_electorates:
+        admit_latecomers(world, choose)
     world.post.deliver()
     for each in world.club.occasions:
         if _uninvited(world, each) or choose.chance(f"invite to {each}", 0.4):
@@ -51,8 +54,9 @@ def remind(world, choose):
     world.say(f"of {election}")
     world.officer.mail(election, "reminder")
     election.is_reminded = True
-    is_due = election.rights if election.is_sealed else election.uncast
-    due = [each for each in world.club.members if is_due(each) and world.post.reaches(each)]
+    is_hidden = election.is_sealed and not election.officers_see_voters
+    is_due = election.rights if is_hidden else election.uncast
+    due = [each for each in world.club.people if is_due(each) and world.post.reaches(each)]
     reminded = [person for person, _ in world.post.deliver()]
     assert sorted(reminded, key=id) == sorted(due, key=id), (
         f"{reminded} are reminded, and not {due}"
@@ -64,14 +68,18 @@ def resend(world, choose):
     occasion = choose.one("which", club.occasions)
     person = choose.one("who", filter(post.reaches, filter(occasion.rights, club.members)))
     world.say(f"{person} has lost the invitation to {occasion}")
-    club.mailed.discard((occasion.name, person.code, person.email))
+    club.mailed.discard((occasion.name, world.code_of(person, occasion), person.email))
     world.officer.resend(occasion, person)
     readers = [reader for reader, _ in post.deliver()]
     assert readers == [person], f"{readers} get the invitation that {person} asked for"
 
 
 def fresh_codes(world, choose):
+    """Elections with their own codes need none. They get a notice instead."""
     club = world.club
+    if club.has_electorates:
+        post_notice(world, choose)
+        return
     occasion = choose.one("which", club.occasions)
     world.say(f"for {occasion}")
     allowed = not club.freezes and {*club.occasions, *club.open} == {occasion}

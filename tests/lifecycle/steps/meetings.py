@@ -41,9 +41,9 @@ def _move(world, choose, meeting, people, *, present):
         world.officer.check_in(meeting, at_door, present=present)
     for each in people:
         if each not in at_door:
-            assert world.post.voter(each).check_in(meeting, present=present), (
-                f"{each} cannot check in or out"
-            )
+            assert world.post.voter(each, meeting if world.club.has_electorates else None).check_in(
+                meeting, present=present
+            ), f"{each} cannot check in or out"
         (meeting.arrive if present else meeting.present.discard)(each)
 
 
@@ -92,7 +92,9 @@ def put_to_vote(world, choose):
     has_weights = world.club.has_weights(meeting.groups)
     weighted = meeting.weighted != (has_weights and choose.chance("override", 0.2))
     kind, ends = choose.one("kind", ["plain", "secret"]), world.now + timedelta(days=1)
-    vote = draft(choose, kind, groups=meeting.groups, weighted=weighted, ends=ends, meeting=meeting)
+    vote = draft(
+        world, choose, kind, groups=meeting.groups, weighted=weighted, ends=ends, meeting=meeting
+    )
     vote.counts_every_ballot &= has_weights
     excluded = choose.one("excluded", members) if choose.chance("excludes", 0.25) else None
     vote.fixed = meeting.entitled(excluded)
@@ -111,7 +113,7 @@ def _hold(world, choose, vote):
     world.club.elections.append(vote)
     world.settle()
     turn_out(world, choose, vote, 0.4)
-    if choose.chance("closed at once"):
+    if choose.chance("closed at once") or vote.has_electorate:
         bring_to_result(world, choose.about("close"), vote)
 
 

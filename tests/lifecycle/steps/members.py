@@ -8,6 +8,7 @@ from itertools import product
 from lifecycle.choices import NothingToDoError
 from lifecycle.installation import RefusedError
 from lifecycle.model import GROUPS, Person
+from lifecycle.steps.corrections import replace_code
 from lifecycle.steps.mail import catch_up
 
 FOUNDERS, MIN_MEMBERS = 12, 8
@@ -114,7 +115,9 @@ def _changes_rights(person, edited):
     return (person.group, person.weight) != (edited.group, edited.weight)
 
 
-def correct(person, edited):
+def correct(world, person, edited):
+    if person.email not in {"", edited.email}:
+        world.club.readdress(person)
     person.former_details += (person.name, person.email)
     person.name, person.email = edited.name, edited.email
 
@@ -156,7 +159,11 @@ def import_list(world, choose):
             _joiner(world, choose.about(at), club.people + listed + joiners, listed + joiners)
         )
     moved = [it for it in edits if it.email not in {"", edits[it].email}]
-    replace = bool(moved) and not club.freezes and choose.chance("replace codes")
+    replace = (
+        bool(moved)
+        and not club.freezes
+        and (club.has_electorates or choose.chance("replace codes"))
+    )
     events = [f"{each} leaves" for each in leavers] + [f"{each.line} joins" for each in joiners]
     for event in events + [f"{each.line} becomes {edits[each].line}" for each in edits]:
         world.say(event)
@@ -166,10 +173,10 @@ def import_list(world, choose):
     with refusal if is_refused else nullcontext():
         import_people(world, choose, listed + joiners, remove=True, replace_codes=replace)
     for person, edited in edits.items():
-        correct(person, edited)
+        correct(world, person, edited)
     if not is_refused:
         for person, edited in edits.items():
-            person.group, person.weight = edited.group, edited.weight
+            club.regroup(person, edited.group, edited.weight)
         for each in leavers:
             club.remove(each)
         for each in joiners + moved * replace:
@@ -196,11 +203,12 @@ def edit_member(world, choose):
     edited = _edited(world, choose, person, club.people)
     replace = person.email not in {"", edited.email} and club.allows_new_code(person)
     replace = replace and club.has_codes_left(person) and choose.chance("replace code", 0.7)
+    replace |= club.has_electorates and person.email not in {"", edited.email}
     world.say(f"{person.line} becomes {edited.line}{', with a new code' * replace}")
     allowed = not (club.freezes and _changes_rights(person, edited))
     if world.attempt(world.officer.edit, person, edited, replace_code=replace, allowed=allowed):
-        correct(person, edited)
-        person.group, person.weight = edited.group, edited.weight
+        correct(world, person, edited)
+        club.regroup(person, edited.group, edited.weight)
         if replace:
             world.issue_code(person)
     catch_up(world, choose)
@@ -219,6 +227,10 @@ def remove_member(world, choose):
 
 
 def new_code(world, choose):
+    if world.club.has_electorates:
+        replace_code(world, choose)
+        catch_up(world, choose)
+        return
     person = somebody(world, choose)
     allowed = world.club.allows_new_code(person)
     if allowed and not world.club.has_codes_left(person):

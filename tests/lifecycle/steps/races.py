@@ -29,10 +29,12 @@ def _race(world, choose, *actions):
 
 
 def _announce_and_remove(world, choose):
-    """Either the member goes before the roll is frozen, or they stay and may vote."""
+    """Either the member goes before the announcement, or they may vote."""
     club, person = world.club, members.somebody(world, choose)
     ends = (world.now + timedelta(days=7)).replace(hour=20, minute=0, second=0, microsecond=0)
-    election = elections.draft(choose, "secret", groups=GROUPS[:1], weighted=False, ends=ends)
+    election = elections.draft(
+        world, choose, "secret", groups=GROUPS[:1], weighted=False, ends=ends
+    )
     world.say(f"{elections.describe(election)}, while {person} is removed")
     unannounced, stays = _race(
         world, choose, lambda it: it.announce(election), lambda it: it.remove(person)
@@ -42,6 +44,8 @@ def _announce_and_remove(world, choose):
         club.remove(person)
     if not unannounced:
         election.fixed = {it: (it, it.weight) for it in club.members if it.group in election.groups}
+        if election.has_electorate and world.entry_in(election, person):
+            election.fixed[person] = person, person.weight
         elections.begin_voting(world, choose, election)
 
 
@@ -84,7 +88,7 @@ def _errand(world, choose, kind, person, people):
             world.say(f"{person} moves to {edited.email}")
             return (
                 lambda it: it.edit(person, edited, replace_code=False),
-                lambda: members.correct(person, edited),
+                lambda: members.correct(world, person, edited),
             )
         case "new code":
             world.say(f"{person} gets a new code")

@@ -1,0 +1,46 @@
+"""Cures for mistakes, in stories whose elections and meetings have their own electorates."""
+
+from lifecycle.model import LATECOMERS
+
+
+def admit_latecomers(world, choose):
+    """Add most of the members whom a running election lacks."""
+    for election in (each for each in world.club.open if not each.meeting):
+        for person in world.club.members:
+            is_missing = person.group in election.groups and person not in election.fixed
+            if is_missing and choose.about(f"{election.id}/{person.id}").chance("admitted", 0.7):
+                _admit(world, election, person)
+
+
+def _admit(world, election, person):
+    world.say(f"{person} was forgotten in {election}")
+    world.invariants.check_members()  # the officer looks them up
+    weights = {weight for _, weight in election.fixed.values()}
+    is_rare = election.is_sealed and election.weighted and person.weight not in weights
+    allowed = election.added < LATECOMERS and not is_rare
+    if world.attempt(world.officer.admit, election, person, allowed=allowed):
+        election.fixed[person] = person, person.weight
+        election.added += 1
+
+
+def replace_code(world, choose):
+    """A code has gone to the wrong person. If it has voted, the member disputes that ballot."""
+    club = world.club
+    occasion = choose.one("which", club.occasions)
+    person = choose.one("whose", filter(occasion.rights, club.members))
+    world.say(f"for {person} in {occasion}")
+    allowed = occasion.allows_new_code(person)
+    if world.attempt(world.officer.replace_code, occasion, person, allowed=allowed):
+        club.replace_code(occasion, person)
+    else:
+        world.say("the ballot is disputed")
+        world.officer.dispute(occasion, person)
+        occasion.disputed.add(person)
+
+
+def post_notice(world, choose):
+    election = choose.one("which", [each for each in world.club.open if not each.meeting])
+    notice = f"Read <b>{choose.key}</b> & no more."
+    world.say(f"a notice on {election}")
+    world.officer.post_notice(election, notice)
+    election.notices.append(notice)
