@@ -53,6 +53,8 @@ from quorate_client.sealed.files import is_sealed_ballot
 from quorate_counting.naming import find_choice
 from quorate_proto.signing.encoding import from_base64, to_base64
 
+_OF_OUTSIDERS = {CastBallotOutcome.GROUP_NOT_ALLOWED, CastBallotOutcome.ELECTION_NOT_FOUND}
+
 
 def is_settled(settings: Settings, ballot: SavedBallot) -> bool:
     """Return whether the ballot's outcome is final, so filling it in again is pointless."""
@@ -140,8 +142,10 @@ class _Casting:
         except KeyboardInterrupt:
             words = "interrupted: unknown (safe to repeat); to find out the outcome"
             raise InterruptedBallot(words, ballot.ballot_id, self.follow_up.cast(ballot)) from None
-        if answer.outcome == CastBallotOutcome.GROUP_NOT_ALLOWED:
-            vote_sealed.refuse_outsider(self.settings, ballot.election, self.by)
+        if answer.outcome in _OF_OUTSIDERS:
+            vote_sealed.refuse_outsider(
+                self.settings, ballot.election, self.by, answer.outcome.name
+            )
         require_outcome(
             answer.outcome,
             CastBallotOutcome.COUNTED,

@@ -81,15 +81,17 @@ def find(settings: Settings, name: str, fingerprint: str | None) -> SealedElecti
         raise
 
 
-def refuse_outsider(settings: Settings, name: str, by: VoterKey) -> None:
+def refuse_outsider(settings: Settings, name: str, by: VoterKey, outcome: str) -> None:
     """Raise Rejected with the cause, if an election's electorate is why it refuses a voter."""
+    if outcome == "ELECTION_NOT_FOUND" and not by.electorate:
+        return
     mine = None
     with suppress(QuorateError), settings.client() as client:
         listed = client.list_my_elections(by=by, page_size=1000)
         mine = next((each for each in listed if each.election.name == name), None)
     if mine.needs_other_code if mine else by.electorate:
         reason = "this code is not for this election; use the one in its own invitation"
-        raise Rejected("GROUP_NOT_ALLOWED", reason)
+        raise Rejected(outcome, reason)
     if mine and mine.excluded and mine.election.electorate:
         reason = "you are not on this election's list of voters; ask an officer to add you"
         raise Rejected("GROUP_NOT_ALLOWED", reason)
@@ -144,7 +146,7 @@ class Booth:
         definition = self.election.definition
         entry = client.get_my_entry(by=by, election=definition.title)
         if definition.codes and not entry.number:
-            refuse_outsider(self.settings, definition.title, by)
+            refuse_outsider(self.settings, definition.title, by, "GROUP_NOT_ALLOWED")
             raise rejected("GROUP_NOT_ALLOWED")
         check_ballot_key(entry, by)
         weights = {of.weight for of in definition.classes}

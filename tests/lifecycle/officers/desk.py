@@ -6,7 +6,7 @@ Trustees' files, sending one mail again and fresh codes for everybody are left t
 from functools import partial
 
 from lifecycle.installation import RefusedError, until
-from lifecycle.model import MAX_PROXIES, MOTION
+from lifecycle.model import LATECOMERS, MAX_PROXIES, MOTION
 from lifecycle.officers.command_line import QUESTION, CommandLine
 from support.pages.scriptless_officer import DeskPage
 
@@ -16,11 +16,16 @@ _BROWSER_INSISTS = ("/roll/begin", "/voter/reissue")
 _PREVIEW = {"repeatable": False}
 
 
-_NO_ELECTORATE = {"codes": [], "audience": "public", "latecomers": "", "officers_see_voters": []}
-
-
 def _tick(is_ticked):
     return ["yes"] if is_ticked else []
+
+
+def _access(election):
+    """The form preselects codes for this election, and members only."""
+    chosen = {"officers_see_voters": _tick(election.officers_see_voters)}
+    if election.has_electorate:
+        return chosen | {"latecomers": str(LATECOMERS)}
+    return chosen | {"codes": [], "audience": "public", "latecomers": ""}
 
 
 def _details(person):
@@ -179,7 +184,7 @@ class Desk(CommandLine):
             "sealed": "officer" if election.is_sealed else "no",
             "weighted": _tick(election.weighted),
             "q0.weighted": "" if election.weighted else "no",
-            **_NO_ELECTORATE,
+            **_access(election),
         }
         rare = self._rare_weights(election)
         self._send(
@@ -233,6 +238,29 @@ class Desk(CommandLine):
         files = {f"record-{at}": (it.name, it.read_bytes()) for at, it in enumerate(records)}
         self._open("/restored")
         self._send("/restored", {"no_record": "yes"}, files=files)
+
+    # Corrections
+
+    def _correct(self, election, person, action, **options):
+        self._open("/election/member", name=election.name, member=self._login(person))
+        self._send(f"/election/{action}", **options)
+        self._await_mail([election])
+
+    def admit(self, election, person):
+        self._correct(election, person, "admit")
+
+    def replace_code(self, occasion, person):
+        if occasion is self.world.club.meeting:
+            super().replace_code(occasion, person)
+            return
+        again = self._unless_rekeyed(occasion, person, self.replace_code, occasion, person)
+        self._correct(occasion, person, "replace", then={"again": again})
+
+    def dispute(self, election, person):
+        self._correct(election, person, "dispute")
+
+    def post_notice(self, election, text):
+        self._manage(election, "notice", notice=text)
 
     # Meetings
 
