@@ -69,7 +69,7 @@ class Reader(HTMLParser):
             case "form":
                 self.forms.append(Form(has.get("action", "")))
                 self._named[has.get("id", "")] = self.forms[-1]
-            case "input":
+            case "input" if self.forms:  # one before any form only shows a text to copy
                 self._take_input(has)
             case "select":
                 self._select = (has["name"], False)
