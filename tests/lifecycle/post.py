@@ -66,7 +66,7 @@ class Post:
             if link := re.search(r"https://\S+#\S*code=\S+", text):
                 [occasion] = [each for each in club.occasions if each.name in subject]
                 self._hand_over(person, occasion, link[0], text, words_of(text_of(mail, "html")))
-                if "Reminder" not in subject:
+                if not re.search("Reminder|More time", subject):
                     sent = occasion.name, self._world.code_of(person, occasion), address
                     assert sent not in club.mailed, f"{person} is invited to {occasion} twice"
                     club.mailed.add(sent)

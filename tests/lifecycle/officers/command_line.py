@@ -83,7 +83,7 @@ class CommandLine:
     # Mail
 
     def mail(self, occasion, kind):
-        command = {"invitation": "invite", "reminder": "remind", "results": "results"}[kind]
+        command = {"invitation": "invite", "reminder": "remind"}.get(kind, kind)
         self._type("mail", command, occasion.name, "--yes")
 
     def resend(self, occasion, person):

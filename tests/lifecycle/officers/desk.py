@@ -212,7 +212,10 @@ class Desk(CommandLine):
         self._manage(election, "close")
 
     def extend(self, election, ends):
-        self._manage(election, "extend", ends=f"{ends:%Y-%m-%dT%H:%M}")
+        self._open("/election", name=election.name)
+        tell = {"tell": _tick(election.has_electorate)}
+        self._send("/election/extend", {"ends": f"{ends:%Y-%m-%dT%H:%M}"}, if_asked=tell)
+        self._await_mail([election] * election.has_electorate, "extension")
 
     def open_ballots(self, election):
         words, backup = (self.world.kept(election, each) for each in ("words", "key"))

@@ -127,7 +127,10 @@ def extend(world, choose):
     if world.attempt(world.officer.extend, election, ends, allowed=election.stage == "open"):
         election.ends = ends
         if election.has_electorate:
-            world.post.deliver()
+            world.officer.mail(election, "extension")
+            told = [person for person, _ in world.post.deliver()]
+            due = filter(world.post.reaches, filter(election.rights, world.club.people))
+            assert sorted(told, key=id) == sorted(due, key=id), f"{told} hear of more time"
 
 
 def close(world, choose):
