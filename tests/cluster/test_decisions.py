@@ -163,7 +163,7 @@ def test_an_officer_takes_a_meeting_from_the_quorum_to_the_run_off(
     assert client.get_election("agm").definition_hash.hex() in certificate
     closed = client.get_election("agm").end_time.ToDatetime()
     assert closed.year <= client.cluster_clock().year
-    assert f"{closed.year}, {closed:%H:%M} (UTC)" in certificate
+    assert f"{closed.year}, {closed:%H:%M} UTC" in certificate
     [announced] = [
         each.at
         for each in client.read_audit_log().actions

@@ -7,7 +7,14 @@ from pathlib import Path
 import pytest
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
-from quorate_client import ActionOutcome, Client, SealedStage, Unauthenticated, VoterKey
+from quorate_client import (
+    ActionOutcome,
+    CastBallotOutcome,
+    Client,
+    SealedStage,
+    Unauthenticated,
+    VoterKey,
+)
 from quorate_office import checkup, folder_backup
 from quorate_office.election_toml import read_election_file
 from quorate_office.elections import drafting
@@ -79,7 +86,7 @@ def vote(client, name, code):
         file = Path(f"{next(NUMBERS)}.ballot")
         client.seal_vote(client.get_sealed_election(name, e=e), [[0]], file, by=voter)
         return client.cast_sealed(file).is_cast
-    return bool(client.cast_vote(name, [[0]], by=voter))
+    return client.cast_vote(name, [[0]], by=voter).outcome == CastBallotOutcome.COUNTED
 
 
 def rows(file):
@@ -146,6 +153,8 @@ def test_each_mishap_has_a_cure_that_the_election_states(client, officer, kind):
     assert [made[key] for key in ("added", "rekeyed", "disputed")] == [2, 2, 1]
     assert [each["text"] for each in made["notices"]] == ["Ben is spelt Benn."]
 
+    sender = ("--from", "Club", "--site", "https://vote.example", "--contact", "Ida")
+    officer.type("letters", "letters.csv", "--election", kind, *sender)
     link = officer.type("election", "link", kind, "--url", "https://vote.example").strip()
     assert link.startswith(f"https://vote.example/result?name={kind}#t=")
     officer.type("election", "electorate", kind, "--output", "voters.csv")
@@ -161,6 +170,8 @@ def test_each_mishap_has_a_cure_that_the_election_states(client, officer, kind):
     assert "Ben is spelt Benn." in officer.type("election", "result", kind, "--wait")
     officer.type("roll", "erase", cyn, *CODES, "--yes")
     assert cyn not in codes_of(client, HERE, kind)
+    for written in ("codes.csv", "letters/letters.html"):
+        assert [each in Path(written).read_text() for each in (ada, cyn)] == [True, False]
     officer.type("election", "disclose", kind, "--yes")
     assert not officer.ask("election", "show", kind)["members_only"]
     officer.type("election", "delete", kind, "--yes")
@@ -173,7 +184,8 @@ def test_lasting_codes_follow_the_roll_unless_they_have_voted(client, officer):
     client.register_voter("Own key", group="lasting", key=key.public_key())
     first = announce(client, HERE, "lasting", settings='codes = "lasting"', group="lasting")
     assert first.pop("Own key") == ""
-    assert client.cast_vote("lasting", [[0]], by=VoterKey("Own key", key))
+    own = client.cast_vote("lasting", [[0]], by=VoterKey("Own key", key))
+    assert own.outcome == CastBallotOutcome.COUNTED
     assert first == {each.name: each.code for each in codes_in(HERE)}
     assert "Own key" not in announce(client, HERE, "lasting-2", HELD, "latecomers = 0", "lasting")
     assert vote(client, "lasting", first[ada])
@@ -269,9 +281,10 @@ def test_a_killed_plain_announcement_leaves_nothing_behind(client):
         drafting.save_draft(client, HERE, written)
         was_killed = is_killed(after, drafting.announce, client, written.name, seen, codes=codes)
         if after % 2 and waiting(client):
-            assert drafting.discard(client, codes, written.name, seen)
+            assert drafting.discard(client, codes, written.name, seen).outcome == ActionOutcome.DONE
         else:
-            assert drafting.announce(client, written.name, seen, codes=codes)
+            act = drafting.announce(client, written.name, seen, codes=codes)
+            assert act.outcome == ActionOutcome.DONE
             assert vote(client, written.name, codes_of(client, HERE, written.name)[names[0]])
             client.close_election(written.name)
         assert (waiting(client), any(stored_ids(codes).values())) == ([], False)

@@ -13,7 +13,7 @@ from quorate_proto.v1.roll_pb2 import Voter
 
 
 def format_codes(letters: Iterable[Letter]) -> bytes:
-    """Return a CSV file for a mail merge. Its columns differ from a code list's on purpose."""
+    """Return a CSV file for a mail merge. Erasure knows it, and it passes for no code list."""
     rows = (
         (
             each.name,
@@ -22,10 +22,11 @@ def format_codes(letters: Iterable[Letter]) -> bytes:
             format_roll_number(each.number),
             str(each.weight),
             each.code and format_code(each.code),
+            each.salt,
         )
         for each in letters
     )
-    return _format(("name", "display_name", "email", "number", "weight", "code"), rows)
+    return _format(("name", "display_name", "email", "number", "weight", "code", "salt"), rows)
 
 
 def format_for_auditors(entries: Iterable[Voter]) -> bytes:

@@ -243,8 +243,13 @@ class Eraser:
             login, nodes = tidied, self._client.plan_erasure(tidied)
         traces = Traces(login, {login: None})
         traces.note(nodes.display_name, number=nodes.number)
-        marks = _marks([nodes, *roll])
-        has_records = any(each.sealed for each in self._client.list_elections(page_size=_PAGE_SIZE))
+        elections = self._client.list_elections(page_size=_PAGE_SIZE)
+        electorates = {each.electorate for each in elections if each.electorate}
+        for electorate in electorates:  # its letters and tables have numbers of their own
+            for entry in self._client.list_entries(electorate, names=[login]):
+                traces.note(number=entry.number)
+        marks = _marks([nodes, *roll]) | traces.numbers
+        has_records = any(each.sealed for each in elections)
         own = OwnFiles(heads, self._code_lists, marks, traces, keeps_number=has_records)
         if not nodes.known and not own.files and not own.databases:
             raise NotFound(_not_found(typed, ()))

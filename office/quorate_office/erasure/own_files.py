@@ -53,7 +53,7 @@ class Traces:
     """Every spelling: an ordered set."""
     addresses: set[str] = field(default_factory=set[str])
     numbers: set[int] = field(default_factory=set[int])
-    """Their numbers on the signed roll."""
+    """Their numbers on the signed roll, and in electorates."""
     letters: int = 0
     mails: set[str] = field(default_factory=set[str])
     """The tokens of the mails that were handed over."""
@@ -215,7 +215,7 @@ class OwnFiles:
         return count
 
     def _is_their_letter(self, part: bytes) -> bool:
-        """A letter states its voter's number. Its name may be a namesake's too."""
+        """A letter has its voter's number, at least in a comment. A name may be a namesake's."""
         numbers = (str(each).encode() for each in self._traces.numbers if each >= FIRST_NUMBER)
         return part.startswith(_LETTER_START) and any(each in part for each in numbers)
 

@@ -84,6 +84,7 @@ def _personal(mailing: Mailing, wording: Wording, letter: Letter) -> Mapping[str
     """Return the template variables that differ between letters."""
     return {
         "name": letter.display_name,
+        "number": letter.number,
         "code": letter.code and format_code(letter.code),
         "qr_code": letter.code and qr_svg(mailing.link(letter)),
         "reference": wording.reference(mailing.ballot, letter),

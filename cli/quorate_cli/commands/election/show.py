@@ -47,6 +47,7 @@ from quorate_office.publishing import fetch_publication, write_ballots
 from quorate_proto.v1.election_pb2 import MyElection, WatchElectionResponse
 
 _BAR = 40  # columns
+_VOTED = {True: "yes", False: "no", None: "deleted"}
 
 
 class ElectionView:
@@ -243,7 +244,7 @@ def mine(
         (
             each.election.name,
             elections.state_of(each.election),
-            {True: "yes", False: "no", None: "deleted"}[_voted(each)],
+            "needs its own code" if each.needs_other_code else _VOTED[_voted(each)],
             *ends,
         )
         for each, ends in zip(listed, times, strict=True)
