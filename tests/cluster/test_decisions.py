@@ -170,7 +170,7 @@ def test_an_officer_takes_a_meeting_from_the_quorum_to_the_run_off(
         if (each.what, each.object.get("name")) == ("announce", "agm")
     ]
     assert client.get_election("agm").announce_time.ToDatetime(UTC) == announced
-    assert f"{announced:%H:%M} (UTC)" in certificate.partition("Voting closed")[0]
+    assert f"{announced:%H:%M} UTC" in certificate.partition("Voting closed")[0]
     log = desk.type("log", "--election", "agm")
     assert "Ann withdrew from the question chair" in log
     assert "casting vote against the motion fee" in log
