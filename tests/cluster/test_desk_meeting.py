@@ -14,7 +14,7 @@ from quorate_office.roll.apply import RollUpdater
 from quorate_office.roll.credentials import CodeList, Letter
 from quorate_office.roll.csv_import import Entry
 from quorate_office.roll.links import personal_link
-from quorate_office.roll.members import reissue_code
+from quorate_office.roll.members import edit_member, reissue_code
 from quorate_office.roll.plan import Plan
 from quorate_office.roll.renewal import renew_codes
 from quorate_proto.signing.codes import derive_card_code
@@ -248,6 +248,22 @@ def test_a_second_officer_takes_over(desk, client, letters, folder, tmp_path) ->
         close(second, "autumn", "The result waits for the chair")
         assert "does not have the key" in second.text
         eventually(lambda: "Ben is elected" in desk.open("/meeting?name=autumn"), "it is counted")
+
+
+def test_a_member_returns_after_a_wrong_group(desk, client, letters) -> None:
+    create(desk, "Frost")
+    desk.press("Begin the meeting")
+    hall, name = Hall(client, letters, "frost"), NAMES[37]
+    code = hall.letter(name).code
+    desk.follow("Door")
+    edit_member(client, letters, name, group="former")
+    assert "no member of the meeting" in desk.press("Search", {"q": code})
+    edit_member(client, letters, name, group="members")
+    assert f"{name} is checked in" in desk.press("Search", {"q": code})
+    desk.follow("Codes")
+    desk.press("Replace the code", {"misdirected": name}, times=2)
+    assert "They are checked in" in desk.text
+    assert Electorate.of(client, letters, "frost").entry(name).key_pairs == 2
 
 
 def test_the_desk_reads_a_qr_code_in_the_cameras_picture(desk) -> None:
