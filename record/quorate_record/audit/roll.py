@@ -9,7 +9,7 @@ Replacements are limited in number, and never replace keys that a voter generate
 An electorate has only batches, whose signatures cover its id. Its `group` is an entry's kind.
 
 Rule 4: an entry keeps its kind, and keys of the kind `own-keys` are never replaced. Other keys may
-be replaced any number of times.
+be replaced any number of times. In a meeting, a change brings back a struck entry that is no card.
 Rule 5: outside a meeting, the batches up to the definition's head only add entries, in ascending
 order of their numbers. At most `latecomers` follow, each with a weight of the definition's classes.
 
@@ -210,12 +210,12 @@ class RollAuditor:
                 act.group, act.weight, act.ballot_key, act.name, place, own_keys=own_keys
             )
             return
-        if person is None or person.is_removed:
+        if person is None or (person.is_removed and not self._brings_back(act, person)):
             yield f"number {act.number} is not on the roll"
             return
         match act:
             case Change():
-                person.group, person.weight = act.group, act.weight
+                person.group, person.weight, person.is_removed = act.group, act.weight, False
             case Remove():
                 person.is_removed = True
             case Reissue():
@@ -226,6 +226,10 @@ class RollAuditor:
                 yield from self._register_keys(act.login_key, act.ballot_key)
                 person.former_keys += (person.ballot_key,)
                 person.ballot_key, person.key_version = act.ballot_key, person.key_version + 1
+
+    def _brings_back(self, act: Act, struck: RollEntry) -> bool:
+        is_entry = bool(self._definition.codes) and not is_card_group(struck.group)
+        return is_entry and isinstance(act, Change)
 
     def _new_keys(self, row: bytes) -> Iterator[str]:
         def parts(members: FieldReader) -> tuple[NewKeys, list[bytes]]:

@@ -290,6 +290,8 @@ HONEST: dict[str, tuple[dict[str | int, Deviation], dict[str, Any]]] = {
     "corrections in a meeting": (
         {"announcement": each_of(admits(7), rekeys("bob"), rekeys(card_name(98)), notices(1))},
         MEETING),
+    "a member returns to a meeting": (
+        {"draft": each_of(plans(Remove(6)), plans(Change(6, MEMBER, 3)))}, MEETING),
     "a revocation after the opening": (
         {"definition": lambda it: it.on_meeting("meeting-revoke", card=98, member=8)}, MEETING),
 }
@@ -404,6 +406,15 @@ WRONG = {
         {1: lambda it: it.on_meeting("meeting-revoke", card=98, member=8)}, MEETING),
     "own keys become a code's": Forgery(
         "changes its kind", "roll-wrong", {"draft": plans(Change(7, MEMBER, 3))}, MEETING),
+    "a card returns": Forgery(
+        "not on the roll", "roll-wrong",
+        {"draft": each_of(plans(Remove(99)), plans(Change(99, card_group(MEETING_ID), 1)))},
+        MEETING),
+    "a struck member gets new keys": Forgery(
+        "not on the roll", "roll-wrong", {"draft": plans(lambda it: it.rekey("eve"))}, MEETING),
+    "a member returns during the vote": Forgery(
+        "after the announcement", "roll-wrong", {"announcement": appends(Change(5, MEMBER, 1))},
+        MEETING),
     "another meeting's card": Forgery(
         "unknown kind", "roll-wrong",
         {"draft": plans(lambda it: it.newcomer("joe", 70, 1, card_group(bytes(16))))}, MEETING),

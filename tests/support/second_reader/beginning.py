@@ -226,9 +226,10 @@ class Beginning:
             self.people[number] = {**act, "gone": False, "own": False, "version": 1, "late": late}
         else:
             who = self.people[number]
-            must(not who["gone"], "an act after a strike")
-            if act["act"] == "strike":
-                who["gone"] = True
+            may_return = "codes" in self.d and who["group"] in electorate.KINDS
+            returns = may_return and act["act"] == "change"
+            must(not who["gone"] or returns, "an act after a strike")
+            who["gone"] = act["act"] == "strike"
             if act["act"] == "reissue":
                 must(not who["own"] and act["version"] == who["version"] + 1, "a reissue")
             who.update({name: value for name, value in act.items() if name != "act"})

@@ -138,6 +138,9 @@ class Roll {
       this.#setKeys(voter, { ...change, version: 1 }, require);
       return;
     }
+    const named = this.voters.get(number);
+    const bringsBack = act === "change" && this.definition.codes && voterGroups(this.definition).includes(group);
+    if (named && bringsBack) named.isRemoved = false;
     const voter = this.#voter(number, require);
     if (act === "change") Object.assign(voter, { group, weight });
     else if (act === "strike") voter.isRemoved = true;
