@@ -302,14 +302,23 @@ def freeze_roll(state: StateStore, act: pb.Act, row: Action) -> Outcome:
         return Outcome.ROLL_DIFFERS
     if state.freezes.is_full or freeze_row(state, row.payload["id"]):
         return Outcome.ACT_REFUSED
+    if _has_electorate(state, election_id):  # after its board, nothing would end the freeze
+        return Outcome.ACT_REFUSED
     state.freezes.begin(election_id, Freeze(frozen))
     return Outcome.ACCEPTED
+
+
+def _has_electorate(state: StateStore, election_id: bytes) -> bool:
+    election = state.by_id(election_id)
+    return election is not None and bool(election.electorate_id)
 
 
 def _explain_freeze_refusal(state: StateStore, what: str, fields: Mapping[str, object]) -> str:
     if what == "thaw":
         announced = state.by_id(from_base64(fields.get("id"))) is not None
         return "it is announced" if announced else "the roll is not frozen for it"
+    if _has_electorate(state, from_base64(fields["id"])):
+        return "it has its own electorate, and needs no freeze"
     if freeze_row(state, fields["id"]):
         return "the roll was frozen for it before; a new election has a new id"
     return "the roll is already frozen for the maximum number of elections"

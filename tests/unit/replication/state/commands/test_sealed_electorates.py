@@ -11,6 +11,7 @@ from quorate_proto.signing.encoding import to_base64
 from quorate_proto.signing.roll import Change, Remove
 from quorate_record.audit.report import Corrections
 from quorate_record.formats import archive, audit_log
+from quorate_record.formats.ballots import head_json
 from quorate_record.formats.definition import WeightClass
 from quorate_replication.state.commands.corrections import corrections_of
 from quorate_replication.state.commands.erasure import Reason, find_person, obstacles
@@ -209,3 +210,13 @@ def test_a_meetings_vote_has_the_meetings_settings(wrong):
     vote = OwnVote()
     vote.define(**wrong)
     assert vote.try_to_announce() is Outcome.DRAFT_CHANGED
+
+
+def test_the_roll_is_not_frozen_for_an_election_with_an_electorate():
+    town = OwnElection()
+    town.begin()
+    town.give(enter_signer(), Registrar().batch(entry("zoe", 77), names=["zoe"]))
+    named = {"id": to_base64(town.electorate_id), "roll": head_json(town.state.signed.log.head)}
+    freeze = town.act("freeze", **named)
+    assert town.do(freeze, at_us=town.now_us) is Outcome.ACT_REFUSED
+    assert "own electorate" in explain_refusal(town.state, freeze.act, 0)
