@@ -36,7 +36,7 @@ from quorate_proto.signing.encoding import to_base64, to_json
 from quorate_proto.v1 import auth_pb2, auth_pb2_grpc, batch_pb2
 from quorate_record.audit.audit import audit
 from quorate_record.formats import archive, signed_messages
-from quorate_record.meetings import MeetingTerms, VoteDraft
+from quorate_record.meetings import MeetingTerms, VoteDraft, card_name
 from support import entries, second_reader
 from support.cluster import LocalCluster
 from support.registrar import private
@@ -299,6 +299,44 @@ def test_a_code_votes_in_its_own_election_alone(club):
     made = client.get_election(PLAIN).corrections
     assert (made.added, made.may_add, made.rekeyed, made.disputed) == (1, 1, 1, 1)
     assert [each.text for each in made.notices] == [f"It is spelt {WORD}"]
+
+
+def test_a_voting_cards_code_logs_in_to_its_meeting(club):
+    client, (members, _) = club.client, entries.write(club.client, NAMES)
+    terms = MeetingTerms(members.id, "Cards", ("members",), max_proxies=1, codes="election")
+    assert client.put_meeting("cards", terms)
+    for holder_code in ("", members.code("ada")):  # the repeat gives the card new keys
+        given = client.give_proxy("cards", 2, 1, holder_code=holder_code)
+        card = client.voter_by_code(card_name(given.card), given.code)
+        assert client.get_my_entry(by=card).number == given.card
+    assert client.delete_meeting("cards")
+
+
+def test_a_client_keeps_a_given_token_when_it_learns_another(club):
+    async def read(token):
+        async with AsyncClient(club.cluster.folder) as client:
+            client.reads_as_officer = False
+            await client.use_read_token(token)
+            await client.read_as(club.members.key("bob"))
+            return (await client.get_meeting(MEETING)).name, (await client.get_election(PLAIN)).name
+
+    assert asyncio.run(read(club.client.get_read_token(PLAIN))) == (MEETING, PLAIN)
+
+
+def test_a_code_in_several_electorates_finds_the_one_that_is_not_over(club):
+    client, (first, _) = club.client, entries.write(club.client, NAMES)
+    second = secrets.token_bytes(16)
+    assert client.change_electorate(second, first.additions())  # as with lasting codes
+    for name, electorate in (("first", first.id), ("second", second)):
+        terms = MeetingTerms(electorate, name, ("members",), codes="lasting")
+        assert client.put_meeting(name, terms)
+    assert client.voter_by_code(code=first.code("ada")).electorate == second
+    assert client.begin_meeting("second")
+    assert client.end_meeting("second")
+    assert client.voter_by_code(code=first.code("ada")).electorate == first.id
+    assert client.delete_meeting("first")
+    assert client.voter_by_code(code=first.code("ada")).electorate == second
+    assert client.delete_meeting("second")
 
 
 def test_a_released_client_is_told_to_upgrade(club):

@@ -102,6 +102,7 @@ class ClientBase:
         self._tokens = TokenCache(self._routes.logins)
         self._readers: list[Credential | Ed25519PrivateKey] = []
         self._read_tokens: dict[str | bytes, bytes] = {}  # by name or E; the latest also by ""
+        self._used_token = b""
         self._closed = False
         self._pace: Callable[[], Awaitable[None]] | None = None  # a web server's batch window
 
@@ -132,7 +133,7 @@ class ClientBase:
     async def use_read_token(self, read_token: bytes) -> None:
         """Like `read_as`, with a token from a link, a ballot file or `get_read_token`."""
         self._check_open()
-        self._read_tokens[""] = read_token
+        self._read_tokens[""] = self._used_token = read_token
 
     async def get_read_token(
         self, name: str = "", *, e: bytes = b"", by: Credential | Ed25519PrivateKey | None = None
@@ -175,7 +176,10 @@ class ClientBase:
                 is_new = token != self._read_token(subject)
                 self._read_tokens[subject] = self._read_tokens[""] = token
                 return is_new
-        return False
+        sent = self._read_token(subject)
+        if self._used_token:  # a token that was learnt since may have displaced it
+            self._read_tokens[""] = self._used_token
+        return self._read_token(subject) != sent
 
     def _is_reading_officer(self) -> bool:
         """Return whether an officer's key is readable. Voters' profiles may only name one."""

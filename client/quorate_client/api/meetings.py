@@ -37,12 +37,19 @@ from quorate_client.tokens import Credential, VoterKey
 from quorate_common.data_format import DataFormat
 from quorate_counting.definition import MEMBERS
 from quorate_counting.rules import Presence
-from quorate_proto.signing.codes import RANDOM_BYTES, derive_card_code, make_code, read_code
+from quorate_proto.signing.codes import (
+    RANDOM_BYTES,
+    derive_card_code,
+    derive_lookup,
+    make_code,
+    read_code,
+)
 from quorate_proto.signing.electorate import READ_TOKEN_BYTES
 from quorate_proto.signing.encoding import digest, from_json, to_base64, to_json
-from quorate_proto.signing.roll import SALT_BYTES, Add, Reissue, hash_name
+from quorate_proto.signing.roll import SALT_BYTES, Act, Add, Reissue, hash_name
 from quorate_proto.v1 import meeting_pb2 as pb
 from quorate_proto.v1.meeting_pb2_grpc import MeetingServiceStub
+from quorate_proto.v1.roll_pb2 import VoterDetails
 from quorate_record.meetings import (
     MAX_VOTE_US,
     EntitledSet,
@@ -61,6 +68,12 @@ FIRST_CARD = 10**12
 _read_terms = lru_cache(16)(MeetingTerms.read)
 _read_draft = lru_cache(256)(VoteDraft.read)
 _read_entitled = lru_cache(8)(EntitledSet.read)
+
+
+def card_details(change: Act, code: str) -> VoterDetails:
+    """Return what lets a login find a voting card's new code in its meeting's electorate."""
+    version = change.version if isinstance(change, Reissue) else 1
+    return VoterDetails(number=change.number, code_lookup=derive_lookup(code), key_pairs=version)
 
 
 class MeetingsApi(RollApi, AdminApi):
@@ -325,10 +338,12 @@ class MeetingsApi(RollApi, AdminApi):
         code = derive_card_code(read_code(holder_code), card) if derived else ""
         if check.card:
             if code:
-                await self._renew_card(VoterKey.from_code(card_name(card), code, cluster), check)
+                await self._renew_card(
+                    VoterKey.from_code(card_name(card), code, cluster), code, check
+                )
             return ProxyResult(ActionOutcome.DONE, card=card, code=code, derived=derived)
         code = code or make_code(secrets.token_bytes(RANDOM_BYTES))
-        await self._add_card(VoterKey.from_code(card_name(card), code, cluster), card, check)
+        await self._add_card(VoterKey.from_code(card_name(card), code, cluster), code, card, check)
         fields = {"card": card, "holder": holder, "member": member}
         result = await self._act("meeting-proxy", _naming(meeting, check.meeting_id) | fields)
         if not result:
@@ -347,18 +362,21 @@ class MeetingsApi(RollApi, AdminApi):
         named = _naming(meeting, found.terms.meeting_id)
         return await self._act("meeting-revoke", named | {"card": card, "member": member})
 
-    async def _add_card(self, keys: VoterKey, card: int, check: pb.CheckProxyResponse) -> None:
+    async def _add_card(
+        self, keys: VoterKey, code: str, card: int, check: pb.CheckProxyResponse
+    ) -> None:
         name = hash_name(keys.name, card, bytes(SALT_BYTES))  # a card's name is no secret
         entry = Add(card, card_group(check.meeting_id), check.weight, *keys.public_pair, name)
-        await self._put_card(check.electorate, RollChange(entry, keys.name))
+        await self._put_card(check.electorate, RollChange(entry, keys.name), code)
 
-    async def _renew_card(self, keys: VoterKey, check: pb.CheckProxyResponse) -> None:
+    async def _renew_card(self, keys: VoterKey, code: str, check: pb.CheckProxyResponse) -> None:
         if keys.public_bytes != check.card_key:
             renewal = Reissue(check.card, check.card_key_pairs + 1, *keys.public_pair)
-            await self._put_card(check.electorate, RollChange(renewal, keys.name))
+            await self._put_card(check.electorate, RollChange(renewal, keys.name), code)
 
-    async def _put_card(self, electorate: bytes, change: RollChange) -> None:
-        outcome = (await self._change(electorate, [(change, None)], None)).outcome
+    async def _put_card(self, electorate: bytes, change: RollChange, code: str) -> None:
+        details = card_details(change.act, code) if electorate else None
+        outcome = (await self._change(electorate, [(change, details)], None)).outcome
         if outcome in (PutRollBatchOutcome.ROLL_FROZEN, PutRollBatchOutcome.HAS_CAST):
             raise NotDone("a voting card cannot get new keys during this vote; try after it")
         if outcome is not PutRollBatchOutcome.DONE:

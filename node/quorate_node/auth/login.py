@@ -6,7 +6,7 @@ Rule 2: a malformed login is refused at once. A wrong signature costs one verifi
 of a read barrier.
 Rule 3: both success and failure follow a read barrier, because this node may lag behind the roll.
 Rule 4: a name is revealed only for the lookup key of that voter's code, which cannot be guessed.
-Rule 5: a code is looked up on the roll, and then in the announced electorates, the newest first.
+Rule 5: a code is looked up on the roll, and then in the announced electorates.
 """
 
 import asyncio
@@ -22,6 +22,7 @@ from quorate_proto.signing.codes import LOOKUP_BYTES
 from quorate_proto.signing.confusables import name_key
 from quorate_proto.signing.login import CHALLENGE_BYTES
 from quorate_replication import Elections, NotCommitted, Replica
+from quorate_replication.state.commands.electorates import find_code
 from quorate_replication.state.roll.voters import Voter
 
 BATCH_WINDOW_S = 0.05
@@ -123,7 +124,7 @@ class Authenticator:
         def query(state: Elections) -> CodeOwner | None:
             if (voter := state.roll.get(state.roll.name_by_code(lookup))) is not None:
                 return CodeOwner(voter)
-            found = state.electorates.by_code(lookup)
+            found = find_code(state, lookup)
             return None if found is None else CodeOwner(found[1], found[0].id)
 
         if len(lookup) != LOOKUP_BYTES:

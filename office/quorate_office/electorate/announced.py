@@ -18,6 +18,7 @@ from quorate_client import (
     RollChanged,
     VoterKey,
 )
+from quorate_client.api.meetings import card_details
 from quorate_client.errors import local_error
 from quorate_client.sealed.definition import added_voters
 from quorate_counting.definition import ELECTION_CODES, LASTING_CODES
@@ -418,9 +419,10 @@ class Electorate:
                     versions[act.number] = act.version
         cluster, changes = self.client.get_roll_head().cluster, list[EntryChange]()
         for card, version in versions.items():
-            keys = VoterKey.from_code(card_name(card), derive_card_code(code, card), cluster)
+            card_code = derive_card_code(code, card)
+            keys = VoterKey.from_code(card_name(card), card_code, cluster)
             renewal = Reissue(card, version + 1, *keys.public_pair)
-            changes.append((RollChange(renewal, keys.name), None))
+            changes.append((RollChange(renewal, keys.name), card_details(renewal, card_code)))
         return changes
 
 

@@ -112,13 +112,12 @@ class Electorates:
             self.retired[electorate_id] = None
         return electorate is not None
 
-    def by_code(self, lookup: bytes) -> tuple[Electorate, Voter] | None:
-        """Return the newest announced electorate that has a code's lookup key, and the entry."""
+    def with_code(self, lookup: bytes) -> Iterator[tuple[Electorate, Voter]]:
+        """Yield the announced electorates that have a code's lookup key, newest first."""
         for electorate in reversed(self._by_id.values()):
             name = electorate.roll.name_by_code(lookup) if electorate.name else ""
             if name and (entry := electorate.roll.get(name)) is not None:
-                return electorate, entry
-        return None
+                yield electorate, entry
 
     def entries_of(self, name: str) -> Iterable[tuple[Electorate, Voter]]:
         """Return the entries of a login id, also struck ones, oldest first."""

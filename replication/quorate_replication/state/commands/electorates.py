@@ -54,6 +54,15 @@ def can_change(state: StateStore, electorate: Electorate, reading_us: int = 0) -
     return state.elections[electorate.name].accepts_at(state.clock.now_us, reading_us)
 
 
+def find_code(state: StateStore, lookup: bytes) -> tuple[Electorate, Voter] | None:
+    """Return the electorate that has a code's lookup key, and the entry.
+
+    A lasting code may be in several. The newest that is not over comes first, then the newest.
+    """
+    found = state.electorates.with_code(lookup)
+    return min(found, key=lambda each: not can_change(state, each[0]), default=None)
+
+
 class _Rules:
     """Judges the changes of one batch, in their order."""
 

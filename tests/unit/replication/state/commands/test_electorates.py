@@ -16,7 +16,7 @@ from quorate_record.meetings import card_group, card_name
 from quorate_replication.state import limits
 from quorate_replication.state.audit_log import SHARED
 from quorate_replication.state.commands.corrections import corrections_of
-from quorate_replication.state.commands.electorates import check_batch
+from quorate_replication.state.commands.electorates import check_batch, find_code
 from quorate_replication.state.commands.erasure import Reason, find_person, obstacles
 from quorate_replication.state.outcome import Outcome
 from quorate_replication.state.snapshot import digest, dump
@@ -67,7 +67,7 @@ def test_an_announcement_needs_the_exact_head_and_a_token():
     club, terms = Club(), define(CHAIR, codes="election", audience="members")
     club.given(draft(terms))
     old = club.state.roll_of(ID).log.head
-    assert club.state.electorates.by_code(lookup_of("ada")) is None
+    assert find_code(club.state, lookup_of("ada")) is None
     assert club.change(entry("dan", 4), names=["dan"]) is Outcome.ACCEPTED
     head = club.state.roll_of(ID).log.head
     bare, without_token = announce(terms), announcing(terms, head)
@@ -79,7 +79,7 @@ def test_an_announcement_needs_the_exact_head_and_a_token():
     assert club.refuses(announcing(terms, head, "again")) is Outcome.ROLL_DIFFERS
     assert club.refuses(act("drop-electorate", id=to_base64(ID))) is Outcome.ACT_REFUSED
     club.restart()
-    electorate, ada = club.state.electorates.by_code(lookup_of("ada"))
+    electorate, ada = find_code(club.state, lookup_of("ada"))
     assert (electorate.name, ada.number, ada.display_name, ada.salt) == ("board", 1, "ADA", SALT)
     assert made(club).may_add == 10
 
@@ -135,7 +135,7 @@ def test_new_keys_end_tokens_and_codes_unless_there_is_a_ballot(club):
     assert club.change(rekey("own", 4)) is Outcome.KEYS_ARE_HERS
     assert club.change(rekey("bob", 2)) is Outcome.HAS_CAST
     assert club.change(rekey("ada", 1), rekey("cyd", 3)) is Outcome.ACCEPTED
-    assert club.state.electorates.by_code(lookup_of("ada")) is None
+    assert find_code(club.state, lookup_of("ada")) is None
     assert club.vote("ada") is Outcome.INVALID_TOKEN
     assert club.do(vote("cyd", [0])) is Outcome.GROUP_NOT_ALLOWED
     assert club.vote("ada", version=2) is Outcome.ACCEPTED
@@ -297,14 +297,14 @@ def test_a_struck_member_returns_to_a_meeting_with_the_same_code():
     hall.sign(Remove(9), Remove(2), Remove(card))
     hall.sign(entry("m2", 20), names=["m2"])
     hall.restart()
-    assert hall.state.electorates.by_code(lookup_of("x")) is None
+    assert find_code(hall.state, lookup_of("x")) is None
     for other in (Change(2, MEMBER, 1), Change(card, card_group(TERMS.meeting_id), 1), Remove(9)):
         assert hall.tries(other) is Outcome.NUMBER_UNKNOWN
     assert hall.tries(Change(9, OWN_KEYS, 1)) is Outcome.GROUP_INVALID
     twice = hall.registrar.batch(Change(9, MEMBER, 1), entry("x", 10, code="2"), names="x")
     assert hall.do(twice) is Outcome.NAME_TAKEN
     hall.sign(Change(9, MEMBER, 2))
-    _, back = hall.state.electorates.by_code(lookup_of("x"))
+    _, back = find_code(hall.state, lookup_of("x"))
     assert (back.number, back.weight, back.pairs, back.salt) == (9, 2, 1, SALT)
     hall.given(check_in(9, at_door=True))
     assert hall.now.presence.members == Headcount(6, 7)
