@@ -28,7 +28,7 @@ def audit_meeting(client: Client, name: str) -> list[str]:
     for vote, entitled in sets.items():
         problems = [*log_problems(entitled, vote, rows), *card_problems(entitled, roll.get)]
         problems += revoked_proxies(entitled, vote, rows)
-        problems += _excess_proxies(terms, entitled, vote, rows)
+        problems += excess_proxies(terms, entitled, vote, rows)
         problems += (
             f"number {number} is present or represented, and is not a person on the roll"
             for number in (*entitled.present, *(each.member for each in entitled.proxies))
@@ -38,7 +38,7 @@ def audit_meeting(client: Client, name: str) -> list[str]:
     return findings
 
 
-def _excess_proxies(
+def excess_proxies(
     terms: MeetingTerms, entitled: EntitledSet, vote: str, rows: Sequence[SignedRow]
 ) -> Iterator[str]:
     """Check the limit on proxies, if the vote opened under these terms. Others are not kept."""
@@ -54,4 +54,4 @@ def _excess_proxies(
     if times and openings and times[-1] < openings[-1]:
         for holder, held in Counter(each.holder for each in entitled.proxies).items():
             if held > terms.max_proxies:
-                yield f"member {holder} holds {held} proxies, and {terms.max_proxies} are allowed"
+                yield f"member {holder} holds {held} proxies; the limit is {terms.max_proxies}"

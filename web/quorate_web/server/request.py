@@ -74,7 +74,7 @@ LOGIN_ERRORS = {
     "often": lazy("Too many tries. Please wait a minute, and try again; nothing is lost."),
     "refused": lazy(
         "This name and this code do not match. Compare both with your letter, or try the code "
-        "without a name."
+        "without a name. If your code was replaced, use your newest e-mail or letter."
     ),
     "silent": lazy(
         "The voting service does not answer. Nothing is lost; please try again in a moment."
