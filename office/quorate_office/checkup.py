@@ -17,19 +17,19 @@ from quorate_client.errors import local_error
 from quorate_common.messages import Message, message_of
 from quorate_counting.definition import ELECTION_CODES
 from quorate_office import sharing
-from quorate_office.electorate import open_electorates
-from quorate_office.electorate.secret import require_secret, stored_ids
-from quorate_office.electorate.upkeep import (
-    delete_spent_secrets,
-    drop_unannounced,
-    spent_electorates,
-)
+from quorate_office.electorate import follow_roll, open_electorates
 from quorate_office.mail.mailer import QUEUE_FOLDER
 from quorate_office.mail.queue import sender_lock
 from quorate_office.roll import intents
 from quorate_office.roll.apply import RollUpdater
 from quorate_office.roll.credentials import CODES_FILE, CodeList, open_codes
 from quorate_office.roll.directory import Directory, Member
+from quorate_office.roll.electorates.secret import require_secret, stored_ids
+from quorate_office.roll.electorates.upkeep import (
+    delete_spent_secrets,
+    drop_unannounced,
+    spent_electorates,
+)
 from quorate_office.roll.members import RollRefused
 from quorate_office.roll.roll_copy import voters_by_number
 from quorate_office.sealed.setup_folder import SetupFolder
@@ -125,6 +125,7 @@ def _give_codes(client: Client, letters: CodeList, members: list[Member]) -> Non
         voters = voters_by_number(client, (each.number for each in members))
         unchanged = [each for each in voters if (each.number, each.key_pairs) in seen]
         result = RollUpdater(client, letters).replace_codes(unchanged)
+        follow_roll(client, letters)
     if result.outcome != PutRollBatchOutcome.DONE:
         raise RollRefused(result)
 

@@ -19,10 +19,10 @@ from quorate_office import checkup, folder_backup
 from quorate_office.election_toml import read_election_file
 from quorate_office.elections import drafting
 from quorate_office.electorate import Electorate, create
-from quorate_office.electorate.secret import stored_ids
 from quorate_office.roll import members
 from quorate_office.roll.credentials import codes_in
 from quorate_office.roll.csv_import import ListOptions
+from quorate_office.roll.electorates.secret import stored_ids
 from quorate_office.roll.importing import ImportChoices, MemberList, apply_import, preview_import
 from quorate_office.roll.renewal import replace_unused_codes
 from quorate_office.sealed import actions, announcing, setups

@@ -16,7 +16,6 @@ from quorate_client.purging import wait_for_purge
 from quorate_common import age
 from quorate_office import sharing
 from quorate_office.checkup import check_folder
-from quorate_office.electorate.secret import make_secret, require_secret
 from quorate_office.erasure import Eraser
 from quorate_office.folder_backup import backup_files
 from quorate_office.mail.queue import Delivery, Kind, MailQueue, State
@@ -24,6 +23,7 @@ from quorate_office.mail_account import MailAccount
 from quorate_office.organisation import Organisation, change_settings, load_password
 from quorate_office.roll.credentials import CodeList, Letter, lock_code_list, open_codes
 from quorate_office.roll.directory import Directory
+from quorate_office.roll.electorates.secret import make_secret, require_secret
 from quorate_office.roll.members import add_member, edit_member, reissue_code
 from quorate_office.store import database
 from quorate_office.store.database import Store

@@ -10,8 +10,8 @@ from quorate_common.messages import Message
 from quorate_counting.questions import attachments_of
 from quorate_office.election_toml.details import delete_attachments
 from quorate_office.elections.refusals import Refused
-from quorate_office.electorate.upkeep import delete_spent_secrets
 from quorate_office.roll.credentials import codes_in
+from quorate_office.roll.electorates.upkeep import delete_spent_secrets
 from quorate_proto.v1.election_pb2 import Election
 
 _RUNNING = {ElectionState.ANNOUNCED, ElectionState.OPEN}

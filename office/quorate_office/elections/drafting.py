@@ -19,12 +19,12 @@ from quorate_counting.definition import LASTING_CODES, Definition
 from quorate_counting.questions import attachments_of
 from quorate_office.election_toml import Table, read_attachment, write_attachments
 from quorate_office.elections.refusals import EndPassedError, Refused
-from quorate_office.electorate import writing
-from quorate_office.electorate.secret import make_secret, note_announced, stored_ids
-from quorate_office.electorate.upkeep import drop_unannounced
 from quorate_office.roll import intents
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory
+from quorate_office.roll.electorates import writing
+from quorate_office.roll.electorates.secret import make_secret, note_announced, stored_ids
+from quorate_office.roll.electorates.upkeep import drop_unannounced
 from quorate_office.sealed.election_files import save_election
 from quorate_office.weighting import count_weights, state_weighting
 from quorate_proto.signing.electorate import ID_BYTES

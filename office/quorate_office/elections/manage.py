@@ -21,9 +21,9 @@ from quorate_counting.decision import awaits_casting_vote
 from quorate_office.elections.closing import objection_to_closing
 from quorate_office.elections.drafting import election_or_empty
 from quorate_office.elections.refusals import Refused
-from quorate_office.electorate.secret import delete_secrets
 from quorate_office.publishing import find_publication
 from quorate_office.roll.credentials import codes_in
+from quorate_office.roll.electorates.secret import delete_secrets
 from quorate_office.sealed import actions
 from quorate_office.sealed.election_key import retire_key
 from quorate_office.sealed.key_holder import check_and_publish

@@ -19,10 +19,10 @@ from pathlib import Path
 
 from quorate_client import Client, LocalError, MeetingState, NotFound, SealedStage
 from quorate_office import sharing
-from quorate_office.electorate.upkeep import delete_spent_secrets
 from quorate_office.jobs.runner import Job, Runner
 from quorate_office.meetings.secret import uncounted_votes
 from quorate_office.roll.credentials import codes_in
+from quorate_office.roll.electorates.upkeep import delete_spent_secrets
 from quorate_office.sealed.election_files import FILE_SUFFIX
 from quorate_office.sealed.election_key import ElectionKey, stored_ids
 from quorate_office.sealed.key_records import abandoned_ids

@@ -15,12 +15,12 @@ from quorate_client import Client, LocalError, PutRollBatchOutcome, RollChanged
 from quorate_client.errors import local_error
 from quorate_common import sample_members
 from quorate_counting.formats.model import listing
-from quorate_office.electorate import Renewal, follow_roll, replacing_codes
 from quorate_office.roll import intents
 from quorate_office.roll.apply import RollUpdater, open_elections, risks_second_ballot
 from quorate_office.roll.corrections import Replaced, end_corrections, replaced_values
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.csv_import import ListOptions, read_member_list
+from quorate_office.roll.electorates.upkeep import Renewal, follow_roll, replacing_codes
 from quorate_office.roll.import_settings import (
     ImportSettings,
     Remembered,
@@ -221,7 +221,7 @@ def apply_import(  # noqa: PLR0913 - the officer's answers
         if letters is not None and plan.ended_corrections:
             end_corrections(letters, plan.ended_corrections)
         if letters is not None:
-            follow_roll(client, letters, [entry.name for entry in plan.new])
+            follow_roll(client, letters)  # everybody: an earlier attempt may have been killed
     return Imported(
         changes,
         new_codes,

@@ -177,10 +177,7 @@ def _settle_page(
         added = {each for _, kind, _, each in intents if kind == Intent.ADD}
         send_details(client, letters, map(roll.__getitem__, arrived), names, added)
     if renewed:
-        from quorate_office.electorate import follow_roll  # noqa: PLC0415 - it builds on the roll
-
         renew_cards(client, renewed)
-        follow_roll(client, letters, [each.name for each in renewed])
     with letters.store.transaction(sync=False) as database:
         database.execute(f"UPDATE intents SET seq = ? {where}", (head.seq, json.dumps(waiting)))  # noqa: S608
         database.execute(f"DELETE FROM intents {where}", (json.dumps([*{*page} - {*waiting}]),))  # noqa: S608

@@ -21,7 +21,6 @@ from quorate_client import (
 from quorate_common import sample_members
 from quorate_common.messages import Message
 from quorate_counting.display import quoted
-from quorate_office.electorate import Replaced, follow_roll, replacing_codes
 from quorate_office.roll import intents
 from quorate_office.roll.apply import RollUpdater, open_elections
 from quorate_office.roll.corrections import record_corrections
@@ -35,6 +34,8 @@ from quorate_office.roll.csv_import import (
 )
 from quorate_office.roll.directory import Directory
 from quorate_office.roll.directory import Member as Member  # noqa: PLC0414
+from quorate_office.roll.electorates.announced import Replaced
+from quorate_office.roll.electorates.upkeep import follow_roll, replacing_codes
 from quorate_office.roll.matching import Matcher, Person, person_of, typo_variants
 from quorate_office.roll.plan import DEFAULT_GROUP, Plan, leaves_address
 from quorate_office.roll.roll_copy import search_text
@@ -275,6 +276,7 @@ def reissue_code(client: Client, letters: CodeList, login: str, *, replaces: int
     """
     name = client.get_voter(login).name
     _require_done(RollUpdater(client, letters).reissue(name, replaces=replaces))
+    follow_roll(client, letters, [name])
     return letters[name]
 
 

@@ -11,11 +11,12 @@ from quorate_client import Client, ElectionState, LocalError, MeetingState, PutR
 from quorate_client.errors import local_error
 from quorate_common.sample_members import is_practice
 from quorate_counting.definition import ELECTION_CODES
-from quorate_office.electorate import Electorate, open_electorates
-from quorate_office.electorate.secret import find_secret
 from quorate_office.roll.apply import RollUpdater
 from quorate_office.roll.cards import unended_meetings
 from quorate_office.roll.credentials import CodeList
+from quorate_office.roll.electorates.announced import Electorate, open_electorates
+from quorate_office.roll.electorates.secret import find_secret
+from quorate_office.roll.electorates.upkeep import follow_roll
 from quorate_office.roll.intents import changing
 from quorate_proto.v1.roll_pb2 import Voter
 
@@ -103,6 +104,7 @@ def _replace(client: Client, letters: CodeList, is_due: Callable[[Voter], bool])
             if is_due(voter) and voter.number in listed and not voter.own_keys
         ]
         result = RollUpdater(client, letters).replace_codes(voters)
+        follow_roll(client, letters)
     if result.outcome != PutRollBatchOutcome.DONE:
         reason = result.refused_because or result.outcome.name
         problem = f"only {result.done} of {len(voters)} codes were replaced: {reason}"

@@ -25,10 +25,11 @@ from quorate_client import (
 from quorate_client.errors import local_error
 from quorate_client.sealed.definition import ClusterFacts, VoterCounts, build_definition
 from quorate_counting.definition import ELECTION_CODES, LASTING_CODES
-from quorate_office.electorate import Progress, follow_roll, read_token_of, writing
-from quorate_office.electorate.secret import make_secret, require_secret
+from quorate_office.electorate import Progress, follow_roll, read_token_of
 from quorate_office.roll import intents
 from quorate_office.roll.directory import Directory
+from quorate_office.roll.electorates import writing
+from quorate_office.roll.electorates.secret import make_secret, require_secret
 from quorate_office.sealed import setups
 from quorate_office.sealed.actions import MAX_ATTEMPTS, await_signatures
 from quorate_office.sealed.election_key import ElectionKey, unlock_file

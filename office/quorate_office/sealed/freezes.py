@@ -8,7 +8,7 @@ from pathlib import Path
 from quorate_client import ActionOutcome, ActionResult, Client, ElectionState, LocalError
 from quorate_client.validation import from_microseconds
 from quorate_common.data_format import DataFormat
-from quorate_office.electorate.writing import is_written
+from quorate_office.roll.electorates.writing import is_written
 from quorate_office.sealed.election_files import unannounced_elections
 from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_proto.v1.office_pb2 import RollFreeze

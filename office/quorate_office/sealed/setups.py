@@ -28,8 +28,8 @@ from quorate_client.errors import local_error
 from quorate_client.validation import from_microseconds
 from quorate_common.messages import Message
 from quorate_counting.pitfalls import find_pitfalls
-from quorate_office.electorate.secret import stored_ids
-from quorate_office.electorate.writing import abandon, is_written
+from quorate_office.roll.electorates.secret import stored_ids
+from quorate_office.roll.electorates.writing import abandon, is_written
 from quorate_office.sealed.election_key import Backup, ElectionKey, WantedKey
 from quorate_office.sealed.key_records import record_abandoned
 from quorate_office.sealed.passphrase import forget_passphrases

@@ -10,7 +10,7 @@ from cryptography.hazmat.primitives.kdf.hkdf import HKDF
 
 from quorate_counting import Headcount
 from quorate_counting.rules import Presence
-from quorate_office.electorate.secret import derive_code
+from quorate_office.roll.electorates.secret import derive_code
 from quorate_proto.signing.codes import derive_seeds
 from quorate_proto.signing.electorate import MEMBER, OWN_KEYS, electorate_message, hash_read_token
 from quorate_proto.signing.encoding import digest, to_base64

@@ -11,7 +11,7 @@ from typing import Any
 
 from quorate_counting import Question, QuestionError
 from quorate_counting.registry import METHODS
-from quorate_office.electorate.secret import derive_code
+from quorate_office.roll.electorates.secret import derive_code
 from quorate_proto.signing.codes import derive_lookup
 from quorate_proto.signing.electorate import electorate_message, read_request_message
 from quorate_proto.signing.encoding import digest, from_base64, to_json

@@ -12,7 +12,7 @@ from threading import Event
 from starlette.responses import JSONResponse, RedirectResponse, Response
 
 from quorate_client import ActionOutcome, ActionResult, Client, NotDone, QuorateError
-from quorate_office.electorate.writing import Progress
+from quorate_office.roll.electorates.writing import Progress
 from quorate_web.desk.refusals import action_error, describe_error
 from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.desk.state import keep_recent

@@ -19,9 +19,9 @@ from quorate_client import (
 )
 from quorate_client.files.io import read_file
 from quorate_common.messages import message_of
-from quorate_office.electorate.writing import Progress
 from quorate_office.page_check import installed_manifest
 from quorate_office.relay.officer import TrusteeRelay
+from quorate_office.roll.electorates.writing import Progress
 from quorate_office.sealed import actions, announcing, opening, setups
 from quorate_office.sealed.actions import (
     hash_of_evidence,

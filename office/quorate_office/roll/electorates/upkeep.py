@@ -10,10 +10,10 @@ from typing import NamedTuple
 
 from quorate_client import Client, LocalError, NotFound, QuorateError
 from quorate_counting.definition import ELECTION_CODES
-from quorate_office.electorate.announced import Electorate, Replaced, open_electorates
-from quorate_office.electorate.secret import delete_secrets, note_announced, stored_ids
-from quorate_office.electorate.writing import abandon
 from quorate_office.roll.credentials import CodeList, Letter
+from quorate_office.roll.electorates.announced import Electorate, Replaced, open_electorates
+from quorate_office.roll.electorates.secret import delete_secrets, note_announced, stored_ids
+from quorate_office.roll.electorates.writing import abandon
 
 log = logging.getLogger(__name__)
 _PAGE_SIZE = 1000

@@ -23,17 +23,23 @@ from quorate_client.errors import local_error
 from quorate_client.sealed.definition import added_voters
 from quorate_counting.definition import ELECTION_CODES, LASTING_CODES
 from quorate_counting.display import quoted
-from quorate_office.electorate.secret import (
+from quorate_office.roll.apply import RollUpdater
+from quorate_office.roll.cards import end_proxies_in
+from quorate_office.roll.credentials import CodeList, Letter
+from quorate_office.roll.directory import Directory, Member
+from quorate_office.roll.electorates.secret import (
     append_secret,
     current_code,
     derive_code,
     require_secret,
 )
-from quorate_office.electorate.writing import Candidate, EntryChange, Rules, public_keys, refusal
-from quorate_office.roll.apply import RollUpdater
-from quorate_office.roll.cards import end_proxies_in
-from quorate_office.roll.credentials import CodeList, Letter
-from quorate_office.roll.directory import Directory, Member
+from quorate_office.roll.electorates.writing import (
+    Candidate,
+    EntryChange,
+    Rules,
+    public_keys,
+    refusal,
+)
 from quorate_office.roll.roll_copy import accepts, code_state, in_pages
 from quorate_proto.signing.codes import check_of_lookup, derive_card_code, derive_lookup
 from quorate_proto.signing.electorate import OWN_KEYS
@@ -275,6 +281,9 @@ class Electorate:
             return Replaced.OWN_KEYS
         if result.outcome != _DONE:
             raise refusal(result)
+        for other in open_electorates(self.client, self.codes):
+            if other.id != self.id:  # this one goes last, so that a repeat finds work to do
+                other.follow_keys([login])
         return Replaced.HAS_VOTED if self.follow_keys([login]) else Replaced.REPLACED
 
     def replace_unused_codes(self) -> list[str]:

@@ -1,0 +1,1 @@
+"""The signed lists of voters of single elections and meetings, which follow the member list."""
