@@ -85,6 +85,16 @@ def test_a_code_votes_and_reads_in_its_own_election_alone(client, member):
         }
 
 
+def test_new_keys_come_with_a_warning_where_only_the_former_ones_vote(client, member):
+    lasting = import_members(client, HERE, ["Ada Choir"], "choir")
+    announce(client, HERE, "choir", settings='codes = "lasting"', group="choir")
+    code = saved(lasting["Ada Choir"].code)
+    told = member.type("key", "replace", "own.pem", "--code-from", code)
+    assert "keep your former code or key: only that votes in 'choir'" in told
+    member.type("vote", "choir", "Ann", "--as=Ada Choir", "--key=own.pem", exit_code=3)
+    member.type("vote", "choir", "Ann", "--code-from", code)
+
+
 def test_a_sealed_ballot_file_needs_no_login_to_be_cast_and_verified(client, member, cluster):
     import_members(client, HERE, [f"{each} Guild" for each in NAMES], "guild")
     codes = announce(client, HERE, "guild", HELD, group="guild")

@@ -11,7 +11,15 @@ from quorate_cli.options.common import Settings, file_argument, file_option, wit
 from quorate_cli.options.prompts import CodeFromOption, OptionalAsOption, load_voter
 from quorate_cli.output import console
 from quorate_cli.output.outcomes import require_outcome
-from quorate_client import LocalError, ReplaceMyKeysOutcome, VoterKey
+from quorate_client import (
+    Client,
+    ElectionState,
+    LocalError,
+    MeetingState,
+    ReplaceMyKeysOutcome,
+    Unauthenticated,
+    VoterKey,
+)
 from quorate_client.keys import PUBLIC_SUFFIX, read_public_keys, write_key_files
 from quorate_counting.display import quoted
 
@@ -104,10 +112,28 @@ def replace(
         if kept.ballot_key is None:
             raise LocalError(f"{where}: has no ballot key, so its voter is not on the signed roll")
     with settings.client() as client:
+        kept_in = _electorates_of(client, old)
         outcome = client.replace_my_keys(by=old, new=new)
     require_outcome(outcome, ReplaceMyKeysOutcome.REPLACED)
     message = f"replaced: {old.name} votes with {file} from now on, and with nothing else"
+    if kept_in:
+        message = f"replaced: {old.name} votes with {file} in all that is announced from now on"
+        console.warn(f"keep your former code or key: only that votes in {', '.join(kept_in)}")
     console.print_result({"voter": old.name, "file": str(file)}, message, as_json=settings.json)
+
+
+def _electorates_of(client: Client, by: VoterKey) -> list[str]:
+    """Return the running elections and meetings whose electorates have these keys."""
+    try:
+        listed, meetings = client.list_my_elections(by=by), client.list_meetings(by=by)
+    except (Unauthenticated, LocalError):  # the keys are replaced already, or the nodes are old
+        return []
+    running = {ElectionState.ANNOUNCED, ElectionState.OPEN}
+    names = [it.election.name for it in listed if it.number and it.election.state in running]
+    for each in meetings:
+        if each.state != MeetingState.ENDED and client.get_meeting(each.name).terms.has_electorate:
+            names += [each.name] * client.my_meeting(each.name, by).is_member
+    return [*map(quoted, names)]
 
 
 def _require_lasting(by: VoterKey) -> None:
